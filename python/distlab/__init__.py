@@ -45,7 +45,7 @@ _MODULES = {
     "_outputs.join": "join",
     "_engine.run": "run run_setup",
     "_engine.sweep": "sweep",
-    "_engine.show": "show",
+    "_stage.show": "show",
     "_engine.load": "load",
     "_engine.grow": "grow",
     "_engine.estimate": "estimate",

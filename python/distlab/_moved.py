@@ -33,7 +33,7 @@ HOMES = {
     "_explore_view": ["_studies.explore.views"],
     "_export": ["_outputs.export"],
     "_history": ["_histories.history", "_histories.generate"],
-    "_html": ["_pages.results", "_pages.models"],
+    "_html": ["_pages.results", "_pages.models", "_outputs.main_columns"],
     "_html_history": ["_histories.page"],
     "_latest": ["_studies.explore.latest"],
     "_literal": ["_inputs.literal"],
@@ -129,6 +129,14 @@ HOMES = {
     "_pages.markup": ["_markup.markup"],
     "_pages.look": ["_markup.look"],
     "_pages.reading": ["_markup.reading"],
+    "_base.cells": ["_outputs.cells"],
+    "_base.limits": ["_outputs.limits"],
+    "_base.movement": ["_outputs.movement"],
+    "_base.varied": ["_outputs.varied"],
+    "_base.names": ["_outputs.span_names"],
+    "_plots.harm": ["_outputs.main_columns"],
+    "_engine.show": ["_stage.show"],
+    "_histories.simulated": ["_outputs.history"],
 }
 
 RENAMED = {

@@ -14,8 +14,9 @@ from distlab._plots import compared, over_time
 from distlab._plots.compared import Histograms, Lines
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike, SweepLike
     from distlab._base.style import Picture
+    from distlab._outputs.results import Sweep
+    from distlab._outputs.run import Run
 
 
 __all__ = [
@@ -57,11 +58,11 @@ def runs(data: Lines, ax: Axes | None = None, **look: Any) -> Picture | Axes:
 
 
 @overload
-def heat(result: SweepLike | RunLike, column: str | None = None, ax: None = None, **look: Any) -> Picture: ...
+def heat(result: Sweep | Run, column: str | None = None, ax: None = None, **look: Any) -> Picture: ...
 @overload
-def heat(result: SweepLike | RunLike, column: str | None = None, ax: Axes = ..., **look: Any) -> Axes: ...
+def heat(result: Sweep | Run, column: str | None = None, ax: Axes = ..., **look: Any) -> Axes: ...
 def heat(
-    result: SweepLike | RunLike, column: str | None = None, ax: Axes | None = None, **look: Any
+    result: Sweep | Run, column: str | None = None, ax: Axes | None = None, **look: Any
 ) -> Picture | Axes:
     """One column of a sweep over two parameters, as colours with numbers.
 
@@ -98,10 +99,10 @@ def change(
 
 
 @overload
-def periods(run: RunLike, ax: None = None, **look: Any) -> Picture: ...
+def periods(run: Run, ax: None = None, **look: Any) -> Picture: ...
 @overload
-def periods(run: RunLike, ax: Axes, **look: Any) -> Axes: ...
-def periods(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes:
+def periods(run: Run, ax: Axes, **look: Any) -> Axes: ...
+def periods(run: Run, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """What lasts for a while, such as faults and suspicions: a row for each, a bar for each period.
 
     The run keeps output tables with the columns `start` and `end`. `names` renames the rows.
@@ -112,10 +113,10 @@ def periods(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes
 
 
 @overload
-def ring(run: RunLike, ax: None = None, **look: Any) -> Picture: ...
+def ring(run: Run, ax: None = None, **look: Any) -> Picture: ...
 @overload
-def ring(run: RunLike, ax: Axes, **look: Any) -> Axes: ...
-def ring(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes:
+def ring(run: Run, ax: Axes, **look: Any) -> Axes: ...
+def ring(run: Run, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """The hash ring of a run made with `keep=["points", "nodes"]`: who owns which arcs, and which move."""
     from distlab._plots import ring as _ring
 
@@ -123,10 +124,10 @@ def ring(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes:
 
 
 @overload
-def spans(run: RunLike, ax: None = None, **look: Any) -> Picture: ...
+def spans(run: Run, ax: None = None, **look: Any) -> Picture: ...
 @overload
-def spans(run: RunLike, ax: Axes, **look: Any) -> Axes: ...
-def spans(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes:
+def spans(run: Run, ax: Axes, **look: Any) -> Axes: ...
+def spans(run: Run, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """The parallel calls of one request, in a run made with `keep="calls"`: a bar for each.
 
     They stand in the order of their replies. `request` chooses one of several requests; grey is waiting.
@@ -137,12 +138,10 @@ def spans(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes:
 
 
 @overload
-def waterfall(run: RunLike, ax: None = None, request: int | str = "first", **look: Any) -> Picture: ...
+def waterfall(run: Run, ax: None = None, request: int | str = "first", **look: Any) -> Picture: ...
 @overload
-def waterfall(run: RunLike, ax: Axes, request: int | str = "first", **look: Any) -> Axes: ...
-def waterfall(
-    run: RunLike, ax: Axes | None = None, request: int | str = "first", **look: Any
-) -> Picture | Axes:
+def waterfall(run: Run, ax: Axes, request: int | str = "first", **look: Any) -> Axes: ...
+def waterfall(run: Run, ax: Axes | None = None, request: int | str = "first", **look: Any) -> Picture | Axes:
     """One request through a graph of services, in a run made with `keep="spans"`: a row for each attempt.
 
     `request` is the number of a traced request, or "first", "slowest", "largest" (most spans), "failed" or
@@ -155,10 +154,10 @@ def waterfall(
 
 
 @overload
-def timeline(run: RunLike, ax: None = None, **look: Any) -> Picture: ...
+def timeline(run: Run, ax: None = None, **look: Any) -> Picture: ...
 @overload
-def timeline(run: RunLike, ax: Axes, **look: Any) -> Axes: ...
-def timeline(run: RunLike, ax: Axes | None = None, **look: Any) -> Picture | Axes:
+def timeline(run: Run, ax: Axes, **look: Any) -> Axes: ...
+def timeline(run: Run, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """Who leads when, in a run made with `trace=True`; `state` shows another state of its nodes."""
     from distlab._traces import reigns
 

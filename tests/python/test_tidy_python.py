@@ -1,5 +1,5 @@
 """The packages of `python/distlab` have one order. A module imports only from packages before its own, also
-inside functions and for type checkers."""
+inside functions. Annotations may name any class, and a thin method such as `Sweep.plot` may call what draws."""
 
 import ast
 import re
@@ -11,11 +11,13 @@ import pytest
 
 SOURCE = Path(__file__).resolve().parents[2] / "python"
 ORDER = [
-    "_base", "_readers", "_markup", "_pages", "_plots", "_real", "_inputs", "_samples", "_histories",
-    "_stage", "_traces", "_outputs", "_engine", "_find", "_nodes", "_live", "_studies", "_gate", "_drills",
+    "_base", "_readers", "_markup", "_real", "_inputs", "_samples", "_histories", "_traces", "_outputs",
+    "_engine", "_plots", "_pages", "_stage", "_find", "_nodes", "_live", "_studies", "_gate", "_drills",
     "lesson", "exercises", "_grading", "cli",
 ]  # fmt: skip
 DOORS = ("distlab", "distlab._moved", "distlab.plots")  # find modules by name when a user touches them
+DRAWING = ("_plots", "_pages", "_stage")
+THIN = 3  # the most statements of a method that calls what draws, beside its docstring and the import
 
 
 def name_of(path):
@@ -25,10 +27,29 @@ def name_of(path):
 FILES = {name_of(path): path for path in sorted((SOURCE / "distlab").rglob("*.py"))}
 
 
+def draws(node):
+    return isinstance(node, ast.ImportFrom) and package_of(node.module or "") in DRAWING
+
+
+def executed(node, in_class=False):
+    """The nodes of a tree, except what only type checkers see and the imports by which a thin method draws."""
+    yield node
+    children = list(ast.iter_child_nodes(node))
+    if isinstance(node, ast.If) and isinstance(node.test, ast.Name) and node.test.id == "TYPE_CHECKING":
+        children = node.orelse
+    elif in_class and isinstance(node, ast.FunctionDef):
+        others = [one for one in node.body if not draws(one)]
+        statements = sum(isinstance(inner, ast.stmt) for one in others for inner in ast.walk(one))
+        if statements - bool(ast.get_docstring(node)) <= THIN:
+            children = others
+    for child in children:
+        yield from executed(child, isinstance(node, ast.ClassDef))
+
+
 def imported(text, module, is_package=False):
     """The modules of distlab that this text imports, at the top or later."""
     package = module if is_package else module.rpartition(".")[0]
-    for node in ast.walk(ast.parse(text)):
+    for node in executed(ast.parse(text)):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names if alias.name.partition(".")[0] == "distlab")
         elif isinstance(node, ast.ImportFrom):
@@ -79,10 +100,21 @@ def test_no_cycle_inside_a_package():
 def test_every_import_is_seen():
     text = (
         "def f():\n    from distlab._inputs import table\n    import distlab.cli\n"
-        "if TYPE_CHECKING:\n    from ..lesson import _page\nfrom . import checks\nfrom .units import number\n"
+        "if late:\n    from ..lesson import _page\nfrom . import checks\nfrom .units import number\n"
     )
     seen = ["_base.checks", "_base.units", "_inputs.table", "cli", "lesson._page"]
     assert sorted(imported(text, "distlab._base.style")) == [f"distlab.{name}" for name in seen]
+
+
+def test_only_a_thin_method_may_reach_what_draws():
+    door = "class A:\n    def plot(self):\n        from distlab._plots import one\n"
+    assert not list(imported(door + "        return one\n", "distlab._base.style"))
+    for text in (door + "        work()\n" * (THIN + 1), door.replace("_plots", "_engine")):
+        assert list(imported(text, "distlab._base.style"))
+
+
+def test_no_protocol_restates_a_class():
+    assert [name for name, path in FILES.items() if re.search(r"class \w+Like\(", path.read_text())] == []
 
 
 def test_nothing_is_imported_by_a_text():

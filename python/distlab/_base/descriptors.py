@@ -10,7 +10,7 @@ import math
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from operator import itemgetter
-from typing import Any, Generic, Protocol, Self, SupportsIndex, TypeVar, overload
+from typing import Any, Generic, Self, SupportsIndex, TypeVar, overload
 
 import numpy as np
 
@@ -279,42 +279,6 @@ def sections(fields: Sequence[Field], essentials: Sequence[str]) -> list[tuple[s
     for field in by_name.values():
         found.setdefault(field.group or ("Other" if essentials else ""), []).append(field)
     return [(heading, rows) for heading, rows in found.items() if rows]
-
-
-class DescribedModel(Protocol):
-    """A `Model`, for the packages below `_inputs`, which cannot import that class."""
-
-    name: str
-    title: str
-    source: str | None
-    leaves_out: str
-    exact: bool
-    fields: Fields[Field]
-    metrics: Fields[Field]
-    columns: Fields[Column]
-    outputs: Fields[TableSchema]
-    bugs: Fields[Bug]
-    guarantees: Fields[Guarantee]
-    theory_columns: tuple[str, ...]
-    essentials: tuple[str, ...]
-    adapter: Adapter | None
-    _roles: dict[str, str]
-    _omissions: list[Omission] | None
-
-    @property
-    def components(self) -> Mapping[str, Sequence[DescribedModel]]: ...
-    @property
-    def doc(self) -> str: ...
-    @property
-    def example(self) -> str: ...
-    @property
-    def headline(self) -> tuple[str | None, str, dict[str, str]]: ...
-    @property
-    def main_column(self) -> str: ...
-    def field(self, name: str) -> Field: ...
-    def column(self, name: str) -> Column: ...
-    def _output_name(self, name: Any) -> Any: ...
-    def _range(self, name: str) -> Sequence[object]: ...
 
 
 def accepted(row: Field) -> str:

@@ -17,11 +17,14 @@ This module finds what such a name describes. Whether the row exists depends on 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._base.checks import naming, short, unknown
-from distlab._base.descriptors import Column, DescribedModel, Field, TableSchema
+from distlab._base.descriptors import Column, Field, TableSchema
 from distlab._base.vocabulary import METRICS, SETTINGS, synonym
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
 
 MEAN = ".mean"
 COMPONENTS, COMPONENT_ROWS = "components", "component_rows"  # output tables: their metrics, and their tables
@@ -36,7 +39,7 @@ class Setting(NamedTuple):
     row: str
     field: Field  # the column or parameter
     mean: bool  # whether the value is the mean of a distribution
-    of: DescribedModel | None = None  # the model in the row, if `field` is a setting of that
+    of: Model | None = None  # the model in the row, if `field` is a setting of that
 
 
 class Result(NamedTuple):
@@ -45,7 +48,7 @@ class Result(NamedTuple):
     outputs: tuple[str, ...]  # the output tables that have the column
     row: str
     column: Column
-    of: DescribedModel | None = None  # the model in the row, if `column` is one of that
+    of: Model | None = None  # the model in the row, if `column` is one of that
 
 
 def is_dotted(name: object) -> bool:
@@ -91,7 +94,7 @@ def model_table(fields: Iterable[Field]) -> Field | None:
     return next((table for table in tables if any(c.holds_model for c in table.table.columns)), None)
 
 
-def topology(model: DescribedModel) -> Field:
+def topology(model: Model) -> Field:
     """That table of a model which has components."""
     return model.field("topology")
 
@@ -103,12 +106,12 @@ def model_cell(table: Field, name: object) -> str | None:
     return name.removesuffix(".model").removeprefix(f"{table.name}.").removesuffix(".row")
 
 
-def is_settable(model: DescribedModel, name: str) -> bool:
+def is_settable(model: Model, name: str) -> bool:
     """Whether a model has this parameter as a component."""
     return name in model.fields and not (model.adapter and name in model.adapter.replaced)
 
 
-def _component(model: DescribedModel, name: str) -> tuple[str, str, str] | None:
+def _component(model: Model, name: str) -> tuple[str, str, str] | None:
     """The component with which a name begins, the next word, and what follows that."""
     row = max((row for row in model.components if name.startswith(f"{row}.")), key=len, default=None)
     if row is None:
@@ -117,7 +120,7 @@ def _component(model: DescribedModel, name: str) -> tuple[str, str, str] | None:
     return row, word, tail
 
 
-def _of_component(model: DescribedModel, name: str) -> Setting | None:
+def _of_component(model: Model, name: str) -> Setting | None:
     """What a name sets in a component; None if it is read like a name in any other row."""
     table = topology(model)
     found = _component(model, name) or _component(model, name.removeprefix(f"{table.name}."))
@@ -145,7 +148,7 @@ def _of_component(model: DescribedModel, name: str) -> Setting | None:
     return None
 
 
-def _parameter(model: DescribedModel, name: str, row: str, key: str) -> Setting:
+def _parameter(model: Model, name: str, row: str, key: str) -> Setting:
     """A setting of the model in a row. If an axis changes that model, all of them must have it."""
     models = model.components[row]
     with naming(name):
@@ -157,7 +160,7 @@ def _parameter(model: DescribedModel, name: str, row: str, key: str) -> Setting:
     return Setting((topology(model).name,), row, first, False, models[0])
 
 
-def _component_result(model: DescribedModel, name: str) -> Result | None:
+def _component_result(model: Model, name: str) -> Result | None:
     """What a name reads of a component; None if it is read like a name in any other row."""
     found = _component(model, name)
     if found is None:
@@ -193,7 +196,7 @@ def settings_of(table: Field) -> dict[str, Field]:
     return {c.alias: c for c in columns.values() if c.alias} | columns
 
 
-def column_of(model: DescribedModel, tables: Sequence[Field], key: str) -> tuple[tuple[str, ...], Field]:
+def column_of(model: Model, tables: Sequence[Field], key: str) -> tuple[tuple[str, ...], Field]:
     """The names of those of the tables that have a column, and its description."""
     found = {table.name: columns[key] for table in tables if key in (columns := settings_of(table))}
     if len({(column.type, column.unit) for column in found.values()}) > 1:
@@ -210,12 +213,12 @@ def column_of(model: DescribedModel, tables: Sequence[Field], key: str) -> tuple
     raise unknown("setting", key, known)
 
 
-def setting(model: DescribedModel, name: str) -> Setting:
+def setting(model: Model, name: str) -> Setting:
     """What a name with dots sets."""
     return (_of_component(model, name) if model.components else None) or _plain_setting(model, name)
 
 
-def _plain_setting(model: DescribedModel, name: str) -> Setting:
+def _plain_setting(model: Model, name: str) -> Setting:
     place, _, key = name.rpartition(".")
     mean = name.endswith(MEAN)
     if mean and "." not in place:
@@ -243,7 +246,7 @@ def _scalable(name: str, field: Field) -> Field:
     return field
 
 
-def field(model: DescribedModel, name: str) -> Field:
+def field(model: Model, name: str) -> Field:
     """The description of a setting with dots, like that of a parameter."""
     found = setting(model, name)
     about = found.field | {"name": name, "default": None}
@@ -254,7 +257,7 @@ def field(model: DescribedModel, name: str) -> Field:
     return about
 
 
-def parameters(model: DescribedModel, names: Iterable[str]) -> list[str]:
+def parameters(model: Model, names: Iterable[str]) -> list[str]:
     """The parameters that these settings can change; a name without dots is that of a parameter."""
     out: list[str] = []
     for name in names:
@@ -277,7 +280,7 @@ def has_parts(output: TableSchema) -> bool:
     return output.columns[0].rows_of is not None and not any(c.rows_of for c in output.columns[1:])
 
 
-def named_by(model: DescribedModel, output: TableSchema) -> Field | None:
+def named_by(model: Model, output: TableSchema) -> Field | None:
     """The table parameter whose rows are those of such an output table."""
     wanted = output.columns[0].rows_of
     return next((f for f in model.fields if f.type == "table" and f.table.name == wanted), None)
@@ -293,17 +296,17 @@ def results_of(output: TableSchema) -> dict[str, Column]:
     return {column.name: column for column in output.expanded or plain if column.metric in numbers}
 
 
-def result(model: DescribedModel, name: str) -> Result:
+def result(model: Model, name: str) -> Result:
     """What a name with dots reads. The name of a histogram means its mean."""
     return _component_result(model, name) or _plain_result(model, name)
 
 
-def _of_rows(model: DescribedModel) -> list[TableSchema]:
+def _of_rows(model: Model) -> list[TableSchema]:
     """The output tables whose rows have names."""
     return [o for o in model.outputs if has_parts(o) and (named_by(model, o) or o.columns[0].choices)]
 
 
-def _plain_result(model: DescribedModel, name: str) -> Result:
+def _plain_result(model: Model, name: str) -> Result:
     place, _, key = name.rpartition(".")
     every = list(filter(has_parts, model.outputs))
     first, dot, row = place.partition(".")
@@ -321,7 +324,7 @@ def _plain_result(model: DescribedModel, name: str) -> Result:
     raise unknown(f"{row}: column", key, [name for output in outputs for name in results_of(output)], METRICS)
 
 
-def column(model: DescribedModel, name: str) -> Column:
+def column(model: Model, name: str) -> Column:
     """The description of a result with dots, like that of a column of the model."""
     found, place = result(model, name), name.rpartition(".")[0]
     about = found.column | {"name": f"{place}.{found.column.name}"}
@@ -330,7 +333,7 @@ def column(model: DescribedModel, name: str) -> Column:
     return about | {"instead": f"{place}.{about.instead}"} if about.instead else about
 
 
-def metric(model: DescribedModel, name: str) -> Field:
+def metric(model: Model, name: str) -> Field:
     """The field of an output table, or the metric of a component, from which a result with dots comes."""
     found = result(model, name)
     if found.of is not None:
@@ -338,6 +341,6 @@ def metric(model: DescribedModel, name: str) -> Field:
     return next(c for c in model.outputs[found.outputs[0]].columns if c.name == found.column.metric)
 
 
-def outputs(model: DescribedModel, columns: Iterable[str]) -> list[str]:
+def outputs(model: Model, columns: Iterable[str]) -> list[str]:
     """The output tables from which these columns come."""
     return list(dict.fromkeys(o for name in filter(is_dotted, columns) for o in result(model, name).outputs))

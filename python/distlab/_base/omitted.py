@@ -16,7 +16,7 @@ from distlab._base import dotted, units
 from distlab._base.aliases import Array
 
 if TYPE_CHECKING:
-    from distlab._base.descriptors import DescribedModel
+    from distlab._inputs.model import Model
 
 ROUNDING = 1e-9  # a smaller share is none
 NOTABLE = 0.05  # a study names any share; a warning, or a remark below a table or plot, needs this one
@@ -40,7 +40,7 @@ class LeftOut(NamedTuple):
 REQUESTS = LeftOut()
 
 
-def _rule(model: DescribedModel, table: str | None, metric: str) -> LeftOut | None:
+def _rule(model: Model, table: str | None, metric: str) -> LeftOut | None:
     for row in model._omissions or ():
         if row.table == table and metric in row.times:
             return LeftOut(
@@ -50,7 +50,7 @@ def _rule(model: DescribedModel, table: str | None, metric: str) -> LeftOut | No
     return REQUESTS if model._omissions is None and has_usual_names else None
 
 
-def left_out(model: DescribedModel, column: str) -> LeftOut | None:
+def left_out(model: Model, column: str) -> LeftOut | None:
     """What a column leaves out, with the full names of the columns that count it; None if nothing."""
     about, owner, table, prefix = model.column(column), model, None, ""
     if dotted.is_dotted(about.name):
@@ -73,7 +73,7 @@ def failed_share(sweep: Any, column: str) -> Array | None:
     return None if rule is None else rule.share([read(name) for name in rule.columns])
 
 
-def watched(model: DescribedModel, column: str, columns: Iterable[str]) -> bool:
+def watched(model: Model, column: str, columns: Iterable[str]) -> bool:
     """Whether one of `columns`, such as those of the goals, tells of the requests that a latency omits."""
     rule = left_out(model, column)
     telling = {name.replace(".model.", ".") for name in (*(rule.columns if rule else ()), "success_ratio")}
@@ -86,7 +86,7 @@ def percent(share: float) -> str:
     return f"{units.number(100 * share, digits)} %"
 
 
-def phrase(model: DescribedModel, column: str, share: float | Array | None) -> str:
+def phrase(model: Model, column: str, share: float | Array | None) -> str:
     """Such as "74 % of the requests fail"; empty if none does. Of several shares it names the largest."""
     rule, shares = left_out(model, column), np.asarray(np.nan if share is None else share, float).reshape(-1)
     if rule is None or not (shares > ROUNDING).any():
@@ -94,7 +94,7 @@ def phrase(model: DescribedModel, column: str, share: float | Array | None) -> s
     return f"{'up to ' * (shares.size > 1)}{percent(float(np.nanmax(shares)))} of the {rule.what}"
 
 
-def sentence(model: DescribedModel, column: str, share: float | Array | None) -> str:
+def sentence(model: Model, column: str, share: float | Array | None) -> str:
     """Such as "74 % of the requests fail; latency_p99 counts only those that succeed."; or empty.
 
     `share` is what `failed_share` returned, or a part of it.
@@ -105,7 +105,7 @@ def sentence(model: DescribedModel, column: str, share: float | Array | None) ->
     return f"{start[0].upper()}{start[1:]}; {column} counts only {rule.counted}."
 
 
-def unwatched(model: DescribedModel, shown: Sequence[str]) -> str | None:
+def unwatched(model: Model, shown: Sequence[str]) -> str | None:
     """The first latency among some columns whose failed requests none of the others tells."""
     return next((name for name in shown if left_out(model, name) and not watched(model, name, shown)), None)
 

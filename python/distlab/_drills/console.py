@@ -19,7 +19,7 @@ from distlab._pages import twin
 if TYPE_CHECKING:
     from ipywidgets import Button, Dropdown, Widget
 
-    from distlab._drills.protocols import PlayableDrill
+    from distlab._drills.drill import Drill
     from distlab._drills.terms import Action
 
 WAITS = (1, 3, 6)  # intervals
@@ -33,7 +33,7 @@ NO_STAGE = (
 )
 
 
-def bundle(drill: PlayableDrill) -> JsonObject:
+def bundle(drill: Drill) -> JsonObject:
     """A drill as one output, for programs other than IPython: its page, and the console as a widget."""
     data = {"text/html": drill._repr_html_(), "text/plain": repr(drill)}
     try:
@@ -42,7 +42,7 @@ def bundle(drill: PlayableDrill) -> JsonObject:
         return data
 
 
-def display(drill: PlayableDrill, box: Widget | None = None) -> None:
+def display(drill: Drill, box: Widget | None = None) -> None:
     """Show a drill in a notebook: its console, and what to type where that is not drawn."""
     shown, place = Typed(drill, twin.name_of(drill)), twin.Twin(front_end.optional_widgets())
     if place.tools:
@@ -55,7 +55,7 @@ def display(drill: PlayableDrill, box: Widget | None = None) -> None:
 class Typed:
     """The console where no widget is drawn. `name` is that of the drill in the notebook, if it has one."""
 
-    def __init__(self, drill: PlayableDrill, name: str) -> None:
+    def __init__(self, drill: Drill, name: str) -> None:
         self.drill, self.name = drill, name
 
     def follow(self, place: twin.Twin) -> None:
@@ -101,7 +101,7 @@ class Typed:
 class Console:
     """Widgets that follow a drill, whoever makes its moves."""
 
-    def __init__(self, drill: PlayableDrill) -> None:
+    def __init__(self, drill: Drill) -> None:
         self.drill, self.tools = drill, need("ipywidgets", "notebooks")
         tools = self.tools
         self.head, self.screen, self.status = tools.HTML(), tools.HTML(), tools.HTML()

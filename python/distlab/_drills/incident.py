@@ -12,13 +12,13 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import Named, unknown
-from distlab._base.names import choices
 from distlab._drills.terms import Action, Briefing, Cause, Grades, Move, Signal, Telemetry, Tier, Truth
 from distlab._engine.run import check_one
 from distlab._inputs import design
 from distlab._inputs.model import find
 from distlab._inputs.table import table
 from distlab._outputs.run import Run, run_row
+from distlab._outputs.span_names import choices
 
 MODEL, UNKNOWN = "lab.incident_drill", "unknown"
 SEEN = ("telemetry", "log", "spans")

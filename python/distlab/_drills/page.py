@@ -17,7 +17,7 @@ from distlab._markup import markup, reading
 from distlab._markup.markup import escape
 
 if TYPE_CHECKING:
-    from distlab._drills.protocols import DrillLike
+    from distlab._drills.drill import Drill
 
 LINES_MAX, LINES_IN_TEXT, TRACES = 200, 12, 3
 FACTS_OPEN = 4  # more are folded
@@ -67,7 +67,7 @@ def note(body: str, kind: str = "") -> str:
     return f'<div class="note {kind}">{body}</div>'
 
 
-def status(drill: DrillLike) -> str:
+def status(drill: Drill) -> str:
     """The time and what is left."""
     left = drill.moves_left
     return f"Time {clock(drill.time)} of {clock(drill.duration)}, {left} move{'s' * (left != 1)} left"
@@ -81,7 +81,7 @@ def facts(log: np.ndarray) -> list[str]:
     ]
 
 
-def alert(drill: DrillLike) -> str:
+def alert(drill: Drill) -> str:
     """The page that woke the player, and the system."""
     briefing = drill.briefing
     told = [markup.prose(fact) for fact in facts(drill.log)]
@@ -155,7 +155,7 @@ def moves_text(moves: Iterable[Move]) -> str:
     return "; ".join(f"({k}) {move} at {clock(move.time)}" for k, move in enumerate(moves, 1))
 
 
-def telemetry(drill: DrillLike) -> str:
+def telemetry(drill: Drill) -> str:
     """Graphs, log and traces as they are now."""
     traces = "".join(f"<p>{escape(line)}</p>" for line in trace_lines(drill.spans))
     bars = f'<div class="log bars" tabindex="0"><div>{traces}</div></div>'
@@ -178,7 +178,7 @@ def some(names: Sequence[str], most: int = 8) -> str:
     return ", ".join(names if len(names) <= most else [*names[: most - 2], "...", names[-1]])
 
 
-def actions_table(drill: DrillLike) -> str:
+def actions_table(drill: Drill) -> str:
     """The table of actions."""
     rows = [
         [markup.code(a.name), markup.prose(a.doc), escape(some(a.targets)), cost(a)]
@@ -187,13 +187,13 @@ def actions_table(drill: DrillLike) -> str:
     return markup.table(["action", "", "targets", "takes"], rows)
 
 
-def causes_table(drill: DrillLike) -> str:
+def causes_table(drill: Drill) -> str:
     """The table of possible causes."""
     rows = [[markup.code(c.name), markup.prose(c.doc), escape(some(c.places))] for c in drill.causes.values()]
     return markup.table(["cause", "", "places"], rows)
 
 
-def still(drill: DrillLike, how: str = "") -> str:
+def still(drill: Drill, how: str = "") -> str:
     """The console without buttons; `how` says what to type."""
     return block(
         alert(drill),
@@ -209,7 +209,7 @@ def still(drill: DrillLike, how: str = "") -> str:
     )
 
 
-def signals_text(drill: DrillLike, only: str = "", bars: str = BARS) -> str:
+def signals_text(drill: Drill, only: str = "", bars: str = BARS) -> str:
     """A line for each signal and place: its course from time 0, on one scale for each signal."""
     rows = []
     for name, signal in drill.signals.items():

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
-from distlab._gate.protocols import GateLike, Result, ResultLike
+from typing import TYPE_CHECKING
+
 from distlab._markup import markup
 from distlab._markup.markup import escape
 from distlab._studies.whatif.page import document, grid
+
+if TYPE_CHECKING:
+    from distlab._gate.report import GateResult, ReadinessGate
 
 MARKS = {"pass": ("✓", "#009e7333"), "fail": ("✗", "#d55e0044"), "undecided": ("?", "#e69f0044")}
 BADGE = "padding:.1em .6em;border-radius:1em;white-space:nowrap"
@@ -18,7 +22,7 @@ def _badge(verdict: str) -> str:
     return f'<span style="background:{colour};{BADGE}">{mark} {verdict}</span>'
 
 
-def checklist(gate: GateLike[Result], design: str | None) -> str:
+def checklist(gate: ReadinessGate, design: str | None) -> str:
     """The checklist of one design, as a table."""
     rows = [
         (
@@ -34,7 +38,7 @@ def checklist(gate: GateLike[Result], design: str | None) -> str:
     return markup.block(table, markup.quiet(escape(f"{gate.tally(design)} · {gate.head()}")))
 
 
-def fragment(gate: GateLike[Result]) -> str:
+def fragment(gate: ReadinessGate) -> str:
     """The matrix as a notebook shows it."""
     designs, matrix = list(gate.designs)[:DESIGNS_SHOWN], gate.matrix()
 
@@ -53,7 +57,7 @@ def fragment(gate: GateLike[Result]) -> str:
     return markup.fit(build, (60, 30, 10))
 
 
-def page(gate: GateLike[Result]) -> str:
+def page(gate: ReadinessGate) -> str:
     """The whole document; each cell of the matrix links to its evidence."""
     cells: dict[str, dict[str, str]] = {}
     claims, details = {}, []
@@ -75,7 +79,7 @@ def page(gate: GateLike[Result]) -> str:
     return document(title, parts)
 
 
-def _evidence(one: ResultLike, name: str) -> str:
+def _evidence(one: GateResult, name: str) -> str:
     rows = [[_badge(e.verdict), markup.code(e.bound), escape(e.measured())] for e in one.evidence]
     advice = f" Look at {escape(one.settings)}." if one.settings and one.verdict != "pass" else ""
     if len(one.worst.system) <= SETUP_SHOWN:

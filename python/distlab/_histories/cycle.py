@@ -15,7 +15,7 @@ from distlab._markup.markup import escape
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
-    from distlab._histories.protocols import AnomalyLike
+    from distlab._histories.anomalies import Anomaly
 
 
 ROWS = 12  # transactions in a picture
@@ -38,7 +38,7 @@ class Row(NamedTuple):
     missed: bool  # the arrow is an rw edge
 
 
-def rows_of(anomaly: AnomalyLike) -> list[Row]:
+def rows_of(anomaly: Anomaly) -> list[Row]:
     """What to draw. The middle of a long cycle is left out."""
     history, rows = anomaly.history, []
     count = len(anomaly.transactions)
@@ -57,7 +57,7 @@ def rows_of(anomaly: AnomalyLike) -> list[Row]:
     return rows
 
 
-def cycle_svg(anomaly: AnomalyLike) -> str:
+def cycle_svg(anomaly: Anomaly) -> str:
     """The picture as SVG, without scripts and references."""
     rows = rows_of(anomaly)
     step = ROW if anomaly.cycle else BOX + 8
@@ -87,12 +87,12 @@ def cycle_svg(anomaly: AnomalyLike) -> str:
     return "".join(parts) + "</svg>"
 
 
-def height(anomaly: AnomalyLike) -> float:
+def height(anomaly: Anomaly) -> float:
     """Of the picture, in inches."""
     return 0.6 + (0.75 if anomaly.cycle else 0.45) * min(len(anomaly.transactions), ROWS)
 
 
-def paint(ax: Axes, anomaly: AnomalyLike, title: str) -> None:
+def paint(ax: Axes, anomaly: Anomaly, title: str) -> None:
     """The picture on axes of matplotlib."""
     rows = rows_of(anomaly)
     plain: dict[str, Any] = {"family": "monospace", "fontsize": 10, "va": "center", "parse_math": False}
@@ -115,7 +115,7 @@ def paint(ax: Axes, anomaly: AnomalyLike, title: str) -> None:
     ax.set_title(title, loc="left", fontsize=11, weight="bold", parse_math=False)
 
 
-def plot_cycle(anomaly: AnomalyLike, ax: Axes | None = None) -> Picture | Axes:
+def plot_cycle(anomaly: Anomaly, ax: Axes | None = None) -> Picture | Axes:
     """The picture on its own, or on the caller's axes."""
     figure, ax = style.canvas(ax, (7.4, height(anomaly) + 0.3))
     paint(ax, anomaly, anomaly.title)

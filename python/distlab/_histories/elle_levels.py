@@ -12,8 +12,8 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
+    from distlab._histories.anomalies import Anomaly
     from distlab._histories.operation import Operation
-    from distlab._histories.protocols import AnomalyLike
 
 WRITES = ("w", "write", "put", "append", "insert")
 SESSION = "dl.check_session (--session) decides it"
@@ -27,11 +27,11 @@ class Bounded(NamedTuple):
     stronger: tuple[str, ...]  # levels that imply it
     forbids: tuple[str, ...] = ()  # anomalies, besides those that the weaker level forbids
     complete: bool = False  # whether it forbids nothing else
-    shows: Callable[[AnomalyLike], bool] | None = None  # whether a cycle is of a further forbidden kind
+    shows: Callable[[Anomaly], bool] | None = None  # whether a cycle is of a further forbidden kind
     advice: str = ""
 
 
-def _is_cursor_cycle(case: AnomalyLike) -> bool:
+def _is_cursor_cycle(case: Anomaly) -> bool:
     """Adya's G-cursor: one rw edge and otherwise ww edges, all on one key."""
     same_key = all(edge.key == case.cycle[0].key and edge.kind in ("ww", "rw") for edge in case.cycle)
     return case.name == "G-single" and same_key
@@ -44,7 +44,7 @@ def _writes(op: Operation) -> bool:
     return op.f in WRITES
 
 
-def _is_update_cycle(case: AnomalyLike) -> bool:
+def _is_update_cycle(case: Anomaly) -> bool:
     """Adya's G-update: a cycle in which at most one transaction only reads."""
     plain = all(edge.kind not in ("process", "realtime") for edge in case.cycle)
     return plain and sum(not _writes(op) for op in case.transactions) <= 1
@@ -114,7 +114,7 @@ BOUNDED = {
 }  # fmt: skip
 
 
-def breaks(level: Bounded, case: AnomalyLike) -> bool:
+def breaks(level: Bounded, case: Anomaly) -> bool:
     """Whether this case proves that the level is broken."""
     if case.assumed:  # another order of the writes may avoid it
         return False

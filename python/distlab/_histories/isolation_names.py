@@ -5,13 +5,15 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 from functools import cache
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import short, suggestion, unknown
 from distlab._histories.operation import NEVER, Operation, value_text
-from distlab._histories.protocols import HistoryLike
+
+if TYPE_CHECKING:
+    from distlab._histories.history import History
 
 OTHER_NAMES = {
     "si": "snapshot_isolation", "snapshot": "snapshot_isolation",
@@ -67,19 +69,19 @@ def anomaly_number(name: object) -> int:
     raise unknown("anomaly", name, [label for _, label, _ in known])
 
 
-def name_of(history: HistoryLike, index: int) -> str:
+def name_of(history: History, index: int) -> str:
     """What a transaction is called: T and its place in the history, or its number in a schedule."""
     return f"T{history[index].process if history.numbered else index}"
 
 
-def renamed(history: HistoryLike, text: str) -> str:
+def renamed(history: History, text: str) -> str:
     """A text of the core with the names of `name_of`."""
     if not history.numbered:
         return text
     return TRANSACTION.sub(lambda found: name_of(history, int(found[1])) if found[1] else found[0], text)
 
 
-def without_steps(history: HistoryLike) -> Array:
+def without_steps(history: History) -> Array:
     """For each operation, whether it is a transaction that a recorder began and could not end."""
     rows = history.array
     unended = (rows["ret"] == NEVER) & (rows["argument"]["count"] == 0)

@@ -12,7 +12,8 @@ from distlab._markup.markup import block, escape, fit, page_table, quiet
 from distlab._markup.reading import report, scrolling
 
 if TYPE_CHECKING:
-    from distlab._histories.protocols import AnomalyLike, IsolationLike
+    from distlab._histories.anomalies import Anomaly
+    from distlab._histories.isolation import IsolationVerdict
 
 
 SHOWN = 30  # transactions of a case
@@ -23,7 +24,7 @@ def _count(number: int, word: str) -> str:
     return f"{number} {word}{'s' if number != 1 else ''}"
 
 
-def _head(verdict: IsolationLike) -> str:
+def _head(verdict: IsolationVerdict) -> str:
     found = verdict.details
     text = f"{verdict.words}: {_count(len(verdict.history), 'transaction')}"
     if "reason" not in found:
@@ -33,7 +34,7 @@ def _head(verdict: IsolationLike) -> str:
     return f"{text} ({'every order tried, ' if verdict.exhaustive else ''}{verdict.seconds:.3g} s)."
 
 
-def _sentences(anomaly: AnomalyLike) -> list[str]:
+def _sentences(anomaly: Anomaly) -> list[str]:
     """What is wrong, without the list of the transactions."""
     if not anomaly.cycle:
         return [anomaly.text]
@@ -48,7 +49,7 @@ def _sentences(anomaly: AnomalyLike) -> list[str]:
     return lines
 
 
-def case_lines(anomaly: AnomalyLike) -> list[str]:
+def case_lines(anomaly: Anomaly) -> list[str]:
     """One case of an anomaly, line by line."""
     lines = [f"{anomaly.title}: {anomaly.meaning}."]
     for op in anomaly.transactions[:SHOWN]:
@@ -59,7 +60,7 @@ def case_lines(anomaly: AnomalyLike) -> list[str]:
     return lines + [f"  {line}" for line in _sentences(anomaly)]
 
 
-def _forbids(verdict: IsolationLike, anomaly: AnomalyLike) -> bool:
+def _forbids(verdict: IsolationVerdict, anomaly: Anomaly) -> bool:
     bounded = BOUNDED.get(verdict.level)
     level = bounded.weaker if bounded else verdict.level
     if level and levels()[level].forbidden >> anomaly_number(anomaly.name) & 1:
@@ -83,7 +84,7 @@ def _meaning(name: str) -> str:
     return BOUNDED[name].meaning if name in BOUNDED else levels()[name].axiom
 
 
-def _summary(verdict: IsolationLike) -> list[str]:
+def _summary(verdict: IsolationVerdict) -> list[str]:
     """The anomalies, the strongest levels, and what else one should know before believing the verdict."""
     lines = []
     if verdict.reason:
@@ -120,23 +121,23 @@ def _summary(verdict: IsolationLike) -> list[str]:
     return lines
 
 
-def told(verdict: IsolationLike) -> list[str]:
+def told(verdict: IsolationVerdict) -> list[str]:
     """The verdict, line by line."""
     return [_head(verdict), *(case_lines(verdict.witness) if verdict.witness else []), *_summary(verdict)]
 
 
-def _case_html(anomaly: AnomalyLike, detail: int = 2) -> str:
+def _case_html(anomaly: Anomaly, detail: int = 2) -> str:
     picture = f'<div style="overflow-x:auto">{cycle_svg(anomaly)}</div>' if detail else ""
     words = "<br>".join(map(escape, _sentences(anomaly))) if detail > 1 else ""
     return f"<p><b>{escape(anomaly.title)}</b>: {escape(anomaly.meaning)}</p>{picture}<p>{words}</p>"
 
 
-def anomaly_html(anomaly: AnomalyLike) -> str:
+def anomaly_html(anomaly: Anomaly) -> str:
     """An anomaly in a notebook."""
     return fit(lambda detail: block(_case_html(anomaly, detail)), [2, 1, 0])
 
 
-def isolation_html(verdict: IsolationLike) -> str:
+def isolation_html(verdict: IsolationVerdict) -> str:
     """A verdict in a notebook: the case that breaks the level, and the summary."""
     summary = "<br>".join(map(escape, _summary(verdict)))
 
@@ -151,7 +152,7 @@ def isolation_html(verdict: IsolationLike) -> str:
     return fit(build, [2, 1, 0])
 
 
-def isolation_page(verdict: IsolationLike) -> str:
+def isolation_page(verdict: IsolationVerdict) -> str:
     """A verdict as a self-contained HTML page, with a case of every anomaly."""
     red = " class=red" if verdict.valid is False else ""
     parts = [f"<h1{red}>{escape(verdict.words)}</h1><p>{escape(_head(verdict))}</p>"]

@@ -6,15 +6,16 @@ import os
 from typing import TYPE_CHECKING
 
 from distlab._histories.operation import describe, value_text
-from distlab._histories.protocols import TimelineLike
 from distlab._histories.timeline import bars, label, title
 from distlab._histories.why import remarks, when
 from distlab._markup.markup import block, code, escape, fit, page_table, quiet, table
 from distlab._markup.reading import report, scrolling
 
 if TYPE_CHECKING:
-    from distlab._histories.protocols import HistoryLike, VerdictLike
+    from distlab._histories.history import History
+    from distlab._histories.sessions import Guarantee
     from distlab._histories.timeline import Bar
+    from distlab._histories.verdict import Verdict
 
 
 LANE, BAR, STEP, WIDE, LEFT = 26, 18, 34, 90, 86
@@ -44,7 +45,7 @@ def given_or_written(page: str, path: str | os.PathLike[str] | None) -> str | No
     return None
 
 
-def history_html(history: HistoryLike) -> str:
+def history_html(history: History) -> str:
     """A history: the number of operations of each kind, and the first operations."""
     transactions = "txn" in history.functions
     check = "check_isolation(history, level)" if transactions else "check_linearizable(history, spec)"
@@ -76,7 +77,7 @@ def _cell(value: object) -> str:
     return "" if value is None else escape(value_text(value, 30))
 
 
-def timeline_svg(verdict: TimelineLike, limit: int, stretch: float = 0) -> str:
+def timeline_svg(verdict: Verdict | Guarantee, limit: int, stretch: float = 0) -> str:
     """The operations as bars in the order of events, with a lane for each process.
 
     Few events are stretched to this width, so that their names can be read.
@@ -117,7 +118,7 @@ def _bar(bar: Bar, step: float) -> str:
     )
 
 
-def verdict_html(verdict: VerdictLike) -> str:
+def verdict_html(verdict: Verdict) -> str:
     """A verdict: the result, the explanation and a small plot."""
     lines = remarks(verdict.explain())
 
@@ -130,7 +131,7 @@ def verdict_html(verdict: VerdictLike) -> str:
     return fit(build, [INLINE_BARS, 8, 4, 0])
 
 
-def verdict_page(verdict: VerdictLike) -> str:
+def verdict_page(verdict: Verdict) -> str:
     """A verdict as a self-contained HTML page."""
     lines = remarks(verdict.explain())
     red = " class=red" if verdict.valid is False else ""

@@ -6,12 +6,13 @@ from typing import TYPE_CHECKING
 
 from distlab._base import style
 from distlab._base.aliases import Axes
-from distlab._histories.protocols import TimelineLike
 from distlab._histories.timeline import bars, label
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
+    from distlab._histories.sessions import Guarantee
     from distlab._histories.timeline import Bar
+    from distlab._histories.verdict import Verdict
 
 
 OUTCOME_COLOURS = {"ok": "#56B4E9", "info": "#E69F00", "fail": "#BBBBBB"}
@@ -23,7 +24,7 @@ LETTERS = 80  # of a name, along the whole axis
 
 
 def plot_verdict(
-    verdict: TimelineLike, ax: Axes | None = None, limit: int = 200, by: str = "time"
+    verdict: Verdict | Guarantee, ax: Axes | None = None, limit: int = 200, by: str = "time"
 ) -> Picture | Axes:
     """Plot the operations over time or by the order of events; the witness has a red outline."""
     style.require()

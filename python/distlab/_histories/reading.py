@@ -20,7 +20,7 @@ from distlab._base.files import text_of
 from distlab._histories.operation import NEVER, time_text
 
 if TYPE_CHECKING:
-    from distlab._histories.protocols import HistoryLike
+    from distlab._histories.history import History
 
 FORMATS = ("edn", "jsonl", "log")
 ORDERS = ("strict", "lines", "times", "auto")
@@ -140,7 +140,7 @@ def _call_lines(text: str, count: int) -> np.ndarray | None:
 
 
 @contextmanager
-def naming_lines(history: HistoryLike, first: int = 0) -> Iterator[None]:
+def naming_lines(history: History, first: int = 0) -> Iterator[None]:
     """Add file and line to an error of the core about "operation N", where N counts from `first`."""
     try:
         yield
@@ -156,7 +156,7 @@ def _count(number: int, word: str, ending: str = "s") -> str:
     return f"{number} {word}{ending if number != 1 else ''}"
 
 
-def what_was_read(history: HistoryLike) -> list[str]:
+def what_was_read(history: History) -> list[str]:
     """A line that says what a history's file had, and one about lines that were left out."""
     reading, rows = history.reading, history.array
     lines = []
@@ -171,7 +171,7 @@ def what_was_read(history: HistoryLike) -> list[str]:
     return lines
 
 
-def _contents(history: HistoryLike) -> str:
+def _contents(history: History) -> str:
     rows, functions = history.array, [f"{count} {name}" for name, count in history.functions.items()]
     functions[FUNCTIONS_SHOWN:] = ["..."] * (len(functions) > FUNCTIONS_SHOWN)
     text = f" ({', '.join(functions)}) of {_count(len(history.processes), 'process', 'es')}"
@@ -181,7 +181,7 @@ def _contents(history: HistoryLike) -> str:
     return f"{text} over {time_text(int(last) - int(rows['call'].min()))}"
 
 
-def _besides(history: HistoryLike) -> str:
+def _besides(history: History) -> str:
     """The events of the nemesis, and the calls that the file does not end."""
     parts: dict[str, Any] = history.parts
     text = f"; {_count(len(parts['nemesis']), 'event')} of the nemesis" if len(parts["nemesis"]) else ""

@@ -9,20 +9,19 @@ import numpy as np
 from distlab import _core
 from distlab._histories.operation import describe, time_text
 from distlab._histories.page import PAGE_CSS, timeline_svg
-from distlab._histories.protocols import GuaranteeLike
 from distlab._histories.why import when
 from distlab._markup.markup import block, code, escape, fit, page_table, quiet, table
 from distlab._markup.reading import report, scrolling
 
 if TYPE_CHECKING:
-    from distlab._histories.protocols import SessionLike
+    from distlab._histories.sessions import Guarantee, SessionVerdict
 
 
 CONTEXT = 40  # operations in a picture
 WIDTH = 740  # of a picture, in pixels
 
 
-def told(verdict: SessionLike) -> list[str]:
+def told(verdict: SessionVerdict) -> list[str]:
     """The verdict on each guarantee, line by line."""
     history, found = verdict.history, verdict.details
     parts = ((len(history), "operation"), (found["sessions"], "session"), (found["keys"], "key"))
@@ -40,14 +39,14 @@ def _count(number: int, word: str) -> str:
     return f"{number} {word}{'s' if number != 1 else ''}"
 
 
-def _head(verdict: SessionLike) -> str:
+def _head(verdict: SessionVerdict) -> str:
     if verdict.valid is None or not verdict.strongest:
         return verdict.words
     levels = verdict.strongest
     return f"{verdict.words}; strongest level{'s' if len(levels) > 1 else ''} kept: {', '.join(levels)}"
 
 
-def _texts(verdict: SessionLike) -> list[tuple[GuaranteeLike, str]]:
+def _texts(verdict: SessionVerdict) -> list[tuple[Guarantee, str]]:
     """Each guarantee with its earliest violation, which is told once."""
     first: dict[str, str] = {}
     texts = []
@@ -58,7 +57,7 @@ def _texts(verdict: SessionLike) -> list[tuple[GuaranteeLike, str]]:
     return texts
 
 
-def _answer(one: GuaranteeLike) -> str:
+def _answer(one: Guarantee) -> str:
     if one.valid is None:
         return "not checked (no operation concerned)"
     if one.valid:
@@ -66,7 +65,7 @@ def _answer(one: GuaranteeLike) -> str:
     return f"BROKEN by {one.violations} of {one.judged} operations concerned"
 
 
-def _remarks(verdict: SessionLike) -> list[str]:
+def _remarks(verdict: SessionVerdict) -> list[str]:
     """What else one should know before believing it."""
     lines = []
     history, options = verdict.history, verdict.options
@@ -112,7 +111,7 @@ def _remarks(verdict: SessionLike) -> list[str]:
     return lines
 
 
-def session_html(verdict: SessionLike) -> str:
+def session_html(verdict: SessionVerdict) -> str:
     """A verdict in a notebook: a table of the guarantees, and the first violation."""
 
     def build(count: int) -> str:
@@ -136,7 +135,7 @@ def session_html(verdict: SessionLike) -> str:
     return fit(build, [14, 8, 4, 0])
 
 
-def session_page(verdict: SessionLike) -> str:
+def session_page(verdict: SessionVerdict) -> str:
     """A verdict as a self-contained HTML page."""
     lines = told(verdict)
     red = " class=red" if verdict.valid is False else ""

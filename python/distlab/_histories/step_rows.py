@@ -10,7 +10,7 @@ from distlab._base.checks import short
 from distlab._histories.kept_transactions import STEP_COLUMNS
 
 if TYPE_CHECKING:
-    from distlab._histories.protocols import HistoryLike
+    from distlab._histories.history import History
 
 
 STEPS = {"r": "r", "read": "r", "get": "r", "w": "w", "write": "w", "put": "w"}
@@ -25,7 +25,7 @@ def _numbered(cells: list[Any], least: int) -> list[int]:
     return [numbers.setdefault(repr(cell), len(numbers)) for cell in cells]
 
 
-def step_columns(history: HistoryLike) -> dict[str, list[Any]]:
+def step_columns(history: History) -> dict[str, list[Any]]:
     """The columns of the table. Times count from the first event."""
     if set(history.functions) != {"txn"}:
         got = short(list(history.functions))

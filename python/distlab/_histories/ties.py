@@ -18,7 +18,7 @@ from distlab._histories.operation import NEVER, OUTCOMES
 from distlab._histories.tables import COLUMNS
 
 if TYPE_CHECKING:
-    from distlab._histories.protocols import HistoryLike
+    from distlab._histories.history import History
 
 
 FIRST, BETWEEN, LAST = range(3)  # at one time: calls; a reply and the next call of one process; replies
@@ -55,7 +55,7 @@ def with_places(rows: np.ndarray) -> tuple[np.ndarray, int]:
     return placed, most
 
 
-def core_to_check(history: HistoryLike, texts: Sequence[str] = ()) -> object:
+def core_to_check(history: History, texts: Sequence[str] = ()) -> object:
     """The history as checkers get it, with these further texts. Where the order of its events says too much,
     operations that touch are concurrent, and the checkers keep the order of each process."""
     tied = history._tied and history.parts["timed"]

@@ -6,12 +6,15 @@ Each process has a lane, and further lanes if operations without an answer overl
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
 from distlab._histories.operation import Operation, describe, value_text
-from distlab._histories.protocols import TimelineLike
+
+if TYPE_CHECKING:
+    from distlab._histories.sessions import Guarantee
+    from distlab._histories.verdict import Verdict
 
 CONTEXT = 200
 
@@ -28,7 +31,7 @@ class Bar(NamedTuple):
     point: float | None
 
 
-def chosen(verdict: TimelineLike, limit: int) -> list[int]:
+def chosen(verdict: Verdict | Guarantee, limit: int) -> list[int]:
     """The operations to draw: the witness and concurrent operations if there is one, else the first ones."""
     if verdict.valid is not False:
         return list(range(min(limit, len(verdict.history))))
@@ -58,7 +61,7 @@ def points_of(verdict: Any, places: list[int]) -> dict[int, tuple[float, int]]:
 
 
 def bars(
-    verdict: TimelineLike, limit: int = CONTEXT, by: str = "order"
+    verdict: Verdict | Guarantee, limit: int = CONTEXT, by: str = "order"
 ) -> tuple[list[Bar], list[str], float]:
     """(bars, names of lanes, end of the axis), by the order of events or by the time in nanoseconds."""
     history, places = verdict.history, chosen(verdict, limit)

@@ -8,10 +8,11 @@ import numpy as np
 
 from distlab import _core
 from distlab._histories.operation import NIL, OUTCOMES, Operation, describe, time_text, value_text
-from distlab._histories.protocols import SessionLike, VerdictLike
 
 if TYPE_CHECKING:
-    from distlab._histories.protocols import HistoryLike
+    from distlab._histories.history import History
+    from distlab._histories.sessions import SessionVerdict
+    from distlab._histories.verdict import Verdict
 
 
 STATES_SHOWN, OPERATIONS_SHOWN, READS_SHOWN, ELEMENTS_SHOWN = 8, 40, 3, 6
@@ -29,7 +30,7 @@ OPTIONS = {
 }
 
 
-def why(verdict: VerdictLike) -> list[str]:
+def why(verdict: Verdict) -> list[str]:
     """Why a history is not consistent, line by line."""
     op: Any = verdict.stuck
     lines = [f"{describe(op)} fits into no valid order: {when(verdict, op)}."]
@@ -62,7 +63,7 @@ def remarks(explanation: str) -> list[str]:
     return [line.removesuffix(":") + "." if line.endswith(":") else line for line in lines]
 
 
-def limit(verdict: VerdictLike, cost: str) -> str:
+def limit(verdict: Verdict, cost: str) -> str:
     """Which limit was reached, and what to do."""
     name = LIMITS.get(verdict.reason)
     more = f"Increase {name}=" if name else "Increase it"
@@ -72,7 +73,7 @@ def limit(verdict: VerdictLike, cost: str) -> str:
     )
 
 
-def assumed(verdict: VerdictLike) -> str:
+def assumed(verdict: Verdict) -> str:
     """The options that a verdict depends on."""
     history, told = verdict.history, []
     if history.parts["independent"]:
@@ -102,7 +103,7 @@ def _looks(value: object) -> str:
     return text.removesuffix(".0")
 
 
-def _missed(verdict: VerdictLike) -> list[str]:
+def _missed(verdict: Verdict) -> list[str]:
     """A value that was read and never written, and a write that looks like it."""
     op = verdict.stuck
     many = verdict.spec in COLLECTIONS
@@ -129,7 +130,7 @@ def _missed(verdict: VerdictLike) -> list[str]:
     return [f"{line}."]
 
 
-def _long_reads(verdict: VerdictLike) -> list[str]:
+def _long_reads(verdict: Verdict) -> list[str]:
     """What matters in the reads of a set or list that are too long to be shown whole."""
     if verdict.spec not in ("set", "list_append"):
         return []
@@ -150,7 +151,7 @@ def _long_reads(verdict: VerdictLike) -> list[str]:
     return lines
 
 
-def _ties(verdict: VerdictLike) -> list[str]:
+def _ties(verdict: Verdict) -> list[str]:
     """A hint if the violation only follows from the order of events that have the same time."""
     history = verdict.history
     calls = {op.call for op in verdict.witness}
@@ -171,7 +172,7 @@ def _ties(verdict: VerdictLike) -> list[str]:
     return [text] if valid and verdict.criterion == "linearizable" else []
 
 
-def _options(verdict: VerdictLike) -> list[str]:
+def _options(verdict: Verdict) -> list[str]:
     """Options with which the history would be consistent."""
     lines = []
     op = verdict.stuck
@@ -200,14 +201,14 @@ def _options(verdict: VerdictLike) -> list[str]:
     return lines
 
 
-def _reads_nil(history: HistoryLike) -> bool:
+def _reads_nil(history: History) -> bool:
     """Whether an operation that may be a read found nil."""
     rows = history.array
     found = rows["f"][(rows["outcome"] == OUTCOMES.index("ok")) & (rows["result"]["kind"] == NIL)]
     return not {history.texts[f] for f in set(found.tolist())} <= {*WRITES, "cas"}
 
 
-def _repeated_values(verdict: VerdictLike) -> list[str]:
+def _repeated_values(verdict: Verdict) -> list[str]:
     """Why the witness of a queue or stack is long: a take may have got any of the equal values."""
     put = [(op.key, value_text(op.argument)) for op in verdict.witness if op.argument is not None]
     if verdict.spec not in ("queue", "stack") or len(set(put)) == len(put):
@@ -216,7 +217,7 @@ def _repeated_values(verdict: VerdictLike) -> list[str]:
     return [f"The witness is long because {cause}. Put in no value twice to get a short one."]
 
 
-def _witness_fails(verdict: VerdictLike, options: dict[str, Any]) -> bool:
+def _witness_fails(verdict: Verdict, options: dict[str, Any]) -> bool:
     """Whether the witness alone has no valid order with these options: then the whole history has none.
 
     The witness ends with the reply to the operation that does not fit; what was answered later is unknown.
@@ -235,7 +236,7 @@ def _witness_fails(verdict: VerdictLike, options: dict[str, Any]) -> bool:
     return _core.history_check(core, verdict.spec, **options)["valid"] is False
 
 
-def when(verdict: VerdictLike | SessionLike, op: Operation) -> str:
+def when(verdict: Verdict | SessionVerdict, op: Operation) -> str:
     """When an operation was called and answered."""
     if not verdict.history.parts["timed"]:
         ret = f"answered by event {op.ret + 1}" if op.ret is not None else "no answer"

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from distlab._base import guarantees, units
-from distlab._base.descriptors import Adapter, DescribedModel, Field, accepted, sections
+from distlab._base.descriptors import Adapter, Field, accepted, sections
 from distlab._base.vocabulary import caution, over_runs
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
 
 _KINDS = {"double": "float", "table": "dl.table(...)", "flags": "set of names", "phrase": "str"}
 
@@ -53,7 +56,7 @@ def _as_component(adapter: Adapter) -> str:
     return f"{text} It can call other services" + (f", which replace {names}." if names else ".")
 
 
-def docstring(model: DescribedModel) -> str:
+def docstring(model: Model) -> str:
     """The whole help text."""
     from textwrap import wrap as fold
 

@@ -16,7 +16,7 @@ from distlab._base.descriptors import Field, Fields
 from distlab._inputs.model import Model
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import SweepLike
+    from distlab._outputs.results import Sweep
 
 
 DTYPES = {"int": np.dtype("i8"), "double": np.dtype("f8"), "bool": np.dtype("?"), "phrase": _core.REF_DTYPE}
@@ -71,7 +71,7 @@ class WrittenModel(Model):
         }
         return {f"the digest of {name}": digest for name, digest in self.written["code"].items()} | values
 
-    def replay(self, sweep: SweepLike, point: int, rep: int, **options: Any) -> Any:
+    def replay(self, sweep: Sweep, point: int, rep: int, **options: Any) -> Any:
         """Repeat one row of a sweep of this model."""
         if self.runner is None:
             raise ValueError(NO_CODE)

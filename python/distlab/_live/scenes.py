@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from distlab._engine.show import show
 from distlab._inputs.model import Model
 from distlab._stage import design, page, script
+from distlab._stage.show import show
 from distlab._stage.source import ModelRun
 
 PLAYER = """async (host, payload) => {

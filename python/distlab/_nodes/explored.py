@@ -20,7 +20,7 @@ from distlab._nodes.sets import ORDER, Order, SortedFrozenset, SortedSet
 from distlab._nodes.stage import RESTART, START, TIMER, Stage
 
 if TYPE_CHECKING:
-    from distlab._nodes.protocols import ClusterLike
+    from distlab._nodes.cluster import Cluster
 
 CRASH = 4  # the event after those of a simulation
 OUTCOMES_MAX = 60  # of one step, as in the core
@@ -160,7 +160,7 @@ class ExploredStage(Stage):
 
     host: Recorder
 
-    def __init__(self, cluster: ClusterLike, names: Sequence[str], *, crashes: bool, timed: bool) -> None:
+    def __init__(self, cluster: Cluster, names: Sequence[str], *, crashes: bool, timed: bool) -> None:
         super().__init__(cluster, disk=SortedDisk, host=Recorder(timed))
         self.begin(names, len(cluster.nodes))
         self.params_read: set[str] = set()

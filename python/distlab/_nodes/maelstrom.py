@@ -21,7 +21,7 @@ from distlab._nodes.child import BUSY_SECONDS, Child
 from distlab._nodes.pace import ADVICE, Pace
 
 if TYPE_CHECKING:
-    from distlab._nodes.protocols import ProgramLike
+    from distlab._nodes.program import Program
 
 SETUP = "c999999"  # the client that sends `init`; its messages do not cross the simulated network
 LINE_MAX = 1 << 24
@@ -83,9 +83,7 @@ def read_line(line: bytes, me: str) -> tuple[str, dict[str, Any]]:
 class Incarnation:
     """A process of a program as the node `me`, from its start until `end`."""
 
-    def __init__(
-        self, program: ProgramLike, me: str, log: deque[str], pace: Pace, ids: Iterator[int]
-    ) -> None:
+    def __init__(self, program: Program, me: str, log: deque[str], pace: Pace, ids: Iterator[int]) -> None:
         self._ids = ids  # Maelstrom numbers all messages of a run
         self.program, self.me, self.log, self._pace, self._look = program, me, log, pace, pace.look
         self._child: Child | None = None

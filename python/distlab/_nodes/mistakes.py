@@ -14,7 +14,7 @@ from distlab._core import UnknownNameError
 from distlab._nodes.node import EVENTS, Node
 
 if TYPE_CHECKING:
-    from distlab._nodes.protocols import ClusterLike
+    from distlab._nodes.cluster import Cluster
 
 ALIKE = 0.85  # difflib's ratio of "los" and "loss" is just above it
 _ARGUMENTS = {"on_start": (), "on_restart": (), "on_message": ("message",), "on_timer": ("name",)}
@@ -126,7 +126,7 @@ def _words(code: CodeType) -> set[str]:
     return words.union(*(_words(value) for value in code.co_consts if isinstance(value, CodeType)))
 
 
-def unread(cluster: ClusterLike, names: Iterable[str]) -> list[str]:
+def unread(cluster: Cluster, names: Iterable[str]) -> list[str]:
     """The built-in parameters among these that have a condition, unless a node may read them itself."""
     conditional = [name for name in names if name in cluster.model._conditional]
     read = mentioned(node for node in cluster.nodes if isinstance(node, type)) if conditional else set()

@@ -29,8 +29,8 @@ from distlab._nodes.pace import Pace
 
 if TYPE_CHECKING:
     from distlab._core import Token
+    from distlab._nodes.cluster import Cluster
     from distlab._nodes.message import Message
-    from distlab._nodes.protocols import ClusterLike
 
 Word = str | os.PathLike[str]
 
@@ -222,7 +222,7 @@ def _looker(token: Token | None, progress: Callable[[int, int], object] | None) 
 
 @contextlib.contextmanager
 def session(
-    cluster: ClusterLike,
+    cluster: Cluster,
     token: Token | None,
     progress: Callable[[int, int], object] | None,
     played: Recording | None,

@@ -29,7 +29,8 @@ from distlab._stage.source import Request, Take, faults_text
 if TYPE_CHECKING:
     from distlab._base.aliases import Duration, JsonObject, Traced
     from distlab._core import Token
-    from distlab._nodes.protocols import Budget, ClusterLike, Keep
+    from distlab._nodes.cluster import Cluster
+    from distlab._nodes.protocols import Budget, Keep
     from distlab._stage.scene import Scene
     from distlab._traces.diagram import Diagram
 
@@ -209,7 +210,7 @@ class _Repeated:
 
 
 def run_key(
-    cluster: ClusterLike,
+    cluster: Cluster,
     key: int,
     *,
     seed: int = 1,
@@ -253,7 +254,7 @@ def run_key(
     return run
 
 
-def _disk_for(cluster: ClusterLike, chosen: bool) -> type[disk.Disk]:
+def _disk_for(cluster: Cluster, chosen: bool) -> type[disk.Disk]:
     """The fastest kind of disk that behaves correctly with the settings of this cluster."""
     fields = cluster.model.fields
     given = {name for name, value in cluster.settings.items() if value not in (None, 0)}

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from distlab._engine.unused import Point
     from distlab._inputs.design import Dim
     from distlab._inputs.written import WrittenModel
-    from distlab._nodes.protocols import ClusterLike
+    from distlab._nodes.cluster import Cluster
     from distlab._nodes.run import ClusterRun
     from distlab._outputs.job import Job
     from distlab._outputs.results import Sweep
@@ -49,7 +49,7 @@ _Result = tuple[Array, Array, int, dict[str, Array]]  # of one run: metrics, buc
 _unpacked = functools.lru_cache(maxsize=1)(lambda data, code: shipping.unpack(data, code and dict(code)))
 
 
-def keywords_of(cluster: ClusterLike) -> dict[str, Any]:
+def keywords_of(cluster: Cluster) -> dict[str, Any]:
     """All arguments of a cluster."""
     named = {"nodes": cluster.nodes, "workload": cluster.workload, "invariants": cluster.invariants or None}
     return named | cluster.options | cluster.params | cluster.settings
@@ -63,9 +63,7 @@ class Runner:
 
     errors: ClassVar[dict[str, type]] = {"NodeError": NodeError, "ProgramError": ProgramError}
 
-    def __init__(
-        self, cluster: ClusterLike, values: dict[str, dict[str, Any]], changed: bool = False
-    ) -> None:
+    def __init__(self, cluster: Cluster, values: dict[str, dict[str, Any]], changed: bool = False) -> None:
         self._code: Any = (cluster, values)
         self._packed: Any = None
         self._changed = changed  # the code is known to differ from that of the sweep
@@ -86,7 +84,7 @@ class Runner:
         return Runner, (None, {}), {"_code": None, "_packed": self._packed}
 
     @property
-    def code(self) -> tuple[ClusterLike, dict[str, dict[str, Any]]]:
+    def code(self) -> tuple[Cluster, dict[str, dict[str, Any]]]:
         """(cluster, values)."""
         return self._code or _unpacked(*self._packed)
 
@@ -95,7 +93,7 @@ class Runner:
         (cluster, mine), theirs = self.code, other.code[1]
         return Runner(cluster, {name: mine[name] | theirs[name] for name in mine})
 
-    def cluster_at(self, model: Any, row: Array, pool: Sequence[Array]) -> ClusterLike:
+    def cluster_at(self, model: Any, row: Array, pool: Sequence[Array]) -> Cluster:
         """The cluster of one point."""
         (cluster, values), keywords = self.code, {}
         for name in model.written["given"]:

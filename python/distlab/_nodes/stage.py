@@ -16,7 +16,7 @@ from distlab._nodes.message import Message, described
 from distlab._nodes.node import Node, Params, Random
 
 if TYPE_CHECKING:
-    from distlab._nodes.protocols import ClusterLike
+    from distlab._nodes.cluster import Cluster
 
 START, RESTART, MESSAGE, TIMER = range(4)
 SETUP_CLIENT = "c999998"  # sends the workload's setup, such as `topology`; replies to it go nowhere
@@ -26,7 +26,7 @@ _read_json = json.JSONDecoder().raw_decode
 class Stage:
     """The nodes of a cluster while it runs. The core calls ``begin``, ``step``, ``crash`` and ``check``."""
 
-    def __init__(self, cluster: ClusterLike, *, disk: type[Disk] = Disk, host: Any = None) -> None:
+    def __init__(self, cluster: Cluster, *, disk: type[Disk] = Disk, host: Any = None) -> None:
         self.cluster, self.disk = cluster, disk
         self.classes = [node if isinstance(node, type) else node.node_class() for node in cluster.nodes]
         self.params = Params(cluster.values() | copy.deepcopy(cluster.params), list(cluster.params))

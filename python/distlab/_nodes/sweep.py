@@ -20,7 +20,8 @@ from distlab._nodes.runner import Runner, keywords_of
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
-    from distlab._nodes.protocols import ClusterLike, Keep
+    from distlab._nodes.cluster import Cluster
+    from distlab._nodes.protocols import Keep
     from distlab._nodes.run import ClusterRun
     from distlab._outputs.results import Sweep
 
@@ -31,7 +32,7 @@ Convert = Callable[[str, object], object]
 
 
 def swept(
-    cluster: ClusterLike,
+    cluster: Cluster,
     axes: tuple[Axis, ...],
     design: object,
     given: dict[str, Any],
@@ -243,7 +244,7 @@ def _literal(value: object) -> str | None:
 
 
 def replay_saved(
-    cluster: ClusterLike,
+    cluster: Cluster,
     sweep: Sweep,
     point: int | Sequence[int] | Mapping[str, object],
     rep: int,

@@ -4,9 +4,8 @@ import os
 
 import numpy as np
 
-from distlab._base import cells, varied
 from distlab._base.checks import need, one_of, short
-from distlab._outputs import block, merged, named
+from distlab._outputs import block, cells, merged, named, varied
 
 OF_ONE_PART = ("params_sha256", "points")  # differ between parts of a sweep; xarray joins equal attributes
 

@@ -18,7 +18,7 @@ from distlab._base.checks import boolean, real, short
 from distlab._inputs.distribution import _numbers
 
 if TYPE_CHECKING:
-    from distlab._outputs.protocols import StoredSweep
+    from distlab._outputs.results import Sweep
 
 STATS = ("mean", "low", "high", "se", "n")
 AT_ONCE = 1 << 27  # bytes of columns that are merged in one call, and that a sweep remembers
@@ -27,7 +27,7 @@ FEW_COLUMNS = 8  # a table asks for no more; whoever does will probably ask for 
 
 
 def column(
-    sweep: StoredSweep, name: str, confidence: float | None, *, asked: bool = True, per_run: bool = False
+    sweep: Sweep, name: str, confidence: float | None, *, asked: bool = True, per_run: bool = False
 ) -> np.ndarray:
     """The STATS of one column, shape (*shape, 5); the caller must not change them.
 
@@ -45,7 +45,7 @@ def column(
     return _remembered(sweep, k, first, end, confidence)
 
 
-def columns(sweep: StoredSweep, confidence: float | None) -> Iterator[tuple[str, np.ndarray]]:
+def columns(sweep: Sweep, confidence: float | None) -> Iterator[tuple[str, np.ndarray]]:
     """The name and the STATS of every column. Neighbours are merged together, because they share work."""
     names = sweep.model.columns.names
     for k, name in enumerate(names):
@@ -53,7 +53,7 @@ def columns(sweep: StoredSweep, confidence: float | None) -> Iterator[tuple[str,
 
 
 def part(
-    sweep: StoredSweep, name: str | None, confidence: float | None, which: int | slice, per_run: bool = False
+    sweep: Sweep, name: str | None, confidence: float | None, which: int | slice, per_run: bool = False
 ) -> np.ndarray:
     """Some of the STATS of one column, or of all columns as a structured array."""
     if name is not None:
@@ -66,7 +66,7 @@ def part(
     return out
 
 
-def sides(sweep: StoredSweep, name: str, confidence: float) -> np.ndarray:
+def sides(sweep: Sweep, name: str, confidence: float) -> np.ndarray:
     """A column as `intervals.Side.of` reads it, shape (*shape, 4 + reps)."""
     about = sweep.model.column(name)
     influence = np.full(sweep.points * sweep.reps, np.nan)
@@ -77,7 +77,7 @@ def sides(sweep: StoredSweep, name: str, confidence: float) -> np.ndarray:
     return out.reshape(*sweep.shape, -1)
 
 
-def singles(sweep: StoredSweep, name: str) -> np.ndarray:
+def singles(sweep: Sweep, name: str) -> np.ndarray:
     """A column in each repetition, shape (*shape, reps)."""
     name = sweep.model.column(name).name
     if not dotted.is_dotted(name):
@@ -88,7 +88,7 @@ def singles(sweep: StoredSweep, name: str) -> np.ndarray:
     return rows.singles()[key].reshape(*sweep.shape, sweep.reps)
 
 
-def growing(sweep: StoredSweep, name: str, point: int, counts: Sequence[int]) -> np.ndarray:
+def growing(sweep: Sweep, name: str, point: int, counts: Sequence[int]) -> np.ndarray:
     """The STATS of a column at one point over its first n repetitions, for each n in counts."""
     varies = np.repeat(variation(sweep, name, np.s_[point : point + 1]), len(counts))
     if dotted.is_dotted(name):
@@ -104,7 +104,7 @@ def growing(sweep: StoredSweep, name: str, point: int, counts: Sequence[int]) ->
     return _core.merge(sweep.model.name, rows, sweep._buckets, index, offsets, *how)[:, 0]
 
 
-def histograms(sweep: StoredSweep, metric: str) -> tuple[Array, Array, str, Array, Array, str | None, str]:
+def histograms(sweep: Sweep, metric: str) -> tuple[Array, Array, str, Array, Array, str | None, str]:
     """Where a histogram lies: rows, cells, its name there, (index, offsets) of the points, table, model."""
     if dotted.is_dotted(metric):
         from distlab._outputs import named
@@ -126,16 +126,16 @@ def quantiles(histograms: Any, q: object, shape: tuple[int, ...]) -> Any:
     return out if out.ndim else float(out)
 
 
-def _level(sweep: StoredSweep, confidence: float | None) -> float:
+def _level(sweep: Sweep, confidence: float | None) -> float:
     return real("confidence", sweep.confidence if confidence is None else confidence, 0, 1, closed=False)
 
 
-def _most(sweep: StoredSweep) -> int:
+def _most(sweep: Sweep) -> int:
     """The number of columns in AT_ONCE."""
     return max(1, AT_ONCE // (8 * len(STATS) * sweep.points))
 
 
-def _remembered(sweep: StoredSweep, k: int, first: int, end: int, confidence: float | None) -> np.ndarray:
+def _remembered(sweep: Sweep, k: int, first: int, end: int, confidence: float | None) -> np.ndarray:
     """Column k; if it is not known, the columns first..end are merged, and the oldest ones forgotten."""
     level = _level(sweep, confidence)
     known = sweep._cache.get("merged", {})
@@ -147,7 +147,7 @@ def _remembered(sweep: StoredSweep, k: int, first: int, end: int, confidence: fl
     return known[level, k].reshape(*sweep.shape, len(STATS))
 
 
-def _variations(sweep: StoredSweep, first: int, end: int, points: slice = np.s_[:]) -> Array:
+def _variations(sweep: Sweep, first: int, end: int, points: slice = np.s_[:]) -> Array:
     """Whether the columns first..end can differ between the runs of each point."""
     rows, metrics = (np.ascontiguousarray(array[points]) for array in (sweep._rows, sweep._metrics))
     if sweep.model.written:  # the user's nodes can do anything, and the core does not know their parameters
@@ -155,7 +155,7 @@ def _variations(sweep: StoredSweep, first: int, end: int, points: slice = np.s_[
     return _core.variations(sweep.model.name, rows, sweep._pool, metrics, first, end - first)
 
 
-def variation(sweep: StoredSweep, name: str, points: slice = np.s_[:]) -> Array:
+def variation(sweep: Sweep, name: str, points: slice = np.s_[:]) -> Array:
     """The same for one column. That of a service has no rule of its own, but shares the random faults."""
     k = sweep.model.columns.names.index(sweep.model.main_column if dotted.is_dotted(name) else name)
     found = _variations(sweep, k, k + 1, points)[:, 0]
@@ -165,7 +165,7 @@ def variation(sweep: StoredSweep, name: str, points: slice = np.s_[:]) -> Array:
 
 
 def _one(
-    sweep: StoredSweep, name: str, confidence: float, per_run: bool, influence: Array | None = None
+    sweep: Sweep, name: str, confidence: float, per_run: bool, influence: Array | None = None
 ) -> np.ndarray:
     """The STATS of a column at each point. `influence` receives that of each run."""
     if dotted.is_dotted(name):
@@ -180,7 +180,7 @@ def _one(
 
 
 def _merge(
-    sweep: StoredSweep, first: int, end: int, confidence: float, per_run: bool = False,
+    sweep: Sweep, first: int, end: int, confidence: float, per_run: bool = False,
     influence: Array | None = None,
 ) -> list[np.ndarray]:  # fmt: skip
     (index, offsets), model = sweep._groups(), sweep.model.name

@@ -18,21 +18,21 @@ from distlab import _core
 from distlab._base import codes, dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, warn
-from distlab._base.descriptors import Column, DescribedModel, Field
+from distlab._base.descriptors import Column, Field
 from distlab._inputs import cells
 from distlab._inputs.model import Model, find
 from distlab._outputs import block
 from distlab._outputs.job import Job
 
 if TYPE_CHECKING:
-    from distlab._outputs.protocols import StoredSweep
+    from distlab._outputs.results import Sweep
 
 
 class Part:
     """The rows of one service in all runs, sorted by run. A run has the number point * reps + rep."""
 
     def __init__(
-        self, model: DescribedModel, output: str | None, rows: Array, buckets: Array, runs: Array,
+        self, model: Model, output: str | None, rows: Array, buckets: Array, runs: Array,
         shape: tuple[int, int],
     ) -> None:  # fmt: skip
         self.model, self.output, self.shape = model, output, shape
@@ -131,9 +131,7 @@ def _part(
     return Part(model, output, rows[mine], buckets, runs[mine], (len(keys), reps))
 
 
-def as_metrics(
-    model: DescribedModel, metrics: Iterable[Field], rows: Array, places: Array, count: int
-) -> np.ndarray:
+def as_metrics(model: Model, metrics: Iterable[Field], rows: Array, places: Array, count: int) -> np.ndarray:
     """`count` structs of a model, with some of their metrics from rows of the table `components`."""
     out = np.zeros(count, find(model.name).metrics_dtype)
     for metric in metrics:
@@ -166,7 +164,7 @@ def _usable(
     return rows, np.zeros(0, np.uint64) if own is None else own
 
 
-def of_sweep(sweep: StoredSweep, name: str) -> tuple[Part, str]:
+def of_sweep(sweep: Sweep, name: str) -> tuple[Part, str]:
     """The part that a column is about, and the name of the column in its table."""
     model, known = sweep.model, sweep._cache.setdefault("parts", {})
     if name not in known:
@@ -183,14 +181,14 @@ def of_sweep(sweep: StoredSweep, name: str) -> tuple[Part, str]:
     return known[name], dotted.result(model, name).column.name
 
 
-def _repeated_once(sweep: StoredSweep, output: str) -> tuple[Array, Array, Array]:
+def _repeated_once(sweep: Sweep, output: str) -> tuple[Array, Array, Array]:
     known: dict[str, tuple[Array, Array, Array]] = sweep._cache.setdefault("parts", {})
     if output not in known:
         known[output] = _repeated(sweep, output)
     return known[output]
 
 
-def _repeated(sweep: StoredSweep, output: str) -> tuple[Array, Array, Array]:
+def _repeated(sweep: Sweep, output: str) -> tuple[Array, Array, Array]:
     """The rows of an output table, their cells and their runs, from repeating the runs that did not fail."""
     if sweep.model.written:
         raise ValueError(f"repeat the sweep with keep={output!r} and executor='threads' to get this column")
@@ -212,7 +210,7 @@ def _repeated(sweep: StoredSweep, output: str) -> tuple[Array, Array, Array]:
     return table, again.cells.get(output, np.zeros(0, np.uint64)), np.repeat(runs, counts)
 
 
-def flat_table(sweep: StoredSweep, output: str) -> dict[str, Array]:
+def flat_table(sweep: Sweep, output: str) -> dict[str, Array]:
     """The columns of a kept table with one value in each cell, under the names that ``Run.table`` uses."""
     table, about = sweep.tables[output], sweep.model.outputs[output]
     types, out = {column.name: column.type for column in about.columns}, {}
@@ -226,7 +224,7 @@ def flat_table(sweep: StoredSweep, output: str) -> dict[str, Array]:
     return out
 
 
-def _expanded(sweep: StoredSweep, output: str, metric: str) -> dict[str, Array]:
+def _expanded(sweep: Sweep, output: str, metric: str) -> dict[str, Array]:
     """The columns of a histogram in a kept table; NaN if its cells are lost and repeated runs differ."""
     table, about = sweep.tables[output], sweep.model.outputs[output]
     names = [column.name for column in about.expanded if column.metric == metric]

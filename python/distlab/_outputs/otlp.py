@@ -21,8 +21,8 @@ from distlab._base.files import check_folder, check_path, write_bytes, write_tex
 from distlab._outputs import otlp_signals as signals
 
 if TYPE_CHECKING:
-    from distlab._base.descriptors import DescribedModel
-    from distlab._base.protocols import RunLike
+    from distlab._inputs.model import Model
+    from distlab._outputs.run import Run
 
 
 START = "2026-01-01T00:00:00Z"  # fixed, so that equal runs give equal files
@@ -53,7 +53,7 @@ SIGNALS = {
 }
 
 
-def tables_of(model: DescribedModel, signal: str) -> list[str]:
+def tables_of(model: Model, signal: str) -> list[str]:
     """The output tables that a run has to keep for a signal."""
     if "spans" in model.outputs and any(column.name == "side" for column in model.outputs["spans"].columns):
         one_of("signal", signal, ["traces"])  # a tracing pipeline stores nothing else
@@ -72,7 +72,7 @@ def check(ending: str, start: str | datetime | None) -> None:
     _zero(start, 0.0)
 
 
-def to_otlp(run: RunLike, path: str | os.PathLike[str], signal: str, start: str | datetime | None) -> str:
+def to_otlp(run: Run, path: str | os.PathLike[str], signal: str, start: str | datetime | None) -> str:
     """Write one file and return its path. See Run.to_otlp."""
     path = check_path(path)
     ending = os.path.splitext(path)[1].lower()

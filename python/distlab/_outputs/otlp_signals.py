@@ -15,13 +15,13 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import names
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
+from distlab._outputs import span_names
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
+    from distlab._outputs.run import Run
 
 
 Place = tuple[int, int]  # service (-1: the clients) and replica (-1: the service as a whole)
@@ -38,9 +38,9 @@ NO_ERRORS = ("ok", "cancelled", "unfinished")
 WARNINGS = ("fault_begins", "breaker_opens", "ejected")
 
 
-def length(run: RunLike) -> float:
+def length(run: Run) -> float:
     """The length of the run in s, rounded up to whole intervals. The series lack the last, incomplete one."""
-    if names.is_stored(run):
+    if span_names.is_stored(run):
         return float(run.tables["spans"]["end"].max(initial=0))
     return float((len(run.tables["load"]) + 1) * run.params["interval"])
 
@@ -58,9 +58,9 @@ def attributes(values: Mapping[str, object]) -> list[dict[str, Any]]:
 class Source:
     """A run with a date: its times, ids and resources."""
 
-    def __init__(self, run: RunLike, zero: int) -> None:
+    def __init__(self, run: Run, zero: int) -> None:
         self.run, self.zero, self.end = run, zero, length(run)
-        self.names = [*names.service_names(run), names.CLIENT]
+        self.names = [*span_names.service_names(run), span_names.CLIENT]
         about = run.provenance
         self.name = hashlib.sha256(f"{about['params_sha256']} {about['key']}".encode()).hexdigest()[:16]
 
@@ -87,10 +87,10 @@ def _dicts(rows: np.ndarray) -> Iterator[dict[str, Any]]:
 
 def spans(source: Source) -> Iterator[Item]:
     """A root span for each request; for each attempt a client span and, if it arrived, a server span."""
-    if names.is_stored(source.run):
+    if span_names.is_stored(source.run):
         yield from _stored_spans(source)
         return
-    rows, statuses = source.run.tables["spans"], names.choices(source.run, "spans", "status")
+    rows, statuses = source.run.tables["spans"], span_names.choices(source.run, "spans", "status")
     if not len(rows):
         warn("no request was traced, so the file has no spans: increase span_sampling")
     places: dict[int, Place] = {}
@@ -121,7 +121,7 @@ def spans(source: Source) -> Iterator[Item]:
 def _stored_spans(source: Source) -> Iterator[Item]:
     """The spans that a tracing pipeline has kept, as they arrived: a span may name a parent that is lost."""
     rows = source.run.tables["spans"]
-    statuses, sides = (names.choices(source.run, "spans", column) for column in ("status", "side"))
+    statuses, sides = (span_names.choices(source.run, "spans", column) for column in ("status", "side"))
     if not len(rows):
         warn("no span was stored, so the file has none: increase sample_rate")
     for row in _dicts(rows):
@@ -162,7 +162,7 @@ def _span(
 
 def events(source: Source) -> Iterator[Item]:
     """A log record for each row of the timeline."""
-    known = names.choices(source.run, "timeline", "event")
+    known = span_names.choices(source.run, "timeline", "event")
     for row in _dicts(source.run.tables["timeline"]):
         event, time = known[row["event"]], source.time(row["time"])
         caller = source.names[row["caller"]] if row["caller"] >= 0 or event.startswith("breaker") else None
@@ -204,7 +204,7 @@ def metrics(source: Source) -> Iterator[Item]:
 
 
 def _metric(
-    run: RunLike, table: str, column: Field, rows: np.ndarray
+    run: Run, table: str, column: Field, rows: np.ndarray
 ) -> tuple[dict[str, str], str, JsonObject, Iterator[JsonObject | None]]:
     """Unit and description of a column, its kind of metric, the members of that kind, and its values."""
     values, cumulative = rows[column.name], {"aggregationTemporality": CUMULATIVE}
@@ -222,7 +222,7 @@ def _metric(
     return head, "gauge", {}, ({"asDouble": float(v)} if math.isfinite(v) else None for v in values.tolist())
 
 
-def _histograms(run: RunLike, table: str, column: str, rows: np.ndarray) -> Iterator[dict[str, Any]]:
+def _histograms(run: Run, table: str, column: str, rows: np.ndarray) -> Iterator[dict[str, Any]]:
     """All values up to each row. Bucket i holds those above 2^(i / 2^SCALE) s, up to the next limit.
 
     Each bucket of the simulation is counted at its middle, which is within 0.4 % of its values.

@@ -13,9 +13,9 @@ from distlab._inputs import params as _params
 from distlab._outputs import unsettled
 
 if TYPE_CHECKING:
-    from distlab._outputs.protocols import StoredSweep
+    from distlab._outputs.results import Sweep
 
-Whole = TypeVar("Whole", bound="StoredSweep")
+Whole = TypeVar("Whole", bound="Sweep")
 OF_THE_WHOLE = "Before this part was selected: "  # a run's report names only the first point that it concerns
 
 
@@ -92,14 +92,14 @@ def listed(sweep: Whole, points: Sequence[int]) -> Whole:
     return part
 
 
-def _places(sweep: StoredSweep, flat: np.ndarray) -> np.ndarray:
+def _places(sweep: Sweep, flat: np.ndarray) -> np.ndarray:
     """For each point of the sweep, its position among these points, or -1."""
     place = np.full(sweep.points, -1)
     place[flat] = np.arange(flat.size)
     return place
 
 
-def _rows(sweep: StoredSweep, flat: np.ndarray, place: np.ndarray) -> dict[str, Any]:
+def _rows(sweep: Sweep, flat: np.ndarray, place: np.ndarray) -> dict[str, Any]:
     """What a sweep has for each row, of these points."""
     return {
         "rows": np.ascontiguousarray(sweep._rows[flat]),

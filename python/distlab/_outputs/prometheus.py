@@ -14,7 +14,7 @@ from distlab._base.descriptors import Column
 from distlab._base.files import write_text
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
+    from distlab._outputs.run import Run
 
 
 Labels = dict[str, str]
@@ -28,9 +28,7 @@ SECONDS = [float(f"{digits}e{power}") for power in range(-6, 5) for digits in (1
 NUMBERS = [0.0, *(float(f"{digits}e{power}") for power in range(10) for digits in (1, 2, 5))]
 
 
-def to_prometheus(
-    run: RunLike, path: str | os.PathLike[str] | None, labels: Mapping[str, object] | None
-) -> str:
+def to_prometheus(run: Run, path: str | os.PathLike[str] | None, labels: Mapping[str, object] | None) -> str:
     """The text, which is also written to `path` if there is one; see Run.to_prometheus."""
     common = {"model": run.model.name} | _checked(labels)
     text = "".join([*_metrics(run, common), *_tables(run, common)])
@@ -81,7 +79,7 @@ def _name(prefix: str, name: str, unit: str | None) -> str:
     return RESERVED.sub(r"\g<0>s", full)
 
 
-def _metrics(run: RunLike, labels: Labels) -> Iterator[str]:
+def _metrics(run: Run, labels: Labels) -> Iterator[str]:
     histograms = {column.metric for column in run.model.columns if column.part == "quantile"}
     for column in run.model.columns:
         value = run[column.name]
@@ -98,7 +96,7 @@ def _metrics(run: RunLike, labels: Labels) -> Iterator[str]:
             yield _sample(name, labels, value)
 
 
-def _histogram(run: RunLike, mean: Column, labels: Labels) -> Iterator[str]:
+def _histogram(run: Run, mean: Column, labels: Labels) -> Iterator[str]:
     """A value less than 1 % above a bound may count as below it: that is the resolution of the run."""
     name = _name("distlab", mean.metric, mean.unit)
     edges, counts = run.histogram(mean.metric)
@@ -111,7 +109,7 @@ def _histogram(run: RunLike, mean: Column, labels: Labels) -> Iterator[str]:
     yield _sample(f"{name}_count", labels, below[-1])
 
 
-def _tables(run: RunLike, labels: Labels) -> Iterator[str]:
+def _tables(run: Run, labels: Labels) -> Iterator[str]:
     """Kept tables with one row for each service, node or the like; its name or number becomes a label."""
     for table in run.tables:
         about = run.model.outputs[table]

@@ -243,7 +243,7 @@ class Sweep(Stored):
 
     def why_no_limit(self, column: str) -> np.ndarray:
         """Why a column has no upper limit: sentences in the shape ``shape``, empty where it has one."""
-        from distlab._base.limits import why_no_limit
+        from distlab._outputs.limits import why_no_limit
 
         return why_no_limit(self, column)
 
@@ -343,19 +343,9 @@ class Sweep(Stored):
         by : str, optional
             The column that ranks the repetitions; by default the main one.
         """
-        from distlab._stage.opening import chosen_repetition
+        from distlab._stage.opening import of_sweep
 
-        p = grid.find_point(self.dims, self.coords, self.shape, point)
-        name = self.model.column(self.main_column if by is None else by).name
-        if name not in self.array.dtype.names:
-            raise ValueError(f"by must be a column of the whole model, not {name}")
-        errors = [text for where, _, _, text in self._failed if where == p]
-        if len(errors) == self.reps:
-            raise ValueError(f"every run of this point has failed: {errors[0]}")
-        rep, remark = chosen_repetition(self.array[name].reshape(-1, self.reps)[p], name, run)
-        scene = self.replay(p, rep).show(window)
-        scene._remark = remark
-        return scene
+        return of_sweep(self, grid.find_point(self.dims, self.coords, self.shape, point), run, by, window)
 
     def sel(self, **coords):
         """Select a part of the sweep by its coordinates.

@@ -252,7 +252,7 @@ class Run(OneRow):
 
         Raises ValueError if the run was made without ``keep="history"`` or the model has no clients.
         """
-        from distlab._histories.simulated import of_run
+        from distlab._outputs.history import of_run
 
         return of_run(self)
 
@@ -280,6 +280,7 @@ class Run(OneRow):
             return self
         again, without = self.replay(keep=names), self.origin.metrics if self.origin else ()
         from distlab._outputs import bits
+
         then, now = (bits.row_bits(r.model, r._metrics, r._buckets, 0, without) for r in (self, again))
         for name in bits.differing(then, now)[:1]:
             warn(f"the repeated run differs from the saved one: {bits.sentence(name, then, now)}")

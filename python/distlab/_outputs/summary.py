@@ -7,14 +7,14 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import cells, limits, omitted, units, varied
+from distlab._base import omitted, units
 from distlab._base.checks import short, text_table
 from distlab._inputs.recipe import maybe
-from distlab._pages.results import shown_columns
-from distlab._plots.harm import default_column
+from distlab._outputs import cells, limits, varied
+from distlab._outputs.main_columns import default_column, shown_columns
 
 if TYPE_CHECKING:
-    from distlab._outputs.protocols import StoredSweep
+    from distlab._outputs.results import Sweep
 
 ROWS_MAX = 16
 COLUMNS_MAX = 4
@@ -24,7 +24,7 @@ CELL_MAX = 30  # characters of a coordinate
 WIDTH = 100
 
 
-def table(sweep: StoredSweep) -> str:
+def table(sweep: Sweep) -> str:
     """The headline metric and a few others at all points, or at some if there are many."""
     spots = np.linspace(0, sweep.points - 1, min(sweep.points, ROWS_MAX)).round().astype(int).tolist()
     if varied.sample_text(sweep):  # evenly spaced points of a Sobol sequence resemble each other
@@ -51,7 +51,7 @@ def table(sweep: StoredSweep) -> str:
     return "\n".join([repr(sweep)[1:].removesuffix(">"), rows, "; ".join(notes), *more, *sweep.remarks])
 
 
-def _inputs(sweep: StoredSweep, spots: list[int]) -> tuple[list[list[str]], list[str]]:
+def _inputs(sweep: Sweep, spots: list[int]) -> tuple[list[list[str]], list[str]]:
     """A heading and a text for each point, of each dimension and of the parameters of a design that have
     room; and the names of its other parameters."""
     points = [sweep.point(p) for p in spots]
@@ -69,7 +69,7 @@ def _inputs(sweep: StoredSweep, spots: list[int]) -> tuple[list[list[str]], list
     return columns[:count], list(texts)[count:]
 
 
-def summary(sweep: StoredSweep) -> str:
+def summary(sweep: Sweep) -> str:
     """A short description, with the main column at the first, middle and last point."""
     names = [sweep.main_column]
     lines = [repr(sweep)[1:-1]]

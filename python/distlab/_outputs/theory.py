@@ -13,7 +13,7 @@ from distlab._base.aliases import Records
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
-    from distlab._outputs.protocols import StoredSweep
+    from distlab._outputs.results import Sweep
 
 NO_REASON = "does not hold for these parameters"  # a model need not say why
 NO_COLUMN = "The model has no closed form for this column."
@@ -48,7 +48,7 @@ def _listed(names: list[str]) -> str:
     return " and ".join(filter(None, [", ".join(names[:-1]), names[-1]]))
 
 
-def of_sweep(sweep: StoredSweep, name: str) -> NDArray[np.object_]:
+def of_sweep(sweep: Sweep, name: str) -> NDArray[np.object_]:
     """The sentence of a column for each point of a sweep."""
     model = sweep.model
     out = np.full(sweep.points, sentence(model, {}, name), object)

@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
+from typing import TYPE_CHECKING
 
 from distlab._base import guarantees, units
-from distlab._base.descriptors import DescribedModel, Field, sections
+from distlab._base.descriptors import Field, sections
 from distlab._base.vocabulary import caution, over_runs
 from distlab._markup.markup import Number, block, code, escape, fit, prose, quiet, statement, table, unit_note
 
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
 
-def models_html(models: Iterable[DescribedModel]) -> str:
+
+def models_html(models: Iterable[Model]) -> str:
     """The catalogue: name, title, and number of parameters and metrics of each model."""
     models = list(models)
 
@@ -58,7 +62,7 @@ def _range(field: Field) -> str:
     return f"mean {text}" if kind == "distribution" else text
 
 
-def model_html(model: DescribedModel) -> str:
+def model_html(model: Model) -> str:
     """A model: description, parameters with unit, default and range, metrics, output tables, bugs and source.
 
     The parameters that matter most come first, and keep their descriptions. If the whole is too long, the
@@ -123,7 +127,7 @@ def _group(heading: str, fields: list[Field], conditions: bool, most: int | None
     return f"<p><i>{escape(heading or 'parameters')}</i>: {'; '.join(parts)}{rest}</p>"
 
 
-def _metrics(model: DescribedModel, docs: int) -> str:
+def _metrics(model: Model, docs: int) -> str:
     if not docs:
         names = ", ".join(code(m.name) for m in list(model.metrics)[:40])
         notes = (f"{code(m.name)}:{text}" for m in model.metrics if (text := caution("metric", m.name)))
@@ -148,7 +152,7 @@ def _known(metric: str, closed: set[str]) -> bool:
     return any(c == metric or c.startswith(metric + "_") for c in closed)
 
 
-def _extras(model: DescribedModel, docs: int) -> str:
+def _extras(model: Model, docs: int) -> str:
     """Output tables and planted bugs, one line each, and the guarantees."""
     text = ""
     for word, rows in (("keep", model.outputs), ("bug", model.bugs)):

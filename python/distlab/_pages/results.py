@@ -11,20 +11,24 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import cells, codes, limits, omitted, units, varied
+from distlab._base import omitted, units
 from distlab._base.descriptors import Field
-from distlab._base.protocols import DistributionLike, SourceLike
 from distlab._markup import markup
 from distlab._markup.markup import escape
+from distlab._outputs import cells, limits, varied
+from distlab._outputs.main_columns import shown_columns
 from distlab._pages.spark import curve, lines
 
 if TYPE_CHECKING:
-    from distlab._base.descriptors import DescribedModel
-    from distlab._base.protocols import ComparisonLike, RunLike, SweepLike
+    from distlab._inputs.distribution import Distribution
+    from distlab._inputs.model import Model
+    from distlab._inputs.source import Source
+    from distlab._outputs.compare import Comparison
+    from distlab._outputs.results import Sweep
+    from distlab._outputs.run import Run
 
 
 ROWS_SHOWN = 8
-COLUMNS_SHOWN = 4
 SPARK_LINES = 6
 SETTINGS_SHOWN = 6  # of a design, in the table
 RANGES_SHOWN = 24
@@ -32,7 +36,7 @@ REASONS_SHOWN = 2
 PARTS = ("mean", "p50", "p90", "p95", "p99", "p999", "max")
 
 
-def _changed(result: RunLike | SweepLike) -> str:
+def _changed(result: Run | Sweep) -> str:
     """The parameters that differ from their defaults, and the remarks about a result of another version."""
     given = result.changed
     parts = [
@@ -46,7 +50,7 @@ def _changed(result: RunLike | SweepLike) -> str:
     return "<br>".join([text, *map(escape, getattr(result, "remarks", ()))])
 
 
-def _histograms(model: DescribedModel, values: Mapping[str, float], theory: Mapping[str, float]) -> str:
+def _histograms(model: Model, values: Mapping[str, float], theory: Mapping[str, float]) -> str:
     """One row for each histogram: its mean, quantiles and maximum; closed forms below."""
     rows = []
     for metric in model.metrics:
@@ -75,7 +79,7 @@ def _optional(value: float) -> str:
     return "" if math.isnan(value) else units.number(value)
 
 
-def run_html(run: RunLike) -> str:
+def run_html(run: Run) -> str:
     """A run: its parameters, its metrics with units, and closed forms."""
     model, values, theory = run.model, dict(run.metrics), dict(run.theory or {})
     closed = any(math.isfinite(v) for v in theory.values())
@@ -124,7 +128,7 @@ def run_html(run: RunLike) -> str:
     return markup.fit(build, [200, 80, 40, 0, -1])
 
 
-def _dim_line(sweep: SweepLike, dim: str) -> str:
+def _dim_line(sweep: Sweep, dim: str) -> str:
     values = list(sweep.coords[dim])
     field = _field(sweep, dim)
     shown = values if len(values) <= 6 else [*values[:3], "…", *values[-2:]]
@@ -136,7 +140,7 @@ def _dim_line(sweep: SweepLike, dim: str) -> str:
     return f"{markup.code(dim)}{markup.unit_note(field)}: {count}, {text}"
 
 
-def _design_line(sweep: SweepLike) -> str:
+def _design_line(sweep: Sweep) -> str:
     """The settings of a design, each with its range or its choices."""
     names, parts = varied.of_design(sweep), []
     for name in names[:RANGES_SHOWN]:
@@ -147,42 +151,14 @@ def _design_line(sweep: SweepLike) -> str:
     return f"{varied.sample_text(sweep) or 'Design'}: {'; '.join(parts)}"
 
 
-def _field(sweep: SweepLike, dim: str) -> Field:
+def _field(sweep: Sweep, dim: str) -> Field:
     try:
         return sweep.field(dim)
     except (KeyError, ValueError):
         return Field(name=dim)
 
 
-def main_columns(model: DescribedModel, limit: int | None = COLUMNS_SHOWN) -> list[str]:
-    """The column of the model's example, then its metrics in order; of histograms only the first one, and of
-    a verdict only its code."""
-    names, histograms = [model.headline[1]], 0
-    for metric in model.metrics:
-        if metric.type == "histogram":
-            histograms += 1
-            names += [f"{metric.name}_mean", f"{metric.name}_p99"] if histograms == 1 else []
-        elif codes.VERDICTS.get(metric.name) not in model.metrics.names:
-            names.append(metric.name)
-    return list(dict.fromkeys(names))[:limit]
-
-
-def shown_columns(sweep: SweepLike, limit: int = COLUMNS_SHOWN) -> list[str]:
-    """The main columns that have a value at some point; a verdict as the column that is 1 for yes."""
-    columns, found = map(sweep.column, main_columns(sweep.model, None)), []
-    every = list(dict.fromkeys((codes.is_repeated(c) and c.instead) or c.name for c in columns))
-    first = sweep._at([0]) if sweep.points > cells.MANY_POINTS else sweep  # which mostly tells
-    for name in every:
-        recorded = sweep.column(name).name not in sweep.unrecorded
-        has_values = (not np.isnan(part.mean(name)).all() for part in (first, sweep))
-        if recorded and (sweep.column(name).choices or any(has_values)):
-            found.append(name)
-        if len(found) == limit:
-            break
-    return found or every[:limit]
-
-
-def sweep_html(sweep: SweepLike) -> str:
+def sweep_html(sweep: Sweep) -> str:
     """A sweep: its dimensions, a small plot of the main column, and the main columns at the first points."""
     model, names = sweep.model, shown_columns(sweep)
     columns = [sweep.column(n) for n in names]
@@ -228,7 +204,7 @@ def sweep_html(sweep: SweepLike) -> str:
     return markup.fit(build, [ROWS_SHOWN, 5, 3, 1, 0])
 
 
-def _spark(sweep: SweepLike, name: str) -> str:
+def _spark(sweep: Sweep, name: str) -> str:
     """The first column along the longest dimension, with at most six lines for the other dimensions."""
     if not sweep.dims or max(sweep.shape) < 3 or sweep.column(name).choices:
         return ""
@@ -241,7 +217,7 @@ def _spark(sweep: SweepLike, name: str) -> str:
     return lines(values[:SPARK_LINES] * scale, text)
 
 
-def distribution_html(distribution: DistributionLike) -> str:
+def distribution_html(distribution: Distribution) -> str:
     """A distribution: its text, mean, quantiles, and cumulative distribution function."""
     unit = distribution.unit
     median = float(distribution.quantile(0.5))
@@ -267,7 +243,7 @@ def distribution_html(distribution: DistributionLike) -> str:
     )
 
 
-def source_html(source: SourceLike) -> str:
+def source_html(source: Source) -> str:
     """The source of a measured distribution, shown below its table."""
     word = "<b>Tail:</b> " if source.serious else "Tail: "
     told = [f"{escape(source.reader)} · {escape(source.origin, 200)} · {source.values}"]
@@ -281,7 +257,7 @@ def _display(unit: str | None, size: float) -> str | None:
     return "s" if size >= 1 else "ms" if size >= 1e-3 else "us"
 
 
-def compare_html(comparison: ComparisonLike) -> str:
+def compare_html(comparison: Comparison) -> str:
     """A comparison: each difference with its interval and ratio, and whether the interval excludes 0."""
     about = comparison.column(comparison.main_column)
     every = comparison.table(about.name)

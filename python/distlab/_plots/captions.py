@@ -12,7 +12,7 @@ from distlab._base import units
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Field
-    from distlab._base.protocols import SweepLike
+    from distlab._outputs.results import Sweep
 
 FAULTS_MAX = 2  # that are described one by one
 PLANS_MAX = 12  # on an axis; more keep their numbers
@@ -28,7 +28,7 @@ def setting(name: str, value: Any, field: Field) -> str:
     return f"{units.words(name)} {units.value_text(value, field)}"
 
 
-def coordinates(sweep: SweepLike, dim: str, field: Field) -> list[Any]:
+def coordinates(sweep: Sweep, dim: str, field: Field) -> list[Any]:
     """The values along a dimension. Fault plans without a label are described, if that tells them apart."""
     values = list(sweep.coords[dim])
     if not _is_plan(field) or len(values) > PLANS_MAX or len(set(values)) < len(values):

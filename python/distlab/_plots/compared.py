@@ -14,11 +14,13 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 from numpy.typing import ArrayLike
 
-from distlab._base import labels, limits, style, units
+from distlab._base import labels, style, units
 from distlab._base.aliases import Axes, FloatArray
 from distlab._base.checks import warn
 from distlab._base.descriptors import Column, Field
-from distlab._base.protocols import GuessLike, ResultLike, SweepLike
+from distlab._outputs import limits
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
 from distlab._plots import bands
 from distlab._plots import real as _real
 from distlab._plots.marks import Faults, mark_faults
@@ -28,6 +30,7 @@ if TYPE_CHECKING:
     from matplotlib.typing import ColorType
 
     from distlab._base.style import Picture
+    from distlab.lesson._predict import Guess
 
 
 LOG_SPREAD = 100.0  # largest over smallest value that asks for a logarithmic axis
@@ -37,9 +40,9 @@ MARKED = 60  # up to here each point of a line has a marker
 
 
 Change = Callable[[FloatArray], ArrayLike]  # converts the values of a column
-Line = SweepLike | Sequence[object]  # a sweep, (sweep, column[, Change]) or (x, y[, half width])
+Line = Sweep | Sequence[object]  # a sweep, (sweep, column[, Change]) or (x, y[, half width])
 Lines = Line | Mapping[Any, object]  # or a Line by name; a dict of mixed forms is inferred as one of objects
-Histograms = ResultLike | Sequence[object] | Mapping[Any, object]
+Histograms = Run | Sweep | Sequence[object] | Mapping[Any, object]
 
 
 class Series(NamedTuple):
@@ -75,7 +78,7 @@ def _own(name: str, parts: tuple[ArrayLike, ...]) -> Series:
     return Series(name, x, y, np.where(no_hit, 0.0, y - below), y + above, None, plan, no_hit)
 
 
-def _split(value: object) -> tuple[SweepLike, str | None, Change | None]:
+def _split(value: object) -> tuple[Sweep, str | None, Change | None]:
     parts: tuple[Any, ...] = tuple(value) if isinstance(value, (tuple, list)) else (value,)
     if not 1 <= len(parts) <= 3 or not hasattr(parts[0], "stats"):
         raise TypeError(f"expected a sweep, (sweep, column) or (sweep, column, function), got {value!r:.60}")
@@ -91,12 +94,12 @@ def _changed(values: np.ndarray, change: Change | None, scale: float) -> np.ndar
         return np.asarray(change(values / scale), float) * scale
 
 
-def remark_of(sweep: SweepLike, column: Column) -> str:
+def remark_of(sweep: Sweep, column: Column) -> str:
     """What a plot without a footnote says of a maximum or minimum."""
     return limits.extreme_words(column, sweep.reps) if limits.is_extreme(sweep, column) else ""
 
 
-def _point(name: str, sweep: SweepLike, column: str | None, change: Change | None) -> Series:
+def _point(name: str, sweep: Sweep, column: str | None, change: Change | None) -> Series:
     """A sweep of a single point."""
     field = sweep.column(column or sweep.model.main_column)
     (*parts, agree), scale = np.atleast_1d(*drawn_stats(sweep, field)), units.field_factor(field)
@@ -215,7 +218,7 @@ def lines(
     y: str | None = None,
     along: str | None = None,
     logy: bool | None = None,
-    guess: GuessLike | None = None,
+    guess: Guess | None = None,
     at: float | None = None,
     logx: bool | None = None,
     faults: Faults | None = None,
@@ -288,7 +291,7 @@ def runs(
     y: str | None = None,
     relative: bool = False,
     shown: int = 100,
-    guess: GuessLike | None = None,
+    guess: Guess | None = None,
     at: float | None = None,
 ) -> None:
     """Every repetition as a dot, with one standard deviation around the mean.
@@ -339,7 +342,7 @@ def bars(
     data: Lines,
     x: str | None = None,
     y: str | None = None,
-    guess: GuessLike | None = None,
+    guess: Guess | None = None,
     at: float | None = None,
 ) -> None:
     """One bar for each name, or for each value of a sweep's dim, with its interval."""
@@ -372,7 +375,7 @@ def _folded(text: str, count: int) -> str:
 
 def heat(
     ax: Axes,
-    sweep: SweepLike,
+    sweep: Sweep,
     column: str | None = None,
     x: str | None = None,
     note: str | None = None,
@@ -408,7 +411,7 @@ def distribution(
     data: Histograms,
     x: str | None = None,
     tail: bool = False,
-    guess: GuessLike | None = None,
+    guess: Guess | None = None,
     at: float | None = None,
 ) -> None:
     """Shares of all values at most (or, with `tail`, above) each value: one line for each result.

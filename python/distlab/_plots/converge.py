@@ -7,23 +7,24 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import cells, codes, limits, style, units
+from distlab._base import codes, style, units
 from distlab._base.aliases import Axes
 from distlab._base.grid import find_point
 from distlab._base.intervals import Interval
+from distlab._outputs import cells, limits
 from distlab._plots import bands
 from distlab._plots.plan import dim_field
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import SweepLike
     from distlab._base.style import Picture
+    from distlab._outputs.results import Sweep
 
 
 CONVERGENCE_POINTS = 120
 
 
 def plot_convergence(
-    sweep: SweepLike, column: str | None = None, point: object = None, ax: Axes | None = None
+    sweep: Sweep, column: str | None = None, point: object = None, ax: Axes | None = None
 ) -> Picture | Axes:
     """Plot the estimate of a column and its interval against the number of repetitions.
 
@@ -79,7 +80,7 @@ def plot_convergence(
     )
 
 
-def _point(sweep: SweepLike, name: str, point: object) -> int:
+def _point(sweep: Sweep, name: str, point: object) -> int:
     """The flat index of the wanted point, or of the one with the widest relative interval."""
     if point is not None:
         return find_point(sweep.dims, sweep.coords, sweep.shape, point)

@@ -11,24 +11,24 @@ import numpy as np
 
 from distlab._base import style, units, verbatim
 from distlab._base.aliases import Axes
-from distlab._base.names import choices
+from distlab._outputs.span_names import choices
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
+    from distlab._outputs.run import Run
 
 
 WASTED, SLOW_HOST = "#B0B0B0", "#F6E3E0"
 OUTLINED_MAX = 600  # with more bars than this, their outlines would hide them
 
 
-def rows_of(run: RunLike) -> np.ndarray:
+def rows_of(run: Run) -> np.ndarray:
     """The attempts of a run."""
     if "gantt" not in run.tables:
         raise ValueError('this picture needs a run that was made with keep="gantt"')
     return np.asarray(run.tables["gantt"])
 
 
-def kinds_of(run: RunLike, stages: list[str] | None) -> dict[str, tuple[np.ndarray, str]]:
+def kinds_of(run: Run, stages: list[str] | None) -> dict[str, tuple[np.ndarray, str]]:
     """For each entry of the legend: which attempts it stands for, and their colour."""
     rows = rows_of(run)
     done = rows["outcome"] == choices(run, "gantt", "outcome").index("committed")
@@ -49,7 +49,7 @@ def kinds_of(run: RunLike, stages: list[str] | None) -> dict[str, tuple[np.ndarr
 
 
 def paint(
-    ax: Axes, run: RunLike, title: str = "", stop: float | None = None, stages: list[str] | None = None
+    ax: Axes, run: Run, title: str = "", stop: float | None = None, stages: list[str] | None = None
 ) -> None:
     """Draw the attempts up to the time `stop`; `stages` names the stages in the legend."""
     from matplotlib.collections import PolyCollection

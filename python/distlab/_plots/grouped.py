@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from distlab._base import style, units, verbatim
 from distlab._base.aliases import Axes
-from distlab._base.protocols import GuessLike
 from distlab._plots import bands, compared
 from distlab._plots.compared import Lines
+
+if TYPE_CHECKING:
+    from distlab.lesson._predict import Guess
 
 
 def paint(
@@ -19,7 +22,7 @@ def paint(
     names: Sequence[str] | None = None,
     x: str = "",
     y: str | None = None,
-    guess: GuessLike | None = None,
+    guess: Guess | None = None,
     at: float | None = None,
 ) -> None:
     """A group at each place of the series in `data`, which are evenly spaced; `names` names the groups."""

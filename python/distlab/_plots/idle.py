@@ -8,18 +8,19 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab import _core
-from distlab._base import movement, style
+from distlab._base import style
+from distlab._outputs import movement
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes
-    from distlab._base.protocols import SweepLike
+    from distlab._outputs.results import Sweep
 
 WIDTH = 72  # characters of the text in the picture
 LEAST = f"{100 * movement.NEGLIGIBLE:g} % or more"
 POINTS_MAX = 1000  # at which the condition of the parameter is tested
 
 
-def reason(sweep: SweepLike, dim: str) -> str:
+def reason(sweep: Sweep, dim: str) -> str:
     """Why no metric moves, as a sentence."""
     field = sweep.model.fields.get(dim)
     if field is not None and field.applies and not sweep._failed and sweep.points <= POINTS_MAX:
@@ -37,13 +38,13 @@ def reason(sweep: SweepLike, dim: str) -> str:
     )
 
 
-def advice(sweep: SweepLike, separator: str) -> str:
+def advice(sweep: Sweep, separator: str) -> str:
     """The model's example, to follow the reason; nothing if it has none."""
     example = sweep.model.example
     return f"{separator}This shows what the model is for:{separator}{example}" if example else ""
 
 
-def write(ax: Axes, text: str, sweep: SweepLike) -> None:
+def write(ax: Axes, text: str, sweep: Sweep) -> None:
     """Write the reason and the example above the lines."""
     low, high = ax.get_ylim()
     if ax.get_yscale() == "linear":

@@ -12,12 +12,13 @@ import numpy as np
 
 from distlab._base import labels, style
 from distlab._base.aliases import Axes
-from distlab._base.protocols import GuessLike
 from distlab._plots import compared
 from distlab._plots.compared import Lines
 
 if TYPE_CHECKING:
     from matplotlib.typing import ColorType
+
+    from distlab.lesson._predict import Guess
 
 
 ARROWS = (0.3, 0.7)  # places along a line, as shares of the range of x
@@ -49,7 +50,7 @@ def paint(
     x: str | None = None,
     y: str | None = None,
     inside: str = "",
-    guess: GuessLike | None = None,
+    guess: Guess | None = None,
     at: float | None = None,
 ) -> None:
     """Draw the lines with their directions; `inside` names the shaded area."""

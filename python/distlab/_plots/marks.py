@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from distlab._base import labels, units
 from distlab._base.aliases import Axes
+from distlab._outputs.run import Run
 
 HARM = "#c2352d"
 DRAWN_MAX = 200
@@ -21,13 +22,7 @@ class FaultSpan(NamedTuple):
     end: float
 
 
-class Faulted(Protocol):
-    """A run."""
-
-    def _fault_spans(self) -> list[FaultSpan]: ...
-
-
-Faults = Faulted | Mapping[str, float | tuple[float, float]]  # or by name, in the unit of the axis
+Faults = Run | Mapping[str, float | tuple[float, float]]  # or by name, in the unit of the axis
 
 
 def mark_faults(ax: Axes, faults: Faults) -> None:

@@ -10,13 +10,14 @@ import numpy as np
 from distlab._base import style, units
 from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
-from distlab._base.protocols import DistributionLike
 from distlab._plots import bands, captions, over_time
-from distlab._plots.marks import Faulted, mark_faults
+from distlab._plots.marks import mark_faults
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import ComparisonLike, RunLike
     from distlab._base.style import Picture
+    from distlab._inputs.distribution import Distribution
+    from distlab._outputs.compare import Comparison
+    from distlab._outputs.run import Run
 
 
 MARKED = ((0.5, "p50"), (0.9, "p90"), (0.99, "p99"))
@@ -27,12 +28,10 @@ FOREST_MAX = 60  # rows of a forest plot
 
 
 @overload
-def plot_run(run: RunLike, what: str | None = None, ax: None = None, tail: bool = False) -> Picture: ...
+def plot_run(run: Run, what: str | None = None, ax: None = None, tail: bool = False) -> Picture: ...
 @overload
-def plot_run(run: RunLike, what: str | None = None, ax: Axes = ..., tail: bool = False) -> Axes: ...
-def plot_run(
-    run: RunLike, what: str | None = None, ax: Axes | None = None, tail: bool = False
-) -> Picture | Axes:
+def plot_run(run: Run, what: str | None = None, ax: Axes = ..., tail: bool = False) -> Axes: ...
+def plot_run(run: Run, what: str | None = None, ax: Axes | None = None, tail: bool = False) -> Picture | Axes:
     """Plot a run: the distribution of a histogram metric, or a kept series over time.
 
     `what` is the name of a histogram metric or a series; a series with a key (each stage, each service) is a
@@ -66,17 +65,17 @@ def plot_run(
     )
 
 
-def _metric(run: RunLike, name: str) -> Field:
+def _metric(run: Run, name: str) -> Field:
     return next(m for m in run.model.metrics if m.name == name)
 
 
-def _run_note(run: RunLike) -> str:
+def _run_note(run: Run) -> str:
     given = list(run.changed.items())
     parts = [captions.setting(k, v, run.field(k)) for k, v in given[:5]]
     return " · ".join([run.model.name, *parts, "exact" if run.model.exact else f"one run, seed {run.seed}"])
 
 
-def _run_histogram(run: RunLike, name: str, ax: Axes | None, tail: bool) -> Picture | Axes:
+def _run_histogram(run: Run, name: str, ax: Axes | None, tail: bool) -> Picture | Axes:
     edges, counts = run.histogram(name)
     field = _metric(run, name)
     total = float(np.sum(counts))
@@ -97,7 +96,7 @@ def _run_histogram(run: RunLike, name: str, ax: Axes | None, tail: bool) -> Pict
     return style.finish(figure, ax, note, f"{run.model.name}: distribution of {word} in one run")
 
 
-def _run_series(run: RunLike, name: str, ax: Axes | None) -> Picture | Axes:
+def _run_series(run: Run, name: str, ax: Axes | None) -> Picture | Axes:
     """Plot a kept series; each value holds until the next one."""
     times, values, field = run.series_data(name)
     figure, ax = style.canvas(ax)
@@ -109,11 +108,11 @@ def _run_series(run: RunLike, name: str, ax: Axes | None) -> Picture | Axes:
     style.plain_ticks(ax.yaxis)
     if np.nanmin(values) >= 0:
         ax.set_ylim(bottom=0)
-    mark_faults(ax, cast("Faulted", run))
+    mark_faults(ax, cast("Run", run))
     return style.finish(figure, ax, _run_note(run), f"{run.model.name}: {units.words(name)} over time")
 
 
-def _run_bars(run: RunLike, ax: Axes | None) -> Picture | Axes:
+def _run_bars(run: Run, ax: Axes | None) -> Picture | Axes:
     """Bars for all columns with the unit of the main column."""
     main = run.model.column(run.main_column)
     unit, theory = (main.unit, main.display), dict(run.theory or {})
@@ -143,7 +142,7 @@ def _run_bars(run: RunLike, ax: Axes | None) -> Picture | Axes:
 
 
 def plot_distribution(
-    distribution: DistributionLike, ax: Axes | None = None, tail: bool = False
+    distribution: Distribution, ax: Axes | None = None, tail: bool = False
 ) -> Picture | Axes:
     """Plot the cumulative distribution function, with the median, p90, p99 and mean marked.
 
@@ -253,9 +252,7 @@ def _mark_quantiles(ax: Axes, marks: list[tuple[float, str, float]], tail: bool,
         )
 
 
-def plot_compare(
-    comparison: ComparisonLike, column: str | None = None, ax: Axes | None = None
-) -> Picture | Axes:
+def plot_compare(comparison: Comparison, column: str | None = None, ax: Axes | None = None) -> Picture | Axes:
     """A forest plot: each difference with its interval, and a line at 0."""
     style.require()
     about = comparison.column(column or comparison.main_column)
@@ -306,11 +303,11 @@ def plot_compare(
     return style.finish(figure, ax, note, f"{comparison.model.name}: differences over {comparison.over}")
 
 
-def _over(comparison: ComparisonLike, base: str) -> str:
+def _over(comparison: Comparison, base: str) -> str:
     return base if comparison.over == "sweep" else f"{units.words(comparison.over)} {base}"
 
 
-def _row_name(comparison: ComparisonLike, row: dict[str, Any]) -> str:
+def _row_name(comparison: Comparison, row: dict[str, Any]) -> str:
     """The variant and the other coordinates of a difference."""
     parts = []
     for dim in comparison.dims:

@@ -12,8 +12,8 @@ from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
     from distlab._base.style import Picture
+    from distlab._outputs.run import Run
 
 
 SHOWN = ("double", "int", "bool", "ratio")  # types of columns that are one number in each row
@@ -30,7 +30,7 @@ class Grid(NamedTuple):
     values: np.ndarray  # display units
 
 
-def grid_of(run: RunLike, column: str | None = None) -> Grid:
+def grid_of(run: Run, column: str | None = None) -> Grid:
     """A column of a kept series, named by itself, by its output, or as OUTPUT_COLUMN; None: the first one."""
     known, column = [], run.model._output_name(column)
     for name, rows in (run.series or {}).items():
@@ -63,7 +63,7 @@ def _grid(rows: np.ndarray, field: Field, key: Field) -> Grid:
 
 def paint(
     ax: Axes,
-    run: RunLike,
+    run: Run,
     column: str | None = None,
     title: str = "",
     names: Sequence[str] | None = None,
@@ -90,7 +90,7 @@ def paint(
     ax.figure.colorbar(image, ax=ax, label=note or units.axis_label(grid.field), pad=0.02)
 
 
-def plot(run: RunLike, column: str | None, ax: Axes | None, note: str) -> Picture | Axes:
+def plot(run: Run, column: str | None, ax: Axes | None, note: str) -> Picture | Axes:
     """The same as a picture of a run."""
     figure, ax = style.canvas(ax)
     paint(ax, run, column)

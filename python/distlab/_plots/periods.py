@@ -17,7 +17,7 @@ from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
+    from distlab._outputs.run import Run
 
 
 class Row(NamedTuple):
@@ -29,7 +29,7 @@ class Row(NamedTuple):
     end: np.ndarray  # NaN: it lasts
 
 
-def rows_of(run: RunLike) -> list[Row]:
+def rows_of(run: Run) -> list[Row]:
     """The rows of all kept tables of periods, in the order of the model's outputs."""
     out: list[Row] = []
     kept = [output.name for output in run.model.outputs if output.name in run.tables]
@@ -57,7 +57,7 @@ def _word(key: Field, value: int) -> str:
 
 def paint(
     ax: Axes,
-    run: RunLike,
+    run: Run,
     title: str = "",
     names: Sequence[str] | None = None,
     start: float = 0,

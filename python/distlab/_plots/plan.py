@@ -8,15 +8,15 @@ from typing import TYPE_CHECKING, Any, NamedTuple, overload
 
 import numpy as np
 
-from distlab._base import limits
 from distlab._base import units as _units
 from distlab._base.descriptors import Column, Field
-from distlab._base.movement import Choice
+from distlab._outputs import limits
+from distlab._outputs.main_columns import default_column
+from distlab._outputs.movement import Choice
 from distlab._plots import captions
-from distlab._plots.harm import default_column
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import SweepLike
+    from distlab._outputs.results import Sweep
 
 
 LINES_MAX = 40
@@ -75,7 +75,7 @@ def _names(items: Iterable[object]) -> str:
     return ", ".join(map(str, items))
 
 
-def dim_field(sweep: SweepLike, dim: str) -> Field:
+def dim_field(sweep: Sweep, dim: str) -> Field:
     """The description of a dimension; only its name if it is not a parameter."""
     try:
         return sweep.field(dim)
@@ -95,7 +95,7 @@ def _numeric(values: Sequence[object] | np.ndarray) -> bool:
     return all(_is_number(v) for v in values)
 
 
-def _choose(wanted: str | None, among: Sequence[str], what: str, sweep: SweepLike) -> str | None:
+def _choose(wanted: str | None, among: Sequence[str], what: str, sweep: Sweep) -> str | None:
     """Check that a dimension exists."""
     if wanted is not None and wanted not in among:
         from distlab import _core
@@ -109,7 +109,7 @@ def _choose(wanted: str | None, among: Sequence[str], what: str, sweep: SweepLik
 
 
 def make_plan(
-    sweep: SweepLike, x: str | None, y: str | Sequence[str] | None, hue: str | None, logx: bool | None
+    sweep: Sweep, x: str | None, y: str | Sequence[str] | None, hue: str | None, logx: bool | None
 ) -> Plan:
     dims = list(sweep.dims)
     size = {d: len(sweep.coords[d]) for d in dims}
@@ -164,7 +164,7 @@ def make_plan(
     )
 
 
-def in_fitting_units(sweep: SweepLike, plan: Plan) -> Plan:
+def in_fitting_units(sweep: Sweep, plan: Plan) -> Plan:
     """The plan with other display units where those of the model give very large or very small numbers."""
     means = [np.ravel(sweep.stats(c.name)["mean"]) for c in plan.columns if c.unit]
     display = _units.fitting_display(plan.columns[0], _typical(np.concatenate([[], *means])))
@@ -190,7 +190,7 @@ def _literal(value: object) -> str:
     return repr(value.item() if isinstance(value, np.generic) else value)
 
 
-def _columns(sweep: SweepLike, y: str | Sequence[str] | None) -> list[Column]:
+def _columns(sweep: Sweep, y: str | Sequence[str] | None) -> list[Column]:
     if not isinstance(y, (str, list, tuple)):
         raise TypeError(f"y must be the name of a column or a list of names, not {y!r:.60}")
     names = [y] if isinstance(y, str) else list(y)
@@ -219,7 +219,7 @@ def _log_x(field: Field, at: np.ndarray, wanted: bool | None) -> bool:
     return field.log_scale or bool(np.allclose(ratios, ratios[0], rtol=0.35))
 
 
-def drawn_stats(sweep: SweepLike, column: Column) -> tuple[np.ndarray, np.ndarray, np.ndarray, np.ndarray]:
+def drawn_stats(sweep: Sweep, column: Column) -> tuple[np.ndarray, np.ndarray, np.ndarray, np.ndarray]:
     """The value and the limits of a column (SI), and where all runs agree. A maximum has no limits."""
     stats = sweep.stats(column.name)
     mean, low, high = (np.asarray(stats[key], float) for key in ("mean", "low", "high"))
@@ -228,7 +228,7 @@ def drawn_stats(sweep: SweepLike, column: Column) -> tuple[np.ndarray, np.ndarra
     return mean, low, high, np.asarray(limits.all_agree(stats, column))
 
 
-def make_lines(sweep: SweepLike, plan: Plan, theory: bool) -> list[Line]:
+def make_lines(sweep: Sweep, plan: Plan, theory: bool) -> list[Line]:
     """All lines of the plot, in display units."""
     if max(len(plan.hues), 1) * len(plan.columns) > LINES_MAX:
         raise ValueError(

@@ -18,7 +18,7 @@ from distlab._plots.plan import Plan, dim_field
 if TYPE_CHECKING:
     from matplotlib.typing import ColorType
 
-    from distlab._base.protocols import SweepLike
+    from distlab._outputs.results import Sweep
 
 NAMED_MAX = 6  # parameters in the footnote
 
@@ -54,7 +54,7 @@ class Point(NamedTuple):
     row: Measured
 
 
-def _value(sweep: SweepLike, name: str, row: Measured) -> object:
+def _value(sweep: Sweep, name: str, row: Measured) -> object:
     """The value of a dimension or parameter in a measurement; None if it has none."""
     own = {re.sub(r"\W+", "_", key).strip("_").casefold(): value for key, value in row.setting.items()}
     field = dim_field(sweep, name)
@@ -77,12 +77,12 @@ def _same(a: object, b: object) -> bool:
     return str(a) == str(b)
 
 
-def _index(sweep: SweepLike, dim: str, row: Measured) -> int | None:
+def _index(sweep: Sweep, dim: str, row: Measured) -> int | None:
     value = _value(sweep, dim, row)
     return next((k for k, coord in enumerate(sweep.coords[dim].tolist()) if _same(coord, value)), None)
 
 
-def _point(sweep: SweepLike, plan: Plan, row: Measured) -> Point | None:
+def _point(sweep: Sweep, plan: Plan, row: Measured) -> Point | None:
     names = [column.name for column in plan.columns]
     if row.model != sweep.model.name or row.metric not in names or math.isnan(row.real):
         return None
@@ -105,7 +105,7 @@ def _point(sweep: SweepLike, plan: Plan, row: Measured) -> Point | None:
     return Point(x, hue, names.index(row.metric), other, row)
 
 
-def points(sweep: SweepLike, plan: Plan, real: Sequence[Measured]) -> list[Point]:
+def points(sweep: Sweep, plan: Plan, real: Sequence[Measured]) -> list[Point]:
     """The measurements that belong to this plot: of those with a place, the nearest to its parameters."""
     if not isinstance(real, Sequence) or not all(hasattr(row, "interval") for row in real):
         raise TypeError(f'real must be measurements such as dl.measurements("etcd"), not {short(real)}')

@@ -13,7 +13,7 @@ from distlab._base import style, verbatim
 from distlab._base.aliases import Axes
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
+    from distlab._outputs.run import Run
 
 
 RINGS = ("ring", "bounded", "chosen", "slots")
@@ -24,7 +24,7 @@ GREYS = ("#C8C8C8", "#E2E2E2")
 BEFORE, AFTER, MOVED = (0.62, 0.8), (0.84, 1.02), (1.06, 1.11)  # inner and outer radius
 
 
-def arcs_of(run: RunLike, after: bool) -> tuple[np.ndarray, np.ndarray]:
+def arcs_of(run: Run, after: bool) -> tuple[np.ndarray, np.ndarray]:
     """(where each arc ends, its node), in the order of the ring."""
     if "points" not in run.tables or "nodes" not in run.tables:
         raise ValueError('this picture needs a run that was made with keep=["points", "nodes"]')
@@ -37,7 +37,7 @@ def arcs_of(run: RunLike, after: bool) -> tuple[np.ndarray, np.ndarray]:
     return points["position"], points["node"]
 
 
-def moved_of(run: RunLike) -> tuple[np.ndarray, np.ndarray]:
+def moved_of(run: Run) -> tuple[np.ndarray, np.ndarray]:
     """(where each piece of the ring ends, whether it changes its node)."""
     rings = [arcs_of(run, after) for after in (False, True)]
     ends = np.union1d(rings[0][0], rings[1][0])
@@ -45,7 +45,7 @@ def moved_of(run: RunLike) -> tuple[np.ndarray, np.ndarray]:
     return ends, old != new
 
 
-def paint(ax: Axes, run: RunLike, title: str = "") -> None:
+def paint(ax: Axes, run: Run, title: str = "") -> None:
     """Draw the ring of a run made with `keep=["points", "nodes"]`."""
     from matplotlib.patches import Patch
 

@@ -12,12 +12,13 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import limits, omitted, style, units, varied, verbatim
+from distlab._base import omitted, style, units, verbatim
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Column
-from distlab._base.varied import Setting
-from distlab._pages.results import shown_columns
+from distlab._outputs import limits, varied
+from distlab._outputs.main_columns import shown_columns
+from distlab._outputs.varied import Setting
 from distlab._plots import captions
 from distlab._plots.plan import _columns, dim_field
 from distlab._plots.setting_axis import SettingAxis, bins, drawn, strength, upright_inches
@@ -25,8 +26,8 @@ from distlab._plots.setting_axis import SettingAxis, bins, drawn, strength, upri
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
-    from distlab._base.protocols import SweepLike
     from distlab._base.style import Picture
+    from distlab._outputs.results import Sweep
 
 PANELS_MAX = 24
 LOG_SPREAD = 30.0  # above this ratio of largest to smallest value, the vertical axis is logarithmic
@@ -51,14 +52,14 @@ class Marks(NamedTuple):
     look: dict[str, Any]
 
 
-def is_meant(sweep: SweepLike, x: str | None) -> bool:
+def is_meant(sweep: Sweep, x: str | None) -> bool:
     """Whether this is the plot: of a sample unless x is the number of the point, or of a design's setting."""
     design = varied.of_design(sweep)
     return x != varied.POINT if varied.sample_text(sweep) else x in design and x not in sweep.dims
 
 
 def plot(
-    sweep: SweepLike, x: str | None, y: str | Sequence[str] | None, hue: str | None, ax: Axes | None,
+    sweep: Sweep, x: str | None, y: str | Sequence[str] | None, hue: str | None, ax: Axes | None,
     logx: bool | None, logy: bool | None,
 ) -> Picture | Axes:  # fmt: skip
     """The arguments are those of `plot_sweep`. The caller's axes get the setting with the largest effect."""
@@ -102,13 +103,13 @@ def plot(
     return done
 
 
-def _default_column(sweep: SweepLike) -> str:
+def _default_column(sweep: Sweep) -> str:
     """The first of the main columns that is not the same everywhere."""
     names = shown_columns(sweep)
     return next((name for name in names if len(np.unique(sweep.mean(name))) > 1), names[0])
 
 
-def _clouds(sweep: SweepLike, columns: Sequence[Column], hue: str | None) -> list[Cloud]:
+def _clouds(sweep: Sweep, columns: Sequence[Column], hue: str | None) -> list[Cloud]:
     values = [sweep.mean(column.name).reshape(-1) * units.field_factor(column) for column in columns]
     ran = ~np.asarray(sweep._mask.all(axis=1))
     groups = {"": ran}
@@ -156,7 +157,7 @@ def _panels(ax: Axes | None, count: int) -> tuple[Figure | None, list[Axes], int
     return figure, panels, across
 
 
-def _marks(sweep: SweepLike, column: Column, clouds: list[Cloud]) -> list[Marks]:
+def _marks(sweep: Sweep, column: Column, clouds: list[Cloud]) -> list[Marks]:
     """The points at the upper edge, and last those whose latency leaves requests out."""
     values, refused = np.array([cloud.values for cloud in clouds]), sweep._mask.all(axis=1)
     lossy, rule = np.zeros(sweep.points, bool), omitted.left_out(sweep.model, column.name)
@@ -249,7 +250,7 @@ def _label(figure: Figure | None, panels: list[Axes], label: str, hue: str | Non
         figure.legend(entries.values(), entries, loc="outside upper left", **look)
 
 
-def _note(sweep: SweepLike, points: int, panels: int, settings: int) -> str:
+def _note(sweep: Sweep, points: int, panels: int, settings: int) -> str:
     fixed = list({**sweep.picked, **sweep.changed}.items())[:5]
     parts = [sweep.model.name, *(captions.setting(name, v, dim_field(sweep, name)) for name, v in fixed)]
     parts.append(f"{varied.sample_text(sweep) or 'design'} of {units.number(sweep.points)} points")

@@ -9,7 +9,7 @@ import numpy as np
 
 from distlab._base import style, units
 from distlab._base.aliases import Array, Axes
-from distlab._base.varied import LEVELS_MAX, Setting
+from distlab._outputs.varied import LEVELS_MAX, Setting
 
 DRAWN_MAX = 2000  # points; more would only be ink
 BINS = 8

@@ -14,14 +14,14 @@ from distlab._base import labels, style, units
 from distlab._base.aliases import Axes
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
+    from distlab._outputs.run import Run
 
 
 WAITING = "#D0D0D0"
 UNITS = (("s", 1.0), ("ms", 1e-3), ("µs", 1e-6))
 
 
-def paint(ax: Axes, run: RunLike, title: str = "", request: int = 0) -> None:
+def paint(ax: Axes, run: Run, title: str = "", request: int = 0) -> None:
     """Draw one request of a run made with `keep="calls"`."""
     if "calls" not in run.tables:
         raise ValueError('this picture needs a run that was made with keep="calls"')

@@ -8,17 +8,18 @@ from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
-from distlab._base import limits, omitted, units, verbatim
+from distlab._base import omitted, units, verbatim
 from distlab._base import style as _style
 from distlab._base.aliases import Axes
 from distlab._base.checks import warn
+from distlab._outputs import limits
 from distlab._plots import bands, idle, sampled
 from distlab._plots import real as _real
 from distlab._plots.plan import Line, Plan, in_fitting_units, make_lines, make_plan
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import SweepLike
     from distlab._base.style import Picture
+    from distlab._outputs.results import Sweep
 
 
 FEW_POINTS = 5  # up to this number of points, intervals are bars, otherwise a band
@@ -29,7 +30,7 @@ USEFUL_WORK = ("goodput", "throughput", "success_ratio", "availability")
 
 @overload
 def plot_sweep(
-    sweep: SweepLike,
+    sweep: Sweep,
     x: str | None = None,
     y: str | Sequence[str] | None = None,
     hue: str | None = None,
@@ -42,7 +43,7 @@ def plot_sweep(
 ) -> Picture: ...
 @overload
 def plot_sweep(
-    sweep: SweepLike,
+    sweep: Sweep,
     x: str | None = None,
     y: str | Sequence[str] | None = None,
     hue: str | None = None,
@@ -54,7 +55,7 @@ def plot_sweep(
     real: Sequence[_real.Measured] | None = None,
 ) -> Axes: ...
 def plot_sweep(
-    sweep: SweepLike,
+    sweep: Sweep,
     x: str | None = None,
     y: str | Sequence[str] | None = None,
     hue: str | None = None,
@@ -326,14 +327,12 @@ def _entry(ax: Axes, look: _style.Look, text: str, width: float = 1.7, size: flo
     ax.plot([], [], **style, marker=look.marker, markersize=size, label=verbatim.label(text))
 
 
-def _agreement(sweep: SweepLike) -> str:
+def _agreement(sweep: Sweep) -> str:
     share = omitted.percent(limits.other_runs(sweep.reps, sweep.confidence))
     return f"hollow: all {sweep.reps} runs agree, but up to {share} of further runs may differ"
 
 
-def _note(
-    sweep: SweepLike, plan: Plan, lines: list[Line], drawn: bool, special: list[str], infinite: int
-) -> str:
+def _note(sweep: Sweep, plan: Plan, lines: list[Line], drawn: bool, special: list[str], infinite: int) -> str:
     """The footnote: model, repetitions, meaning of the intervals, and missing points."""
     parts = [sweep.model.name, *plan.fixed]
     level = units.number(100 * float(sweep.confidence), 4)
@@ -370,7 +369,7 @@ def _note(
     return " · ".join(parts + omitted.remarks(sweep, names))
 
 
-def _gaps_in_theory(sweep: SweepLike, plan: Plan, lines: list[Line]) -> list[str]:
+def _gaps_in_theory(sweep: Sweep, plan: Plan, lines: list[Line]) -> list[str]:
     """Why the dashed lines have gaps: the reason at the first point without a closed form."""
     gaps = [(line.column, np.isnan(line.theory)) for line in lines if line.theory is not None]
     names = [plan.columns[k].name for k, gap in gaps if gap.any()]
@@ -381,7 +380,7 @@ def _gaps_in_theory(sweep: SweepLike, plan: Plan, lines: list[Line]) -> list[str
     return [sentence[0].lower() + sentence[1:-1]]
 
 
-def _caption(sweep: SweepLike, plan: Plan) -> str:
+def _caption(sweep: Sweep, plan: Plan) -> str:
     """A description of the plot, for its repr and for screen readers."""
     what = ", ".join(units.column_title(c) for c in plan.columns)
     each = f", one line for each value of {units.words(plan.hue)}" if plan.hue else ""

@@ -10,26 +10,27 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import names, style
+from distlab._base import style
 from distlab._base.aliases import Axes
 from distlab._base.checks import integer, one_of
+from distlab._outputs import span_names
 from distlab._plots.spans import UNITS, WAITING
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
+    from distlab._outputs.run import Run
 
 
 ROWS_MAX = 40
 PICKS = ("first", "slowest", "largest", "failed", "hedged")
 
 
-def rows_of(run: RunLike, request: int | str = "first") -> list[tuple[int, np.void]]:
+def rows_of(run: Run, request: int | str = "first") -> list[tuple[int, np.void]]:
     """(depth, span) of one request, each span followed by those that it caused."""
     if "spans" not in run.tables:
         raise ValueError('this picture needs a run that was made with keep="spans"')
     spans = run.tables["spans"]
     mine = spans[spans["trace"] == _trace(run, spans, request)]
-    if names.is_stored(run):  # a request can have fallen into several traces, and parents can be missing
+    if span_names.is_stored(run):  # a request can have fallen into several traces, and parents can be missing
         mine = spans[spans["request"] == mine["request"][0]]
     known = set(zip(mine["trace"].tolist(), mine["span"].tolist(), strict=True))
     children: dict[tuple[int, int] | None, list[np.void]] = {}
@@ -45,7 +46,7 @@ def rows_of(run: RunLike, request: int | str = "first") -> list[tuple[int, np.vo
     return rows
 
 
-def _trace(run: RunLike, spans: np.ndarray, request: int | str) -> int:
+def _trace(run: Run, spans: np.ndarray, request: int | str) -> int:
     """The number of the request that is asked for."""
     found = roots = spans[spans["parent"] == 0]
     if not isinstance(request, str):
@@ -56,12 +57,12 @@ def _trace(run: RunLike, spans: np.ndarray, request: int | str) -> int:
         traces, counts = np.unique(spans["trace"], return_counts=True)
         return int(traces[counts.argmax()])
     elif request == "failed":
-        ok = names.choices(run, "spans", "status").index("ok")
+        ok = span_names.choices(run, "spans", "status").index("ok")
         found = roots[(roots["status"] != ok) & ~np.isnan(roots["end"])]
     elif request == "hedged":
         found = spans[spans["hedge"] > 0]
     if not len(found):
-        share = "sample_rate" if names.is_stored(run) else "span_sampling"
+        share = "sample_rate" if span_names.is_stored(run) else "span_sampling"
         raise ValueError(
             f"request = {request!r}: there is no such request among the {len(roots)} that were traced "
             f"({share} sets their share)"
@@ -69,13 +70,13 @@ def _trace(run: RunLike, spans: np.ndarray, request: int | str) -> int:
     return int(found["trace"][0])
 
 
-def height(run: RunLike, request: int | str = "first") -> float:
+def height(run: Run, request: int | str = "first") -> float:
     """The height of the picture in inches."""
     return 1.3 + 0.27 * min(len(rows_of(run, request)), ROWS_MAX)
 
 
 def paint(
-    ax: Axes, run: RunLike, title: str = "", request: int | str = "first", stop: float | None = None
+    ax: Axes, run: Run, title: str = "", request: int | str = "first", stop: float | None = None
 ) -> None:
     """Draw one request of a run made with `keep="spans"`; the time axis reaches at least `stop` seconds."""
     rows = rows_of(run, request)
@@ -97,13 +98,13 @@ def paint(
     ):
         if (some := right > left).any():
             ax.barh(places[some], (right - left)[some], 0.6, left[some], color=colour, zorder=3, label=name)
-    statuses = names.choices(run, "spans", "status")
+    statuses = span_names.choices(run, "spans", "status")
     for place, span, right in zip(places, spans, np.fmax(end, finished), strict=True):
         status, outcome = statuses[span["status"]], statuses[span["outcome"]]
         if status != "ok":
             text = "abandoned" if status == "cancelled" != outcome else status  # the server went on
             ax.text(right + 0.012 * last, float(place), text, va="center", fontsize=9, color=style.INK)
-    services = names.service_names(run)
+    services = span_names.service_names(run)
     texts = ["  " * depth + _label(span, services, depth) for depth, span in shown]
     width = max(map(len, texts))
     ax.set_yticks(places, [text.ljust(width) for text in texts], family="monospace", fontsize=9)
@@ -118,7 +119,7 @@ def paint(
 
 def _label(span: np.void, services: list[str], depth: int) -> str:
     if span["attempt"] == 0:
-        return names.CLIENT
+        return span_names.CLIENT
     if depth == 0:
         return f"{services[span['service']]}, {'orphan' if span['parent'] else 'new trace'}"
     if span["hedge"] > 0:

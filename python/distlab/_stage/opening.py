@@ -10,9 +10,10 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab import _core
-from distlab._base.aliases import Array, JsonObject
+from distlab._base.aliases import Array, Duration, JsonObject
 from distlab._base.checks import one_of
 from distlab._inputs.model import Model
+from distlab._outputs.results import Sweep
 from distlab._stage import design as _design
 from distlab._stage import plain
 from distlab._stage.recording import read
@@ -75,6 +76,20 @@ def chosen_repetition(values: Array, column: str, run: str) -> tuple[int, str]:
     order = known[np.argsort(values[known], kind="stable")]
     rep = order[{"lowest": 0, "median": (len(order) - 1) // 2, "highest": -1}[run]]
     return int(rep), f"It has the {run} {column} of {len(known)} repetitions." if len(known) > 1 else ""
+
+
+def of_sweep(sweep: Sweep, point: int, run: str, by: str | None, window: object) -> Scene:
+    """The scene of one repetition of a point; see `Sweep.show`."""
+    name = sweep.model.column(sweep.main_column if by is None else by).name
+    if name not in sweep.array.dtype.names:
+        raise ValueError(f"by must be a column of the whole model, not {name}")
+    errors = [text for where, _, _, text in sweep._failed if where == point]
+    if len(errors) == sweep.reps:
+        raise ValueError(f"every run of this point has failed: {errors[0]}")
+    rep, remark = chosen_repetition(sweep.array[name].reshape(-1, sweep.reps)[point], name, run)
+    scene = sweep.replay(point, rep).show(window)
+    scene._remark = remark
+    return scene
 
 
 def _named(step: str) -> str:

@@ -26,7 +26,7 @@ from distlab._markup.markup import document, escape, single_quoted
 from distlab._traces.data import INSTANT, NS, Flights, Names, faults, stretches
 
 if TYPE_CHECKING:
-    from distlab._traces.protocols import TraceLike
+    from distlab._traces.trace import Trace
 
 
 DARK = ("#56A8E8", "#F08A4B", "#2FC79A", "#E29CC6", "#F0BE4D", "#8FD0F5", "#B5B5B5")
@@ -42,7 +42,7 @@ class Diagram:
 
     def __init__(
         self,
-        trace: TraceLike,
+        trace: Trace,
         start: float | str | None = None,
         stop: float | str | None = None,
         *,
@@ -174,7 +174,7 @@ def frame(data: str, title: str = "Space-time diagram") -> str:
     return document(title, colours() + style, body, responsive=True)
 
 
-def _height(trace: TraceLike) -> int:
+def _height(trace: Trace) -> int:
     """The default height in pixels, which depends on the number of lanes."""
     lanes = len(trace.nodes)
     return round(

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from numpy.typing import ArrayLike
     from pandas import DataFrame
 
-    from distlab._traces.protocols import TraceLike
+    from distlab._traces.trace import Trace
 
 
 SHIVIZ = r"(?<timestamp>\d+) (?<host>\S*) (?<clock>{.*})\n(?<event>.*)"  # TSViz needs the timestamp
@@ -29,7 +29,7 @@ EVENTS, STATES, DOWN, PAUSED = 1, 2, 3, 4  # threads of a node in Perfetto
 THREADS = {EVENTS: "events", STATES: "state", DOWN: "down", PAUSED: "paused"}
 
 
-def frame(trace: TraceLike) -> DataFrame:
+def frame(trace: Trace) -> DataFrame:
     """The DataFrame of a trace; see Trace.frame."""
     pandas = need("pandas", "sweep")
     names, rows = trace.names, trace._plain(slice(None))
@@ -54,7 +54,7 @@ def frame(trace: TraceLike) -> DataFrame:
     return result
 
 
-def to_jsonl(trace: TraceLike, path: str | os.PathLike[str]) -> str:
+def to_jsonl(trace: Trace, path: str | os.PathLike[str]) -> str:
     """See Trace.to_jsonl."""
     names = trace.names
     rows = (data.decoded(names, row) for row in trace._plain(slice(None)))
@@ -68,7 +68,7 @@ def _title(names: data.Names, row: Record) -> str:
     return f"{kind} {label}" if label else kind
 
 
-def to_shiviz(trace: TraceLike, path: str | os.PathLike[str]) -> str:
+def to_shiviz(trace: Trace, path: str | os.PathLike[str]) -> str:
     """See Trace.to_shiviz. The file starts with the parser's expression and an empty delimiter."""
     hosts = [name.replace(" ", "-") for name in trace.nodes]
     clocks, rows, names = trace.clocks(), trace._plain(slice(None)), trace.names
@@ -93,7 +93,7 @@ def to_shiviz(trace: TraceLike, path: str | os.PathLike[str]) -> str:
     return write_text(path, events())
 
 
-def to_perfetto(trace: TraceLike, path: str | os.PathLike[str]) -> str:
+def to_perfetto(trace: Trace, path: str | os.PathLike[str]) -> str:
     """See Trace.to_perfetto."""
     events = [*_threads(trace), *_slices(trace), *_stretches(trace)]
     other = {"model": trace.model} | {k: trace.about.get(k) for k in ("parameters", "seed", "recipe")}
@@ -103,7 +103,7 @@ def to_perfetto(trace: TraceLike, path: str | os.PathLike[str]) -> str:
     return write_text(path, [text])
 
 
-def _threads(trace: TraceLike) -> Iterator[JsonObject]:
+def _threads(trace: Trace) -> Iterator[JsonObject]:
     for node, name in enumerate(trace.nodes):
         yield {"ph": "M", "name": "process_name", "pid": node + 1, "args": {"name": name}}
         yield {"ph": "M", "name": "process_sort_index", "pid": node + 1, "args": {"sort_index": node}}
@@ -120,7 +120,7 @@ def _micro(time: float) -> float:
     return round(time / data.NS) / 1000
 
 
-def _lengths(trace: TraceLike) -> np.ndarray:
+def _lengths(trace: Trace) -> np.ndarray:
     """The duration (ns) with which each event is drawn, so that it ends before the next event of its node."""
     times, nodes = _ns(trace.array["time"]), trace.array["node"]
     longest = max(int(_ns(trace.span[1] - trace.span[0])) // 2000, 1)
@@ -133,7 +133,7 @@ def _lengths(trace: TraceLike) -> np.ndarray:
     return out
 
 
-def _slices(trace: TraceLike) -> Iterator[JsonObject]:
+def _slices(trace: Trace) -> Iterator[JsonObject]:
     """A slice for each event of a node, and a mark across all nodes for faults and violated invariants.
 
     An arrow belongs to the last slice before it that has the same time, so its ends follow their slices.
@@ -160,7 +160,7 @@ def _slices(trace: TraceLike) -> Iterator[JsonObject]:
             yield from ends.get(k, ())
 
 
-def _arrows(trace: TraceLike) -> dict[int, list[JsonObject]]:
+def _arrows(trace: Trace) -> dict[int, list[JsonObject]]:
     """The ends of arrows at each event: an arrow for each received message that was sent in the trace."""
     flights, names = data.Flights(trace.array, trace.names), trace.names
     whole = (flights.sent >= 0) & (flights.arrived >= 0) & ~flights.dropped
@@ -176,7 +176,7 @@ def _arrows(trace: TraceLike) -> dict[int, list[JsonObject]]:
     return out
 
 
-def _stretches(trace: TraceLike) -> Iterator[JsonObject]:
+def _stretches(trace: Trace) -> Iterator[JsonObject]:
     names, rows, (_, end) = trace.names, trace.array, trace.span
     lanes = (
         (STATES, ("state",), ("crash",), None),
@@ -195,7 +195,7 @@ def _stretches(trace: TraceLike) -> Iterator[JsonObject]:
             }  # fmt: skip
 
 
-def _picture(trace: TraceLike, path: str | os.PathLike[str]) -> Path:
+def _picture(trace: Trace, path: str | os.PathLike[str]) -> Path:
     return trace.plot().save(path)
 
 

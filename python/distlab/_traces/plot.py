@@ -15,7 +15,7 @@ from distlab._traces import data
 if TYPE_CHECKING:
     from distlab._base.style import Picture
     from distlab._traces.data import Flights
-    from distlab._traces.protocols import TraceLike
+    from distlab._traces.trace import Trace
 
 
 BAD = "#C1121F"
@@ -33,7 +33,7 @@ def unit_of(span: float) -> tuple[str, float]:
 
 
 def plot_trace(
-    trace: TraceLike,
+    trace: Trace,
     ax: Axes | None,
     start: Duration | None,
     stop: Duration | None,
@@ -66,7 +66,7 @@ def plot_trace(
     return finish(figure, ax, "", f"space-time diagram of {trace.model}: {lanes} nodes, {count} messages")
 
 
-def _lanes(ax: Axes, trace: TraceLike, one: float, further: float) -> None:
+def _lanes(ax: Axes, trace: Trace, one: float, further: float) -> None:
     """Draw a line for each node until after the trace, with gaps while it is down and hatching while it is
     paused."""
     rows, names, (first, end) = trace.array, trace.names, trace.span
@@ -92,7 +92,7 @@ def _lanes(ax: Axes, trace: TraceLike, one: float, further: float) -> None:
         )  # fmt: skip
 
 
-def _faults(ax: Axes, trace: TraceLike, start: float, stop: float, one: float) -> None:
+def _faults(ax: Axes, trace: Trace, start: float, stop: float, one: float) -> None:
     """Shade the faults of the plan and mark violated invariants within the time span."""
     rows, names, end = trace.array, trace.names, trace.span[1]
     for label, node, _, begin, until in data.faults(rows, names, end):
@@ -116,7 +116,7 @@ def _faults(ax: Axes, trace: TraceLike, start: float, stop: float, one: float) -
         )  # fmt: skip
 
 
-def _states(ax: Axes, trace: TraceLike, one: float, dense: bool) -> None:
+def _states(ax: Axes, trace: Trace, one: float, dense: bool) -> None:
     """Draw the states as bands below the lanes, above the messages if there are many."""
     stretches = data.stretches(trace.array, trace.names, ("state",), ("crash",), trace.span[1])
     for label in sorted({s[3] for s in stretches}):
@@ -129,7 +129,7 @@ def _states(ax: Axes, trace: TraceLike, one: float, dense: bool) -> None:
         )  # fmt: skip
 
 
-def _messages(ax: Axes, trace: TraceLike, flights: Flights, low: float, high: float, one: float) -> int:
+def _messages(ax: Axes, trace: Trace, flights: Flights, low: float, high: float, one: float) -> int:
     """Draw the messages, lost ones dashed with a cross, and return their number."""
     from matplotlib.collections import LineCollection
 
@@ -158,7 +158,7 @@ def _messages(ax: Axes, trace: TraceLike, flights: Flights, low: float, high: fl
     return int(np.unique(flights.sent[shown & (flights.sent >= 0)]).size)
 
 
-def _marks(ax: Axes, trace: TraceLike, low: float, high: float, one: float, size: float) -> None:
+def _marks(ax: Axes, trace: Trace, low: float, high: float, one: float, size: float) -> None:
     """Mark requests, replies, decisions and notes just above their lanes."""
     rows, code = trace.array, trace.names.code
     inside = (rows["time"] >= low) & (rows["time"] <= high) & (rows["node"] >= 0)
@@ -173,7 +173,7 @@ def _marks(ax: Axes, trace: TraceLike, low: float, high: float, one: float, size
             )  # fmt: skip
 
 
-def _numbers(ax: Axes, trace: TraceLike, low: float, high: float, one: float, name: str) -> None:
+def _numbers(ax: Axes, trace: Trace, low: float, high: float, one: float, name: str) -> None:
     """Write the value with this name on each event that has it; equal ones in one place are written once."""
     known: set[str] = set()
     written: set[tuple[float, int, str]] = set()

@@ -10,13 +10,13 @@ from distlab._base.aliases import Axes
 from distlab._traces import data
 
 if TYPE_CHECKING:
-    from distlab._traces.protocols import TraceLike
+    from distlab._traces.trace import Trace
 
 
 FAULT, SHORTEST = "#D55E00", 0.03  # colour of faults; the least share of the time whose band is written on
 
 
-def leading(trace: TraceLike, state: str | None) -> int:
+def leading(trace: Trace, state: str | None) -> int:
     """The number of the state that is shown: the one asked for, else the one called leader, else the last."""
     names = [row[0] for row in trace.names.lists["states"]]
     if not names:
@@ -30,7 +30,7 @@ def leading(trace: TraceLike, state: str | None) -> int:
 
 def paint(
     ax: Axes,
-    trace: TraceLike,
+    trace: Trace,
     title: str = "",
     state: str | None = None,
     names: Sequence[str] | None = None,

@@ -360,7 +360,7 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
     given, from_files = from_file.taken(model, without_preset(given, vary, args))
     values = from_files | {n: _sweep_value(model, n, text) for n, text in given.items()}
     call = _sweep_call(args)
-    from distlab._pages.results import main_columns, shown_columns
+    from distlab._outputs.main_columns import main_columns, shown_columns
 
     main = main_columns(model, COLUMNS_SHOWN)
     verdicts = [c.instead for c in map(model.column, main) if codes.is_repeated(c) and c.instead]

@@ -10,10 +10,10 @@ from pathlib import Path
 from distlab._base import files
 from distlab._base.checks import pieces
 from distlab._engine.run import run
-from distlab._engine.show import show
 from distlab._inputs.model import Model, find
 from distlab._inputs.recipe import value_of
 from distlab._stage.page import why_no_core
+from distlab._stage.show import show
 from distlab.cli import from_file
 from distlab.cli import run as _cli_run
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import sys
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from distlab._base import units
 from distlab._stage import page
@@ -13,13 +13,13 @@ from distlab._stage.scene import Scene
 from distlab._stage.walk import Walk
 from distlab.lesson import _held, _page, _panel, _predict, _prose, _tasks
 from distlab.lesson._finding import Evidence, Showable
-from distlab.lesson._protocols import LessonLike
 from distlab.lesson._tasks import Grader, Options, Task
 
 if TYPE_CHECKING:
     from ipywidgets import Widget
 
     from distlab._base.aliases import JsonObject
+    from distlab.lesson._lesson import Lesson
 
 AnyTask = TypeVar("AnyTask", bound=Task)
 CHANGED = (
@@ -72,7 +72,7 @@ def _player(made: Walk) -> Widget:
     return Player(made.payload(), made.scene._answer)
 
 
-class Activities(LessonLike):
+class Activities:
     """Methods of a lesson."""
 
     entry: JsonObject
@@ -80,11 +80,16 @@ class Activities(LessonLike):
     tasks: dict[str, Task]
     _follower: _held.Follower
 
+    @property
+    def _lesson(self) -> Lesson:
+        """The whole lesson, of which this class is a part."""
+        return cast("Lesson", self)
+
     def cell(self, name: str, seal: str) -> object:
         """Run a cell of this lesson from the installed package. `distlab notebooks` writes these calls."""
         __tracebackhide__ = True  # for IPython
         cell = self._follower.cell(name, seal)  # first: it may change the entry
-        return _held.run(self, self.entry, name, cell, sys._getframe(1).f_globals)
+        return _held.run(self._lesson, self.entry, name, cell, sys._getframe(1).f_globals)
 
     def panel(
         self,
@@ -102,24 +107,24 @@ class Activities(LessonLike):
 
         if _page.attended():
             tools = _page.widgets() if _panel.has_widgets() else None
-            self.place_when_open(tools, build, lambda: _panel.block(typed or html, facts()))
-        elif self.open:
+            self._lesson.place_when_open(tools, build, lambda: _panel.block(typed or html, facts()))
+        elif self._lesson.open:
             _panel.show(html, facts())
         else:
             _page.show(_predict.refusal())
 
     def walk(self, run: Scene | Showable, *steps: tuple[str, str], **how: Any) -> Walk:
         """Show a run on the stage, in numbered steps or with its own captions; see `distlab.lesson.walk`."""
-        self.step("walk")
+        self._lesson.step("walk")
         made = walk(run, *steps, **how)
         self.walks.append(made)
         if made.note:
-            self.gated(lambda: _page.box(_page.inline(made.note), "blue"))
-        if self.open and _page.shell() is not None:
+            self._lesson.gated(lambda: _page.box(_page.inline(made.note), "blue"))
+        if self._lesson.open and _page.shell() is not None:
             is_cover = _page.flag("DISTLAB_BOOK") and len(self.walks) == 1
             made.scene._display(made.payload_for_page(), {"cover": made.cover()} if is_cover else None)
         elif _page.attended():
-            self.place_when_open(
+            self._lesson.place_when_open(
                 _page.widgets() if _panel.has_widgets() else None,
                 lambda: [_player(made)],
                 lambda: page.block(made.payload()) + page.to_break(made.scene._source, made.payload()),
@@ -130,14 +135,14 @@ class Activities(LessonLike):
         return made
 
     def _set(self, task: AnyTask) -> AnyTask:
-        self.step("task")
+        self._lesson.step("task")
         self.tasks[task.name] = task
         task.ask()
         return task
 
     def write_rule(self, name: str, text: str, *, grader: Grader, hints: Sequence[str] = ()) -> Task:
         """A task whose answer is code: `grader(rule)` gets the reader's function or `dl.Node`."""
-        return self._set(_tasks.RuleTask(self, name, text, grader, hints, None))
+        return self._set(_tasks.RuleTask(self._lesson, name, text, grader, hints, None))
 
     def place_fault(
         self,
@@ -151,7 +156,7 @@ class Activities(LessonLike):
         **choices: tuple[str, Options],
     ) -> Task:
         """A task in which the reader breaks a healthy run: `grader(at=seconds, **choices)`."""
-        task = _tasks.FaultTask(self, name, text, grader, hints, run)
+        task = _tasks.FaultTask(self._lesson, name, text, grader, hints, run)
         words = {float(t): times[t] if isinstance(times, Mapping) else _tasks.time_text(t) for t in times}
         task.offer({"at": (f"When?{_tasks.FOLLOWS}", words), **choices})
         task.facts["times"] = list(words)
@@ -168,7 +173,7 @@ class Activities(LessonLike):
         **how: Any,
     ) -> Task:
         """A task in which the reader sorts `{key: (cue, words)}`; cues and `how` are those of a walk."""
-        return self._set(_tasks.OrderTask(self, name, text, walk(run, **how), events, hints))
+        return self._set(_tasks.OrderTask(self._lesson, name, text, walk(run, **how), events, hints))
 
     def read_evidence(
         self,
@@ -182,7 +187,7 @@ class Activities(LessonLike):
         hints: Sequence[str] = (),
     ) -> Task:
         """A task about a scene, a picture or a text: `grader(key)`, or with `several` the set of keys."""
-        task = _tasks.EvidenceTask(self, name, text, grader, hints, evidence)
+        task = _tasks.EvidenceTask(self._lesson, name, text, grader, hints, evidence)
         task.offer(options, several)
         return self._set(task)
 
@@ -196,7 +201,7 @@ class Activities(LessonLike):
         **choices: tuple[str, Options],
     ) -> Task:
         """A task with choices, each `keyword=(label, options)`: `grader(**choices)`."""
-        task = _tasks.DesignTask(self, name, text, grader, hints, None)
+        task = _tasks.DesignTask(self._lesson, name, text, grader, hints, None)
         task.offer(choices)
         return self._set(task)
 
@@ -212,6 +217,6 @@ class Activities(LessonLike):
         hints: Sequence[str] = (),
     ) -> Task:
         """A task with a slider over `values`: `grader(value)`. `answer` also takes the numbers in between."""
-        task = _tasks.NumberTask(self, name, text, grader, hints, None)
+        task = _tasks.NumberTask(self._lesson, name, text, grader, hints, None)
         task.offer({"answer": (label, {value: units.joined(units.number(value), unit) for value in values})})
         return self._set(task)

@@ -23,13 +23,13 @@ from distlab.lesson import _page, _record
 if TYPE_CHECKING:
     from ipywidgets import HTML
 
-    from distlab.lesson._protocols import LessonLike
+    from distlab.lesson._lesson import Lesson
 
 NAME = "drill"  # as a task
 FAST_DRILLS = 6  # of a checklist where DISTLAB_FAST is set
 
 
-def is_task(lesson: LessonLike) -> bool:
+def is_task(lesson: Lesson) -> bool:
     """Does a drill take the place of the task in this lesson? Elsewhere it is practice."""
     return not lesson.key.get("tasks")
 
@@ -52,7 +52,7 @@ class LessonDrill:
     def _ipython_display_(self) -> None:
         """Display nothing: `lesson.drill` has already shown it."""
 
-    def place(self, lesson: LessonLike) -> None:
+    def place(self, lesson: Lesson) -> None:
         """Put the console, or its static form, on the page."""
         if not _page.attended():
             lesson.gated(self.static)

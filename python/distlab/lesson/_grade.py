@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from numpy.typing import ArrayLike
 
     from distlab._outputs.results import Sweep
-    from distlab.lesson._protocols import LessonLike
+    from distlab.lesson._lesson import Lesson
 
 Z_LIMIT = 3.0  # standard errors; a sound simulator exceeds it in 3 of 1000 checks
 LONG = 10.0  # seconds from which a time is not given in milliseconds
@@ -217,7 +217,7 @@ class Exercise:
 
     def __init__(
         self,
-        lesson: LessonLike,
+        lesson: Lesson,
         name: str,
         text: str,
         task: Callable[[np.random.Generator], Mapping[str, Any]],

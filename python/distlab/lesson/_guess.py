@@ -27,8 +27,8 @@ from distlab.lesson._question import KINDS
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes, Figure, JsonObject
     from distlab._base.style import Picture
+    from distlab.lesson._lesson import Lesson
     from distlab.lesson._panel_widget import Panel
-    from distlab.lesson._protocols import LessonLike
 
 PICTURES: dict[str, Callable[..., None]] = KINDS | {"heat": compared.heat, "outcomes": outcomes.paint}
 WITH_SCALE = ("lines", "bars", "runs")  # whose height is the number that was asked for
@@ -41,7 +41,7 @@ class Poll:
 
     def __init__(
         self,
-        lesson: LessonLike,
+        lesson: Lesson,
         question: str,
         *,
         curves: Mapping[str, tuple[str, ArrayLike]] | None = None,

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
     from distlab._base.aliases import JsonObject
     from distlab._base.editions import Cell, Edition
-    from distlab.lesson._protocols import LessonLike
+    from distlab.lesson._lesson import Lesson
 
 FILE = "<hidden cell "
 UNKNOWN = (
@@ -110,7 +110,7 @@ def is_old() -> bool:
 
 
 @contextlib.contextmanager
-def going_on(lesson: LessonLike) -> Iterator[None]:
+def going_on(lesson: Lesson) -> Iterator[None]:
     """In an old edition, show an error instead of raising it. Its words may hold an answer, so they wait."""
     try:
         yield
@@ -122,7 +122,7 @@ def going_on(lesson: LessonLike) -> Iterator[None]:
         _page.show(_page.box(LEFT_OUT + words * lesson.open, "amber"))
 
 
-def run(lesson: LessonLike, entry: JsonObject, name: str, cell: Cell, names: dict[str, Any]) -> object:
+def run(lesson: Lesson, entry: JsonObject, name: str, cell: Cell, names: dict[str, Any]) -> object:
     """Run a cell with the notebook's variables, and return what it ends with."""
     __tracebackhide__ = True  # for IPython
     try:
@@ -132,7 +132,7 @@ def run(lesson: LessonLike, entry: JsonObject, name: str, cell: Cell, names: dic
         raise error.with_traceback(_below_hidden_cells(error.__traceback__)) from None
 
 
-def _execute(lesson: LessonLike, entry: JsonObject, name: str, cell: Cell, names: dict[str, Any]) -> object:
+def _execute(lesson: Lesson, entry: JsonObject, name: str, cell: Cell, names: dict[str, Any]) -> object:
     """Do what a notebook does with this cell. Prose waits for the guess."""
     if cell.kind == "markdown":
         body = _links.linked(_prose.markdown(cell.text), entry)

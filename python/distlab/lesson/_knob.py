@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from ipywidgets import Widget
     from numpy.typing import ArrayLike
 
-    from distlab.lesson._protocols import LessonLike
+    from distlab.lesson._lesson import Lesson
 
 
 class Knob:
@@ -35,7 +35,7 @@ class Knob:
 
     def __init__(
         self,
-        lesson: LessonLike,
+        lesson: Lesson,
         goal: str,
         values: Sequence[float],
         start: float,

@@ -17,7 +17,7 @@ from distlab.lesson import _page
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
-    from distlab.lesson._protocols import QuestionLike
+    from distlab.lesson._question import Question
 
 SCRIPT = Path(__file__).with_name("page.js")
 STYLE = Path(__file__).with_name("page.css")
@@ -25,7 +25,7 @@ PACKED_SCRIPT = re.compile(r'<script type="module">const bytes = [^<]*</script>'
 REST = "<b>Open this once you have written down your guess</b>"
 
 
-def form(question: QuestionLike) -> str:
+def form(question: Question) -> str:
     """Buttons for the curves, two numbers, one commit; the script shows it."""
     facts = {
         "lesson": question.lesson.id, "question": question.question, "right": question.right,

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
     from distlab._base.aliases import Array, BoolArray, Figure, JsonObject
     from distlab._base.style import Picture
-    from distlab.lesson._protocols import LessonLike
+    from distlab.lesson._lesson import Lesson
 
 DARK = "#8a5a00"  # colour of the text that labels a guess
 REFUSAL = "Commit to a guess first: it costs ten seconds, and a picture you did not predict teaches little."
@@ -153,7 +153,7 @@ class Prediction:
 
     def __init__(
         self,
-        lesson: LessonLike,
+        lesson: Lesson,
         question: str,
         curves: Mapping[str, tuple[str, Curve]],
         x: tuple[str, Sequence[float]],

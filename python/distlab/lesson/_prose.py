@@ -21,7 +21,7 @@ from distlab._markup.markup import escape
 from distlab.lesson import _page
 
 if TYPE_CHECKING:
-    from distlab.lesson._protocols import LessonLike
+    from distlab.lesson._lesson import Lesson
 
 KINDS = ("caption", "why", "limits", "recall", "say")
 FIELD = re.compile(r"\{\{|\}\}|\{([^{}]+)\}")
@@ -81,7 +81,7 @@ def plain_line(text: str) -> str:
     return re.sub(r"^\s*<p>|</p>\s*$", "", markdown(text).strip())
 
 
-def register(lesson: LessonLike) -> None:
+def register(lesson: Lesson) -> None:
     """Register the cell magic `%%markdown KIND` for this lesson."""
     shell = _page.shell()
     if shell is None:

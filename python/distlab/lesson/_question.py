@@ -21,8 +21,8 @@ from distlab.lesson import _figure, _offline, _predict
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
+    from distlab.lesson._lesson import Lesson
     from distlab.lesson._predict import Curve, Guess
-    from distlab.lesson._protocols import LessonLike
 
 KINDS: dict[str, Callable[..., None]] = {
     "lines": compared.lines,
@@ -39,7 +39,7 @@ class Question(_predict.Prediction):
 
     def __init__(
         self,
-        lesson: LessonLike,
+        lesson: Lesson,
         question: str,
         options: Mapping[str, tuple[str, Curve, str]],
         x: tuple[str, Sequence[float]],

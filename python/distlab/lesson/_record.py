@@ -12,9 +12,9 @@ import json
 import os
 import time
 import uuid
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base import front_end
@@ -24,23 +24,13 @@ from distlab.lesson import _page, _store
 
 if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
+    from distlab.lesson._guess import Poll
 
 KEY = "distlab/answer"  # in the metadata of an output
 GUESS = "(guess)"  # in place of the name of a task
 WORDS_MAX = 300
 LOST = "This answer is not in the notebook yet. Run this cell again before you save."
 _kept: dict[tuple[str, str, str], JsonObject] = {}  # by lesson, learner and task, while the kernel lives
-
-
-class PollLike(Protocol):
-    """A `Poll`."""
-
-    options: dict[str, str]
-    unit: str
-    record: Record
-
-    @property
-    def committed(self) -> Mapping[str, Any] | None: ...
 
 
 def learner() -> str:
@@ -191,7 +181,7 @@ class Record:
         display(data, metadata=about, raw=True, display_id=display_id, update=update)
 
 
-def of_guess(poll: PollLike) -> Callable[[], None]:
+def of_guess(poll: Poll) -> Callable[[], None]:
     """Place the line of a guess, and return what records the guess once it is committed."""
     poll.record.place()
 

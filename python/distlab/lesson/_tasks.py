@@ -24,7 +24,7 @@ from distlab.lesson._finding import Evidence, Finding, Goal
 if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
     from distlab._stage.walk import Walk
-    from distlab.lesson._protocols import LessonLike
+    from distlab.lesson._lesson import Lesson
 
 ANSWERS_MAX = 64  # that a grader simulates for a page
 EVENTS_MAX = 6
@@ -43,7 +43,7 @@ class Task:
     advice = "The last answer counts."
 
     def __init__(
-        self, lesson: LessonLike, name: str, text: str, grader: Grader, hints: Sequence[str], given: Evidence
+        self, lesson: Lesson, name: str, text: str, grader: Grader, hints: Sequence[str], given: Evidence
     ) -> None:
         self.lesson, self.name, self.text, self.grader, self.hints = lesson, name, text, grader, hints
         self.given = given
@@ -363,7 +363,7 @@ class OrderTask(Task):
 
     def __init__(
         self,
-        lesson: LessonLike,
+        lesson: Lesson,
         name: str,
         text: str,
         walk: Walk,

@@ -19,9 +19,8 @@ import pytest
 
 import distlab as dl
 from distlab import _core
-from distlab._base import cells
 from distlab._engine import executor
-from distlab._outputs import archive, layout, merged
+from distlab._outputs import archive, cells, layout, merged
 
 STATION = "queueing.station"
 ROWS = 20_000

@@ -13,7 +13,7 @@ import pytest
 
 import distlab as dl
 from distlab import cli
-from distlab._base import cells
+from distlab._outputs import cells
 
 STATION = "queueing.station"
 RAFT: Any = {"nodes": 3, "duration": 1, "clients": 2, "client_rate": 50}

@@ -5,7 +5,7 @@ import pytest
 
 import distlab as dl
 from distlab._base import style, units
-from distlab._base.movement import telling_column
+from distlab._outputs.movement import telling_column
 
 Figure = pytest.importorskip("matplotlib.figure").Figure
 STATION = "queueing.station"

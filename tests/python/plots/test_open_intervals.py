@@ -11,8 +11,9 @@ from matplotlib.patches import ConnectionPatch
 
 import distlab as dl
 from distlab import cli
-from distlab._base import cells, units
+from distlab._base import units
 from distlab._live import parts
+from distlab._outputs import cells
 from distlab._plots import bands, compared, grouped
 
 INF = math.inf

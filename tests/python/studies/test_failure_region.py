@@ -8,7 +8,7 @@ import pytest
 
 import distlab as dl
 from distlab._base.descriptors import Field
-from distlab._base.varied import Setting
+from distlab._outputs.varied import Setting
 from distlab._studies.region import prim
 
 EXACT = "queueing.analytic"

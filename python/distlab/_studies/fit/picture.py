@@ -10,13 +10,13 @@ import numpy as np
 from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._studies.fit import conditions
-from distlab._studies.fit import load_plot as fitted_load
+from distlab._studies.fit import conditions, load_plot
 from distlab._studies.fit.observations import LENGTHS, Observations
-from distlab._studies.fit.report import FitLike, caption
+from distlab._studies.fit.report import caption
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
+    from distlab._studies.fit.result import Fit
 
 BEYOND = 0.3  # the curves go on by this share of the highest load
 KNEE = 4  # or up to the load at which a time has grown by this factor,
@@ -25,7 +25,7 @@ LOADS = 14  # of a curve
 GROUPS_MAX = 7
 
 
-def draw(fit: FitLike) -> Picture:
+def draw(fit: Fit) -> Picture:
     """Curves along the load, one for each column and each set of the other conditions; else row by row."""
     data, load = fit.observations, fit.load
     others = [n for n, v in data.conditions.items() if n not in (load, *LENGTHS)]
@@ -38,7 +38,7 @@ def draw(fit: FitLike) -> Picture:
     if load is None or len(set(labels)) > GROUPS_MAX:
         rows = np.arange(data.rows)
         curves = _curves(fit, "", np.ones(len(data), bool), data.row, rows, data.conditions)
-        return fitted_load.draw(curves, Field(name="row", type="int"), fit.confidence, note, joined=False)
+        return load_plot.draw(curves, Field(name="row", type="int"), fit.confidence, note, joined=False)
     if fit._curves is None:
         fit._curves, at = [], _loads(data, load, fit._seen, 0 if others else _knee(fit, load))
         for label in dict.fromkeys(labels):
@@ -47,12 +47,12 @@ def draw(fit: FitLike) -> Picture:
             given = {load: at} | {name: np.repeat(data.conditions[name][[row]], len(at)) for name in others}
             x = data.conditions[load][data.row]
             fit._curves += _curves(fit, label, own, x, at, conditions.completed(data, given))
-    return fitted_load.draw(
+    return load_plot.draw(
         fit._curves, data.fields[load], fit.confidence, f"{note} · grey: beyond the fitted loads"
     )
 
 
-def _knee(fit: FitLike, load: str) -> float:
+def _knee(fit: Fit, load: str) -> float:
     """About the load at which the first of the measured times has grown by `KNEE`; 0 if none does."""
     data = fit.observations
     times = {name: data.columns[name] for name in fit.errors if data.columns[name].unit == "s"}
@@ -77,7 +77,7 @@ def _loads(data: Observations, load: str, seen: Array, knee: float) -> Array:
     fitted, size = measured[data.row[seen]].max(), max(abs(high), high - low)
     end = min(max(fitted + BEYOND * size, high + BEYOND / 4 * size, knee), field.max)
     share = np.linspace(0, 1, LOADS)
-    if fitted_load.is_wide(measured):
+    if load_plot.is_wide(measured):
         at = np.geomspace(low, min(max(2 * high, knee), field.max), LOADS)
     else:
         at = low + (end - low) * (1.7 * share - 0.7 * share**2)
@@ -85,8 +85,8 @@ def _loads(data: Observations, load: str, seen: Array, knee: float) -> Array:
 
 
 def _curves(
-    fit: FitLike, label: str, own: Array, x: Array, at: Array, given: Mapping[str, Array]
-) -> list[fitted_load.Curve]:
+    fit: Fit, label: str, own: Array, x: Array, at: Array, given: Mapping[str, Array]
+) -> list[load_plot.Curve]:
     """The values `own` at their `x`, with the model at `at`, whose conditions are `given`."""
     data = fit.observations
     columns = {name: data.columns[name] for name in fit.errors if name in data.column[own]}
@@ -98,7 +98,7 @@ def _curves(
         mine = own & (data.column == name)
         model = np.broadcast_to(band[:, asked.column == name], (3, len(at)))
         out.append(
-            fitted_load.Curve(
+            load_plot.Curve(
                 column, label, x[mine], data.value[mine], fit._seen[mine], fit.held_out[mine], at, model
             )
         )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -13,59 +13,22 @@ from distlab._base.checks import one_of, text_table
 from distlab._markup import markup
 from distlab._studies.fit import conditions, verdict
 from distlab._studies.fit.noise import ASSUMED
-from distlab._studies.fit.observations import LENGTHS, Observations
+from distlab._studies.fit.observations import LENGTHS
 from distlab._studies.fit.search import LEVELS_MAX, Search
 from distlab._studies.space import failures
 
 if TYPE_CHECKING:
-    from distlab._base.aliases import Array
     from distlab._base.descriptors import Column
-    from distlab._inputs.model import Model
     from distlab._samples.scalability import Estimate
-    from distlab._studies.fit.doubts import Confounded
-    from distlab._studies.fit.prediction import Prediction, Predictor
-    from distlab._studies.space.factor import Factor
+    from distlab._studies.fit.prediction import Prediction
+    from distlab._studies.fit.result import Fit
 
 Table = tuple[list[str], list[list[str]]]  # head and rows
 UNRELIABLE = "The model does not fit the data, so the truth may lie far outside the interval."
 FEW = 3  # degrees of freedom below which the intervals are mostly ignorance of the noise
 
 
-class FitLike(Protocol):
-    """A `Fit`."""
-
-    model: Model
-    observations: Observations
-    confidence: float
-    load: str | None
-    values: dict[str, Any]
-    intervals: dict[str, Any]
-    confounded: list[Confounded]
-    undetermined: list[str]
-    at_edge: list[str]
-    fits: bool
-    errors: dict[str, verdict.ColumnError]
-    measured: Array
-    fitted: Array
-    held_out: Array
-    notes: list[str]
-    _factors: tuple[Factor, ...]
-    _point: Array
-    _ends: tuple[Array, Array]
-    _choices: Array
-    _seen: Array
-    _failed: dict[str, Array]
-    _predictor: Predictor
-    _curves: Any
-
-    def _open(self) -> set[str]:
-        """The settings for which the data give no value."""
-
-    def band(self, observations: Observations) -> Array:
-        """Value, low and high of the model for other observations."""
-
-
-def caption(fit: FitLike) -> str:
+def caption(fit: Fit) -> str:
     """The model and its fitted settings, for a picture."""
     found = zip(fit._factors, fit._point, strict=True)
     parts = [f"{one.name} {'unknown' if one.name in fit._open() else one.text(n)}" for one, n in found]
@@ -88,7 +51,7 @@ def error_text(error: float, share: bool, signed: bool = False) -> str:
     )
 
 
-def notes(fit: FitLike, found: Search, wrong: list[str], against: str | None) -> list[str]:
+def notes(fit: Fit, found: Search, wrong: list[str], against: str | None) -> list[str]:
     """What limits a fit, the most important first. wrong: columns that it misses, judged `against` this."""
     out = _misfit(fit, wrong, against) + _outlier(fit, found)
     for one in fit.confounded:
@@ -130,7 +93,7 @@ def notes(fit: FitLike, found: Search, wrong: list[str], against: str | None) ->
     return out + list(fit.observations.notes)
 
 
-def _misfit(fit: FitLike, wrong: list[str], against: str | None) -> list[str]:
+def _misfit(fit: Fit, wrong: list[str], against: str | None) -> list[str]:
     out = []
     if wrong:
         misses = listed(
@@ -152,7 +115,7 @@ def _misfit(fit: FitLike, wrong: list[str], against: str | None) -> list[str]:
     return out
 
 
-def _outlier(fit: FitLike, found: Search) -> list[str]:
+def _outlier(fit: Fit, found: Search) -> list[str]:
     k, data = verdict.outlier(found), found.problem.observations
     if k is None or fit.at_edge or conditions.highest(data)[k]:  # there the model is the likelier fault
         return []
@@ -167,7 +130,7 @@ def _outlier(fit: FitLike, found: Search) -> list[str]:
     return [text]
 
 
-def heading(fit: FitLike) -> str:
+def heading(fit: Fit) -> str:
     """What was fitted to what."""
     data, seen = fit.observations, int(fit._seen.sum())
     text = f"{fit.model.name} fitted to {seen} value{'s' * (seen != 1)}"
@@ -179,7 +142,7 @@ def heading(fit: FitLike) -> str:
 
 
 def load_text(
-    fit: FitLike, about: Column, limit: float, factor: float, found: Estimate, there: Prediction
+    fit: Fit, about: Column, limit: float, factor: float, found: Estimate, there: Prediction
 ) -> str:
     """The answer of `load_at`. there: the column at that load, or at the lowest one if there is none."""
     field, level = fit.model.field(fit.load or ""), units.value_text(limit, about, 3)
@@ -197,7 +160,7 @@ def load_text(
     return "\n".join([text, *there.notes])
 
 
-def _plausible(fit: FitLike, k: int) -> str:
+def _plausible(fit: Fit, k: int) -> str:
     one, low, high = fit._factors[k], fit._ends[0][k], fit._ends[1][k]
     if not one.ordered:
         return ", ".join(one.text(number) for number in np.unique(fit._choices[:, k]))
@@ -206,7 +169,7 @@ def _plausible(fit: FitLike, k: int) -> str:
     return f"{one.text(low)} to {one.text(high)}"
 
 
-def _open_side(fit: FitLike, k: int) -> str:
+def _open_side(fit: Fit, k: int) -> str:
     """The only limit that the data give a setting whose plausible values go far, to one end of its range."""
     one, low, high = fit._factors[k], fit._ends[0][k], fit._ends[1][k]
     if one.choices or one.name in fit._open() or high < 2 * low or low == high or not fit.fits:
@@ -214,7 +177,7 @@ def _open_side(fit: FitLike, k: int) -> str:
     return "lower" if high == one.high < one.field.max else "upper" if low == one.low > one.field.min else ""
 
 
-def _remark(fit: FitLike, k: int) -> str:
+def _remark(fit: Fit, k: int) -> str:
     name = fit._factors[k].name
     partners = [n for one in fit.confounded if name in one.names for n in one.names if n != name]
     if partners:
@@ -224,7 +187,7 @@ def _remark(fit: FitLike, k: int) -> str:
     return "not determined" if name in fit.undetermined else "at the edge" if name in fit.at_edge else ""
 
 
-def settings_table(fit: FitLike) -> Table:
+def settings_table(fit: Fit) -> Table:
     """The fitted settings."""
     unknown = fit._open()
     rows = [
@@ -238,7 +201,7 @@ def settings_table(fit: FitLike) -> Table:
     return [*head, "remark"], [[*row, remark] for row, remark in zip(rows, remarks, strict=True)]
 
 
-def errors_table(fit: FitLike) -> Table:
+def errors_table(fit: Fit) -> Table:
     """The errors of each column; a kind of error that no column has is left out."""
     titles = {"fitted": "mean error", "held_out": "when held out", "highest": "at the highest load, held out"}
     kinds = [kind for kind in titles if any(not math.isnan(getattr(e, kind)) for e in fit.errors.values())]
@@ -249,7 +212,7 @@ def errors_table(fit: FitLike) -> Table:
     return ["column", *(titles[kind] for kind in kinds)], rows
 
 
-def text(fit: FitLike) -> str:
+def text(fit: Fit) -> str:
     """A fit for a terminal."""
     import textwrap
 
@@ -258,7 +221,7 @@ def text(fit: FitLike) -> str:
     return "\n\n".join(filter(None, [heading(fit), *tables, sentences]))
 
 
-def html(fit: FitLike) -> str:
+def html(fit: Fit) -> str:
     """A fit for a notebook."""
     tables = [
         markup.table(head, ([markup.code(row[0]), *map(markup.escape, row[1:])] for row in rows))
@@ -268,7 +231,7 @@ def html(fit: FitLike) -> str:
     return markup.block(f"<p><b>{markup.escape(heading(fit))}</b></p>", *tables, *sentences)
 
 
-def records(fit: FitLike, per: str) -> list[dict[str, Any]]:
+def records(fit: Fit, per: str) -> list[dict[str, Any]]:
     """The rows of `Fit.frame`, in SI units."""
     data = fit.observations
     if one_of("per", per, ("setting", "column", "value")) == "column":

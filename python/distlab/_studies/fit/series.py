@@ -25,7 +25,7 @@ from distlab._base.descriptors import Column, TableSchema
 from distlab._inputs import cells
 from distlab._outputs import block, named
 from distlab._studies.fit.observations import Observations
-from distlab._studies.fit.report import FitLike, caption
+from distlab._studies.fit.report import caption
 from distlab._studies.fit.scale import Scale
 from distlab._studies.fit.titles import Names
 from distlab._studies.space.runner import EXTRA
@@ -34,6 +34,7 @@ from distlab._studies.space.space import Space
 if TYPE_CHECKING:
     from distlab._base.style import Picture
     from distlab._outputs.results import Sweep
+    from distlab._studies.fit.result import Fit
 
 BEGINS = re.compile(r"(Start|Beginning) of the (interval|window|second)")  # the description of `time`
 NUMBERS = ("double", "int", "bool", "ratio", "histogram")
@@ -272,15 +273,15 @@ class Series(Observations):
             )
         return np.asarray(later)
 
-    def picture(self, fit: FitLike) -> Picture:
+    def picture(self, fit: Fit) -> Picture:
         """The measurements and the fitted series with its band, one panel for each column."""
-        from distlab._studies.fit import series_plot as fitted_series
+        from distlab._studies.fit import series_plot
 
         band, panels = fit.band(self), []
         for name in self._names():
             own = self.column == name
             panels.append(
-                fitted_series.Panel(
+                series_plot.Panel(
                     self.columns[name], self.row[own], self.time[own], self.value[own], band[:, own],
                     fit.held_out[own], fit._seen[own],
                 )
@@ -292,7 +293,7 @@ class Series(Observations):
             for k in first
         }
         blocks = [float(self.time[fold].min()) for fold in self.folds()[1:]]
-        return fitted_series.draw(panels, runs, blocks, fit.confidence, caption(fit))
+        return series_plot.draw(panels, runs, blocks, fit.confidence, caption(fit))
 
     def correlations(self) -> list[Array]:
         """Errors whose correlation decays in time, of one relative or one absolute size in each column."""

@@ -6,7 +6,7 @@ import math
 import textwrap
 import time
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
@@ -25,8 +25,8 @@ if TYPE_CHECKING:
     from pandas import DataFrame
 
     from distlab._real.products.kafka.config import Config, Doubt
-    from distlab._studies.kafka.failures import Failure
     from distlab._studies.kafka.files import Files
+    from distlab._studies.kafka.study import Trials
 
 BUFFER_MEMORY = 32 * 2**20
 SYMPTOMS = {
@@ -75,18 +75,6 @@ class Section(NamedTuple):
     paragraphs: Sequence[str] = ()
 
 
-class TrialsLike(Protocol):
-    """A `Trials`, whose module imports this one."""
-
-    workload: dict[str, Any]
-    call: dict[str, Any]
-    failures: dict[str, Failure]
-
-    def parameters(self, config: Config, failure: str) -> dict[str, Any]: ...
-    def counts(self, config: Config, failure: str) -> Counts: ...
-    def advice(self, config: Config, failure: str) -> Iterator[Advice]: ...
-
-
 class KafkaWhatIf(Judged):
     """What Kafka settings lose under standard failures; see ``dl.whatif_kafka``.
 
@@ -110,7 +98,7 @@ class KafkaWhatIf(Judged):
         self,
         files: Files,
         configs: dict[str, Config],
-        trials: TrialsLike,
+        trials: Trials,
         failures: list[str],
         asserts: list[str],
         advice: bool,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import textwrap
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
@@ -16,12 +16,10 @@ from distlab._studies.optimise.front_search import thinned
 from distlab._studies.space import failures
 
 if TYPE_CHECKING:
-    from distlab._base.aliases import Array, Axes
+    from distlab._base.aliases import Axes
     from distlab._base.style import Picture
-    from distlab._inputs.model import Model
     from distlab._studies.optimise.confirm import Check, Value
-    from distlab._studies.space.factor import Factor
-    from distlab._studies.space.goals import Goal
+    from distlab._studies.optimise.front import ParetoFront
 
 WIDTH = 110  # of a sentence in text
 FAILED_LEAST = 0.001  # a picture has a row for the share of failed requests from here on
@@ -36,37 +34,7 @@ class Measure(NamedTuple):
     sign: int
 
 
-class FrontLike(Protocol):
-    """A `ParetoFront`."""
-
-    @property
-    def model(self) -> Model: ...
-    @property
-    def factors(self) -> tuple[Factor, ...]: ...
-    @property
-    def measures(self) -> tuple[Measure, ...]: ...
-    @property
-    def goals(self) -> tuple[Goal, ...]: ...
-    @property
-    def points(self) -> tuple[Check, ...]: ...
-    @property
-    def ties(self) -> tuple[tuple[Check, ...], ...]: ...
-    @property
-    def nearest(self) -> Check | None: ...
-    @property
-    def tried(self) -> Array: ...
-    @property
-    def notes(self) -> tuple[str, ...]: ...
-    @property
-    def runs(self) -> int: ...
-    @property
-    def found(self) -> bool: ...
-    def __len__(self) -> int: ...
-    def __getitem__(self, index: int) -> Check: ...
-    def __iter__(self) -> Iterator[Check]: ...
-
-
-def _numbered(front: FrontLike) -> Iterator[tuple[int, bool, Check]]:
+def _numbered(front: ParetoFront) -> Iterator[tuple[int, bool, Check]]:
     """The number of the point, whether this is only a tie with it, and the check."""
     for number, (point, ties) in enumerate(zip(front.points, front.ties, strict=True)):
         yield number, False, point
@@ -77,7 +45,7 @@ def _verdict(check: Check) -> str:
     return "holds" if check.holds else "undecided" if check.meets else "fails"
 
 
-def record(front: FrontLike, check: Check) -> dict[str, Any]:
+def record(front: ParetoFront, check: Check) -> dict[str, Any]:
     """The settings of one point, and its results with their intervals."""
     found: dict[str, Any] = {
         one.name: one.value(number) if one.ordered else one.text(number)
@@ -90,7 +58,7 @@ def record(front: FrontLike, check: Check) -> dict[str, Any]:
     return found | ({"goals": _verdict(check)} if front.goals else {})
 
 
-def records(front: FrontLike) -> list[dict[str, Any]]:
+def records(front: ParetoFront) -> list[dict[str, Any]]:
     """Those of all points and ties."""
     return [{"point": k, "tie": tie} | record(front, check) for k, tie, check in _numbered(front)]
 
@@ -107,7 +75,7 @@ def _head(about: Mapping[str, Any]) -> str:
     return units.with_unit(about["name"], units.field_unit(about))
 
 
-def _table(front: FrontLike) -> tuple[list[str], list[list[str]]]:
+def _table(front: ParetoFront) -> tuple[list[str], list[list[str]]]:
     """Heading and rows; the nearest setting if there are no points."""
     numbered = list(_numbered(front)) or [(0, False, check) for check in filter(None, [front.nearest])]
     checks, names = [check for *_, check in numbered], [one.name for one in front.factors]
@@ -128,7 +96,7 @@ def _table(front: FrontLike) -> tuple[list[str], list[list[str]]]:
     return head, rows
 
 
-def _title(front: FrontLike) -> str:
+def _title(front: ParetoFront) -> str:
     first, second = (f"{'more' if m.sign < 0 else 'less'} {m.about['name']}" for m in front.measures)
     if front.found:
         return f"{front.model.name}: {len(front)} point{'s' * (len(front) != 1)} between {first} and {second}"
@@ -136,13 +104,13 @@ def _title(front: FrontLike) -> str:
     return f"{front.model.name}: no setting that was tried {wanted}; this one came nearest"
 
 
-def _question(front: FrontLike) -> list[str]:
+def _question(front: ParetoFront) -> list[str]:
     named = zip(("cost", "against"), front.measures, strict=True)
     lines = [f"{name} = {measure.text}" for name, measure in named if measure.about["name"] == name]
     return lines + ([f"goals: {', '.join(goal.text for goal in front.goals)}"] if front.goals else [])
 
 
-def _how(front: FrontLike) -> str:
+def _how(front: ParetoFront) -> str:
     check = front.nearest or front.points[0]
     if front.model.exact:
         return f"exact, {front.runs} runs"
@@ -152,12 +120,12 @@ def _how(front: FrontLike) -> str:
     )
 
 
-def _latency(front: FrontLike) -> str | None:
+def _latency(front: ParetoFront) -> str | None:
     names = (front.nearest or front[0]).results
     return next((name for name in names if failures.left_out(front.model, name)), None)
 
 
-def alarm(front: FrontLike) -> str:
+def alarm(front: ParetoFront) -> str:
     """The warning if points are fast because many requests fail, and nothing in the question limits those."""
     latency = _latency(front)
     if latency is None or not any((check.failed or 0) >= failures.NOTABLE for check in front):
@@ -168,14 +136,14 @@ def alarm(front: FrontLike) -> str:
     return f'{_failed(front)} To limit them, add a goal such as "{goal}"'
 
 
-def _failed(front: FrontLike) -> str:
+def _failed(front: ParetoFront) -> str:
     """The sentence about failed requests, or nothing."""
     checks = front.points or tuple(filter(None, [front.nearest]))
     latency, shares = _latency(front), np.array([check.failed or 0 for check in checks])
     return failures.sentence(front.model, latency, shares) if latency else ""
 
 
-def _remarks(front: FrontLike) -> list[str]:
+def _remarks(front: ParetoFront) -> list[str]:
     said = [_failed(front)]
     if front.nearest and front.nearest.missed:
         said.append(f"It misses {' and '.join(front.nearest.missed)}.")
@@ -190,14 +158,14 @@ def _remarks(front: FrontLike) -> list[str]:
     return [*filter(None, said), *front.notes]
 
 
-def text(front: FrontLike) -> str:
+def text(front: ParetoFront) -> str:
     """A table and a few sentences."""
     head, rows = _table(front)
     ending = [line for one in (_how(front), *_remarks(front)) for line in textwrap.wrap(one, WIDTH)]
     return "\n".join([_title(front), *_question(front), "", text_table(rows, head, 10**6), "", *ending])
 
 
-def html(front: FrontLike) -> str:
+def html(front: ParetoFront) -> str:
     """The same as a block for a notebook."""
     head, rows = _table(front)
 
@@ -226,9 +194,9 @@ def _label(measure: Measure) -> str:
     return name.title() if measure.text == name else textwrap.shorten(measure.text, 60, placeholder=" …")
 
 
-def picture(front: FrontLike, ax: Axes | None) -> Picture | Axes:
+def picture(front: ParetoFront, ax: Axes | None) -> Picture | Axes:
     """The plot of a front."""
-    from distlab._studies.optimise import front_plot as pareto
+    from distlab._studies.optimise import front_plot
 
     scale = np.array([measure.sign * units.field_factor(measure.about) for measure in front.measures])
 
@@ -240,11 +208,11 @@ def picture(front: FrontLike, ax: Axes | None) -> Picture | Axes:
     if max(shares, default=0) >= FAILED_LEAST:
         key["failed"] = [failures.percent(round(share, 3)) for share in shares]
     listed = thinned(
-        np.array([c.costs for c in front]).reshape(-1, 2, 3)[..., 0], pareto.capacity(key)
+        np.array([c.costs for c in front]).reshape(-1, 2, 3)[..., 0], front_plot.capacity(key)
     ).tolist()
     key = {name: [texts[k] for k in listed] for name, texts in key.items()}
     meets = front.tried[:, 2] > 0
-    data = pareto.Front(
+    data = front_plot.Front(
         places(list(front)), np.array([point.holds for point in front], bool),
         places([tie for ties in front.ties for tie in ties]), front.tried[meets, :2] * scale,
         front.tried[~meets, :2] * scale, listed, key,
@@ -253,4 +221,4 @@ def picture(front: FrontLike, ax: Axes | None) -> Picture | Axes:
     parts += [", ".join(goal.text for goal in front.goals), _how(front)]
     parts += ["" if front.model.exact else "grey: rough estimates of the search", _failed(front)]
     note = " · ".join(filter(None, parts))
-    return pareto.draw(ax, data, *map(_label, front.measures), note=note, caption=_title(front))
+    return front_plot.draw(ax, data, *map(_label, front.measures), note=note, caption=_title(front))

@@ -6,73 +6,30 @@ import math
 import numbers
 import textwrap
 from collections.abc import Collection, Iterable, Mapping
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import intervals, limits, units
+from distlab._base import intervals, units
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import text_table
 from distlab._markup import markup
+from distlab._outputs import limits
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
 
 if TYPE_CHECKING:
-    from distlab._base.descriptors import Column
     from distlab._base.style import Picture
     from distlab._inputs.model import Model
     from distlab._studies.optimise.confirm import Check, Value
-    from distlab._studies.space.factor import Factor
+    from distlab._studies.optimise.result import Optimum
     from distlab._studies.space.goals import Goal
 
 WIDTH = 110  # of a sentence in text
 Table = tuple[list[str], list[list[str]]]
 
 
-class OptimumLike(Protocol):
-    """An `Optimum`."""
-
-    @property
-    def model(self) -> Model: ...
-    @property
-    def factors(self) -> tuple[Factor, ...]: ...
-    @property
-    def goals(self) -> tuple[Goal, ...]: ...
-    @property
-    def formula(self) -> str: ...
-    @property
-    def cost_column(self) -> Column | None: ...
-    @property
-    def cost_needs_runs(self) -> bool: ...
-    @property
-    def answer(self) -> Check | None: ...
-    @property
-    def nearest(self) -> Check | None: ...
-    @property
-    def attempts(self) -> tuple[Check, ...]: ...
-    @property
-    def neighbours(self) -> dict[str, Check | None]: ...
-    @property
-    def edges(self) -> dict[str, str]: ...
-    @property
-    def free(self) -> tuple[str, ...]: ...
-    @property
-    def untried(self) -> int | None: ...
-    @property
-    def runs(self) -> int: ...
-    @property
-    def runs_max(self) -> int: ...
-    @property
-    def found(self) -> bool: ...
-    @property
-    def confirmed(self) -> bool: ...
-    @property
-    def _points(self) -> Array: ...
-    @property
-    def _tried(self) -> dict[str, Array]: ...
-
-
-def _shown(best: OptimumLike) -> Check:
+def _shown(best: Optimum) -> Check:
     check = best.answer or best.nearest
     assert check is not None
     return check
@@ -91,7 +48,7 @@ def _value(value: Value, about: Mapping[str, Any] | None) -> str:
     return units.joined(text, units.field_unit(about or {}))
 
 
-def _cost(best: OptimumLike, check: Check) -> str:
+def _cost(best: Optimum, check: Check) -> str:
     return _value(check.costs[0], best.cost_column)
 
 
@@ -100,7 +57,7 @@ def _listed(words: Iterable[str]) -> str:
     return f"{', '.join(others)} and {last}" if others else last
 
 
-def title(best: OptimumLike) -> str:
+def title(best: Optimum) -> str:
     """The answer in one line."""
     if best.answer is None:
         wanted = "meets the goals" if best.goals else "has a cost"
@@ -117,17 +74,17 @@ def title(best: OptimumLike) -> str:
     return f"{best.model.name}: {line}"
 
 
-def _latency(best: OptimumLike) -> str:
+def _latency(best: Optimum) -> str:
     """The column to which the share of failed requests belongs; empty if there is none."""
     return next((name for name in _shown(best).results if failures.left_out(best.model, name)), "")
 
 
-def _failed(best: OptimumLike) -> str:
+def _failed(best: Optimum) -> str:
     latency = _latency(best)
     return latency and failures.sentence(best.model, latency, _shown(best).failed)
 
 
-def alarm(best: OptimumLike) -> str:
+def alarm(best: Optimum) -> str:
     """The warning for an answer that may owe its latency to failed requests; otherwise empty."""
     if best.answer is None or not (best.answer.failed or 0) >= failures.NOTABLE:
         return ""
@@ -152,7 +109,7 @@ def doubts(model: Model, goals: Iterable[Goal], check: Check) -> list[str]:
     return said
 
 
-def _how(best: OptimumLike) -> str:
+def _how(best: Optimum) -> str:
     check, runs = _shown(best), f"{best.runs} of at most {best.runs_max} runs"
     if best.model.exact:
         return f"exact; {runs}"
@@ -160,23 +117,23 @@ def _how(best: OptimumLike) -> str:
     return f"{level} % intervals from {check.reps} seeds that the search has not seen; {runs}"
 
 
-def _differences(best: OptimumLike, check: Check) -> str:
+def _differences(best: Optimum, check: Check) -> str:
     pairs = zip(best.factors, check.point, _shown(best).point, strict=True)
     found = [f"{one.name} = {one.text(number)}" for one, number, own in pairs if number != own]
     return ", ".join(found) if len(found) <= 4 else f"{len(found)} other values"
 
 
-def _cheaper(best: OptimumLike, check: Check) -> bool:
+def _cheaper(best: Optimum, check: Check) -> bool:
     return check.meets and check.costs[0].high < _shown(best).costs[0].low
 
 
-def unconfirmed(best: OptimumLike) -> Check | None:
+def unconfirmed(best: Optimum) -> Check | None:
     """The cheapest check that costs less than the answer and whose estimates meet the goals."""
     others = [one for one in (*best.attempts, *best.neighbours.values()) if one and _cheaper(best, one)]
     return min(others, key=lambda one: one.cost) if best.found and others else None
 
 
-def _never_seen(best: OptimumLike) -> str:
+def _never_seen(best: Optimum) -> str:
     """The caution for goals that hold in the runs which were made, such as "violations <= 0"."""
     check, model = _shown(best), best.model
     asked = [goal for goal in best.goals if _goals.is_about_the_runs(model, goal, check.results[goal.column])]
@@ -204,7 +161,7 @@ def short_runs(model: Model, check: Check) -> str:
     )
 
 
-def notes(best: OptimumLike) -> list[str]:
+def notes(best: Optimum) -> list[str]:
     """What limits the answer."""
     check, said = _shown(best), [alarm(best) or _failed(best)]
     if check.errors:
@@ -243,7 +200,7 @@ def notes(best: OptimumLike) -> list[str]:
     return list(filter(None, said))
 
 
-def _effect(best: OptimumLike, check: Check | None, *, brief: bool = False) -> str:
+def _effect(best: Optimum, check: Check | None, *, brief: bool = False) -> str:
     """What happens at a neighbour of the answer."""
     if check is None:
         return "not checked: no runs were left"
@@ -266,7 +223,7 @@ def _effect(best: OptimumLike, check: Check | None, *, brief: bool = False) -> s
     return "costs about the same" if math.isfinite(own.high + other.high) else "may cost more or less"
 
 
-def _settings(best: OptimumLike) -> Table:
+def _settings(best: Optimum) -> Table:
     head = ["setting", "answer" if best.found else "nearest"]
     step = "one step away" if best.cost_needs_runs else "one step cheaper"
     head += [step, "cost", "effect"] if best.neighbours else []
@@ -281,7 +238,7 @@ def _settings(best: OptimumLike) -> Table:
     return head, rows
 
 
-def _results(best: OptimumLike) -> Table:
+def _results(best: Optimum) -> Table:
     check, column = _shown(best), best.model.column
     rows = [
         [g.text, _value(check.results[g.column], column(g.column)), check.verdicts[g.text]]
@@ -292,14 +249,14 @@ def _results(best: OptimumLike) -> Table:
     return ["goal" if best.goals else "column", "result", "verdict" if best.goals else ""], rows
 
 
-def _question(best: OptimumLike) -> str:
+def _question(best: Optimum) -> str:
     if best.nearest is None:
         return f"cost = {best.formula}"
     missed = f" misses {_listed(best.nearest.missed)} and" if best.nearest.missed else ""
     return f"The nearest{missed} costs {_cost(best, best.nearest)}; cost = {best.formula}"
 
 
-def text(best: OptimumLike) -> str:
+def text(best: Optimum) -> str:
     """Two tables and a few sentences."""
     tables = [text_table(rows, head, 10**6) for head, rows in (_settings(best), _results(best)) if rows]
     ending = [line for one in (*notes(best), _how(best)) for line in textwrap.wrap(one, WIDTH)]
@@ -308,7 +265,7 @@ def text(best: OptimumLike) -> str:
     )
 
 
-def html(best: OptimumLike) -> str:
+def html(best: Optimum) -> str:
     """The same as a block for a notebook."""
 
     def build(count: int) -> str:
@@ -328,7 +285,7 @@ def html(best: OptimumLike) -> str:
     return markup.fit(build, [500, 30, 20, 10, 5])
 
 
-def settings_record(best: OptimumLike, point: Array) -> dict[str, Any]:
+def settings_record(best: Optimum, point: Array) -> dict[str, Any]:
     """The settings of a point: numbers in SI units, and the labels of other choices."""
     pairs = zip(best.factors, point, strict=True)
     return {one.name: one.value(number) if one.ordered else one.text(number) for one, number in pairs}
@@ -339,7 +296,7 @@ def free_name(name: str, taken: Collection[str]) -> str:
     return f"{name}_result" if name in taken else name
 
 
-def records(best: OptimumLike) -> list[dict[str, Any]]:
+def records(best: Optimum) -> list[dict[str, Any]]:
     """One for each check."""
     shown = _shown(best)
     roles = [("answer" if best.found else "nearest", shown)]
@@ -356,7 +313,7 @@ def records(best: OptimumLike) -> list[dict[str, Any]]:
     return rows
 
 
-def picture(best: OptimumLike, ax: Axes | None) -> Picture | Axes:
+def picture(best: Optimum, ax: Axes | None) -> Picture | Axes:
     """The plot of an optimum."""
     from distlab._studies.optimise import plot as optimum
 

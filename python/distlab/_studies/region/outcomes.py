@@ -7,12 +7,11 @@ from typing import NamedTuple
 
 import numpy as np
 
-from distlab._base import varied
 from distlab._base.aliases import Array
 from distlab._base.checks import short
-from distlab._base.varied import Setting
-from distlab._outputs import copies
+from distlab._outputs import copies, varied
 from distlab._outputs.results import Sweep
+from distlab._outputs.varied import Setting
 from distlab._studies.space import cautions, failures
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.goals import Goal

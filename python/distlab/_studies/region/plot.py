@@ -11,7 +11,7 @@ import numpy as np
 from distlab._base import style
 from distlab._base.aliases import Array, Axes
 from distlab._base.descriptors import Field
-from distlab._base.varied import Setting
+from distlab._outputs.varied import Setting
 from distlab._plots.setting_axis import SettingAxis, drawn, upright_inches
 
 if TYPE_CHECKING:

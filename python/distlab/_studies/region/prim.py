@@ -24,7 +24,7 @@ import numpy as np
 from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import need
-from distlab._base.varied import LEVELS_MAX, Setting
+from distlab._outputs.varied import LEVELS_MAX, Setting
 from distlab._studies.space.runner import EXTRA
 
 LOW, HIGH, AMONG = "low", "high", "among"

@@ -10,12 +10,13 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from distlab import _core
-from distlab._base import units, varied
+from distlab._base import units
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import need, text_table, unknown
-from distlab._base.varied import Setting
 from distlab._markup import markup
+from distlab._outputs import varied
 from distlab._outputs.results import Sweep
+from distlab._outputs.varied import Setting
 from distlab._studies.region import outcomes, prim
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.goals import Goals

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from distlab._studies.search.settings import setting_text, settings_of_a_search
 
 if TYPE_CHECKING:
-    from distlab._nodes.protocols import ClusterLike
+    from distlab._nodes.cluster import Cluster
 
 SCOPE_ENTRIES = ("operations", "timeouts", "crashes", "duplicates", "partitions", "in_flight")
 FAULTS = {"crashes": "a crash", "duplicates": "a duplicated message", "partitions": "a partition"}
@@ -56,7 +56,7 @@ def _counted(count: int, noun: str) -> str:
     return f"{count} {noun}{'' if count == 1 else 's'}"
 
 
-def own_requests(cluster: ClusterLike) -> tuple[int, int]:
+def own_requests(cluster: Cluster) -> tuple[int, int]:
     """The numbers of ordinary and of final requests in the user's own list; (-1, 0) without one."""
     if not isinstance(cluster.workload, list):
         return -1, 0
@@ -64,14 +64,14 @@ def own_requests(cluster: ClusterLike) -> tuple[int, int]:
     return len(cluster.workload) - final, final
 
 
-def scope_tried(cluster: ClusterLike, texts: Mapping[str, str]) -> dict[str, str]:
+def scope_tried(cluster: Cluster, texts: Mapping[str, str]) -> dict[str, str]:
     """The entries of the scope that apply to this cluster, defaults included."""
     known = settings_of_a_search()
     names = SCOPE_ENTRIES[cluster.workload is None :]
     return {name: texts.get(name, setting_text(known[name].default)) for name in names}
 
 
-def untried(cluster: ClusterLike, tried: Mapping[str, str], given: Collection[str]) -> str:
+def untried(cluster: Cluster, tried: Mapping[str, str], given: Collection[str]) -> str:
     """What the defaults of the scope leave out; empty if the user has chosen all of these entries."""
     missing = [words for name, words in FAULTS.items() if name not in given]
     if isinstance(cluster.workload, str) and "operations" not in given:
@@ -79,7 +79,7 @@ def untried(cluster: ClusterLike, tried: Mapping[str, str], given: Collection[st
     return f"The default scope is small: no schedule had {_joined(missing, 'or')}." if missing else ""
 
 
-def ignored_settings(cluster: ClusterLike, report: Requests, operations: int) -> dict[str, str]:
+def ignored_settings(cluster: Cluster, report: Requests, operations: int) -> dict[str, str]:
     """The settings of the cluster that the search does not follow, each with the reason."""
     groups = {field.name: field.group or "" for field in cluster.model.fields}
     ignored = {
@@ -100,7 +100,7 @@ def ignored_settings(cluster: ClusterLike, report: Requests, operations: int) ->
     return ignored
 
 
-def requests_in_words(cluster: ClusterLike, report: Requests, clients: int) -> str:
+def requests_in_words(cluster: Cluster, report: Requests, clients: int) -> str:
     """Which requests were sent, how many, by whom and to which nodes."""
     if cluster.workload is None:
         return ""
@@ -119,7 +119,7 @@ def requests_in_words(cluster: ClusterLike, report: Requests, clients: int) -> s
     )
 
 
-def _gaps_of_a_list(cluster: ClusterLike, report: Requests, operations: int) -> list[str]:
+def _gaps_of_a_list(cluster: Cluster, report: Requests, operations: int) -> list[str]:
     listed, final = own_requests(cluster)
     if operations < listed:
         return [f"Only {operations} of your requests were sent in one schedule, and no final one."]
@@ -129,7 +129,7 @@ def _gaps_of_a_list(cluster: ClusterLike, report: Requests, operations: int) -> 
     return []
 
 
-def _gaps_of_a_workload(cluster: ClusterLike, report: Requests) -> list[str]:
+def _gaps_of_a_workload(cluster: Cluster, report: Requests) -> list[str]:
     everywhere = (1 << len(cluster.nodes)) - 1
     unsent: dict[int, list[str]] = {}
     failed: dict[int, list[str]] = {}
@@ -144,7 +144,7 @@ def _gaps_of_a_workload(cluster: ClusterLike, report: Requests) -> list[str]:
     ]
 
 
-def gaps(cluster: ClusterLike, report: Requests, operations: int) -> list[str]:
+def gaps(cluster: Cluster, report: Requests, operations: int) -> list[str]:
     """What a search that found nothing has left unchecked, because requests were not sent or not served."""
     if cluster.workload is None:
         return []

@@ -24,7 +24,7 @@ from distlab._studies.search.settings import ignored_options, setting_text, sett
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
-    from distlab._nodes.protocols import ClusterLike
+    from distlab._nodes.cluster import Cluster
 
 SERVICES = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
 OPERATIONS, OPERATIONS_MAX, SETTLE = 2, 30, 8
@@ -163,7 +163,7 @@ def _readable(words: str) -> str:
         return words
 
 
-def _split_settings(cluster: ClusterLike, given: dict[str, Any]) -> tuple[ClusterLike, dict[str, str]]:
+def _split_settings(cluster: Cluster, given: dict[str, Any]) -> tuple[Cluster, dict[str, str]]:
     """Split the keywords: the cluster with its own ones applied, and the search settings as text."""
     known = settings_of_a_search()
     own = [*cluster.params, *cluster.options, "nodes", "clients", "workload", "invariants"]
@@ -187,7 +187,7 @@ def _split_settings(cluster: ClusterLike, given: dict[str, Any]) -> tuple[Cluste
     return cluster, texts
 
 
-def _names(cluster: ClusterLike) -> list[str]:
+def _names(cluster: Cluster) -> list[str]:
     """The ids of nodes, clients and services, as in a simulation."""
     nodes, clients = len(cluster.nodes), 0
     if cluster.workload is not None:
@@ -238,7 +238,7 @@ def _coverage(
 
 
 def search(
-    cluster: ClusterLike,
+    cluster: Cluster,
     strategy: str | None,
     given: dict[str, Any],
     more: dict[str, Any],

@@ -3,15 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._samples.scalability import Estimate
 
 if TYPE_CHECKING:
-    from distlab._base.aliases import Array
-    from distlab._base.descriptors import Column
-    from distlab._outputs.results import Sweep
-    from distlab._studies.region.result import FailureRegion
     from distlab._studies.sensitivity.design import Design
     from distlab._studies.sensitivity.length import Trial
     from distlab._studies.space.factor import Factor
@@ -47,34 +43,3 @@ class Outcome(NamedTuple):
 
     share: float
     causes: dict[str, Estimate]
-
-
-class SensitivityLike(Protocol):
-    """A `Sensitivity`."""
-
-    column: str
-    scale: str
-    effects: dict[str, Effect]
-    ranges: dict[str, str]
-    pairs: dict[tuple[str, ...], Estimate]
-    noise: Estimate | None
-    missing: Outcome
-    refused: Outcome
-    sweep: Sweep
-    points: int
-    runs: int
-    jobs: int | None
-    seed: int
-    confidence: float
-    _study: Study
-    _about: Column
-    _source: str
-    _reason: str
-    _values: Array
-
-    @property
-    def ranking(self) -> list[str]: ...
-    @property
-    def failed(self) -> SensitivityLike | None: ...
-    @property
-    def region(self) -> FailureRegion | None: ...

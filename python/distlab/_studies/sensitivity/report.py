@@ -17,7 +17,8 @@ from distlab._studies.space import failures
 
 if TYPE_CHECKING:
     from distlab._samples.scalability import Estimate
-    from distlab._studies.sensitivity.effects import Outcome, SensitivityLike
+    from distlab._studies.sensitivity.effects import Outcome
+    from distlab._studies.sensitivity.result import Sensitivity
     from distlab._studies.space.factor import Factor
 
 WIDTH = 110
@@ -51,17 +52,17 @@ def _with_shares(shares: dict[str, Estimate]) -> str:
     return _listed(f"{name} ({_percent(one.value)} %)" for name, one in shares.items())
 
 
-def _clear(result: SensitivityLike) -> dict[str, Estimate]:
+def _clear(result: Sensitivity) -> dict[str, Estimate]:
     """The total effects that are not 0 at the level of the intervals."""
     return {name: one.total for name, one in result.effects.items() if one.total.low > 0}
 
 
-def heading(result: SensitivityLike) -> str:
+def heading(result: Sensitivity) -> str:
     """The question."""
     return f"{result.sweep.model.name}: what drives {result.column}"
 
 
-def _caption(result: SensitivityLike) -> str:
+def _caption(result: Sensitivity) -> str:
     return f"% of the variance, with {units.number(100 * result.confidence)} % intervals"
 
 
@@ -70,7 +71,7 @@ def _range(one: Factor) -> str:
     return f"{one.levels} choices" if one.choices and len(text) > RANGE_WIDTH else text
 
 
-def _rows(result: SensitivityLike) -> tuple[list[str], list[list[str]]]:
+def _rows(result: Sensitivity) -> tuple[list[str], list[list[str]]]:
     rows, ranges = [], {one.name: _range(one) for one in result._study.factors}
     for name, one in result.effects.items():
         ranks = "-".join(map(str, dict.fromkeys(one.ranks)))
@@ -80,14 +81,14 @@ def _rows(result: SensitivityLike) -> tuple[list[str], list[list[str]]]:
     return ["rank", "setting", "total", "main", "interaction", "more of it", "range"], rows
 
 
-def findings(result: SensitivityLike) -> list[str]:
+def findings(result: Sensitivity) -> list[str]:
     """What the runs show."""
     found = [_order(result), _pairs(result), _idle(result)] if result.effects else [_constant(result)]
     found += [_noise(result), _failed(result), _missing(result), _refused(result)]
     return [sentence for sentence in found if sentence]
 
 
-def _constant(result: SensitivityLike) -> str:
+def _constant(result: Sensitivity) -> str:
     values = result._values
     if np.isnan(values).all():
         return (
@@ -101,7 +102,7 @@ def _constant(result: SensitivityLike) -> str:
     )
 
 
-def _order(result: SensitivityLike) -> str:
+def _order(result: Sensitivity) -> str:
     """Who leads, and which neighbours in the ranking may be the other way round."""
     clear = list(_clear(result))
     if not clear:
@@ -117,7 +118,7 @@ def _order(result: SensitivityLike) -> str:
     return first + tied * " A range of ranks shows where the order is open; more points narrow it."
 
 
-def _pairs(result: SensitivityLike) -> str:
+def _pairs(result: Sensitivity) -> str:
     if not result.pairs:
         return ""
     clear = {" with ".join(pair): one for pair, one in result.pairs.items() if one.low > 0}
@@ -127,7 +128,7 @@ def _pairs(result: SensitivityLike) -> str:
     return (f"Pairs that interact: {_with_shares(clear)}." if clear else "No pair clearly interacts.") + only
 
 
-def _idle(result: SensitivityLike) -> str:
+def _idle(result: Sensitivity) -> str:
     idle = {name: one.points for name, one in result.effects.items() if not one.moved and one.points}
     if not idle:
         return ""
@@ -136,7 +137,7 @@ def _idle(result: SensitivityLike) -> str:
     return f"{_listed(idle, 2 * NAMED)} changed nothing at any of {min(idle.values())} points{short}."
 
 
-def _noise(result: SensitivityLike) -> str:
+def _noise(result: Sensitivity) -> str:
     if result.noise is None or result.noise.value < NOISY:
         return ""
     return (
@@ -145,7 +146,7 @@ def _noise(result: SensitivityLike) -> str:
     )
 
 
-def _failed(result: SensitivityLike) -> str:
+def _failed(result: Sensitivity) -> str:
     failed = result.failed
     if failed is None:
         return ""
@@ -160,7 +161,7 @@ def _causes(outcome: Outcome) -> str:
     return f"This depends on {_listed(outcome.causes)}."
 
 
-def _missing(result: SensitivityLike) -> str:
+def _missing(result: Sensitivity) -> str:
     if not 0 < result.missing.share < 1:
         return ""
     model, column = result.sweep.model, result._source
@@ -173,7 +174,7 @@ def _missing(result: SensitivityLike) -> str:
     )
 
 
-def _refused(result: SensitivityLike) -> str:
+def _refused(result: Sensitivity) -> str:
     if not result.refused.share:
         return ""
     return (
@@ -183,7 +184,7 @@ def _refused(result: SensitivityLike) -> str:
     )
 
 
-def conditions(result: SensitivityLike) -> list[str]:
+def conditions(result: Sensitivity) -> list[str]:
     """How the ranking was made."""
     found = []
     if result.effects:
@@ -195,7 +196,7 @@ def conditions(result: SensitivityLike) -> list[str]:
     return found
 
 
-def _length(result: SensitivityLike, trial: length.Trial) -> str:
+def _length(result: Sensitivity, trial: length.Trial) -> str:
     if not trial.passed:
         return f"Runs have their default length: a trial did not show that {length.JOBS} jobs suffice."
     found = [f"the length made {_percent(trial.difference)} % of the variance of {trial.column}"]
@@ -208,12 +209,12 @@ def _length(result: SensitivityLike, trial: length.Trial) -> str:
     )
 
 
-def _size(result: SensitivityLike) -> str:
+def _size(result: Sensitivity) -> str:
     jobs = f" of {units.number(result.jobs, 9)} jobs" if result.jobs else ""
     return f"{units.number(result.runs, 9)} runs{jobs}, points={result.points}, seed {result.seed}"
 
 
-def text(result: SensitivityLike) -> str:
+def text(result: Sensitivity) -> str:
     """Everything, for a terminal."""
 
     def lines(sentences: Sequence[str]) -> str:
@@ -228,7 +229,7 @@ def text(result: SensitivityLike) -> str:
     return "\n\n".join(parts + ([] if result.region is None else [str(result.region)]))
 
 
-def html(result: SensitivityLike) -> str:
+def html(result: Sensitivity) -> str:
     """Everything, for a notebook."""
     head, rows = _rows(result)
     count = len(result.effects)
@@ -256,11 +257,11 @@ def _html_cell(cell: str) -> str:
     return f"{value} <span class=q>{interval}</span>" if cell else ""
 
 
-def picture(result: SensitivityLike, ax: Axes | None) -> Any:
+def picture(result: Sensitivity, ax: Axes | None) -> Any:
     """The bars of the leading settings, their pairs and the noise."""
     from distlab._studies.sensitivity import plot as ranking
 
-    def bars(of: SensitivityLike) -> dict[str, ranking.Bar]:
+    def bars(of: Sensitivity) -> dict[str, ranking.Bar]:
         found = {name: ranking.Bar(*of.effects[name].total, of.effects[name].main.value) for name in names}
         return found | ({} if of.noise is None else {ranking.NOISE: ranking.Bar(*of.noise, 0)})
 

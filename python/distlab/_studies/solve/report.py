@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
+from collections.abc import Callable
+from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._base import units
 from distlab._markup import markup
@@ -13,29 +13,9 @@ from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
 
 if TYPE_CHECKING:
-    from distlab._base.aliases import Array, Axes
+    from distlab._base.aliases import Axes
     from distlab._base.style import Picture
-    from distlab._inputs.model import Model
-    from distlab._outputs.results import Sweep
-
-
-class SolutionLike(Protocol):
-    """A `Solution`."""
-
-    model: Model
-    vary: str
-    column: str
-    target: float
-    value: Any
-    interval: tuple[Any, Any]
-    notes: tuple[str, ...]
-    reached: Any
-    sweep: Sweep | None
-    sign: str | None
-    goals: Sequence[_goals.Goal]
-    curves: Mapping[str, Array]
-    latency: str | None
-    failed_share: float | None
+    from distlab._studies.solve.solution import Solution
 
 
 class Finding(NamedTuple):
@@ -49,7 +29,7 @@ class Finding(NamedTuple):
     verdict: str
 
 
-def findings(found: SolutionLike) -> list[Finding]:
+def findings(found: Solution) -> list[Finding]:
     """Each goal at the answer."""
     out = []
     for goal in found.goals:
@@ -60,7 +40,7 @@ def findings(found: SolutionLike) -> list[Finding]:
     return out
 
 
-def _measured(found: SolutionLike, column: str, mean: float, low: float, high: float) -> str:
+def _measured(found: Solution, column: str, mean: float, low: float, high: float) -> str:
     about = found.model.column(column)
     if found.sweep is None or _goals.is_extreme(found.model, column):
         return units.value_text(mean, about)
@@ -68,21 +48,21 @@ def _measured(found: SolutionLike, column: str, mean: float, low: float, high: f
     return units.joined(units.with_interval(mean * scale, low * scale, high * scale), units.field_unit(about))
 
 
-def _both(found: SolutionLike, column: str) -> list[str]:
+def _both(found: Solution, column: str) -> list[str]:
     """A column at the neighbour and at the answer."""
     assert found.sweep is not None
     means, ends = found.sweep[column], found.sweep.ci(column)
     return [_measured(found, column, mean, *pair) for mean, pair in zip(means, ends, strict=True)]
 
 
-def _neighbour(found: SolutionLike) -> str | None:
+def _neighbour(found: Solution) -> str | None:
     field = found.model.field(found.vary)
     if found.sweep is None or field.type != "int":
         return None
     return units.value_text(found.sweep.coords[found.vary][0].item(), field)
 
 
-def _rounded(found: SolutionLike) -> list[str]:
+def _rounded(found: Solution) -> list[str]:
     """The value and its limits, without the digits that the interval leaves open."""
     field, (low, high) = found.model.field(found.vary), found.interval
     if field.type == "int" or not low < high:
@@ -103,12 +83,12 @@ def _rounded(found: SolutionLike) -> list[str]:
     return [written(value, round), written(low, math.floor), written(high, math.ceil)]
 
 
-def setting(found: SolutionLike) -> str:
+def setting(found: Solution) -> str:
     """Such as "servers = 14"."""
     return f"{found.vary} = {_rounded(found)[0]}"
 
 
-def answer(found: SolutionLike) -> str:
+def answer(found: Solution) -> str:
     """The same with its interval, unless the runs leave only one value."""
     if found.sweep is None or not found.interval[0] < found.interval[1]:
         return setting(found)
@@ -118,19 +98,19 @@ def answer(found: SolutionLike) -> str:
     return f"{setting(found)} ({level}: {'no limits' if no_low and no_high else limits})"
 
 
-def _reached(found: SolutionLike) -> str:
+def _reached(found: Solution) -> str:
     """The column of the target at the answer."""
     if found.sweep is None:
         return units.value_text(found.reached, found.model.column(found.column))
     return _both(found, found.column)[1]
 
 
-def remark(found: SolutionLike) -> str:
+def remark(found: Solution) -> str:
     """The sentence about failed requests, or nothing."""
     return failures.sentence(found.model, found.latency, found.failed_share) if found.latency else ""
 
 
-def text(found: SolutionLike) -> str:
+def text(found: Solution) -> str:
     """The answer with what the neighbour would give, a line for each goal, and the failed requests."""
     other = _neighbour(found)
 
@@ -145,7 +125,7 @@ def text(found: SolutionLike) -> str:
     return "\n".join(filter(None, [*lines, *found.notes, remark(found)]))
 
 
-def html(found: SolutionLike) -> str:
+def html(found: Solution) -> str:
     """The same as a block for a notebook."""
     other, about = _neighbour(found), found.model.column(found.column)
     target = f"{found.sign or 'reaches'} {units.value_text(found.target, about)}"
@@ -173,7 +153,7 @@ def html(found: SolutionLike) -> str:
     )
 
 
-def picture(found: SolutionLike, ax: Axes | None) -> Picture | Axes:
+def picture(found: Solution, ax: Axes | None) -> Picture | Axes:
     """A panel for the target, for the column of each goal, and for the failed requests."""
     from distlab._studies.solve import plot as solution
 

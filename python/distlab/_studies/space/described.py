@@ -8,7 +8,7 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Array
-from distlab._base.varied import POINT
+from distlab._outputs.varied import POINT
 from distlab._studies.space.factor import NUMERIC, Factor
 
 if TYPE_CHECKING:

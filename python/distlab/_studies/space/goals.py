@@ -13,9 +13,10 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import intervals, limits
+from distlab._base import intervals
 from distlab._base.aliases import Array
 from distlab._base.checks import short
+from distlab._outputs import limits
 from distlab._studies.whatif import assertion, rule
 from distlab._studies.whatif.assertion import Assert as Goal
 from distlab._studies.whatif.assertion import HasColumns

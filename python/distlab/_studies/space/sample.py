@@ -12,11 +12,11 @@ from distlab import _core
 from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import GIB, check_seed, integer, need, one_of, warn
-from distlab._base.varied import POINT, SAMPLERS
 from distlab._engine import unused
 from distlab._engine.sweep import REPS_MOST, _limited, sweep
 from distlab._inputs.design import POINTS_MAX, Axis
 from distlab._outputs.results import Sweep
+from distlab._outputs.varied import POINT, SAMPLERS
 from distlab._studies.space import cautions
 from distlab._studies.space.described import describe
 from distlab._studies.space.runner import EXTRA

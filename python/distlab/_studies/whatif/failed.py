@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 from distlab._base import omitted
 
 if TYPE_CHECKING:
-    from distlab._studies.whatif.protocols import WhatIfLike
+    from distlab._studies.whatif.study import WhatIf
 
 ROWS_SEEN = 8  # of the table in a notebook
 
 
-def notes(result: WhatIfLike, base: str) -> list[str]:
+def notes(result: WhatIf, base: str) -> list[str]:
     """A sentence for each variant in which a notable share fails. base: the label of the base."""
     found, model = [], result.sweep.model
     for label in (base, *result.labels):

@@ -13,14 +13,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from distlab import _core
-from distlab._base import limits, units
+from distlab._base import units
 from distlab._inputs import source
 from distlab._markup import markup, reading
 from distlab._markup.markup import escape
+from distlab._outputs import limits
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
-    from distlab._studies.whatif.protocols import WhatIfLike
+    from distlab._studies.whatif.study import WhatIf
 
 SENTENCES_MAX = 3
 RECIPE_MAX = 2000
@@ -33,7 +34,7 @@ ANSWERS = {
 DOUBTED = "Undecided: a part of the data was not used."
 
 
-def page(result: WhatIfLike, recipe: str | None) -> str:
+def page(result: WhatIf, recipe: str | None) -> str:
     """The whole document."""
     title = str(result.base.settings.get("title") or f"What if? {result.model.name}")
     parts = [
@@ -56,14 +57,14 @@ def document(title: str, parts: list[str]) -> str:
     return reading.report(title, style, f"\n{main}\n{footer}") + "\n"
 
 
-def _opening(result: WhatIfLike, title: str) -> str:
+def _opening(result: WhatIf, title: str) -> str:
     note = result.base.settings.get("note")
     told = f"<p>{escape(note)}</p>" if note else ""
     head = f"{escape(result.head())} · {escape(result.model.title)}"
     return f"<h1>{escape(title)}</h1><p class=quiet>{head}</p>{told}"
 
 
-def _answer(result: WhatIfLike) -> str:
+def _answer(result: WhatIf) -> str:
     """Verdicts first, then what changed most, in sentences."""
     parts = []
     if result.verdicts:
@@ -84,7 +85,7 @@ def _answer(result: WhatIfLike) -> str:
     return "".join(parts)
 
 
-def _sentence(result: WhatIfLike, label: str) -> str:
+def _sentence(result: WhatIf, label: str) -> str:
     """A sentence on the first metrics in which a variant differs significantly from the base."""
     told = []
     asked = [v.column for v in result.verdicts if v.variant == label]
@@ -112,7 +113,7 @@ def grid(head: Sequence[str], rows: Iterable[Sequence[str]], classes: Sequence[s
     return reading.scrolling(markup.page_table(head, rows, classes))
 
 
-def _tables(result: WhatIfLike) -> str:
+def _tables(result: WhatIf) -> str:
     parts = ["<h2>Base and variants</h2>" if result.labels else "<h2>The base</h2>"]
     for label in result.labels or (None,):
         head = ["metric", "", markup.Number("base")]
@@ -147,11 +148,11 @@ def _tables(result: WhatIfLike) -> str:
     return "".join(parts)
 
 
-def _remarks(result: WhatIfLike, names: Sequence[str]) -> list[str]:
+def _remarks(result: WhatIf, names: Sequence[str]) -> list[str]:
     return limits.remarks(result.sweep, [name for name in names if "." not in name])
 
 
-def _services(result: WhatIfLike, label: str | None) -> tuple[list[str], list[list[str]]]:
+def _services(result: WhatIf, label: str | None) -> tuple[list[str], list[list[str]]]:
     """Heading and rows of the table of services."""
     head, *rows = (
         [escape(name), *(markup.Number(escape(cell.replace("->", "→"))) for cell in cells)]
@@ -164,7 +165,7 @@ def _signed(text: str) -> str:
     return text.replace("-", "\u2212")
 
 
-def _pictures(result: WhatIfLike) -> str:
+def _pictures(result: WhatIf) -> str:
     from distlab._studies.whatif.plot import plot_change, plot_tail, tail_metric
 
     try:
@@ -181,7 +182,7 @@ def _picture(picture: Picture) -> str:
     return f'<figure><img alt="{text}" src="data:image/png;base64,{data}"></figure>'
 
 
-def _data(result: WhatIfLike) -> str:
+def _data(result: WhatIf) -> str:
     """Every measured distribution: its number of values, its source, and how its tail is extrapolated."""
     parts = []
     for name, (distribution, kind, files) in result.base.laws.items():
@@ -222,7 +223,7 @@ def _data(result: WhatIfLike) -> str:
     return "<h2>What was measured</h2>" + "".join(parts) if parts else ""
 
 
-def _changes(result: WhatIfLike) -> str:
+def _changes(result: WhatIf) -> str:
     """What the base sets, and what each variant sets instead."""
     base = result.base.parameters
     names = list(dict.fromkeys([*base, *(n for c in result.changes.values() for n in c)]))
@@ -243,7 +244,7 @@ def _changes(result: WhatIfLike) -> str:
     )
 
 
-def _again(result: WhatIfLike, recipe: str | None) -> str:
+def _again(result: WhatIf, recipe: str | None) -> str:
     """The command and the inputs that reproduce this page."""
     parts = ["<h2>To make it again</h2>"]
     if recipe:
@@ -265,7 +266,7 @@ def _again(result: WhatIfLike, recipe: str | None) -> str:
     return "".join(parts)
 
 
-def _rows(result: WhatIfLike) -> list[str]:
+def _rows(result: WhatIf) -> list[str]:
     out = []
     for k in range(1 + len(result.labels)):
         try:
@@ -277,7 +278,7 @@ def _rows(result: WhatIfLike) -> list[str]:
     return out
 
 
-def fragment(result: WhatIfLike) -> str:
+def fragment(result: WhatIf) -> str:
     """The tables as a notebook shows them."""
     parts = [f"<p><b>{escape(result.model.name)}</b> · {escape(result.head().partition(': ')[2])}</p>"]
     if result.verdicts:

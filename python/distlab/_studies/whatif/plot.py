@@ -14,17 +14,17 @@ from distlab._plots import bands
 if TYPE_CHECKING:
     from distlab._base.style import Picture
     from distlab._studies.whatif.assertion import Answer
-    from distlab._studies.whatif.protocols import WhatIfLike
+    from distlab._studies.whatif.study import WhatIf
 
 CHANGES_MAX = 60
 TAIL_LEAST = 1e-4
 
 
 @overload
-def plot_change(result: WhatIfLike, ax: None = None) -> Picture: ...
+def plot_change(result: WhatIf, ax: None = None) -> Picture: ...
 @overload
-def plot_change(result: WhatIfLike, ax: Axes) -> Axes: ...
-def plot_change(result: WhatIfLike, ax: Axes | None = None) -> Picture | Axes:
+def plot_change(result: WhatIf, ax: Axes) -> Axes: ...
+def plot_change(result: WhatIf, ax: Axes | None = None) -> Picture | Axes:
     """A forest plot: variant / base of every metric, in per cent, with its interval."""
     style.require()
     if not result.labels:
@@ -61,7 +61,7 @@ def plot_change(result: WhatIfLike, ax: Axes | None = None) -> Picture | Axes:
     return style.finish(figure, ax, note, f"{result.model.name}: relative change of each metric")
 
 
-def tail_metric(result: WhatIfLike) -> str | None:
+def tail_metric(result: WhatIf) -> str | None:
     """The first histogram with values in it; None where the model has none."""
     if result.model.exact:
         return None
@@ -72,10 +72,10 @@ def tail_metric(result: WhatIfLike) -> str | None:
 
 
 @overload
-def plot_tail(result: WhatIfLike, ax: None = None) -> Picture: ...
+def plot_tail(result: WhatIf, ax: None = None) -> Picture: ...
 @overload
-def plot_tail(result: WhatIfLike, ax: Axes) -> Axes: ...
-def plot_tail(result: WhatIfLike, ax: Axes | None = None) -> Picture | Axes:
+def plot_tail(result: WhatIf, ax: Axes) -> Axes: ...
+def plot_tail(result: WhatIf, ax: Axes | None = None) -> Picture | Axes:
     """The complementary CDF of the base and of each variant, with the limits of asserts."""
     style.require()
     name = tail_metric(result)

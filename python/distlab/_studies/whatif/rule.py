@@ -15,9 +15,10 @@ from typing import NamedTuple
 
 import numpy as np
 
-from distlab._base import intervals, limits
+from distlab._base import intervals
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Column
+from distlab._outputs import limits
 from distlab._studies.whatif.assertion import Assert, position
 
 # The distance to the limit is itself an estimate, so the advice aims at half the width that just excludes it.

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
-from distlab._base import limits, units
+from distlab._base import units
 from distlab._base.aliases import Array, Axes, FilePath, JsonObject
 from distlab._base.checks import need, notices_of, short, text_table, unknown, warn
 from distlab._base.files import check_ending, write_text
@@ -24,6 +24,7 @@ from distlab._engine.sweep import sweep
 from distlab._engine.unused import standing
 from distlab._inputs import system
 from distlab._inputs.design import axis
+from distlab._outputs import limits
 from distlab._outputs.compare import compare
 from distlab._studies.whatif import assertion, failed, rule, service_graph, service_results, steady
 from distlab._studies.whatif.base_file import VARIANTS_MAX, Base

@@ -8,13 +8,13 @@ from distlab._histories.history import History, _dtype
 from distlab._histories.paired import paired
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
+    from distlab._outputs.run import Run
 
 
 TABLE = "history"
 
 
-def of_run(run: RunLike) -> History:
+def of_run(run: Run) -> History:
     """The History of a Run that kept the output table "history".
 
     Registers begin at 0 in a simulation and are never written 0 again, so None stands for it here: this is

@@ -9,7 +9,7 @@ import numpy as np
 from distlab._base.intervals import EXTREMES
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import SweepLike
+    from distlab._outputs.results import Sweep
 
 POINTS_MAX, LINES_MAX = 24, 8  # that are looked at along the dimension, and across the other ones
 REPS_MAX = 200  # from which the spread of differences is estimated
@@ -29,7 +29,7 @@ class Choice(NamedTuple):
 class _Sample:
     """Some lines of a sweep along one dimension."""
 
-    def __init__(self, sweep: SweepLike, dim: str) -> None:
+    def __init__(self, sweep: Sweep, dim: str) -> None:
         axis = sweep.dims.index(dim)
         others = (*sweep.shape[:axis], 1, *sweep.shape[axis + 1 :])
         starts = np.unravel_index(_spread(int(np.prod(others)), LINES_MAX), others)
@@ -94,7 +94,7 @@ def _spread(count: int, most: int) -> np.ndarray:
     return np.linspace(0, count - 1, min(count, most)).round().astype(int)
 
 
-def _candidates(sweep: SweepLike) -> list[str]:
+def _candidates(sweep: Sweep) -> list[str]:
     """The headline metric, the main column, then the measurements in the order of the model."""
     model = sweep.model
     plain = [c.name for c in model.columns if c.part in ("whole", "mean") or c.name == f"{c.metric}_p99"]
@@ -103,7 +103,7 @@ def _candidates(sweep: SweepLike) -> list[str]:
     return [name for name in names if name and name not in sweep.unrecorded]
 
 
-def telling_column(sweep: SweepLike, dim: str) -> Choice:
+def telling_column(sweep: Sweep, dim: str) -> Choice:
     """The headline metric if the dimension moves it, or else the first other measurement that it moves.
 
     Those that move clearly come before those that move slightly or only in proportion to the dimension.
@@ -125,7 +125,5 @@ def telling_column(sweep: SweepLike, dim: str) -> Choice:
         moved = [name for name, change in changes.items() if change > NEGLIGIBLE]
         if not moved:
             return Choice(headline, idle=True)
-        best = min(
-            moved, key=lambda n: (changes[n] < SLIGHT, sample.is_proportional(n), changes[n] < CLEAR)
-        )
+        best = min(moved, key=lambda n: (changes[n] < SLIGHT, sample.is_proportional(n), changes[n] < CLEAR))
     return Choice(best, headline if first <= NEGLIGIBLE else None, changes[best] < CLEAR)

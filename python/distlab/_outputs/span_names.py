@@ -5,18 +5,18 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import RunLike
+    from distlab._outputs.run import Run
 
 
 CLIENT = "client"
 
 
-def is_stored(run: RunLike) -> bool:
+def is_stored(run: Run) -> bool:
     """Whether the spans of a run are those that a tracing pipeline has stored, with gaps and restarts."""
     return "spans" in run.tables and "side" in (run.tables["spans"].dtype.names or ())
 
 
-def service_names(run: RunLike) -> list[str]:
+def service_names(run: Run) -> list[str]:
     """The name of each row of the topology; services without one are numbered."""
     rows = run.params["topology"]
     if rows is None and is_stored(run):  # a synthetic tree has one service for each call
@@ -27,6 +27,6 @@ def service_names(run: RunLike) -> list[str]:
     return [name or f"service {k}" for k, name in enumerate(rows["name"].tolist())]
 
 
-def choices(run: RunLike, output: str, column: str) -> list[str]:
+def choices(run: Run, output: str, column: str) -> list[str]:
     """The names of the values in a column of an output table."""
     return next(list(c.choices) for c in run.model.outputs[output].columns if c.name == column)

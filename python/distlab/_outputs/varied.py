@@ -16,7 +16,7 @@ from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
 
 if TYPE_CHECKING:
-    from distlab._base.protocols import SweepLike
+    from distlab._outputs.results import Sweep
 
 POINT = "point"  # the dimension of a design
 SAMPLERS = {"sobol": "Sobol sample", "lhs": "Latin hypercube sample"}
@@ -41,38 +41,38 @@ class Setting(NamedTuple):
         return self.labels[int(value)] if self.labels else units.value_text(value, self.field, 6)
 
 
-def sample_text(sweep: SweepLike) -> str:
+def sample_text(sweep: Sweep) -> str:
     """Such as "Sobol sample"; empty unless the points are those of ``dl.sample``."""
     return SAMPLERS.get(sweep.field(POINT).get("sampler", ""), "") if of_design(sweep) else ""
 
 
-def of_design(sweep: SweepLike) -> list[str]:
+def of_design(sweep: Sweep) -> list[str]:
     """The names of the settings of a design; none if the sweep has no design."""
     names = [name for name, (dim, _) in sweep.aux.items() if dim == POINT]
     return names if names and sweep.field(POINT).get("doc") == grid.POINT_DOC else []
 
 
-def of_aux(sweep: SweepLike, name: str) -> Array:
+def of_aux(sweep: Sweep, name: str) -> Array:
     """The values of a parameter in ``aux``. As on an axis, None is NaN among numbers."""
     values, field = sweep.aux[name][1], sweep.field(name)
     off = field.optional and field.type in ("double", "int") and values == field.off
     return np.where(off, np.nan, values) if np.any(off) else values
 
 
-def at(sweep: SweepLike, name: str, points: Sequence[int] | Array) -> Array:
+def at(sweep: Sweep, name: str, points: Sequence[int] | Array) -> Array:
     """The values of a dimension, or of a parameter in ``aux``, at some points of the sweep."""
     dim = name if name in sweep.dims else sweep.aux[name][0]
     values = sweep.coords[name] if name in sweep.dims else of_aux(sweep, name)
     return values[np.unravel_index(points, sweep.shape)[sweep.dims.index(dim)]]
 
 
-def names(sweep: SweepLike) -> list[str]:
+def names(sweep: Sweep) -> list[str]:
     """The dimensions, with the settings of a design in the place of its own."""
     design = of_design(sweep)
     return [name for dim in sweep.dims for name in (design if design and dim == POINT else [dim])]
 
 
-def setting(sweeps: Sequence[SweepLike], name: str) -> Setting:
+def setting(sweeps: Sequence[Sweep], name: str) -> Setting:
     """A setting at all points of these sweeps, one sweep after the other."""
     field = sweeps[0].field(name) | {"name": name}
     values = np.concatenate([at(sweep, name, np.arange(sweep.points)) for sweep in sweeps])

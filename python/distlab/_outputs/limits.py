@@ -18,7 +18,7 @@ from distlab._base.intervals import EXTREMES, MISSES_AN_UPSET, RANDOM_FAULTS
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Column
-    from distlab._base.protocols import SweepLike
+    from distlab._outputs.results import Sweep
 
 FEW_VALUES = 10  # beyond a quantile: with more, their dependence is why it has no limit
 POINTS_MAX = 32  # whose reasons a remark looks at
@@ -49,7 +49,7 @@ def other_runs(runs: float, confidence: float) -> float:
     return -math.expm1(math.log1p(-confidence) / runs)
 
 
-def _reason(sweep: SweepLike, column: Column, point: int, stats: Mapping[str, Array]) -> Reason:
+def _reason(sweep: Sweep, column: Column, point: int, stats: Mapping[str, Array]) -> Reason:
     runs, se = int(stats["n"].flat[point]), stats["se"].flat[point]
     agree = Reason("agree", f"all {runs} runs agree, which does not tell how far a rare run is off")
     if column.kind != "quantile" or column.q is None:
@@ -70,7 +70,7 @@ def _reason(sweep: SweepLike, column: Column, point: int, stats: Mapping[str, Ar
     return Reason("runs", f"the values beyond it come from too few of the {runs} runs; raise reps")
 
 
-def why_no_limit(sweep: SweepLike, name: str) -> Array:
+def why_no_limit(sweep: Sweep, name: str) -> Array:
     """For each point, why a column has no upper limit; empty where it has one."""
     column, stats = sweep.column(name), sweep.stats(name)
     out = np.full(sweep.points, "", object)
@@ -97,7 +97,7 @@ def extreme_words(column: Column, runs: int) -> str:
     return f"the {EXTREME_WORDS[column.kind]} value in {runs} runs"
 
 
-def is_extreme(sweep: SweepLike, column: Column) -> bool:
+def is_extreme(sweep: Sweep, column: Column) -> bool:
     """Whether a column is the largest or smallest value of several runs."""
     return column.kind in EXTREMES and sweep.reps > 1 and not sweep.model.exact
 
@@ -107,7 +107,7 @@ def typical_name(column: Column) -> str:
     return f"mean of the runs' {'maxima' if column.kind == 'maximum' else 'minima'}"
 
 
-def theory_name(sweep: SweepLike, column: Column) -> str:
+def theory_name(sweep: Sweep, column: Column) -> str:
     """What the closed form of a column is called. That of a maximum is not about the largest of all runs."""
     return "closed form for one run" if is_extreme(sweep, column) else "closed form"
 
@@ -125,7 +125,7 @@ def agreement_sentence(runs: int, confidence: float) -> str:
     return f"Where all {runs} runs agree, up to {share} of further runs may still differ."
 
 
-def has_random_faults(sweep: SweepLike, name: str) -> bool:
+def has_random_faults(sweep: Sweep, name: str) -> bool:
     """Whether a column depends on random faults at any point."""
     return bool((sweep._variation(name) == RANDOM_FAULTS).any())
 
@@ -136,31 +136,31 @@ def _faults_sentence(runs: int, confidence: float) -> str:
     return f"Faults strike at random: up to {share} of further runs may be hit harder than these {runs}."
 
 
-def extreme_notes(sweep: SweepLike, columns: Sequence[Column]) -> list[str]:
+def extreme_notes(sweep: Sweep, columns: Sequence[Column]) -> list[str]:
     """For the footnote of a plot: "latency_max: the largest value in 20 runs"."""
     return [f"{c.name}: {extreme_words(c, sweep.reps)}" for c in columns if is_extreme(sweep, c)]
 
 
-def heading(sweep: SweepLike) -> str:
+def heading(sweep: Sweep) -> str:
     """What the numbers of a table are: "20 repetitions, 95 % intervals"."""
     if sweep.model.exact:
         return "exact"
     return f"{sweep.reps} repetition{'s' * (sweep.reps != 1)}, {100 * sweep.confidence:g} % intervals"
 
 
-def _reasons(sweep: SweepLike, names: Sequence[str]) -> Iterator[tuple[str, Reason]]:
+def _reasons(sweep: Sweep, names: Sequence[str]) -> Iterator[tuple[str, Reason]]:
     for column in map(sweep.column, names):
         stats = sweep.stats(column.name)
         for point in np.flatnonzero(is_open(stats, column) & ~all_agree(stats, column))[:POINTS_MAX].tolist():
             yield column.name, _reason(sweep, column, point, stats)
 
 
-def first_reason(sweep: SweepLike, names: Sequence[str]) -> str:
+def first_reason(sweep: Sweep, names: Sequence[str]) -> str:
     """Why the first open interval of these columns is open; empty if there is none."""
     return next((reason.text for _, reason in _reasons(sweep, names)), "")
 
 
-def _why_open(sweep: SweepLike, names: Sequence[str]) -> list[str]:
+def _why_open(sweep: Sweep, names: Sequence[str]) -> list[str]:
     """A sentence for each kind of reason why some of these columns have no upper limit."""
     found: dict[str, dict[str, str]] = {}
     for name, reason in _reasons(sweep, names):
@@ -173,7 +173,7 @@ def _why_open(sweep: SweepLike, names: Sequence[str]) -> list[str]:
     return lines
 
 
-def remarks(sweep: SweepLike, names: Sequence[str], points: Sequence[int] | None = None) -> list[str]:
+def remarks(sweep: Sweep, names: Sequence[str], points: Sequence[int] | None = None) -> list[str]:
     """The lines below a table of these columns and points: one for each kind of special interval in it."""
     if sweep.model.exact or sweep.reps < 2:
         return []

@@ -7,14 +7,15 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import limits, units
+from distlab._base import units
 from distlab._base.intervals import EXTREMES, Interval
+from distlab._outputs import limits
 
 if TYPE_CHECKING:
     from numpy.typing import ArrayLike
 
     from distlab._base.descriptors import Column
-    from distlab._base.protocols import SweepLike
+    from distlab._outputs.results import Sweep
 
 
 MANY_POINTS = 100  # of a sweep for each that is shown: then the others are not merged
@@ -30,7 +31,7 @@ def choice_text(codes: ArrayLike, names: Sequence[str]) -> str:
     return ", ".join(f"{count} {name}" for name, count in zip(said, counts, strict=True))
 
 
-def named(sweep: SweepLike, name: str, points: Iterable[int]) -> list[str] | None:
+def named(sweep: Sweep, name: str, points: Iterable[int]) -> list[str] | None:
     """The names of a column with choices at some points, or None for a column of numbers."""
     column = sweep.column(name)
     if not column.choices:
@@ -52,7 +53,7 @@ def text(found: Interval, column: Column, *, unit: bool = False) -> str:
     return units.with_interval(*(v * units.field_factor(column) for v in (value, low, high)))
 
 
-def texts(sweep: SweepLike, name: str, points: Iterable[int], *, unit: bool = False) -> list[str]:
+def texts(sweep: Sweep, name: str, points: Iterable[int], *, unit: bool = False) -> list[str]:
     """The combined value of a column at some points: "12.3 ± 0.4", "yes", or "∞ (sample mean 12.3)".
 
     With unit, both numbers have their units.
