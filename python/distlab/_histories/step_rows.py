@@ -30,7 +30,7 @@ def step_columns(history: History) -> dict[str, list[Any]]:
     if set(history.functions) != {"txn"}:
         got = short(list(history.functions))
         raise ValueError(f"only a history of transactions (txn) can become a table; this one has {got}")
-    events = [json.loads(line) for line in history.to_jsonl().splitlines()]
+    events = [json.loads(line) for line in (history.to_jsonl() or "").splitlines()]
     rows: list[tuple[object, ...]] = []
     running: dict[int, Any] = {}
     ends = [event for event in events if event["process"] != "nemesis"]

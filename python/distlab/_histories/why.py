@@ -106,6 +106,7 @@ def _looks(value: object) -> str:
 def _missed(verdict: Verdict) -> list[str]:
     """A value that was read and never written, and a write that looks like it."""
     op = verdict.stuck
+    assert op is not None
     many = verdict.spec in COLLECTIONS
     if op.f not in (*READS, *TAKES) or op.outcome != "ok" or not (many or verdict.spec in REGISTERS):
         return []
@@ -176,6 +177,7 @@ def _options(verdict: Verdict) -> list[str]:
     """Options with which the history would be consistent."""
     lines = []
     op = verdict.stuck
+    assert op is not None
     pair = op.result if op.f in READS else op.argument if op.f in WRITES else None
     if isinstance(pair, list) and len(pair) == 2 and op.key is None:
         lines.append("If values are pairs [key value], use independent=True.")

@@ -173,7 +173,7 @@ class Sweep(Stored):
             self._cache["array"] = array.reshape(*self.shape, self.reps)
         return self._cache["array"]
 
-    def _groups(self):
+    def _groups(self) -> tuple[np.ndarray, np.ndarray]:
         """(index, offsets) of the rows of each point that did not fail."""
         good = ~self._mask
         return np.flatnonzero(good.reshape(-1)), np.concatenate([[0], np.cumsum(good.sum(axis=1))])

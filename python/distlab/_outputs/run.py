@@ -120,7 +120,7 @@ class Run(OneRow):
 
     choices: Any = None
     skipped = _decided_by = _provenance = None
-    _cells = None  # of the histograms in kept tables; files do not hold them
+    _cells: Any = None  # of the histograms in kept tables; files do not hold them
 
     def __init__(
         self, model, row, pool, key, seed, outputs, metrics, buckets, mutant=None, at=(0, 0),

@@ -67,7 +67,8 @@ class Lesson(Gated, Drawings, Activities):
     """A lesson while it runs."""
 
     def __init__(self, name: str) -> None:
-        self.id, self.is_old, self.left_out: list[str] = name, False, []
+        self.id, self.is_old = name, False
+        self.left_out: list[str] = []
         self._follower, self._is_told = _held.Follower(name, self._adopt), False
         self._edition = ""  # the digest, if it is old
         try:
