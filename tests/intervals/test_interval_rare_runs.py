@@ -63,3 +63,33 @@ def test_a_service_shares_the_random_faults_of_its_system():
 def test_a_rate_of_faults_counts_as_a_random_plan(rate):
     sweep = covering.quietly("messaging.queue", reps=2, **{rate: [0, 0.01]})
     assert (sweep._variation("wait_mean") == intervals.RANDOM_FAULTS).tolist() == [False, True]
+
+
+@pytest.mark.parametrize(
+    "model, name, planned, drawn",
+    [
+        ("consensus.raft", "faults", "kind=crash, node=0, at=1s", "kind=crash, node=follower, at=1s"),
+        ("consensus.raft", "faults", "kind=partition, members=1, at=1s", "kind=partition, at=1s"),
+        (
+            "services.graph",
+            "topology",
+            *(f"name=db, model=consensus.raft(crash_rate={r})" for r in (0, 1e-4)),
+        ),
+    ],
+)
+def test_a_random_choice_of_nodes_counts_and_so_does_a_component(model, name, planned, drawn):
+    length = {"jobs": 50} if name == "topology" else {"duration": 2}
+    for value in (planned, drawn):
+        sweep = covering.quietly(model, reps=2, **length, **{name: value})
+        assert ("Faults strike at random" in str(sweep)) == (value == drawn)
+
+
+def test_clear_effects_of_random_faults_are_found():
+    sweep = covering.quietly("consensus.raft", crash_rate=[0.01, 0.3], duration=5)
+    assert all(sweep.compare("crash_rate").differs(name) for name in ("leaderless", "latency_p99"))
+
+
+def test_a_point_whose_model_has_warned_keeps_a_remark():
+    sweep = covering.quietly("queueing.station", arrival_rate=[50, 99], jobs=2000)
+    assert "has not settled" in sweep.remarks[0] and not sweep.sel(arrival_rate=50).remarks
+    assert "have not settled" in sweep.compare("arrival_rate").summary()

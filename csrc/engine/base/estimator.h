@@ -12,9 +12,9 @@
  * positive if the long tail is on this side. Call dlab_level_t first. */
 double dlab_skewed_factor(const dlab_level *level, double skewness);
 
-/* Whether most runs have the same value, and at most three have another. So few hits do not tell how large a
- * hit can be. `den` can be NULL. */
-bool dlab_nearly_all_agree(const double *num, const double *den, size_t n);
+/* Whether most runs have the same value, and at most three have another. If that value is 0 or ends the
+ * range, the others are hits, whose skewness the interval has: that does not count. `den` can be NULL. */
+bool dlab_nearly_all_agree(const double *num, const double *den, size_t n, const dlab_quantity_range *range);
 
 /* Keep an interval within least..most, if its estimate is. */
 static inline dlab_interval dlab_interval_cut(dlab_interval v, double least, double most)
@@ -30,12 +30,17 @@ static inline bool dlab_misses_an_upset(const dlab_quantity_range *range)
     return range->variation == DLAB_MAY_BE_UPSET || range->variation == DLAB_CAN_BE_UPSET;
 }
 
+static inline bool dlab_is_no_hit(double value, const dlab_quantity_range *range)
+{
+    return value == 0 || value == range->min || fabs(value / range->max - 1) < DLAB_ROUNDING;
+}
+
 /* Whether a value that all runs share may be different in a run that was not made. */
 static inline bool dlab_may_differ(double value, const dlab_quantity_range *range)
 {
     if (range->variation != DLAB_MAY_VARY && range->variation != DLAB_MAY_BE_UPSET)
         return range->variation != DLAB_CANNOT_VARY;
-    return value == 0 || value == range->min || fabs(value / range->max - 1) < DLAB_ROUNDING;
+    return dlab_is_no_hit(value, range);
 }
 
 #endif

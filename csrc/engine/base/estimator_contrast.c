@@ -63,15 +63,16 @@ static void narrow_bound(moments *steady, const dlab_side *other, double confide
     if (steady->up > most) steady->up = most;
 }
 
-/* Common random numbers keep a pair together until a rare event strikes only one of its runs. Unless all
- * pairs move the same way, such events can be most of the difference. */
-static bool all_move_alike(const dlab_side *a, const dlab_side *b)
+/* Common random numbers keep a pair together until a rare event strikes only one of its runs. Unless three
+ * pairs in four move as the estimate does, such events can be most of the difference. */
+static bool most_move_alike(const dlab_side *a, const dlab_side *b, double pairs)
 {
     const double difference = b->interval.mean - a->interval.mean, sign = difference > 0 ? 1 : -1;
+    double alike = 0;
     for (size_t i = 0; i < a->n; i++)
-        if (sign * (difference + b->influence[i] - a->influence[i]) <= DLAB_ROUNDING * fabs(a->interval.mean))
-            return false;
-    return true;
+        alike +=
+            sign * (difference + b->influence[i] - a->influence[i]) > DLAB_ROUNDING * fabs(a->interval.mean);
+    return alike >= 0.75 * pairs;
 }
 
 static pair pair_of(const dlab_side *a, const dlab_side *b, bool paired, const dlab_quantity_range *range,
@@ -98,7 +99,7 @@ static pair pair_of(const dlab_side *a, const dlab_side *b, bool paired, const d
     const double shared =
         p.outcomes && p.covariance > 0 ? fmax(p.covariance - second(0.5, p.a.n), 0) : p.covariance;
     p.correlation = both > 0 ? fmin(shared / both, 1) : 0;
-    if (p.paired && range->variation != DLAB_CANNOT_VARY && !all_move_alike(a, b))
+    if (p.paired && range->variation != DLAB_CANNOT_VARY && !most_move_alike(a, b, p.a.n))
         p.apart = dlab_zero_bound(p.a.n, level->confidence);
     return p;
 }
@@ -128,7 +129,7 @@ static double reach(const pair *p, double c, double side)
     if (p->outcomes) return sqrt(fmax(square(of_a) + square(of_b) - 2 * along * of_a * of_b, 0));
     const double va = c * c * a->variance, vb = b->variance;
     const double unseen = p->apart * sqrt(a->n * fmax(va + vb - se * se, 0));
-    if (se == 0 && along > 0) return unseen;
+    if (se == 0 && along > 0 && p->apart == 0) return 0;
     if (isinf(of_a) || isinf(of_b)) return INFINITY;
     const double welch = square(va + vb) / (square(va) / (a->n - 1) + square(vb) / (b->n - 1));
     const double t = dlab_level_t(p->level, p->paired || !(welch > 0) ? fmin(a->n, b->n) - 1 : welch);
@@ -140,7 +141,9 @@ static double reach(const pair *p, double c, double side)
     /* What no skewness explains, such as the width of a bucket, is no scatter that the pairs could share. */
     const double most = dlab_skewed_factor(p->level, 1);
     const double own = fmax((1 - fmax(along, 0)) * more, excess(of_a, most, va) + excess(of_b, most, vb));
-    return sqrt(square(unseen) + fmax(square(skewed), square(t * se) + own));
+    const double found = sqrt(square(unseen) + fmax(square(skewed), square(t * se) + own));
+    /* It reaches no further than both sides at their limits. That matters beside a jump of a quantile. */
+    return fmin(found, of_a + of_b);
 }
 
 /* An interval without limits. Returns whether the sides have the limits to give it some. */

@@ -86,7 +86,7 @@ static double margin(double se, double skewness, double ahead, double behind, co
 static bool agree(double a, double b) { return fabs(a - b) <= DLAB_ROUNDING * fabs(b); }
 
 /* The common value is found by the majority vote of Boyer and Moore. */
-bool dlab_nearly_all_agree(const double *num, const double *den, size_t n)
+bool dlab_nearly_all_agree(const double *num, const double *den, size_t n, const dlab_quantity_range *range)
 {
     enum { FEW = 3 };
     double common = NAN;
@@ -102,7 +102,7 @@ bool dlab_nearly_all_agree(const double *num, const double *den, size_t n)
         if (agree(value, common)) same++;
         else if (!isnan(value)) other++;
     }
-    return other <= FEW && same > other;
+    return other <= FEW && same > other && !dlab_is_no_hit(common, range);
 }
 
 dlab_interval dlab_estimate_mean(const double *num, const double *den, size_t n,
@@ -144,7 +144,7 @@ dlab_interval dlab_estimate_mean(const double *num, const double *den, size_t n,
     v.low = v.mean - margin(v.se, -skewness, above, below, level);
     v.high = v.mean + margin(v.se, skewness, below, above, level);
     if (dlab_misses_an_upset(range) ||
-        (range->variation == DLAB_RANDOM_FAULTS && dlab_nearly_all_agree(num, den, n)))
+        (range->variation == DLAB_RANDOM_FAULTS && dlab_nearly_all_agree(num, den, n, range)))
         v = allow_for_others(v, runs, range, level->confidence);
     return dlab_interval_cut(v, range->min, range->max);
 }

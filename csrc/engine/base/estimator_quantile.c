@@ -56,10 +56,11 @@ static bool all_alike(const dlab_merged_runs *m)
     return true;
 }
 
-static bool nearly_all_alike(const dlab_merged_runs *m, double *scratch)
+static bool nearly_all_alike(const dlab_merged_runs *m, const dlab_quantity_range *range, double *scratch)
 {
-    for (size_t i = 0; i < m->n; i++) scratch[i] = dlab_histogram_sum(&m->runs[i]) / (double)m->runs[i].count;
-    return dlab_nearly_all_agree(scratch, NULL, m->n);
+    for (size_t i = 0; i < m->n; i++)
+        scratch[i] = m->scale * dlab_histogram_sum(&m->runs[i]) / (double)m->runs[i].count;
+    return dlab_nearly_all_agree(scratch, NULL, m->n, range);
 }
 
 /* Far from the quantile, the values can come from fewer runs than near it. So move a limit on until the runs
@@ -111,7 +112,7 @@ dlab_interval dlab_estimate_quantile(const dlab_merged_runs *m, double q, const 
         return (dlab_interval){ v.mean, v.mean, v.mean, 0, v.n };
 
     const bool faults = range->variation == DLAB_RANDOM_FAULTS;
-    const bool one_value_each = alike || runs < 2 || (faults && nearly_all_alike(m, influence));
+    const bool one_value_each = alike || runs < 2 || (faults && nearly_all_alike(m, range, influence));
 
     /* Many values can equal the quantile, so the runs are compared on both sides of it. */
     const tail from = tail_above(m, ceil(x) - 1, influence);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "engine/frame/condition.h"
+#include "engine/frame/setup_internal.h"
 
 /* A test of a parameter also holds if it holds for a cell of a table, as in the conditions of parameters. */
 static bool holds(const dlab_model *model, const dlab_when *row, const void *params, const dlab_pool *pool)
@@ -33,12 +34,39 @@ static bool is_exact(const dlab_model *model, const void *params)
                             dlab_field_number(method.field, (const char *)params + method.base) == choice);
 }
 
-/* By the vocabulary, these names are rates of random faults, also with a prefix such as `broker_`. */
+/* By the vocabulary, these names say how often random faults happen, also with a prefix such as `broker_`. */
 static bool is_fault_rate(const dlab_field *f)
 {
-    static const char *const rates[] = { "crash_rate", "pause_rate", "partition_rate", "cut_rate", NULL };
+    static const char *const rates[] = { "crash_rate", "pause_rate",     "partition_rate",
+                                         "cut_rate",   "gray_rate",      "jump_rate",
+                                         "step_crash", "step_partition", NULL };
     for (const char *const *rate = rates; *rate != NULL && f->type == DLAB_DOUBLE; rate++)
         if (strstr(f->name, *rate) != NULL) return true;
+    return false;
+}
+
+static const dlab_when random_plan =
+    DLAB_WHEN("faults", "faults.rate or faults.duration varies or faults.target = random|follower or "
+                        "(faults.kind = partition|partial and not faults.members)");
+
+static bool has_random_faults(const dlab_model *model, const dlab_field *fields, size_t base,
+                              const char *params, const dlab_pool *pool);
+
+/* Has a model in a cell of this table random faults, as a component of a system can? */
+static bool cells_have_random_faults(const dlab_field *table, const char *params, const dlab_pool *pool)
+{
+    dlab_ref ref;
+    memcpy(&ref, params + table->offset, sizeof ref);
+    for (const dlab_field *column = table->table->columns; column->name != NULL; column++)
+        for (size_t i = 0; i < ref.count && column->type == DLAB_MODEL; i++) {
+            const dlab_rows *all = &pool->tables[ref.table];
+            dlab_model_ref cell;
+            memcpy(&cell, (const char *)all->rows + (ref.first + i) * all->row_size + column->offset,
+                   sizeof cell);
+            const dlab_setup *s = dlab_setup_of(pool, cell);
+            if (s != NULL && has_random_faults(s->model, s->model->params, 0, s->ready.row, &s->ready.pool))
+                return true;
+        }
     return false;
 }
 
@@ -47,15 +75,17 @@ static bool is_fault_rate(const dlab_field *f)
 static bool has_random_faults(const dlab_model *model, const dlab_field *fields, size_t base,
                               const char *params, const dlab_pool *pool)
 {
-    static const dlab_when plan =
-        DLAB_WHEN("faults", "faults.rate or faults.duration varies or faults.target = random");
     for (const dlab_field *f = fields; f->name != NULL; f++) {
-        if (f->type == DLAB_COMPONENT && has_random_faults(model, f->fields, base + f->offset, params, pool))
-            return true;
-        if (is_fault_rate(f) && (params == NULL || dlab_field_number(f, params + base) > 0)) return true;
-        if (f->type == DLAB_TABLE && strcmp(f->name, plan.names) == 0 &&
-            (params == NULL || holds(model, &plan, params, pool)))
-            return true;
+        const bool is_plan = f->type == DLAB_TABLE && strcmp(f->name, random_plan.names) == 0;
+        bool found = false;
+        if (f->type == DLAB_COMPONENT)
+            found = has_random_faults(model, f->fields, base + f->offset, params, pool);
+        else if (params == NULL) found = is_plan || is_fault_rate(f);
+        else if (is_plan)
+            found = !dlab_field_is_default(f, params + base) && holds(model, &random_plan, params, pool);
+        else if (f->type == DLAB_TABLE) found = cells_have_random_faults(f, params + base, pool);
+        else if (f->type == DLAB_DOUBLE) found = dlab_field_number(f, params + base) > 0 && is_fault_rate(f);
+        if (found) return true;
     }
     return false;
 }

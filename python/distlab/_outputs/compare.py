@@ -241,7 +241,9 @@ class Comparison(Stored):
 
     def _notes(self, column):
         """The sentences below a table or plot: why a limit is open, what a maximum is, and what fails."""
-        found = (line for sweep in self._sweeps for line in limits.remarks(sweep, [column]))
+        found = [line for sweep in self._sweeps for line in limits.remarks(sweep, [column])]
+        if any(sweep._unsettled for sweep in self._sweeps):
+            found.append("Some of the points have not settled; see the remarks of the sweep.")
         return [*dict.fromkeys(found), *self._failing(column)]
 
     def _failing(self, column):

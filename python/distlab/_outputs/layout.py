@@ -419,7 +419,10 @@ class Stored:
         if self._unsettled:
             from distlab._outputs import unsettled
 
-            if notice := unsettled.notice(self.model, self._unsettled, len(self._metrics)):
+            found = self._unsettled
+            if not self._warned:  # what a model has explained before the runs is not among the remarks
+                found = [one._replace(explained=False) for one in found]
+            if notice := unsettled.notice(self.model, found, len(self._metrics)):
                 said.append(notices.text((notice,)))
         return said + (self.origin.remarks() if self.origin else [])
 

@@ -127,13 +127,14 @@ def agreement_sentence(runs: int, confidence: float) -> str:
 
 def has_random_faults(sweep: Sweep, name: str) -> bool:
     """Whether a column depends on random faults at any point."""
-    return bool((sweep._variation(name) == RANDOM_FAULTS).any())
+    return bool(np.isin(sweep._variation(name), (*MISSES_AN_UPSET, RANDOM_FAULTS)).any())
 
 
 def _faults_sentence(runs: int, confidence: float) -> str:
     """No interval can allow for a rare run of any size, and random faults make such runs."""
     share = omitted.percent(other_runs(runs, confidence))
-    return f"Faults strike at random: up to {share} of further runs may be hit harder than these {runs}."
+    worse = f"up to {share} of further runs may be hit harder"
+    return f"Faults strike at random: {worse}, which can move a mean beyond its interval."
 
 
 def extreme_notes(sweep: Sweep, columns: Sequence[Column]) -> list[str]:

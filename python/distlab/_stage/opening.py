@@ -10,7 +10,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab import _core
-from distlab._base.aliases import Array, Duration, JsonObject
+from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import one_of
 from distlab._inputs.model import Model
 from distlab._outputs.results import Sweep

@@ -174,6 +174,7 @@ static const dlab_when varying[] = {
     DLAB_WHEN("attempts", "error_probability or speculate_at or wait_for or graph.pass_fraction < 1 or "
                           "graph.loss or graph.route != copy or " EXPIRES),
     DLAB_WHEN("lost", "graph.loss"),
+    DLAB_WHEN_NEVER("young_interval"),
     DLAB_WHEN_END,
 };
 
