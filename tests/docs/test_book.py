@@ -17,11 +17,13 @@ import pytest
 
 import distlab
 from accessibility import pretend
+from distlab._base import curriculum
 from page_review import press, review, tab_to
 
 ROOT = Path(__file__).resolve().parents[2]
 LESSON = "L00.01"
 CURRICULUM = tomllib.loads((ROOT / "notebooks/curriculum.toml").read_text())
+CURRICULUM["lesson"] = list(curriculum.lessons(ROOT / "notebooks").values())
 LOADING = {"script": "src", "img": "src", "iframe": "src", "source": "src", "link": "href", "object": "data"}
 KINDS = [
     "stage.html", "reference/models/replication.merkle_sync.html", "gallery.html", "search.html",

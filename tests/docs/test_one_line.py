@@ -6,8 +6,10 @@ one a family.
 
 from __future__ import annotations
 
+import json
 import re
 import subprocess
+import tomllib
 from pathlib import Path
 from typing import Any
 
@@ -38,7 +40,11 @@ def plan(home: Path) -> dict[str, Any]:
     solution.with_suffix(".py").write_text("ANSWERS = {}\n", encoding="utf-8")
     text = (home / "curriculum.toml").read_text(encoding="utf-8")
     text = text.replace("\nclocks = [", f'\nclocks = ["{MODEL}", ', 1)
-    text = re.sub(rf'(id = "{LESSON}"\n.*?\nmodels = \[)', rf'\1"{MODEL}", ', text, count=1, flags=re.DOTALL)
+    facts = {name: entry[name] for name in ("title", "size", "misconceptions")}
+    terms = [term for term in entry["terms"] if term in tomllib.loads((home / "glossary.toml").read_text())]
+    facts |= {"terms": terms, "models": [MODEL, *entry["models"]]}
+    lines = "".join(f"{name} = {json.dumps(value)}\n" for name, value in facts.items())
+    text = text.replace(f'id = "{LESSON}"\n', f'id = "{LESSON}"\n{lines}')
     (home / "curriculum.toml").write_text(text, encoding="utf-8")
     counts = home.parent / "tests/notebooks/test_curriculum.py"  # this course has one model more
     counts.write_text(counts.read_text(encoding="utf-8").replace("== 64\n", "== 65\n"), encoding="utf-8")

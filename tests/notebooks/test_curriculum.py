@@ -77,7 +77,7 @@ def test_the_counts_are_those_of_the_plan():
 def test_every_lesson_has_every_field_filled():
     """The header of a notebook is made from these fields; a missing one would show as a hole on the page."""
     for lesson in LESSONS:
-        assert [name for name in lesson if name not in OPTIONAL] == FIELDS, lesson.get("id")
+        assert {name for name in lesson if name not in OPTIONAL} == set(FIELDS), lesson.get("id")
         for field in ("title", "question"):
             assert lesson[field] == lesson[field].strip() != "", lesson["id"]
             assert not re.search(r"[`*\\]|<br>|\]\(", lesson[field]), f"{lesson['id']}: markup in {field}"
@@ -251,3 +251,10 @@ def test_lessons_with_a_notebook_have_their_models_and_their_mutant():
         model, bug = lesson["mutant"].split(":")
         bugs = [row["name"] for row in distlab._core.describe(model)["bugs"]]
         assert bug in bugs, f"{lesson['id']}: {model} has no bug {bug}, only {bugs}"
+
+
+def test_each_fact_of_a_lesson_stands_once():
+    for entry in CURRICULUM["lesson"]:
+        file = (NOTEBOOKS / entry["path"]).with_suffix(".toml")
+        own = tomllib.loads(file.read_text(encoding="utf-8"))["lesson"] if file.is_file() else {}
+        assert not entry.keys() & own.keys(), f"{entry['id']}: delete these from curriculum.toml"

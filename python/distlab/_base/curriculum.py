@@ -1,6 +1,6 @@
 """The curriculum, the glossary, the titles of topics and the dictionary of settings, read from their files.
 
-A lesson may add to them in a file of its own beside the notebook: notebooks/curriculum.toml says how.
+The facts of a lesson stand in a file beside its notebook, and its place in notebooks/curriculum.toml.
 """
 
 from __future__ import annotations
@@ -12,11 +12,13 @@ from pathlib import Path
 
 from distlab._base.aliases import JsonObject
 
+PACKAGE = Path(__file__).resolve().parent.parent
+INSTALLED = (PACKAGE / "_notebooks", PACKAGE.parent.parent / "notebooks")
+
 
 def places() -> list[Path]:
     """Where the folder of notebooks may be, in order of preference."""
-    package = Path(__file__).resolve().parent.parent
-    tried = [package / "_notebooks", package.parent.parent / "notebooks"]
+    tried = list(INSTALLED)
     if os.environ.get("DISTLAB_NOTEBOOKS"):
         tried.insert(0, Path(os.environ["DISTLAB_NOTEBOOKS"]))
     return tried
@@ -42,9 +44,18 @@ def _read(path: Path) -> JsonObject:
 
 @functools.lru_cache(maxsize=8)
 def _own(home: Path) -> dict[str, JsonObject]:
-    """What lessons say in files of their own, by the path of the notebook."""
+    """What lessons say in files of their own, by the path of the notebook.
+
+    A folder may have a copy of the curriculum and only some of its lessons. The rest are the installed ones.
+    """
     files = [path for path in sorted(home.glob("*/*.toml")) if path.with_suffix(".ipynb").is_file()]
-    return {path.with_suffix(".ipynb").relative_to(home).as_posix(): _read(path) for path in files}
+    found = {path.with_suffix(".ipynb").relative_to(home).as_posix(): _read(path) for path in files}
+    listed = _read(home / "curriculum.toml")["lesson"] if (home / "curriculum.toml").is_file() else []
+    for path in (entry["path"] for entry in listed if "title" not in entry and entry["path"] not in found):
+        tried = [(place / path).with_suffix(".toml") for place in (home, *INSTALLED)]
+        if file := next((one for one in tried if one.is_file()), None):
+            found[path] = _read(file)
+    return found
 
 
 def lessons(home: Path | None = None) -> dict[str, JsonObject]:
@@ -54,10 +65,11 @@ def lessons(home: Path | None = None) -> dict[str, JsonObject]:
 
 @functools.lru_cache(maxsize=8)
 def _lessons(home: Path) -> dict[str, JsonObject]:
-    found = {}
-    for entry in _read(home / "curriculum.toml")["lesson"]:
+    found, listed = {}, _read(home / "curriculum.toml")["lesson"]
+    for entry in listed:
         own = _own(home).get(entry["path"], {})
         entry = entry | own.get("lesson", {})
+        entry.setdefault("leads_to", [one["id"] for one in listed if entry["id"] in one.get("needs", ())])
         entry["terms"] = list(
             dict.fromkeys([*entry["terms"], *entry.get("teaches", []), *own.get("terms", {})])
         )

@@ -47,7 +47,7 @@ HOME = """import os
 os.environ.setdefault("DISTLAB_NOTEBOOKS", os.getcwd())  # goes when the lesson moves to the others
 
 """
-OWN = "# What this lesson says instead of notebooks/curriculum.toml, which explains it.\n\n[lesson]\n"
+OWN = "# The facts of this lesson; notebooks/curriculum.toml explains them.\n\n[lesson]\n"
 KERNEL = {"display_name": "Python 3", "language": "python", "name": "python3"}
 
 
@@ -187,7 +187,7 @@ def planned(root: Path, name: str) -> JsonObject | None:
         return None
     waiting = [e for e in _sources.lessons(home).values() if name in e["models"]]
     waiting = [e for e in waiting if not _sources.written(e, home)]
-    return min(waiting, key=lambda e: (len(e["models"]), e["minutes"]), default=None)
+    return min(waiting, key=lambda e: (len(e["models"]), e.get("minutes", 0)), default=None)
 
 
 def draft(
