@@ -268,7 +268,7 @@ def package(families: list[str]) -> str:
     """The stub of the package."""
     import distlab
 
-    names = distlab.__all__
+    names = sorted(distlab.__all__)
     values = {n: getattr(distlab, n) for n in names}
     parts = [HEAD]
     for name, value in sorted(values.items(), key=lambda item: (_module(item[1]), item[0])):
@@ -301,7 +301,7 @@ def _module(value: Any) -> str:
         return module
     import distlab  # an exception that calls itself distlab.NAME
 
-    return f"distlab.{distlab._HOME.get(value.__name__, '_core')}"
+    return f"distlab.{distlab._HOME[value.__name__]}"
 
 
 def _wrap(head: str, items: list[str]) -> str:

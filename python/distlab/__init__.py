@@ -13,11 +13,11 @@ from functools import partial
 
 from . import _core
 from ._base import late
-from ._core import BrokenInvariantError, BudgetError, Cancelled, Token, UnknownNameError
 
 __version__ = _core.VERSION
 
 _MODULES = {
+    "_core": "BrokenInvariantError BudgetError Cancelled Token UnknownNameError",
     "_base.checks": "DistlabWarning GuaranteeWarning SettlingWarning",
     "_inputs.model": "Model Catalogue models register",
     "_inputs.design": "Axis axis",
@@ -94,134 +94,63 @@ _MODULES = {
 _HOME = {name: module for module, names in _MODULES.items() for name in names.split()}
 _SUBMODULES = ["exercises", "formulas", "lesson", "plots"]
 
-__all__ = [
-    "AnomalyMatrix",
-    "Axis",
-    "BrokenInvariantError",
-    "BudgetError",
-    "Cancelled",
-    "Catalogue",
-    "Choices",
-    "Cluster",
-    "ClusterRun",
-    "Comparison",
-    "DistlabWarning",
-    "Distribution",
-    "Drill",
-    "DrillChecklist",
-    "DrillReport",
-    "Enumeration",
-    "Estimate",
-    "Explorer",
-    "FailureRegion",
-    "Fit",
-    "GuaranteeWarning",
-    "History",
-    "Hit",
-    "Hits",
-    "IsolationVerdict",
-    "KafkaWhatIf",
-    "Measurement",
-    "Measurements",
-    "Message",
-    "MissRatios",
-    "Model",
-    "Node",
-    "NodeError",
-    "Optimum",
-    "ParetoFront",
-    "PolicyScore",
-    "Preset",
-    "Program",
-    "ProgramError",
-    "QuorumStrategy",
-    "Quorums",
-    "ReadinessGate",
-    "Recorder",
-    "Run",
-    "ScalabilityFit",
-    "Scene",
-    "ScheduleSearch",
-    "SchemaReport",
-    "Sensitivity",
-    "SessionVerdict",
-    "SettlingWarning",
-    "Solution",
-    "Sweep",
-    "Table",
-    "Token",
-    "Trace",
-    "UnknownNameError",
-    "Verdict",
-    "WhatIf",
-    "__version__",
-    "anomaly_matrix",
-    "arrivals",
-    "axis",
-    "bimodal",
-    "changes",
-    "check_isolation",
-    "check_linearizable",
-    "check_schemas",
-    "check_sequential",
-    "check_session",
-    "compare",
-    "constant",
-    "distribution",
-    "drill_checklist",
-    "empirical",
-    "enumerate",
-    "erlang",
-    "estimate",
-    "explore",
-    "exponential",
-    "failure_region",
-    "fault",
-    "faults",
-    "find",
-    "fit",
-    "fit_scalability",
-    "formulas",
-    "gamma",
-    "generate_history",
-    "grow",
-    "hyperexponential",
-    "join",
-    "lesson",
-    "load",
-    "lognormal",
-    "measurements",
-    "miss_ratios",
-    "mixture",
-    "models",
-    "normal",
-    "optimise",
-    "pareto",
-    "plots",
-    "preset",
-    "quorums",
-    "read_history",
-    "read_requests",
-    "readiness_gate",
-    "register",
-    "run",
-    "run_setup",
-    "sample",
-    "score_policy",
-    "search_quorums",
-    "search_schedules",
-    "sensitivity",
-    "setup",
-    "show",
-    "solve",
-    "sweep",
-    "table",
-    "topology",
-    "uniform",
-    "weibull",
-    "whatif",
-    "whatif_kafka",
-]  # fmt: skip
+# The public names, in the order of `help`, of the reference and of completion.
+_GROUPS = {
+    "Core": {
+        "Searching": "find models preset",
+        "Running": "run sweep show explore compare load",
+        "Values": "axis table fault faults topology setup",
+        "Distributions": "constant uniform exponential lognormal pareto mixture empirical",
+        "Results": "Run Sweep Comparison Scene Trace Model plots DistlabWarning",
+    },
+    "Studies": {
+        "Questions": "whatif solve sensitivity optimise sample failure_region readiness_gate",
+        "Your measurements": "fit fit_scalability arrivals read_requests miss_ratios measurements",
+        "Single subjects": "whatif_kafka check_schemas quorums search_quorums formulas",
+        "Incidents": "Drill score_policy drill_checklist",
+        "Large sweeps": "estimate grow join Token",
+        "Models as parameters": "changes run_setup",
+        "More distributions": "normal gamma erlang weibull hyperexponential bimodal distribution",
+    },
+    "Checkers": {
+        "Histories and checks": "read_history Recorder History generate_history check_linearizable "
+        "check_sequential check_session check_isolation anomaly_matrix",
+        "Schedules": "search_schedules enumerate Choices",
+    },
+    "Extending": {
+        "Your protocol": "Node Message Cluster Program",
+        "Your model or lesson": "register lesson",
+    },
+    "Types": {
+        "Returned by the core": "Axis Catalogue Distribution Explorer Hit Hits Preset Table",
+        "Returned by studies": "WhatIf Solution Sensitivity Optimum ParetoFront FailureRegion ReadinessGate "
+        "Fit ScalabilityFit Estimate MissRatios Measurement Measurements KafkaWhatIf SchemaReport Quorums "
+        "QuorumStrategy DrillReport PolicyScore DrillChecklist",
+        "Returned by checks": "Verdict SessionVerdict IsolationVerdict AnomalyMatrix ScheduleSearch "
+        "Enumeration ClusterRun",
+        "Errors": "UnknownNameError BudgetError Cancelled BrokenInvariantError NodeError ProgramError "
+        "GuaranteeWarning SettlingWarning",
+    },
+}
+__all__ = [name for topics in _GROUPS.values() for names in topics.values() for name in names.split()]
+__all__ += ["__version__"]
+
+
+def _overview() -> str:
+    """The groups of names, for the docstring."""
+    lines = []
+    for group, topics in _GROUPS.items():
+        lines += ["", group, "-" * len(group)]
+        for topic, names in topics.items():
+            lines.append(f"{topic:22}")
+            for name in names.split():
+                if len(lines[-1] + name) > 95:
+                    lines.append(" " * 22)
+                lines[-1] += f" {name}"
+    return "\n".join(lines)
+
+
+__doc__ = (__doc__ or "") + _overview()
 
 
 def _families():
@@ -260,16 +189,21 @@ class _Moved:
     def find_spec(name, path=None, target=None):
         if not name.startswith(f"{__name__}._"):
             return None
-        from ._moved import spec
+        from ._legacy.moved import spec
 
         return spec(name)
 
     @staticmethod
     def attributes(package):
-        from ._moved import Earlier
+        from ._legacy.moved import Earlier
 
         return Earlier(package.removeprefix(f"{__name__}.")).find_in_package
 
 
 sys.meta_path.append(_Moved)
 late.moved = _Moved.attributes
+
+if "IPython" in sys.modules:
+    from ._base import completion as _completion
+
+    _completion.install(sys.modules[__name__], lambda: [*__all__[:-1], "exercises", *_families()])

@@ -267,7 +267,7 @@ def test_topics_and_terms_are_complete(book, pages):
 @pytest.mark.release
 def test_the_python_page_has_every_public_name(book, pages):
     found = pages[book[0] / "reference/python.html"]
-    names = [n for n in distlab.__all__ if n not in ("__version__", "lesson")]
+    names = [n for n in distlab.__all__ if n != "__version__"]
     missing = [n for n in names if f"<h3>{n}<" not in found.text]
     assert not missing
     code = "import sys; sys.path.insert(0, sys.argv[1]); import api, pathlib\n"

@@ -8,37 +8,6 @@ import re
 from pathlib import Path
 from typing import NamedTuple
 
-ORDER = (
-    "Searching",
-    "Running",
-    "Results",
-    "Models as parameters",
-    "Values",
-    "Distributions",
-    "Networks and faults",
-    "Histories and checks",
-    "Errors",
-    "Other",
-)
-GROUPS = {
-    "Running": ("run", "sweep", "estimate", "solve", "compare", "enumerate", "explore", "load", "formulas"),
-    "Results": ("Run", "Sweep", "Comparison", "Solution", "Enumeration", "Trace", "Choices",
-                "Explorer", "plots"),
-    "Models as parameters": ("setup", "changes", "run_setup"),
-    "Searching": ("find", "Hits", "Hit"),
-    "Values": ("models", "Model", "Catalogue", "axis", "Axis", "table", "Table", "register", "Token"),
-    "Networks and faults": ("topology", "fault", "faults", "preset"),
-    "Histories and checks": (
-        "read_history", "generate_history", "check_linearizable", "check_sequential", "check_session",
-        "check_isolation", "History", "Recorder", "Verdict", "SessionVerdict", "IsolationVerdict",
-    ),
-    "Errors": (
-        "BrokenInvariantError", "BudgetError", "Cancelled", "DistlabWarning", "GuaranteeWarning",
-        "SettlingWarning", "UnknownNameError",
-    ),
-}  # fmt: skip
-DISTRIBUTION_MODULES = ("_inputs.distribution", "_inputs.named_distributions", "_samples.empirical")
-
 
 class Thing(NamedTuple):
     """A public name: its signature, its words, and of a class what can be called and read."""
@@ -139,6 +108,8 @@ def read(package: Path) -> dict[str, tuple[str, Thing]]:
     for path in package.glob("[a-z]*.py"):
         whole = ast.parse(path.read_text(encoding="utf-8"))
         out[path.stem] = (path.stem, Thing(path.stem, "", ast.get_docstring(whole) or "", members(whole)))
+    lesson = ast.parse((package / "lesson/__init__.py").read_text(encoding="utf-8"))
+    out["lesson"] = ("lesson", Thing("lesson", "", ast.get_docstring(lesson) or "", members(lesson)))
     for name, call, methods in objects(stub):
         for module, body in sources.items():
             node = documented(body, name.capitalize())
@@ -213,23 +184,23 @@ def section(thing: Thing) -> str:
     return "".join(parts)
 
 
+def groups(package: Path) -> dict[str, dict[str, str]]:
+    """The public names by group and topic, as the package lists them."""
+    body = ast.parse((package / "__init__.py").read_text(encoding="utf-8")).body
+    assigned = {ast.unparse(node.targets[0]): node.value for node in body if isinstance(node, ast.Assign)}
+    return dict(ast.literal_eval(assigned["_GROUPS"]))
+
+
 def text(package: Path) -> str:
     """The whole page."""
     known = read(package)
-    groups: dict[str, list[str]] = {title: [] for title in ORDER}
-    for name in sorted(known, key=str.lower):
-        title = next((t for t, names in GROUPS.items() if name in names), "")
-        if not title:
-            title = "Distributions" if known[name][0] in DISTRIBUTION_MODULES else "Other"
-        groups[title].append(name)
-    for title, names in GROUPS.items():
-        groups[title].sort(key=lambda n, order=names: order.index(n))
     parts = [
         "# Python interface\n",
         "\nThe examples use `import distlab as dl`. All arguments after the name of a model are keyword\n",
-        "arguments. Each model has [its own page](models.md).\n",
+        "arguments. Each model has [its own page](models.md). Most work needs only the core.\n",
     ]
-    for title, names in groups.items():
-        if names:
-            parts.append(f"\n## {title}\n" + "".join(section(known[name][1]) for name in names))
+    for group, topics in groups(package).items():
+        parts.append(f"\n## {group}\n\n| for | names |\n| --- | --- |\n")
+        parts += [f"| {topic} | `{'`, `'.join(names.split())}` |\n" for topic, names in topics.items()]
+        parts += [section(known[name][1]) for names in topics.values() for name in names.split()]
     return "".join(parts)

@@ -26,8 +26,6 @@ from distlab._outputs.theory import reasons, sentences
 from distlab._pages import twin
 
 if TYPE_CHECKING:
-    from ipywidgets import Widget
-
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
 
@@ -186,12 +184,6 @@ class Still:
         if self.png is not None:
             bundle["image/png"] = base64.b64encode(self.png).decode()
         return bundle
-
-
-def live_bundle(box: Widget, name: str) -> dict[str, object]:
-    """Widgets without a twin, and words for a page that cannot show them."""
-    words = f"{name}: the controls need a running kernel; this is the last picture."
-    return {**box._repr_mimebundle_(), "text/plain": words, "text/html": markup.quiet(escape(words))}
 
 
 def to_type(name: str, settings: Mapping[str, object]) -> str:

@@ -149,6 +149,7 @@ RENAMED = {
     "_design._mapped_dim": "_inputs.design._mapped",
     "_run._summary": "_outputs.summary.of_run",
     "_design._index": "_base.grid.index",
+    "_explore_view.live_bundle": "_legacy.functions.live_bundle",
     "_literal._law": "_inputs.literal._distribution",
     "_measured._judge": "_samples.measured._check_source",
     "_measured.html": "_pages.results.source_html",
