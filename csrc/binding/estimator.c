@@ -80,9 +80,9 @@ static PyObject *describe_unsettled(const dlab_unsettled *u, PyObject *names)
     PyObject *result = NULL;
     if (text != NULL) {
         dlab_settling_describe(u, text, sentence, sizeof sentence);
-        result = Py_BuildValue("(KOiN)", (unsigned long long)u->point, name,
+        result = Py_BuildValue("(KOiNd)", (unsigned long long)u->point, name,
                                u->drifts ? (u->late > u->early ? 1 : -1) : u->shortfall > 0,
-                               dlab_py_text(sentence));
+                               dlab_py_text(sentence), u->drifts ? fmin(fabs(1 - u->early / u->late), 1) : 1);
     }
     Py_XDECREF(key);
     Py_XDECREF(name);
@@ -125,6 +125,6 @@ PyMethodDef dlab_py_estimator_methods[] = {
           "max).") },
     { "unsettled", core_unsettled, METH_VARARGS,
       PyDoc_STR("unsettled(trends, names, /)\n--\n\n"
-                "(point, histogram, direction of its drift or 0, sentence) for each that has not settled.") },
+                "(point, histogram, direction of its drift or 0, sentence, size) for each unsettled one.") },
     { NULL, NULL, 0, NULL },
 };

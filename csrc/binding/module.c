@@ -3,6 +3,8 @@
 #define DLAB_PY_MODULE
 #include "binding/binding.h"
 
+#include <distlab/histogram.h>
+#include <distlab/settling.h>
 #include <distlab/version.h>
 
 #include "binding/node.h"
@@ -22,6 +24,9 @@ static int add_constants(PyObject *module)
     const int named = PyModule_AddObjectRef(module, "CHOICE_KINDS", kinds);
     Py_XDECREF(kinds);
     if (named < 0) return -1;
+    if (PyModule_AddIntConstant(module, "SETTLING_RUNS", DLAB_SETTLING_RUNS) < 0 ||
+        PyModule_AddIntConstant(module, "SETTLING_VALUES", 4 * DLAB_HISTOGRAM_FIRST_MARK) < 0)
+        return -1;
     PyObject *longest = PyFloat_FromDouble((double)DLAB_TIME_MAX * 1e-9);
     const int result = PyModule_AddObjectRef(module, "REPR_TIME_MAX", longest);
     Py_XDECREF(longest);

@@ -14,6 +14,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 VERSION: str
+SETTLING_RUNS: int  # the fewest runs whose settling is tested
+SETTLING_VALUES: int  # the fewest values in each of them
 HOSTED: str  # name of the descriptor of nodes written in Python; not in models()
 REPR_TIME_MAX: float  # largest representable time, s
 DISTRIBUTION_DTYPE: np.dtype[Any]
@@ -104,8 +106,8 @@ def variations(
 ) -> NDArray[np.int8]:
     """(rows, count) dlab_variation of the columns from first on, for `merge`."""
 
-def unsettled(trends: NDArray[np.uint64], names: dict[int, str], /) -> list[tuple[int, str, int, str]]:
-    """(point, histogram, direction of its drift or 0, sentence) for each that has not settled."""
+def unsettled(trends: NDArray[np.uint64], names: dict[int, str], /) -> list[tuple[int, str, int, str, float]]:
+    """(point, histogram, direction of its drift or 0, sentence, size) for each unsettled one."""
 
 def steps(model: str, params: NDArray[Any], pool: Pool = (), /) -> NDArray[np.float64]:
     """About how many steps each row takes; NaN where the model does not say."""

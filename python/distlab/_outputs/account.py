@@ -14,10 +14,12 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
-from distlab._base.notices import Notice
+from distlab._base.notices import Kind, Notice
 
 ROW = 0xFFFFFFFF  # the bits of an item that are the row of a table
-WORDS = 4  # of a dlab_trend; the first is its point
+SETTLING = "settling"  # the subject of a model that has tested the settling of its inner runs
+_MEASURES = ("early", "late", "deviation", "allowance", "shortfall")
+TREND = np.dtype([("point", "u8"), ("name", "u4"), *((name, "f4") for name in _MEASURES)])  # a dlab_trend
 
 
 class Entry(NamedTuple):
@@ -68,7 +70,8 @@ def _notice(found: Sequence[Entry], source: str, points: int, reps: int) -> Noti
         times = f"{first.times} times{' in one run' if points * reps > 1 else ''}" if first.times > 1 else ""
         aside, rows = f"{times} {place}".strip(), (first.point,)
     sentence = f"{first.text} ({aside})" if aside else first.text
-    return Notice("unreached" if first.asked else "model", sentence, (first.name,), rows, source)
+    kind: Kind = "unreached" if first.asked else "unsettled" if first.name == SETTLING else "model"
+    return Notice(kind, sentence, (first.name,), rows, source)
 
 
 class Trends(NamedTuple):
@@ -82,7 +85,18 @@ class Trends(NamedTuple):
         if not points:
             return self
         words = self.words.copy()
-        words[::WORDS] += np.uint64(points)
+        words.view(TREND)["point"] += np.uint64(points)
+        return Trends(words, self.names)
+
+    def shortened(self, factors: Array) -> Trends:
+        """As if the runs of each point were shorter by its factor, which multiplies the variance of means."""
+        words = self.words.copy()
+        runs = words.view(TREND)
+        stretch = np.sqrt(factors[runs["point"]])
+        more = (stretch - 1) * (runs["late"] - runs["early"])
+        runs["early"] -= 0.75 * more  # these shares keep the mean of the run
+        runs["late"] += 0.25 * more
+        runs["allowance"] *= stretch
         return Trends(words, self.names)
 
 
@@ -94,6 +108,7 @@ class Unsettled(NamedTuple):
     direction: int  # in which it drifts; 0: the runs are too short to average out
     sentence: str
     explained: bool = False  # it needs no remark, for example because the model has warned of overload
+    size: float = 1  # of the drift, as a share of the later mean; 1 if it is larger or unknown
 
 
 def unsettled(trends: Sequence[Trends]) -> list[Unsettled]:
@@ -101,4 +116,5 @@ def unsettled(trends: Sequence[Trends]) -> list[Unsettled]:
     names = {number: name for some in trends for number, name in some.names}
     if not names:
         return []
-    return [Unsettled(*found) for found in _core.unsettled(np.concatenate([t.words for t in trends]), names)]
+    found = _core.unsettled(np.concatenate([t.words for t in trends]), names)
+    return [Unsettled(*one[:4], size=one[4]) for one in found]

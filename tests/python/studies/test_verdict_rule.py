@@ -9,6 +9,7 @@ import pytest
 
 import distlab as dl
 from distlab._studies.space import goals
+from distlab._studies.whatif import rule
 from distlab._studies.whatif.rule import Reason
 
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
@@ -117,7 +118,7 @@ def test_the_command_prints_the_time_apart(tmp_path, capsys):
     from distlab.cli.whatif import command
 
     path = tmp_path / "base.toml"
-    path.write_text('model = "queueing.station"\n[parameters]\njobs = 50\n')
+    path.write_text('model = "queueing.station"\n[parameters]\njobs = 50\narrival_rate = 20\n')
     arguments = [str(path), "--assert", "latency_p999 < 10s"]
     assert command(arguments) == 3
     out, err = capsys.readouterr()
@@ -197,3 +198,13 @@ def test_the_runs_needed_decide_an_inconclusive_campaign(asked):
             second = dl.run("lab.fault_campaign", **how, runs=int(first.runs_needed), seed=seed)
             decided.append(not np.isnan(second.is_confirmed))
     assert len(decided) >= 5 and np.mean(decided) >= 0.75, decided
+
+
+@pytest.mark.parametrize("factor", [20, 0.99 * rule.FACTOR_MAX, 1.01 * rule.FACTOR_MAX])
+def test_a_campaign_advises_the_runs_that_the_rule_would(factor):
+    subject = dl.setup("queueing.station", arrival_rate=40, jobs=200)
+    how = {"subject": subject, "fault": "arrival_rate*=1.25", "metric": "latency_mean", "worse": "higher"}
+    first = dl.run("lab.fault_campaign", **how, runs=10, seed=1)
+    limit = first.effect + (first.effect_upper - first.effect) * (rule.RESERVE / factor) ** 0.5
+    needed = dl.run("lab.fault_campaign", **how, tolerance=limit, runs=10, seed=1).runs_needed
+    assert needed == pytest.approx(10 * (rule.FACTOR_BLIND if factor > rule.FACTOR_MAX else factor), abs=1)

@@ -139,6 +139,7 @@ class Confirmation:
         self._calls -= same_seeds
         confidence = confidence or self.runner.confidence
         sweep = self.runner.run(points, reps=reps, stream=FIRST_STREAM + self._calls, columns=self.columns)
+        self.runner.examine(sweep)
         self._calls, self.sweep = self._calls + 1, sweep
         space = self.runner.space
         found = {name: intervals_of(sweep, name, confidence) for name in self.columns}

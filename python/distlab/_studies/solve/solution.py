@@ -28,6 +28,7 @@ from distlab._studies.solve.line import Line
 from distlab._studies.solve.stochastic import Search
 from distlab._studies.space import cautions, failures
 from distlab._studies.space import goals as _goals
+from distlab._studies.whatif import steady
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
@@ -191,6 +192,7 @@ def solve(
     found.sign, found.goals, found.curves = sign, tuple(wanted), line.curves()
     found.interval = interval
     if answer:
+        steady.examine(answer.pair, threads, token)
         _mention_doubts(found, answer)
     _mention_failures(found, line.latency)
     return found

@@ -33,6 +33,7 @@ from distlab._outputs.results import Sweep
 from distlab._studies.space import cautions
 from distlab._studies.space.described import describe
 from distlab._studies.space.space import Space
+from distlab._studies.whatif import steady
 
 EXTRA = "studies"  # the extra that installs SciPy
 
@@ -113,6 +114,10 @@ class Runner:
     def rng(self, purpose: int = 0) -> np.random.Generator:
         """Random numbers for samplers and resampling, independent of those of the runs."""
         return np.random.default_rng([self.seed, purpose, 1])
+
+    def examine(self, result: Sweep) -> None:
+        """Test the settling of a sweep as a verdict needs it. Runs for that purpose are not counted."""
+        steady.examine(result, self._threads, self._token, self._budget)
 
     def run(
         self, points: Array, *, reps: int = 1, stream: int = 0, crn: bool = True, columns: Iterable[str] = (),

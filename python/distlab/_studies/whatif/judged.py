@@ -117,9 +117,12 @@ def count(sweep: Sweep, column: Column, point: int) -> float:
 
 
 def drift(sweep: Sweep, column: Column, point: int) -> rule.Drift | None:
-    """What has not settled at a point: the histogram of this column, or else any other."""
+    """What has not settled at a point: the histogram of this column, or else any other.
+
+    Systems start empty, so values that change too slowly to show a direction are taken to rise.
+    """
     here = [found for found in sweep._unsettled if found.point == point]
-    own = [rule.Drift(found.name, found.direction) for found in here if found.name == column.metric]
+    own = [rule.Drift(found.name, found.direction or 1) for found in here if found.name == column.metric]
     return own[0] if own else rule.Drift(here[0].name, 0) if here else None
 
 

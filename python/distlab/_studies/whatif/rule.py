@@ -122,7 +122,8 @@ def check(asked: Assert, interval: Sequence[float], runs: Runs) -> tuple[str, Re
     if asked.what == "ratio" and interval[0] == math.inf and not runs.base.any():
         interval = _over_zero(runs)
     verdict = position(asked, interval)
-    if drift := _spoiling(asked, verdict, runs):
+    hopeless = runs.endless and math.isnan(interval[1])  # longer runs would give it no interval either
+    if not hopeless and (drift := _spoiling(asked, verdict, runs)):
         return "undecided", _unsettled(drift, runs)
     return verdict, _advice(asked, interval, runs) if verdict == "undecided" else Reason()
 

@@ -1,12 +1,12 @@
 """Points that have not settled although their sweep has not found it.
 
-A sweep leaves it to the model to warn of overload or an empty start, and tests nothing with few repetitions.
-A verdict has to take both into account.
+A sweep leaves it to the model to warn of overload or an empty start, and tests nothing with few repetitions
+or few values in a run. A verdict has to take all of these into account.
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
@@ -19,33 +19,41 @@ from distlab._engine.sweep import run_blocks
 from distlab._inputs import params
 from distlab._outputs import account
 from distlab._outputs.account import Unsettled
-from distlab._outputs.job import Job
-from distlab._studies.whatif import judged, rule
+from distlab._outputs.job import Job, check_token
+from distlab._studies.whatif import judged
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
 
-RUNS, VALUES = 5, 256  # the fewest runs, and values in a run, whose settling the core tests
+PROBE_RUNS = 2 * _core.SETTLING_RUNS
+PROBE_VALUES = 2 * _core.SETTLING_VALUES
+VALUES_LEAST = 10  # fewer are single events, such as an election, which longer runs need not repeat
+JUDGED_LEAST = 128  # shorter runs are judged as this long, or even independent values would be too few
 FAR_LONGER = 1000  # a warning that ends with runs so many times as long is about their length
 
 
-def examine(sweep: Sweep, threads: int | None) -> None:
+class Probe(NamedTuple):
+    """The row that is run to test a point, and how many times as long it is as the runs that it judges."""
+
+    row: Array
+    factor: float = 1
+
+
+def examine(sweep: Sweep, threads: int | None, token: object = None, budget: object = None) -> None:
     """Add such points to those that the sweep has found. A point with faults is about a transient."""
     if sweep.model.exact or sweep.model.written:
         return
     known, found = {one.point for one in sweep._unsettled}, list(sweep._unsettled)
     name = "latency" if "latency" in sweep.model.metrics else "the system"
-    probes: dict[int, Array] = {}
+    probes: dict[int, Probe] = {}
     for k in (k for k in range(sweep.points) if k not in known and not _has_faults(sweep, k)):
         row = sweep._rows[k : k + 1]
         said = model_warnings(sweep, row)
         if said and model_warnings(sweep, _longer(sweep, row, FAR_LONGER)) == []:
             found.append(Unsettled(k, name, 1, said[0], explained=True))
-        elif said and _has_few_values(sweep, k):
-            probes[k] = _longer(sweep, row, rule.LONGER)
-        elif 1 < sweep.reps < RUNS:
-            probes[k] = row
-    found += _measured(sweep, probes, threads) if probes else []
+        elif probe := _probe(sweep, k):
+            probes[k] = probe
+    found += _measured(sweep, probes, threads, token, budget) if probes else []
     sweep._unsettled = sorted(found, key=lambda one: one.point)
 
 
@@ -57,13 +65,17 @@ def _has_faults(sweep: Sweep, point: int) -> bool:
     return rows is not None and len(rows) > 0
 
 
-def _has_few_values(sweep: Sweep, point: int) -> bool:
-    runs = sweep._metrics[point]
-    counts = [runs[one.name]["count"].min() for one in sweep.model.metrics if one.type == "histogram"]
-    return bool(counts and max(counts) < VALUES)
+def _probe(sweep: Sweep, point: int) -> Probe | None:
+    """What to run if the point has too few values or runs for the test."""
+    runs, row = sweep._metrics[point], sweep._rows[point : point + 1]
+    counts = [runs[one.name]["count"].mean() for one in sweep.model.metrics if one.type == "histogram"]
+    values = float(max(counts, default=0))
+    if VALUES_LEAST <= values < _core.SETTLING_VALUES and judged.length(sweep.model, row[0]):
+        return Probe(_longer(sweep, row, PROBE_VALUES / values), PROBE_VALUES / max(values, JUDGED_LEAST))
+    return Probe(row) if 1 < sweep.reps < _core.SETTLING_RUNS else None
 
 
-def _longer(sweep: Sweep, row: Array, factor: int) -> Array:
+def _longer(sweep: Sweep, row: Array, factor: float) -> Array:
     longer = row.copy()
     if length := judged.length(sweep.model, row[0]):
         name, value = length
@@ -71,11 +83,22 @@ def _longer(sweep: Sweep, row: Array, factor: int) -> Array:
     return longer
 
 
-def _measured(sweep: Sweep, probes: dict[int, Array], threads: int | None) -> list[Unsettled]:
-    """Test some points with runs of these rows, which serve only this purpose and add no remark."""
-    points = list(probes)
-    keys = _core.row_keys(int(sweep._keys.flat[0]), len(points), RUNS, True).reshape(len(points), RUNS)
-    rows = np.concatenate(list(probes.values()), dtype=sweep._rows.dtype)
-    job = Job(sweep.model, rows, sweep._pool, keys, {}, check_budget(None), threads=threads or 0, mask=True)
-    found = account.unsettled([block.trends for block in run_blocks(job, 0, RUNS, Progress(False))])
-    return [one._replace(point=points[one.point], explained=True) for one in found]
+def _measured(
+    sweep: Sweep, probes: dict[int, Probe], threads: int | None, token: object, budget: object
+) -> list[Unsettled]:
+    """Test some points with runs that serve only this purpose and add no remark."""
+    points, reps = list(probes), PROBE_RUNS
+    keys = _core.row_keys(int(sweep._keys.flat[0]), len(points), reps, True).reshape(len(points), reps)
+    rows = np.concatenate([probe.row for probe in probes.values()], dtype=sweep._rows.dtype)
+    job = Job(
+        sweep.model, rows, sweep._pool, keys, {}, check_budget(budget), threads=threads or 0, mask=True,
+        token=check_token(token),
+    )  # fmt: skip
+    factors = np.array([probe.factor for probe in probes.values()])
+    trends = [block.trends.shortened(factors) for block in run_blocks(job, 0, reps, Progress(False))]
+    found = []
+    for one in account.unsettled(trends):
+        if factors[one.point] > 1:
+            one = one._replace(sentence=f"{one.name} has not settled, as longer runs show", size=1)
+        found.append(one._replace(point=points[one.point], explained=True))
+    return found
