@@ -32,11 +32,12 @@ from distlab._inputs.of_preset import of_setup
 from distlab._inputs.setup import appended, read
 from distlab._outputs import merged
 from distlab._outputs.results import Sweep
-from distlab._studies.whatif import assertion, judged, rule
+from distlab._studies.whatif import assertion, judged, rule, steady
 from distlab._studies.whatif.study import Variants
 
 CAMPAIGN = "lab.fault_campaign"
 REPS, REPS_MAX = 10, 100_000
+DRIFT_SLIGHT = 0.05  # of the mean
 VERDICTS = {"holds": "pass", "fails": "fail", "undecided": "undecided"}
 ANY_VALUE = {"worse": "higher", "bound": 1e15}  # so that the campaign reports a fault without an effect
 STANDARD_COLUMNS = {(line.injections, bound.split()[0]) for line in STANDARD for bound in line.bounds}
@@ -64,6 +65,7 @@ class Case(NamedTuple):
     beside: tuple[Experiment, ...] = ()  # these measure the failed requests that a latency leaves out
     standard: bool = False  # a standard line, and a column that it bounds
     fixed_length: bool = False  # the line sets the length of its runs, and the user cannot
+    lengthened: bool = False  # the line has made its runs longer, and does so only once
 
 
 Judgement = Callable[[Case], tuple[Evidence, rule.Reason]]
@@ -152,7 +154,7 @@ def _lengthened(case: Case, settings: Mapping[str, float]) -> Case:
     setting = ", ".join([case.setting, *(f"{name}={value}" for name, value in settings.items())])
     subject = appended(case.system, setting)
     own, *beside = (one._replace(subject=subject) for one in (case.experiment, *case.beside))
-    return case._replace(experiment=own, setting=setting, beside=tuple(beside))
+    return case._replace(experiment=own, setting=setting, beside=tuple(beside), lengthened=True)
 
 
 def _for_own_line(evidence: Evidence, reason: rule.Reason) -> tuple[Evidence, rule.Reason]:
@@ -315,7 +317,8 @@ def _run(cases: list[Case], **call: Any) -> Findings:
     points = {str(k): one._asdict() | {"fault": one.fault or None} for k, one in enumerate(experiments)}
     every = axis("experiment", list(points), points.__getitem__)
     # The report names each fault that changed nothing, and one experiment needs only some settings.
-    with notices.collected("flat_axis", "unused"):
+    # The lines judge settling themselves.
+    with notices.collected("flat_axis", "unused", "unsettled"):
         swept = sweep(CAMPAIGN, every, **ANY_VALUE, **call, reps=1, keep=["matrix", "evidence"])
     findings, runs = swept.tables["matrix"], swept.tables["evidence"]
     return {
@@ -333,14 +336,21 @@ def _is_about_runs(case: Case, runs: np.ndarray) -> bool:
 def _merged(cases: list[Case], found: Findings, level: float, threads: int | None) -> dict[str, Sweep]:
     """The runs whose interval a bound needs, by their setup."""
     columns: dict[str, list[str]] = {}
+    tested: set[str] = set()  # the setups whose drift counts
     for case in (case for case in cases if not _is_about_runs(case, found[case.experiment][1])):
         subject, fault, name = case.experiment
         columns.setdefault(appended(subject, fault), []).append(name)
+        tested.add(appended(subject, fault))
         if case.asked.what != "value":
             columns.setdefault(subject, []).append(name)
+            if not case.fixed_length:
+                tested.add(subject)
     runs = next(iter(found.values()))[1]
     keys = [_text(key) for key in runs[runs["treated"]]["key"]]
-    return {text: pooled.repeated(text, keys, names, level, threads) for text, names in columns.items()}
+    swept = {text: pooled.repeated(text, keys, names, level, threads) for text, names in columns.items()}
+    for text in tested:
+        steady.examine(swept[text], threads)
+    return swept
 
 
 def _with_failed(case: Case, evidence: Evidence, found: Findings) -> Evidence:
@@ -368,6 +378,16 @@ def _seen(asked: assertion.Assert, runs: rule.Runs) -> float:
         return float({"value": value, "difference": value - base, "ratio": value / base}[asked.what])
 
 
+def _outlasts_drift(asked: assertion.Assert, interval: Sequence[float], level: float, treated: Sweep) -> bool:
+    """Whether the drift is slight, and the bound would hold even if it went on for ten times as long.
+
+    level: the value of the column in the treated runs, which is taken to drift like the worst histogram.
+    """
+    (value, low, high), size = interval, max(found.size for found in treated._unsettled)
+    shift = rule.LONGER * size * abs(value if asked.what == "ratio" else level)
+    return size <= DRIFT_SLIGHT and assertion.position(asked, (value, low - shift, high + shift)) == "holds"
+
+
 def _judged(
     case: Case, runs: rule.Runs, swept: Mapping[str, Sweep]
 ) -> tuple[tuple[float, float, float], str, rule.Reason]:
@@ -389,6 +409,8 @@ def _judged(
         if not case.fixed_length:  # its runs would be lengthened, which dilutes a timed fault
             runs = runs._replace(base_drift=judged.drift(swept[subject], runs.column, 0))
     drift, endless = judged.drift(treated, runs.column, 0), bool(treated.endless(name).any())
+    if drift and case.lengthened and _outlasts_drift(asked, interval, side.value, treated):
+        drift = None
     runs = runs._replace(samples=judged.count(treated, runs.column, 0), drift=drift, endless=endless)
     if drift or runs.base_drift:
         runs = runs._replace(length=judged.length(*read(subject)[:2]))
@@ -396,6 +418,8 @@ def _judged(
     value = interval[0]
     if treated.model.exact:
         return (value, value, value), assertion.position(asked, (value, value, value)), rule.Reason()
+    if agree and asked.what == "value" and verdict == "holds":
+        reason = reason._replace(runs=len(runs.values))
     return (value, value, value) if reason.runs else interval, verdict, reason
 
 

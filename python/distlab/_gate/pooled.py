@@ -16,13 +16,12 @@ from distlab._outputs import block
 from distlab._outputs.gather import gathered
 from distlab._outputs.job import Job
 from distlab._outputs.results import Sweep
-from distlab._studies.whatif import steady
 
 
 def repeated(
     text: str, keys: Sequence[str], columns: Sequence[str], confidence: float, threads: int | None
 ) -> Sweep:
-    """Run a setup with these keys, keep what the columns need, and test whether it has settled."""
+    """Run a setup with these keys, and keep what the columns need."""
     model, row, pool = read(text)
     rows, numbers = row.reshape(1), np.array([[int(key, 16) for key in keys]], np.uint64)
     model = model.for_rows(rows, pool)
@@ -34,6 +33,4 @@ def repeated(
         fingerprints=np.zeros((1, 0), np.uint64), buckets=np.zeros(0, np.uint64), series={}, tables={},
         failures=[], seed=0, crn=True, confidence=confidence, mutant=None,
     )  # fmt: skip
-    swept = gathered(empty, run_blocks(job, 0, len(keys), Progress(False)), numbers, keep)
-    steady.examine(swept, threads)
-    return swept
+    return gathered(empty, run_blocks(job, 0, len(keys), Progress(False)), numbers, keep)

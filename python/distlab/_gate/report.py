@@ -127,7 +127,7 @@ class ReadinessGate:
         How it was run.
     reasons : dict (design, line) -> Reason
         As in WhatIf: the `reps` that would decide an undecided line, and the `seconds` that the gate would
-        then take. A stored gate keeps only those with `reps`.
+        then take. A stored gate keeps only those with advice.
     """
 
     reasons: Mapping[tuple[str, str], Reason] = MappingProxyType({})
@@ -261,9 +261,12 @@ class ReadinessGate:
         ]
         how = {key: getattr(self, key) for key in ("reps", "seed", "confidence", "fail_on", "title")}
         head = {"format": FORMAT, "version": _core.VERSION, "verdict": self.verdict}
-        advice = [[*at, why.text, why.reps, why.seconds] for at, why in self.reasons.items() if why.reps]
-        longer = [[*at, r.text, r.settings, r.seconds] for at, r in self.reasons.items() if r.settings]
-        return head | how | {"designs": self.designs, "results": results, "advice": advice, "longer": longer}
+        advice = [
+            [*at, why.text, why.settings or why.reps, why.seconds]
+            for at, why in self.reasons.items()
+            if why.settings or why.reps
+        ]
+        return head | how | {"designs": self.designs, "results": results, "advice": advice}
 
     def save(self, path: str | os.PathLike[str]) -> str:
         """Write the evidence (.json) or a page that works offline (.html); returns the path."""
@@ -286,13 +289,8 @@ class ReadinessGate:
                 raise ValueError(stored["format"])
             how = [stored[key] for key in ("designs", "reps", "seed", "confidence", "fail_on", "title")]
             gate = cls([_result(one, stored["designs"]) for one in stored["results"]], *how)
-            gate.reasons = {
-                (design, line): Reason(str(text), reps=int(reps), seconds=float(seconds))
-                for design, line, text, reps, seconds in stored.get("advice", ())
-            } | {
-                (design, line): Reason(str(text), settings=dict(settings), seconds=float(seconds))
-                for design, line, text, settings, seconds in stored.get("longer", ())
-            }
+            advice = [*stored.get("advice", ()), *stored.get("longer", ())]  # older files have two lists
+            gate.reasons = {(design, line): _reason(*rest) for design, line, *rest in advice}
             gate.summary()  # reads every field
         except (ValueError, TypeError, LookupError, AttributeError, ArithmeticError, RecursionError,
                 StopIteration):  # fmt: skip
@@ -321,6 +319,12 @@ def _plain(value: object) -> object:
 def _stored(evidence: Evidence) -> object:
     """The setup of a part can hold a whole log, so only the designs store it."""
     return _plain({key: value for key, value in evidence._asdict().items() if key != "system"})
+
+
+def _reason(text: str, advised: int | dict[str, float], seconds: float) -> Reason:
+    """Stored advice, which is a number of repetitions or the settings of longer runs."""
+    why = Reason(str(text), seconds=float(seconds))
+    return why._replace(settings=advised) if isinstance(advised, dict) else why._replace(reps=int(advised))
 
 
 def _result(stored: JsonObject, designs: dict[str, dict[str, str]]) -> GateResult:
