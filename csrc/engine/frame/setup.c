@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "engine/frame/setup_internal.h"
+#include "engine/frame/account.h"
 #include "engine/frame/trends.h"
 #include "engine/frame/warning.h"
 
@@ -189,6 +190,12 @@ static dlab_histogram *histogram(dlab_setup *s, int i)
     return f->type == DLAB_HISTOGRAM ? (void *)(s->measured + f->offset) : NULL;
 }
 
+static bool notes_trends(const dlab_ctx *inner)
+{
+    const dlab_trends *trends = inner->account != NULL ? inner->account->trends : NULL;
+    return trends != NULL && (inner->port != NULL || trends->of_setups);
+}
+
 static int measure(dlab_setup *s, dlab_ctx *inner)
 {
     memset(s->measured, 0, s->model->metrics_size);
@@ -203,7 +210,7 @@ static int measure(dlab_setup *s, dlab_ctx *inner)
     for (int i = 0; i < s->metrics.count && inner->err.code == DLAB_OK; i++) {
         dlab_histogram *h = histogram(s, i);
         if (h == NULL || h->cells.counts == NULL) continue;
-        if (inner->port != NULL) dlab_trends_note(inner, &s->metrics.fields[i], h);
+        if (notes_trends(inner)) dlab_trends_note(inner, &s->metrics.fields[i], h);
         dlab_histogram recorded = *h;
         if (dlab_histogram_pack(h, &s->buckets, &s->run_memory, &inner->err)) break;
         dlab_histogram_clear(&recorded);

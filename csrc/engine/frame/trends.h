@@ -18,6 +18,7 @@ typedef struct dlab_trend_source {
 typedef struct dlab_trends {
     uint64_t point;   /* of the current run */
     double shortfall; /* see dlab_trends_expect */
+    bool of_setups;   /* a setup notes its histograms even if it does not run as a component */
     DLAB_TYPED_ROWS(dlab_trend) runs;
     DLAB_TYPED_ROWS(dlab_trend_source) sources;
     dlab_memory memory;

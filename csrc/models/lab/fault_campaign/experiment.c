@@ -8,13 +8,14 @@
 #include <string.h>
 
 #include "models/lab/fault_campaign/group.h"
+#include "models/lab/fault_campaign/steady.h"
 
 #define YEAR (365 * 86400.0)
 #define HOUR 3600.0
 #define PILOT UINT64_MAX /* the child key of the pilot run, which counts the requests of a run */
 enum { LOOK_STEPS = 50, RUNS_A_STEP = 16 };
 
-/* Factors on the runs of an inconclusive experiment, as for an undecided assert. */
+/* Factors on the runs of an inconclusive experiment, as for an undecided assert; a test compares the two. */
 enum {
     RESERVE = 4,       /* the distance to the limit is an estimate too, so aim at half of it */
     FACTOR_MAX = 1000, /* a value that seems to need more lies at its limit, perhaps by chance */
@@ -94,6 +95,9 @@ typedef struct progress {
     bool differed;             /* some twins differed, or the subject has no fingerprint to tell */
     double worst, se;
     dlab_interval excess; /* the tested value minus its limit, at the last look */
+    bool about_runs;      /* the verdict is about the runs that were made, not about an interval */
+    bool unsettled;       /* the interval would hold, but the treated runs have not settled */
+    dlab_trends trends;   /* of the treated runs */
     dlab_level level;
     dlab_rng leaks;
 } progress;
@@ -111,6 +115,14 @@ static int run_setup_once(dlab_experiment *x, bool faulty, uint64_t key, dlab_se
 {
     const int table = faulty ? x->faulty_metric.table : x->metric.table;
     return dlab_setup_run(faulty ? x->faulty : x->healthy, key, table < 0 ? 0 : 1u << table, result, ctx);
+}
+
+static int run_treated(progress *g, uint64_t key, dlab_setup_result *result)
+{
+    const dlab_campaign_saved saved = dlab_campaign_trends_begin(&g->trends, g->ctx);
+    const int code = run_setup_once(g->x, true, key, result, g->ctx);
+    dlab_campaign_trends_end(saved, g->ctx);
+    return code;
 }
 
 static dlab_ratio sum(dlab_ratio a, dlab_ratio b) { return (dlab_ratio){ a.num + b.num, a.den + b.den }; }
@@ -161,7 +173,8 @@ static int add_run(progress *g, arm *a)
     };
     row.faulty = treated || dlab_rng_unit(&g->leaks) < x->procedure->leakage;
     (void)snprintf(row.key.text, sizeof row.key.text, "%" PRIx64, key);
-    if (run_setup_once(x, row.faulty, key, &result, g->ctx)) return g->ctx->err.code;
+    if (treated ? run_treated(g, key, &result) : run_setup_once(x, row.faulty, key, &result, g->ctx))
+        return g->ctx->err.code;
     const dlab_tested_metric *metric = row.faulty ? &x->faulty_metric : &x->metric;
     a->last = row.value = dlab_tested_metric_value(metric, &result);
     a->fingerprint = result.fingerprint;
@@ -218,12 +231,14 @@ static int32_t against_bound(progress *g, double alpha)
     const dlab_hypothesis *h = g->x->hypothesis;
     const dlab_campaign_group *group = &g->treated.group;
     dlab_interval v = g->treated.estimate;
+    g->about_runs = h->test == DLAB_TEST_RUNS;
     if (h->test == DLAB_TEST_REQUESTS)
         v = dlab_proportion_interval(g->treated.share.num, g->treated.share.den, 1 - alpha);
     else if (is_extreme(group)) v.low = v.high = v.mean;
     else if (h->worse == DLAB_WORSE_HIGHER && h->bound == fmax(group->range.min, 0) && group->smallest >= 0)
         v.low = v.high = group->largest;
     else if (h->worse == DLAB_WORSE_LOWER && h->bound == group->range.max) v.low = v.high = group->smallest;
+    else g->about_runs = false;
     g->excess =
         (dlab_interval){ .mean = v.mean - h->bound, .low = v.low - h->bound, .high = v.high - h->bound };
     return verdict_of(h->worse, g->excess.low, g->excess.high, 0);
@@ -242,8 +257,8 @@ static int32_t against_control(progress *g)
     g->excess = (dlab_interval){ .mean = f->effect - limit,
                                  .low = f->effect_lower - limit,
                                  .high = f->effect_upper - limit };
-    if (twins && (is_extreme(&g->treated.group) || (tied && h->tolerance == 0)))
-        return verdict_of(h->worse, f->effect, f->effect, tolerance);
+    g->about_runs = twins && (is_extreme(&g->treated.group) || (tied && h->tolerance == 0));
+    if (g->about_runs) return verdict_of(h->worse, f->effect, f->effect, tolerance);
     const int32_t verdict = verdict_of(h->worse, f->effect_lower, f->effect_upper, tolerance);
     /* Test and interval can narrowly disagree about 0: the test decides. */
     if (h->tolerance == 0 && g->x->significant && harm(h->worse, f->effect) > 0) return DLAB_FINDING_REFUTED;
@@ -318,7 +333,7 @@ static double deciding_factor(const progress *g)
 {
     const dlab_interval v = g->excess;
     const double reach = 1 - (v.mean < 0 ? v.high : v.low) / v.mean; /* in distances to the limit */
-    if (g->x->finding.undefined_runs > 0) return NAN;
+    if (g->x->finding.undefined_runs > 0 || g->unsettled) return NAN;
     /* If all runs agree, the interval is a bound. It falls as 1 / (runs + z^2), not as a square root. */
     const double runs = (double)g->treated.runs, z = dlab_normal_quantile((1 - g->level.confidence) / 2);
     if (g->treated.values.squares == 0 && g->treated.group.kind != DLAB_COLUMN_QUANTILE &&
@@ -346,7 +361,7 @@ static void estimate_size(const progress *g, dlab_finding *f)
         f->runs_needed = isfinite(factor) ? fmax(factor * factor * runs, 2) : NAN;
     }
     const dlab_hypothesis *h = g->x->hypothesis;
-    const bool decides = h->tolerance == 0 && !isfinite(h->bound) && f->runs_needed > runs;
+    const bool decides = h->tolerance == 0 && !isfinite(h->bound) && f->runs_needed > runs && !g->unsettled;
     if (f->verdict == DLAB_FINDING_INCONCLUSIVE && !isfinite(p->planned_effect) && !decides)
         f->runs_needed = ceil(runs * deciding_factor(g));
     f->requests_needed = f->runs_needed * per_run;
@@ -429,6 +444,10 @@ static int conduct(progress *g)
         if (aborts && x->finding.violating_runs == 0) x->finding.verdict = DLAB_FINDING_ABORTED;
         if (aborts || x->finding.verdict == DLAB_FINDING_REFUTED || (x->peeks && x->significant)) break;
     }
+    if (x->finding.verdict == DLAB_FINDING_HOLDS && !g->about_runs)
+        g->unsettled = dlab_campaign_is_unsettled(&g->trends, x->fault, ctx);
+    if (ctx->err.code != DLAB_OK) return ctx->err.code;
+    if (g->unsettled) x->finding.verdict = DLAB_FINDING_INCONCLUSIVE;
     sum_up(g, &x->finding);
     const dlab_finding *f = &x->finding;
     const bool quiet =
@@ -447,5 +466,6 @@ int dlab_experiment_run(dlab_experiment *x, dlab_ctx *ctx)
     const int code = conduct(&g);
     dlab_campaign_group_close(&g.control.group);
     dlab_campaign_group_close(&g.treated.group);
+    dlab_trends_free(&g.trends);
     return code;
 }
