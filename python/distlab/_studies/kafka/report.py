@@ -84,6 +84,7 @@ class TrialsLike(Protocol):
 
     def parameters(self, config: Config, failure: str) -> dict[str, Any]: ...
     def counts(self, config: Config, failure: str) -> Counts: ...
+    def falls_behind(self, config: Config) -> bool: ...
     def advice(self, config: Config, failure: str) -> Iterator[Advice]: ...
 
 
@@ -126,7 +127,7 @@ class KafkaWhatIf(Judged):
         began = time.perf_counter()
         self._counts = {(k, f): trials.counts(c, f) for k, c in configs.items() for f in self.failures}
         self._seconds = time.perf_counter() - began
-        self.warnings += self._buffer_notes() + self._processing_notes()
+        self.warnings += self._buffer_notes() + self._processing_notes() + self._settling_notes()
         self._check_asserts(asked)
         for k, answer in enumerate(self.verdicts):
             if self._is_doubted(answer, files.doubts):
@@ -191,6 +192,21 @@ class KafkaWhatIf(Judged):
         note = f"the consumers process at most {_count(capacity)} records/s, so they fall behind"
         return [note] * (capacity <= load["arrival_rate"])
 
+    def _settling_notes(self) -> list[str]:
+        note = (
+            "even without a failure, writes take longer and longer, so the runs have not settled; a longer "
+            'run, such as the failure "none=10min", shows whether the producer keeps up with this load'
+        )
+        late = [label for label, config in self._configs.items() if self._trials.falls_behind(config)]
+        return [note if label == BASE else f"{label}: {note}" for label in late]
+
+    def _drift(self, column: str, label: str) -> rule.Drift | None:
+        """Of a column that includes the runs without a failure. A growing backlog adds to its symptoms."""
+        includes = column.rpartition(".")[0] in ("", "none")
+        if includes and self._trials.falls_behind(self._configs[label]):
+            return rule.Drift("the time of a write", 1)
+        return None
+
     def _buffer_notes(self) -> list[str]:
         """The simulated producer has room for any backlog; a real one blocks and then refuses records."""
         load = self._trials.workload
@@ -237,7 +253,8 @@ class KafkaWhatIf(Judged):
 
     def _behind(self, column: str, label: str) -> rule.Runs:
         runs = self._runs(column, label), self._runs(column, BASE)
-        return rule.Runs(self.column(column), intervals.Range(), *runs, self.confidence, self._seconds)
+        found = rule.Runs(self.column(column), intervals.Range(), *runs, self.confidence, self._seconds)
+        return found._replace(drift=self._drift(column, label), base_drift=self._drift(column, BASE))
 
     def value(self, column: str, label: str = BASE) -> tuple[float, float, float]:
         """(mean, low, high) of a column per run; of `longest_write` the largest value of all runs."""

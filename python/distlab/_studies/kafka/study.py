@@ -18,6 +18,7 @@ from distlab._real.products.kafka.settings import OVERRIDDEN_BY
 from distlab._studies.kafka.failures import LENGTHS, broker_failures, chosen, consumer_failures, remedies
 from distlab._studies.kafka.files import Files, changed
 from distlab._studies.kafka.report import SYMPTOMS, Advice, Counts, KafkaWhatIf
+from distlab._studies.whatif import steady
 from distlab._studies.whatif.judged import BASE
 from distlab._studies.whatif.study import Variants, named_variants
 
@@ -52,6 +53,7 @@ class Trials:
         if "consumer" in files.roles:
             self.failures |= consumer_failures(workload["consumers"], lengths)
         self._done: dict[str, Counts] = {}
+        self._backlogged: set[str] = set()  # the keys of runs in which writes take ever longer
 
     def parameters(self, config: Config, failure: str) -> dict[str, Any]:
         """All that the model needs for one failure."""
@@ -67,7 +69,12 @@ class Trials:
         if key not in self._done:
             with warnings.catch_warnings():  # the model's remarks use its own names; Config.notes has Kafka's
                 warnings.simplefilter("ignore", DistlabWarning)
-                rows = sweep(MODEL, **parameters, **self.call).array.reshape(-1)
+                swept = sweep(MODEL, **parameters, **self.call)
+            if failure == "none":  # every other one is a transient of a stated length
+                steady.examine(swept, self.call["threads"])
+                if any(one.name == "latency" and one.direction > 0 for one in swept._unsettled):
+                    self._backlogged.add(key)
+            rows = swept.array.reshape(-1)
             found = {
                 name: np.sum([rows[m] for m in parts], axis=0, dtype=float) for name, parts in SUMS.items()
             }
@@ -75,6 +82,10 @@ class Trials:
                 found["offline"] += rows["unconsumed"]
             self._done[key] = found
         return self._done[key]
+
+    def falls_behind(self, config: Config) -> bool:
+        """Whether the runs without a failure, if they were made, show that writes take ever longer."""
+        return repr(self.parameters(config, "none")) in self._backlogged
 
     def advice(self, config: Config, failure: str) -> Iterator[Advice]:
         """For each symptom: apply all remedies, then take back each one that is not needed."""
