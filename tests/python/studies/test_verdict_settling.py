@@ -1,5 +1,9 @@
 """No assert holds, and no line of a gate passes, on the interval of runs that have not settled."""
 
+import json
+import math
+import warnings
+
 import pytest
 
 import distlab as dl
@@ -9,6 +13,7 @@ pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 STATION, GRAPH = "queueing.station", "services.graph"
 QUEUE = f"{STATION}(arrival_rate=50, jobs=2000)"
 SERVICE = {"workers": 1, "service": "exponential(10ms)", "timeout": None, "queue": None}
+FILLING = {"jobs": 100, "capacity": 1000}  # the model does not warn of a queue with a capacity
 PAUSE = "kind=pause, node=0, time=5s, duration=5s"
 
 
@@ -78,3 +83,92 @@ def test_a_standard_line_lengthens_its_runs_until_a_queue_has_filled(queue, verd
     system = dl.setup(GRAPH, **SERVICE | {"service": "2.2ms", "queue": queue}, arrival_rate=50)
     gate = dl.readiness_gate(system, only=["overload"], threads=1)
     assert gate.verdict == verdict and gate.result("overload").worst.setting.endswith("jobs=2500")
+
+
+@pytest.mark.parametrize("queue, verdict", [(160, "pass"), (10_000, "undecided")])
+def test_a_standard_line_accepts_a_slight_drift_far_from_its_limit(queue, verdict):
+    """Both keep the bounds in the longer runs, but only the short queue has filled early in them."""
+    system = dl.setup(GRAPH, **SERVICE | {"service": "2.05ms", "queue": queue}, arrival_rate=50)
+    assert dl.readiness_gate(system, only=["overload"], threads=1).verdict == verdict
+
+
+def test_a_standard_line_says_how_many_runs_agree():
+    system = dl.setup(GRAPH, arrival_rate=20, max_attempts=5, timeout=None)
+    gate = dl.readiness_gate(system, only=["transient_errors"], threads=1)
+    assert gate.verdict == "pass" and "100 % in 10 runs" in gate.summary()
+    assert gate.reasons["base", "transient_errors"].runs == 10
+
+
+def test_a_stored_gate_with_a_list_of_longer_runs_loads(tmp_path):
+    gate = gate_of(QUEUE, "arrival_rate*=1.9", "latency_mean < 1s")
+    record, path = gate.record(), tmp_path / "gate.json"
+    path.write_text(json.dumps(record | {"advice": [], "longer": record["advice"]}))
+    assert dl.ReadinessGate.load(path).reasons == gate.reasons
+
+
+@pytest.mark.parametrize(
+    "rate, jobs, verdict",
+    [
+        (120, 20, "undecided"),
+        (120, 200, "undecided"),
+        (80, 50, "undecided"),
+        (5, 12, "holds"),
+        (30, 200, "holds"),
+    ],
+)
+def test_runs_with_few_values_are_tested_by_longer_ones(rate, jobs, verdict):
+    given = FILLING | {"arrival_rate": rate, "jobs": jobs}
+    assert ask(STATION, given, "latency_mean < 5s", 10).verdict == verdict
+
+
+def test_a_lower_bound_does_not_fail_on_runs_that_are_too_short():
+    """In the steady state, the mean latency is 50 ms."""
+    given = FILLING | {"arrival_rate": 80, "jobs": 15}
+    assert ask(STATION, given, "latency_mean > 49ms", 100).verdict == "undecided"
+
+
+def test_solve_does_not_confirm_an_overloaded_answer():
+    asked = {"vary": "arrival_rate", "between": (10, 300), "column": "latency_mean", "target": "200ms"}
+    with pytest.warns(dl.SettlingWarning, match="raise warmup_jobs and jobs"):
+        found = dl.solve(STATION, **asked, **FILLING, threads=1)
+    assert found.value > 100 and not found.confirmed
+
+
+def test_optimise_does_not_confirm_an_overloaded_answer():
+    pytest.importorskip("scipy", reason="optional: scipy is not installed")
+    asked = {"vary": {"servers": (1, 4)}, "cost": "servers", "goals": "latency_mean < 1s"}
+    best = dl.optimise(STATION, **asked, **FILLING, arrival_rate=150, threads=1)
+    assert not best.confirmed and "has not settled" in str(best)
+
+
+def campaign(fault, metric="latency_mean"):
+    asked = {"metric": metric, "worse": "higher", "bound": 60, "runs": 10, "seed": 1}
+    return dl.run("lab.fault_campaign", subject=dl.setup(QUEUE, "capacity=100000"), fault=fault, **asked)
+
+
+def test_a_campaign_does_not_confirm_a_lasting_overload():
+    with pytest.warns(dl.SettlingWarning, match="arrival_rate.=3 is inconclusive"):
+        found = campaign("arrival_rate*=3")
+    assert math.isnan(found.is_confirmed) and math.isnan(found.runs_needed)
+
+
+@pytest.mark.parametrize(
+    "asked", [("arrival_rate*=1.1",), (f"faults+=({PAUSE})",), ("arrival_rate*=3", "latency_max")]
+)
+def test_a_campaign_holds_if_settled_or_about_a_transient_or_the_runs_made(asked):
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        assert campaign(*asked).is_confirmed == 1
+
+
+@pytest.mark.parametrize(
+    "rate, failure, late", [(700, "none", True), (100, "none", False), (700, "isolation", False)]
+)
+def test_a_kafka_producer_that_falls_behind_without_a_failure(rate, failure, late):
+    """One record in each round trip makes 500 a second."""
+    producer = {"batch.size": 100, "max.in.flight.requests.per.connection": 1}
+    w = dl.whatif_kafka(
+        producer=producer, arrival_rate=rate, failures=[failure], asserts="refused <= 0", advice=False, reps=3
+    )
+    assert any("not settled" in note for note in w.warnings) == late
+    assert ("longer runs may break it" in w.reasons[0].text) == late
