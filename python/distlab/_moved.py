@@ -137,7 +137,7 @@ RENAMED = {
     "_save._path": "_base.files.check_path",
     "_stop.Watch": "_engine.stop.StopMonitor",
     "_trace_export._write": "_base.files.write_text",
-    "_whatif_assert.judge": "_studies.whatif.assertion.evaluate",
+    "_whatif_assert.judge": "_studies.whatif.assertion.position",
 }
 
 

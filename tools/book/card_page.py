@@ -82,7 +82,7 @@ def _task(card: Card, figures: list[JsonObject]) -> JsonObject:
             **{key: value for key, value in figure["y"].items() if key == "extreme"},
             "sign": bound.sign,
             "limit": bound.limit,
-            "aboutRuns": card.model.exact or is_about_the_runs(card.model, bound, (bound.limit,) * 3),
+            "aboutRuns": card.model.exact or is_about_the_runs(card.model, bound),
         }
         for goal, bound, figure in zip(card.goals, map(card.bound, card.goals), figures, strict=True)
     ]

@@ -140,7 +140,7 @@ def test_columns_that_never_move_are_left_out():
 )  # fmt: skip
 def test_verdicts_are_about_the_interval(sign, limit, interval, want):
     asked = assertion.Assert("", None, "x", sign, "value", limit)
-    assert assertion.evaluate(asked, interval) == want
+    assert assertion.position(asked, interval) == want
 
 
 def test_what_asserts_may_say():

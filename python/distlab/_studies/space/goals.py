@@ -51,12 +51,12 @@ def is_extreme(model: Model, column: str) -> bool:
     return model.column(column).kind in intervals.EXTREMES
 
 
-def is_about_the_runs(model: Model, goal: Goal, result: Sequence[float]) -> bool:
-    """Whether the runs that were made decide a goal. result: the value, low and high of its column."""
-    value, low, _ = result
-    # Only a column that can be negative has a negative limit, apart from the bound of runs that are all 0.
-    least = np.array([value, low if value else 0])
-    return rule.is_about_runs(goal, model.column(goal.column), model._range(goal.column), least)
+def is_about_the_runs(model: Model, goal: Goal, result: Sequence[float] | None = None) -> bool:
+    """Whether the runs that were made decide a goal. result: value, low and high of its column, if known."""
+    least = []
+    if result is not None and result[0]:  # the bound of runs that are all 0 can be negative in any column
+        least = [result[0], result[1]]
+    return rule.is_about_runs(goal, model.column(goal.column), model._range(goal.column), np.array(least))
 
 
 def judged(model: Model, goal: Goal, result: Sequence[float]) -> str:

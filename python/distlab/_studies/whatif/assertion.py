@@ -96,15 +96,6 @@ def _against(model: HasColumns, text: str, column: Column, found: re.Match[str])
     return "ratio", float(factor)
 
 
-def evaluate(asked: Assert, interval: Sequence[float], tied: bool = False) -> str:
-    """A verdict from (value, low, high). tied: every run equals the same repetition of the base."""
-    value, low, high = interval
-    at_the_end = value == asked.limit == {"<=": low, ">": low, ">=": high, "<": high}[asked.sign]
-    if at_the_end or (tied and asked.what == "difference" and asked.limit == 0):
-        low = high = value
-    return position(asked, (value, low, high))
-
-
 def position(asked: Assert, interval: Sequence[float]) -> str:
     """Whether all of (value, low, high) meets the limit ("holds"), none of it ("fails"), or a part."""
     value, low, high = interval
