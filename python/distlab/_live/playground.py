@@ -14,8 +14,8 @@ from distlab._live import catalogue, listing, parts, scenes
 from distlab._pages import cores, look
 
 PLAYGROUND = (
-    "numbers", "core", "chart", "results", "entry", "controls", "link", "trace", "run", "views", "task",
-    "preview", "view_previews", "topology", "search", "gallery", "stage", "playground",
+    "numbers", "core", "chart", "results", "entry", "controls", "link", "trace", "run", "views", "goals",
+    "task", "preview", "view_previews", "topology", "search", "gallery", "stage", "playground",
 )  # fmt: skip
 CHECKER = ("numbers", "core", "isolation", "check")
 OWN_PAGES = {"Models": "index.html", "Check a history": "check.html"}

@@ -1,8 +1,7 @@
 /* A task as a link: goals for columns, and the parameters that may change. The answer is graded on seeds that
  * follow from the task itself, so nobody has seen them and every machine gives the same verdict. */
 
-const HIDDEN_SEEDS = 5;
-const HIDDEN_REPS = 20;
+const HIDDEN_REPS = [100, 400]; // the second only if the first leaves the answer undecided
 const SIGNS = { "<=": "at most", ">=": "at least" };
 
 /** A number of 32 bits from a text (FNV-1a). */
@@ -53,34 +52,60 @@ function flawOf(entry, task) {
   return free === undefined ? "" : `this model has no parameter ${free}`;
 }
 
-/** Grade a setting: {ok, text}; after a miss also its goal, the measured value and the line of Python. */
+/** Whether all runs have the best value that the column can have, such as no loss. */
+const isFlawless = ({ mean, low, high }, { sign }) =>
+  sign === "<=" ? mean === 0 || mean === low : mean === high;
+
+/** The verdict on one goal. A limit is at the end of the column's range if the interval ends there. */
+function taskVerdict(entry, goal, estimate) {
+  const best = isFlawless(estimate, goal) ? estimate.mean : estimate[goal.sign === "<=" ? "low" : "high"];
+  const aboutRuns = Boolean(entry.exact || findColumn(entry, goal.column).extreme) || goal.limit === best;
+  return goalVerdict(estimate, { ...goal, aboutRuns });
+}
+
+/** What `grade` says after its last runs. Flawless runs meet a goal, because no answer could do better. */
+function taskOutcome(entry, goals, row, setting) {
+  const { reps, seed } = setting;
+  const verdicts = goals.map((goal, c) => taskVerdict(entry, goal, row[c]));
+  const fails = verdicts.includes("fails");
+  const isOpen = (goal, c) =>
+    verdicts[c] === "undecided" && !(isFlawless(row[c], goal) && meetsGoal(row[c].mean, goal));
+  const missed = fails ? verdicts.indexOf("fails") : goals.findIndex(isOpen);
+  if (missed < 0) {
+    const rare = verdicts.includes("undecided") ? " They cannot rule out a rare run that differs." : "";
+    return { ok: true, text: entry.exact ? "Met." : `Met in ${reps} runs that you have not seen.${rare}` };
+  }
+  const [goal, value] = [goals[missed], row[missed].mean];
+  const column = findColumn(entry, goal.column);
+  const measured = `${bareLabel(column)} is ${valueText(column, value * column.factor, 4)}`;
+  const wanted = `and the goal is ${limitText(column, goal)}`;
+  const limits = limitsText(scaled(row[missed], column.factor)) || "no interval";
+  const text = fails
+    ? `Not met: ${measured}, ${wanted}.`
+    : `Undecided after ${reps} runs: ${measured} (${limits}), ${wanted}. Look for a wider margin.`;
+  return { ok: fails ? false : null, text, goal, value, seed, python: pythonLine(setting) };
+}
+
+/** Grade a setting: {ok, text}, where ok is null if it is undecided. For a goal that is not met, there are
+ * also that goal, the measured value and the line of Python. */
 async function grade(core, entry, task, set) {
   const wrong = outside(entry, task, set);
   if (wrong) return { ok: false, text: wrong };
-  const first = hashOf(JSON.stringify([entry.name, task]));
+  const seed = hashOf(JSON.stringify([entry.name, task]));
   const columns = task.goals.map(({ column }) => {
     const found = findColumn(entry, column);
     return found?.source ?? found?.name ?? column;
   });
-  for (let k = 0; k < HIDDEN_SEEDS; k++) {
-    const seed = first + k;
-    const setting = { model: entry.name, set, reps: entry.exact ? 1 : HIDDEN_REPS, seed };
+  for (const reps of entry.exact ? [1] : HIDDEN_REPS) {
+    const setting = { model: entry.name, set, reps, seed };
     const [row] = table(
       await core.ask("task", "sweep", sweepRequest(setting, columns), columns.length),
       columns,
     );
-    const missed = task.goals.findIndex((goal, c) => !meetsGoal(row[c].mean, goal));
-    if (missed < 0) continue;
-    const [goal, value] = [task.goals[missed], row[missed].mean];
-    const column = findColumn(entry, goal.column);
-    const measured = `${bareLabel(column)} is ${valueText(column, value * column.factor, 4)}`;
-    const text = `Not met: ${measured}, and the goal is ${limitText(column, goal)}.`;
-    return { ok: false, text, goal, value, seed, python: pythonLine(setting) };
+    const verdict = jointVerdict(task.goals.map((goal, c) => taskVerdict(entry, goal, row[c])));
+    if (verdict !== "undecided" || reps === HIDDEN_REPS.at(-1))
+      return taskOutcome(entry, task.goals, row, setting);
   }
-  return {
-    ok: true,
-    text: `Met with ${HIDDEN_SEEDS} seeds that you have not seen, ${HIDDEN_REPS} runs each.`,
-  };
 }
 
 /** What to reach, what may change, and a button; `handIn` grades the controls and returns the verdict. */
@@ -98,7 +123,7 @@ function taskPanel(place, entry, task, handIn) {
       const { ok, text, seed, python } = await handIn();
       const proof = python ? ` The seed ${seed} shows it: <code>${safely(python)}</code>` : "";
       status.innerHTML = `<b>${safely(text)}</b>${proof}`;
-      if (status.isConnected) place.dataset.verdict = String(ok);
+      if (status.isConnected) place.dataset.verdict = String(ok ?? "undecided");
     } catch (error) {
       if (error instanceof Replaced) return;
       status.innerHTML = `<b>${safely(error.message)}</b>`;

@@ -21,3 +21,9 @@ def test_a_goal_on_a_maximum_is_as_hard_with_any_number_of_runs() -> None:
     for reps in (50, 400):
         grade = _task.grader(goals, (0, 1), "", STATION, reps, False)
         assert [ok for ok, _ in grade(1, 1)] == [False, True]
+
+
+def test_a_maximum_on_which_all_runs_agree_meets_its_goal() -> None:
+    goal = (lambda _: IDLE | {"service": "10ms"}, "latency_max", "<=", 0.02, "slowest")
+    grade = _task.grader([goal], (0, 1), "", STATION, 10, False)
+    assert grade(1, 1) == [(True, "slowest: at most 0.02, as asked")]

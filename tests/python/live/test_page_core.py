@@ -192,6 +192,27 @@ def test_a_task_is_graded_alike_everywhere(page):
             assert "to 3" in said
 
 
+@pytest.mark.parametrize(
+    "column, limit, verdict, words",
+    [
+        ("latency_mean", 0.01, "undecided", "Undecided after 400 runs"),
+        ("latency_mean", 0.011, "true", "Met in 100 runs"),
+        ("latency_max", 1, "true", "Met in 100 runs"),
+        ("loss", 0, "true", "Met in 100 runs"),
+        ("loss", 0.0001, "true", "cannot rule out a rare run"),
+    ],
+)
+def test_a_task_is_judged_by_its_interval(page, column, limit, verdict, words):
+    """No job waits, so the mean latency is the mean service time of 10 ms."""
+    task = {"text": "", "goals": [{"column": column, "sign": "<=", "limit": limit}], "free": []}
+    settings = {"servers": "20", "capacity": "40", "jobs": "200"}
+    browser = page(link=playground.link("queueing.station", settings, task=json.dumps(task)))
+    wait(browser, 'return document.getElementById("playground").dataset.ready')
+    browser.execute_script('document.querySelector(".pg-task button").click()')
+    assert wait(browser, 'return document.querySelector(".pg-task").dataset.verdict') == verdict
+    assert words in browser.execute_script('return document.querySelector(".pg-task").textContent')
+
+
 @pytest.mark.parametrize("form", ["edn", "jsonl"])
 @pytest.mark.parametrize("bug", [0, 0.05])
 def test_histories_get_the_verdict_of_python(page, pages, form, bug):

@@ -2,10 +2,11 @@
 
 import { chart, legend } from "../../../python/distlab/_live/chart.js";
 import { openCore, Replaced, sweepRequest, table } from "../../../python/distlab/_live/core.js";
+import { goalVerdict, jointVerdict } from "../../../python/distlab/_live/goals.js";
 import { pythonLine, scaled } from "../../../python/distlab/_live/results.js";
 import { keepInAddress } from "../../../python/distlab/_stage/player/page.js";
 import { begin, find, openStage } from "./stage.js";
-import { goalLine, goalVerdict, jointVerdict } from "./verdict.js";
+import { goalLine } from "./verdict.js";
 
 /** @import {Player} from "../../../python/distlab/_stage/player/player.js" */
 /** @import {Core, Estimate, Setting} from "../../../python/distlab/_live/core.js" */

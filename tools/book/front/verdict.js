@@ -1,6 +1,6 @@
-/* Whether a goal of a card holds, fails or is undecided, by the rule of _studies/space/goals.py. */
+/* The verdict on a goal of a card, in words. */
 
-import { meetsGoal } from "../../../python/distlab/_live/chart.js";
+import { goalVerdict } from "../../../python/distlab/_live/goals.js";
 import { limitsText, shown, withUnit } from "../../../python/distlab/_live/numbers.js";
 import { scaled } from "../../../python/distlab/_live/results.js";
 
@@ -11,24 +11,8 @@ import { scaled } from "../../../python/distlab/_live/results.js";
  * @typedef {{column: string, label: string, name: string, unit: string, factor: number, sign: string,
  *   limit: number, aboutRuns: boolean, extreme?: string}} Goal
  */
-/** @typedef {"holds" | "fails" | "undecided"} GoalVerdict */
 
 const VERDICT_MARKS = { holds: "✓", fails: "✗", undecided: "?" };
-
-/** @type {(estimate: Estimate, goal: Goal) => GoalVerdict} A missing value fails. */
-export function goalVerdict({ mean, low, high }, goal) {
-  const [best, worst] = goal.sign === "<=" ? [low, high] : [high, low];
-  if (goal.aboutRuns || !Number.isFinite(mean)) return meetsGoal(mean, goal) ? "holds" : "fails";
-  if (Number.isNaN(low) || Number.isNaN(high)) return "undecided";
-  if (meetsGoal(worst, goal)) return "holds";
-  return meetsGoal(best, goal) ? "undecided" : "fails";
-}
-
-/** @type {(verdicts: GoalVerdict[]) => GoalVerdict} The verdict on all goals together. */
-export function jointVerdict(verdicts) {
-  if (verdicts.includes("fails")) return "fails";
-  return verdicts.includes("undecided") ? "undecided" : "holds";
-}
 
 /** @type {(estimate: Estimate, goal: Goal, runs: number) => string} "✓ Wait: 8.1 ms (7.9 to 8.3)" */
 export function goalLine(estimate, goal, runs) {

@@ -1,0 +1,25 @@
+/* Whether a goal holds, fails or is undecided, by the rule of _studies/space/goals.py. */
+
+import { meetsGoal } from "./chart.js";
+
+/** @import {Estimate} from "./core.js" */
+/**
+ * No interval could prove a limit that is `aboutRuns`, so the runs that were made decide it.
+ * @typedef {{sign: string, limit: number, aboutRuns: boolean}} Limit
+ */
+/** @typedef {"holds" | "fails" | "undecided"} GoalVerdict */
+
+/** @type {(estimate: Estimate, goal: Limit) => GoalVerdict} A missing value fails. */
+export function goalVerdict({ mean, low, high }, goal) {
+  const [best, worst] = goal.sign === "<=" ? [low, high] : [high, low];
+  if (goal.aboutRuns || !Number.isFinite(mean)) return meetsGoal(mean, goal) ? "holds" : "fails";
+  if (Number.isNaN(low) || Number.isNaN(high)) return "undecided";
+  if (meetsGoal(worst, goal)) return "holds";
+  return meetsGoal(best, goal) ? "undecided" : "fails";
+}
+
+/** @type {(verdicts: GoalVerdict[]) => GoalVerdict} The verdict on all goals together. */
+export function jointVerdict(verdicts) {
+  if (verdicts.includes("fails")) return "fails";
+  return verdicts.includes("undecided") ? "undecided" : "holds";
+}
