@@ -15,8 +15,8 @@ from distlab._markup import look
 from distlab._pages import cores
 
 PLAYGROUND = (
-    "numbers", "core", "chart", "results", "entry", "controls", "link", "trace", "run", "views", "task",
-    "preview", "view_previews", "topology", "search", "gallery", "stage", "playground",
+    "numbers", "core", "chart", "results", "entry", "controls", "link", "trace", "run", "views", "goals",
+    "task", "preview", "view_previews", "topology", "search", "gallery", "stage", "playground",
 )  # fmt: skip
 CHECKER = ("numbers", "core", "isolation", "check")
 OWN_PAGES = {"Models": "index.html", "Check a history": "check.html"}
