@@ -28,7 +28,7 @@ lab: $(VENV)/.notebooks
 
 # The site, which works offline; lessons that did not change are not executed again.
 book: $(VENV)/.docs
-	$(BIN)/python tools/book build/book
+	$(BIN)/python site build/book
 
 # All models and a checker for histories as web pages, for any web server or a folder on disk.
 playground: $(VENV)/.notebooks
@@ -99,7 +99,7 @@ scenes: $(VENV)/.test
 
 format: $(VENV)/.needs-test
 	$(BIN)/clang-format -i $(shell find csrc page tests benchmarks examples -name '*.[ch]')
-	$(BIN)/ruff check --fix -q python tests tools benchmarks examples
+	$(BIN)/ruff check --fix -q python site tests tools benchmarks examples
 
 # Environments: one folder. The packages of an extra are installed while the core compiles, then distlab itself.
 # Python compiles a module when it is first imported, and keeps the result: most that pip installs never are.

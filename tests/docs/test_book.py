@@ -29,7 +29,7 @@ KINDS = [
     "stage.html", "reference/models/replication.merkle_sync.html", "gallery.html", "search.html",
     "lessons/00_start_here/01_run_sweep_plot.html",
 ]  # fmt: skip
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path.insert(0, str(ROOT / "site"))
 
 
 class Page(HTMLParser):
@@ -54,7 +54,7 @@ class Page(HTMLParser):
 def build(folder):
     kept = {k: v for k, v in os.environ.items() if not k.startswith("DISTLAB_")}
     package = str(Path(distlab.__file__).resolve().parents[1])  # the one that is under test here
-    command = [sys.executable, ROOT / "tools/book", folder / "book", "--lessons", LESSON]
+    command = [sys.executable, ROOT / "site", folder / "book", "--lessons", LESSON]
     return subprocess.run(
         list(map(str, command)),
         env=kept | {"DISTLAB_FAST": "1", "PYTHONPATH": package, "OPENBLAS_NUM_THREADS": "1"},
@@ -178,7 +178,6 @@ def test_a_lesson_stays_closed_below_its_guess(book, pages):
 
 def test_a_full_gallery_has_every_ready_lesson():
     """The page as `make book` writes it, before anything is executed."""
-    sys.path.insert(0, str(ROOT / "tools/book"))
     import contents
 
     ready = [entry for entry in CURRICULUM["lesson"] if (ROOT / "notebooks" / entry["path"]).is_file()]
@@ -187,7 +186,6 @@ def test_a_full_gallery_has_every_ready_lesson():
 
 
 def test_an_extra_is_listed_in_its_chapter_and_not_counted(tmp_path):
-    sys.path.insert(0, str(ROOT / "tools/book"))
     import contents
     import shelf
 
@@ -201,7 +199,6 @@ def test_an_extra_is_listed_in_its_chapter_and_not_counted(tmp_path):
 
 
 def test_the_gallery_opens_with_its_highlights():
-    sys.path.insert(0, str(ROOT / "tools/book"))
     import contents
 
     book = contents.Book(CURRICULUM, CURRICULUM["lesson"], {"queueing.station": "A queue"})
@@ -213,7 +210,6 @@ def test_the_gallery_opens_with_its_highlights():
 
 
 def test_a_highlight_is_the_first_picture_from_its_cell_on(tmp_path):
-    sys.path.insert(0, str(ROOT / "tools/book"))
     import shelf
 
     def drawn(source, data):
@@ -228,7 +224,6 @@ def test_a_highlight_is_the_first_picture_from_its_cell_on(tmp_path):
 
 
 def test_ways_keep_the_order_of_prerequisites_and_the_readme_has_them():
-    sys.path.insert(0, str(ROOT / "tools/book"))
     import contents
 
     lessons = {entry["id"]: entry for entry in CURRICULUM["lesson"]}
@@ -272,14 +267,14 @@ def test_the_python_page_has_every_public_name(book, pages):
     assert not missing
     code = "import sys; sys.path.insert(0, sys.argv[1]); import api, pathlib\n"
     code += "api.text(pathlib.Path(sys.argv[2])); print(sorted(sys.modules))"
-    words = [sys.executable, "-c", code, str(ROOT / "tools/book"), str(Path(distlab.__file__).parent)]
+    words = [sys.executable, "-c", code, str(ROOT / "site"), str(Path(distlab.__file__).parent)]
     loaded = subprocess.run(words, capture_output=True, text=True, check=True).stdout
     assert "'numpy'" not in loaded and "'distlab'" not in loaded
 
 
 @pytest.mark.parametrize("name", ["Run", "Enumeration", "Sweep", "Comparison", "Catalogue"])
 def test_the_python_page_has_every_member_also_inherited_ones(name):
-    from book import api
+    import api
 
     listed = [
         written.split("(")[0] for written, _ in api.read(Path(distlab.__file__).parent)[name][1].members
@@ -299,7 +294,6 @@ def test_prose_cells_are_hidden_and_code_is_shown(book, pages):
 def test_only_changed_lessons_are_executed(tmp_path, monkeypatch):
     """What is kept of a lesson is found as long as source, neighbours and package are the same."""
     pytest.importorskip("nbformat", reason="optional: nbformat is not installed")
-    sys.path.insert(0, str(ROOT / "tools/book"))
     import shelf as library
 
     monkeypatch.delenv("DISTLAB_FAST", raising=False)

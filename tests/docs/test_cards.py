@@ -15,7 +15,7 @@ from distlab._studies.space import goals
 from distlab.lesson import _sources
 from making import ROOT
 
-sys.path.insert(0, str(ROOT / "tools/book"))
+sys.path.insert(0, str(ROOT / "site"))
 import card_page
 from card import FOLDER, Card, Grade, cards
 

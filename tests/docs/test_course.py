@@ -14,7 +14,7 @@ from distlab._base import curriculum
 from distlab._markup import look
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tools/book"))
+sys.path.insert(0, str(ROOT / "site"))
 
 import contents
 

@@ -13,7 +13,7 @@ from distlab._pages import cores
 from making import ROOT
 from page_review import press, tab_to
 
-sys.path.insert(0, str(ROOT / "tools/book"))
+sys.path.insert(0, str(ROOT / "site"))
 import front
 from card import cards
 

@@ -16,11 +16,10 @@ from making import make
 ROOT = Path(__file__).resolve().parents[2]
 C_FOLDERS = ("csrc", "page", "tests", "examples", "benchmarks")
 C_FILES = sorted(p for d in C_FOLDERS for p in (ROOT / d).rglob("*.[ch]"))
-PY_FILES = sorted(
-    p for d in ("python", "tests", "tools", "benchmarks", "examples") for p in (ROOT / d).rglob("*.py")
-)
+PY_FOLDERS = ("python", "site", "tests", "tools", "benchmarks", "examples")
+PY_FILES = sorted(p for d in PY_FOLDERS for p in (ROOT / d).rglob("*.py"))
 WEB_FILES = sorted(
-    p for d in ("python", "tools") for kind in ("*.js", "*.css") for p in (ROOT / d).rglob(kind)
+    p for d in ("python", "site", "tools") for kind in ("*.js", "*.css") for p in (ROOT / d).rglob(kind)
 )
 GENERATED = set((ROOT / "csrc/include/distlab/models").glob("*.h"))
 FILES = C_FILES + PY_FILES + WEB_FILES
@@ -199,7 +198,7 @@ def test_c_is_formatted():
 def test_python_is_clean():
     claims = [key.with_suffix(".py") for key in ROOT.glob("notebooks/solutions/*/*.toml")]
     out = subprocess.run(
-        [tool("ruff"), "check", "python", "tests", "tools", "benchmarks", "examples", *claims],
+        [tool("ruff"), "check", *PY_FOLDERS, *claims],
         cwd=ROOT,
         check=False,
         capture_output=True,

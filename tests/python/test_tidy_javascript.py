@@ -17,7 +17,7 @@ SETTINGS = ROOT / "tools/javascript"
 EXEMPT = [line for line in (SETTINGS / "unchecked.txt").read_text().splitlines() if line[0] != "#"]
 FILES = [
     path.relative_to(ROOT).as_posix()
-    for folder in ("benchmarks", "docs", "examples", "notebooks", "page", "python", "tests", "tools")
+    for folder in ("benchmarks", "docs", "examples", "notebooks", "page", "python", "site", "tests", "tools")
     for path in sorted((ROOT / folder).rglob("*js"))
     if path.suffix in (".js", ".mjs", ".cjs")
 ]

@@ -32,7 +32,7 @@ RETIRED = {
 TERMS = re.compile(r"dead_letter|is_letter|half_life|scalability_law|control_law|overload_law|client_watch")
 # Where a word has its usual meaning: the beginnings of paths.
 PROPER = {
-    "book": ("tools/book/", "tests/docs/test_book.py"),
+    "book": ("site/", "tests/docs/test_book.py"),
     "drive": ("python/distlab/cli/from_file.py",),  # of a Windows path
     "exam": ("python/distlab/_nodes/",),  # a method of a public class
     "knot": ("csrc/engine/sim/",),  # of a piecewise linear curve
@@ -52,7 +52,7 @@ PROPER = {
         "csrc/models/messaging/schema_evolution/",
         "csrc/models/quorum/system/",
         "python/",
-        "tools/book/",
+        "site/",
     ),
     "life": ("python/distlab/exercises/",),  # node state that results and checkpoints hold
     "promise": (  # the reply in phase 1 of Paxos
@@ -135,7 +135,7 @@ def test_the_context_of_a_step_is_not_called_turn() -> None:
 
 
 def test_no_retired_word_in_python() -> None:
-    sources = files("python/**/*.py", "tools/**/*.py")
+    sources = files("python/**/*.py", "site/**/*.py", "tools/**/*.py")
     found = [
         line for name, path in sources.items() for line in complaints(name, names_of_python(path.read_text()))
     ]
@@ -143,7 +143,7 @@ def test_no_retired_word_in_python() -> None:
 
 
 def test_no_retired_word_in_a_file_name() -> None:
-    folders = ("csrc", "page", "python", "tools", "tests", "benchmarks")
+    folders = ("csrc", "page", "python", "site", "tools", "tests", "benchmarks")
     names = files(*(f"{folder}/**/*.{kind}" for folder in folders for kind in ("[ch]", "py", "js")))
     found = [line for name in names if "/include/" not in name for line in complaints(name, [name])]
     assert not found, "\n".join(found)

@@ -1,4 +1,4 @@
-"""The book: `make book`, or `python tools/book FOLDER [--lessons L00.01 ...]`.
+"""The book: `make book`, or `python site FOLDER [--lessons L00.01 ...]`.
 
 A front page with scenario cards (front.py), pages of docs/, a page for each model and its source, the
 Python interface, and every ready lesson, executed; with a gallery, a skill map, topics and terms made from
@@ -24,7 +24,7 @@ import shelf
 
 from distlab._base.descriptors import describe
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[1]
 HERE = Path(__file__).resolve().parent
 LISTED = (".c", ".h", ".py", ".toml", ".txt")  # the files of a folder that the book has
 

@@ -1,15 +1,15 @@
 /* The page of a card: one set of controls for the scene, the sweep and the task. */
 
-import { chart, legend } from "../../../python/distlab/_live/chart.js";
-import { openCore, Replaced, sweepRequest, table } from "../../../python/distlab/_live/core.js";
-import { goalVerdict, jointVerdict } from "../../../python/distlab/_live/goals.js";
-import { pythonLine, scaled } from "../../../python/distlab/_live/results.js";
-import { keepInAddress } from "../../../python/distlab/_stage/player/page.js";
+import { chart, legend } from "../../python/distlab/_live/chart.js";
+import { openCore, Replaced, sweepRequest, table } from "../../python/distlab/_live/core.js";
+import { goalVerdict, jointVerdict } from "../../python/distlab/_live/goals.js";
+import { pythonLine, scaled } from "../../python/distlab/_live/results.js";
+import { keepInAddress } from "../../python/distlab/_stage/player/page.js";
 import { begin, find, openStage } from "./stage.js";
 import { goalLine } from "./verdict.js";
 
-/** @import {Player} from "../../../python/distlab/_stage/player/player.js" */
-/** @import {Core, Estimate, Setting} from "../../../python/distlab/_live/core.js" */
+/** @import {Player} from "../../python/distlab/_stage/player/player.js" */
+/** @import {Core, Estimate, Setting} from "../../python/distlab/_live/core.js" */
 /** @import {Goal} from "./verdict.js" */
 /**
  * What card_page.py writes.

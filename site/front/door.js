@@ -2,7 +2,7 @@
 
 import { begin, find, openStage } from "./stage.js";
 
-/** @import {Player} from "../../../python/distlab/_stage/player/player.js" */
+/** @import {Player} from "../../python/distlab/_stage/player/player.js" */
 
 const AFTERMATH = 1.2; // simulated seconds that are shown after a click, however late it comes
 

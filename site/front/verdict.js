@@ -1,10 +1,10 @@
 /* The verdict on a goal of a card, in words. */
 
-import { goalVerdict } from "../../../python/distlab/_live/goals.js";
-import { limitsText, shown, withUnit } from "../../../python/distlab/_live/numbers.js";
-import { scaled } from "../../../python/distlab/_live/results.js";
+import { goalVerdict } from "../../python/distlab/_live/goals.js";
+import { limitsText, shown, withUnit } from "../../python/distlab/_live/numbers.js";
+import { scaled } from "../../python/distlab/_live/results.js";
 
-/** @import {Estimate} from "../../../python/distlab/_live/core.js" */
+/** @import {Estimate} from "../../python/distlab/_live/core.js" */
 /**
  * The `limit` is in the unit of the column, and `factor` leads to the `unit` that is shown. No interval could
  * prove a goal that is `aboutRuns`, so the runs that were made decide it.

@@ -1,4 +1,4 @@
-"""The front page of the site and its cards. `python tools/book/front.py FOLDER` writes only these."""
+"""The front page of the site and its cards. `python site/front.py FOLDER` writes only these."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from distlab._stage.scene import Scene
 from distlab._stage.source import model_run
 from distlab.lesson import _sources
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[1]
 TITLE = "Watch a system work. Then break it."
 # Until the first click, the player shows nothing that would distract from it.
 PLAIN = (

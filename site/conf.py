@@ -27,6 +27,6 @@ html_copy_source = False
 html_show_sourcelink = False
 
 myst_heading_anchors = 4
-nb_execution_mode = "off"  # tools/book executes lessons itself, those that changed, side by side
+nb_execution_mode = "off"  # shelf.py executes the lessons, those that changed, side by side
 nb_ipywidgets_js = {}  # no widget survives without a kernel, so their scripts are not needed
 nb_merge_streams = True

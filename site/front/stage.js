@@ -1,11 +1,11 @@
 /* The scene of a page of the site. It plays at once; the core comes later, from a script that pages share. */
 
-import { mount } from "../../../python/distlab/_stage/player/mount.js";
-import { workerSimulator } from "../../../python/distlab/_stage/player/simulator.js";
-import { prefersStill, READING } from "../../../python/distlab/_stage/player/transport.js";
+import { mount } from "../../python/distlab/_stage/player/mount.js";
+import { workerSimulator } from "../../python/distlab/_stage/player/simulator.js";
+import { prefersStill, READING } from "../../python/distlab/_stage/player/transport.js";
 
-/** @import {Player} from "../../../python/distlab/_stage/player/player.js" */
-/** @import {Payload, Simulator} from "../../../python/distlab/_stage/player/session.js" */
+/** @import {Player} from "../../python/distlab/_stage/player/player.js" */
+/** @import {Payload, Simulator} from "../../python/distlab/_stage/player/session.js" */
 
 /** @type {(selector: string) => HTMLElement} */
 export const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
