@@ -66,20 +66,20 @@ ports: build/page/zig
 	$(BIN)/python tools/ports $(PORTS)
 
 generate: in-place
-	$(IN_PLACE) $(BIN)/python tools/generate.py
+	$(IN_PLACE) $(BIN)/python tools/generate
 
 # The strip of docs/stage.md and the README's recording, from real runs. The recording needs Chromium.
 .PHONY: pictures
 pictures: $(VENV)/.test
-	$(BIN)/python tools/picture.py
-	$(BIN)/python tools/recording.py
+	$(BIN)/python tools/generate/picture.py
+	$(BIN)/python tools/generate/recording.py
 
 generate-check: in-place
-	$(IN_PLACE) $(BIN)/python tools/generate.py --check
+	$(IN_PLACE) $(BIN)/python tools/generate --check
 
 # Record what the models compute, after a change that is meant; `make test` compares with this record.
 fingerprints: in-place
-	$(IN_PLACE) $(BIN)/python tools/fingerprints.py --record
+	$(IN_PLACE) $(BIN)/python tools/generate/fingerprints.py --record
 
 # Random settings of every model, more than `make test` tries: PROPERTIES="--seed 7 --settings 1000 consensus.raft".
 properties: in-place

@@ -44,19 +44,19 @@ def docs(source: Path) -> None:
         shutil.copy2(path, source / path.name)
 
 
-def reference(source: Path, lessons: list[str]) -> None:
+def reference_pages(source: Path, lessons: list[str]) -> None:
     """A page for each model and its folders, the Python interface, and what else lies in docs/reference."""
     import distlab
     from distlab import _core
 
     sys.path.insert(0, str(ROOT / "tools"))
-    import generate_reference
+    from generate import reference
 
     folder = source / "reference"
     (folder / "models").mkdir(parents=True)
-    places = {name: generate_reference.folders(name) for name in sorted(_core.models())}
+    places = {name: reference.folders(name) for name in sorted(_core.models())}
     models = [describe(name) for name, found in places.items() if found["Code"]]
-    for name, text in generate_reference.pages(models, lessons).items():
+    for name, text in reference.pages(models, lessons).items():
         (folder / name).write_text(text, encoding="utf-8")
     for path in {path for found in places.values() for paths in found.values() for path in paths}:
         listing(source, path)
@@ -114,7 +114,7 @@ def assemble(work: Path, cache: Path, wanted: list[str] | None) -> int:
     curriculum = front.load_curriculum()
     home = work / "notebooks"
     entries = shelf.gather(notebooks, home, wanted, curriculum)
-    reference(source, [entry["path"] for entry in entries])
+    reference_pages(source, [entry["path"] for entry in entries])
     kept = shelf.Shelf(cache, home, curriculum, Path(distlab.__file__).resolve().parent)
     executed = kept.fill(entries)
     for entry in entries:

@@ -24,7 +24,7 @@ SCRIPT = """
 export PYTHONPATH=$PWD/python
 python3 setup.py -q build_ext --inplace
 python3 tools/lesson.py count notebooks
-python3 tools/generate.py
+python3 tools/generate
 python3 -m pytest -q -p no:xdist tests/notebooks/test_curriculum.py
 python3 -m pytest -q -p no:xdist tests/notebooks/test_notebooks.py -k {lesson}
 """

@@ -1,5 +1,5 @@
-/* Prints what the models compute: all of them, or those named as arguments. tools/fingerprints.py compares
- * this with the record, and tools/ports with the output on other systems. A model runs
+/* Prints what the models compute: all of them, or those named as arguments. tools/generate/fingerprints.py
+ * compares this with the record, and tools/ports with the output on other systems. A model runs
  *
  *   - with its defaults, at full size and as a short run;
  *   - with each other value of each choice, flag and switch;

@@ -10,7 +10,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools"))
 
 import distlab as dl
-import fingerprints
+from generate import fingerprints
 from ports.compare import cases_of, compare
 
 REGISTRY = (ROOT / "csrc/app/registry.h").read_text()

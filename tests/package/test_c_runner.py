@@ -133,7 +133,7 @@ def test_every_lesson_is_tested_whole() -> None:
 def test_generated_files_and_fingerprints_do_not_wait_for_the_pages() -> None:
     command = ["make", "--dry-run", "--always-make", "generate", "generate-check", "fingerprints"]
     said = subprocess.check_output(command, cwd=ROOT, text=True)
-    assert "tools/fingerprints.py" in said and "build/page" not in said
+    assert "tools/generate/fingerprints.py" in said and "build/page" not in said
 
 
 @pytest.mark.parametrize(("body", "status"), [(PASSES, 0), (FAILS, 3), ("kill -SEGV $$", 139)])

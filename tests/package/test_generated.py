@@ -20,7 +20,7 @@ sys.path.insert(0, str(ROOT / "tools"))
 
 def test_nothing_is_stale():
     done = subprocess.run(
-        [sys.executable, "tools/generate.py", "--check"],
+        [sys.executable, "tools/generate", "--check"],
         cwd=ROOT,
         capture_output=True,
         text=True,
@@ -33,7 +33,7 @@ def test_check_shows_the_difference(tmp_path):
     for name in ("tools", "notebooks"):
         shutil.copytree(ROOT / name, tmp_path / name)
     done = subprocess.run(
-        [sys.executable, "tools/generate.py", "--check"],
+        [sys.executable, "tools/generate", "--check"],
         cwd=tmp_path,
         capture_output=True,
         text=True,
@@ -43,12 +43,12 @@ def test_check_shows_the_difference(tmp_path):
         done.returncode == 1 and "make generate" in done.stderr and "+#ifndef DISTLAB_MODELS_H" in done.stdout
     )
     assert not (tmp_path / "docs").exists()
-    subprocess.run([sys.executable, "tools/generate.py"], cwd=tmp_path, check=True, capture_output=True)
+    subprocess.run([sys.executable, "tools/generate"], cwd=tmp_path, check=True, capture_output=True)
     for name in ("models.h", "models/queueing.h"):
         assert (tmp_path / "csrc/include/distlab" / name).read_text() == (INCLUDE / name).read_text()
     left = tmp_path / "docs/reference/models/gone.md"
     left.write_text("The page of a family that no longer exists.\n")
-    subprocess.run([sys.executable, "tools/generate.py"], cwd=tmp_path, check=True, capture_output=True)
+    subprocess.run([sys.executable, "tools/generate"], cwd=tmp_path, check=True, capture_output=True)
     assert not left.exists()
 
 
@@ -104,11 +104,11 @@ def test_reference_page_names_everything(name):
 
 
 def test_reference_pages_link_to_code_tests_and_lessons():
-    import generate_reference
+    from generate import reference
 
     linked = {}
     for name in NAMES:
-        page = generate_reference.text(name.partition(".")[0], [describe(name)])
+        page = reference.text(name.partition(".")[0], [describe(name)])
         linked[name] = re.findall(r"\]\(\.\./\.\./\.\./(\S+?)\)", page)
         assert all((ROOT / path).exists() for path in linked[name]), name
         assert {f"{top}/models/{name.replace('.', '/')}" for top in ("csrc", "tests")} <= set(linked[name])
@@ -119,19 +119,18 @@ def test_reference_pages_link_to_code_tests_and_lessons():
 
 def test_every_type_of_field_compiles(tmp_path):
     """The probe has them all; the asserts of its header hold for what the compiler makes of it."""
-    import generate_header
-    import generate_reference
+    from generate import header, reference
 
     compiler = shutil.which("cc") or shutil.which("gcc")
     if compiler is None:
         pytest.skip("no C compiler here")
     probe = pytest.importorskip("probe")
     probe.register()
-    (tmp_path / "probe.h").write_text(generate_header.text("lab", [describe(probe.NAME)]))
+    (tmp_path / "probe.h").write_text(header.text("lab", [describe(probe.NAME)]))
     command = [compiler, "-std=gnu11", "-fsyntax-only", f"-I{ROOT}/csrc/include", "-x", "c"]
     done = subprocess.run([*command, str(tmp_path / "probe.h")], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
-    page = generate_reference.text("lab", [describe(probe.NAME)])
+    page = reference.text("lab", [describe(probe.NAME)])
     for part in (
         "Columns of the table `classes`",
         "alpha \\| gamma",
@@ -144,7 +143,7 @@ def test_every_type_of_field_compiles(tmp_path):
 def test_padding_is_spelled_out():
     import numpy as np
 
-    import generate_header
+    from generate import header
 
     field = {
         "type": "bool",
@@ -157,8 +156,8 @@ def test_padding_is_spelled_out():
     }
     fields = [Field(field), Field(field, type="double", name="d")]
     layout = np.dtype({"names": ["b", "d"], "formats": ["?", "<f8"], "offsets": [0, 16], "itemsize": 32})
-    text = generate_header._struct("s", fields, layout)
+    text = header._struct("s", fields, layout)
     assert "unsigned char padding_0[15];" in text and "unsigned char padding_1[8];" in text
     bad = np.dtype({"names": ["b", "d"], "formats": ["?", "<f8"], "offsets": [0, 4], "itemsize": 12})
     with pytest.raises(ValueError, match="overlapping"):
-        generate_header._struct("s", fields, bad)
+        header._struct("s", fields, bad)

@@ -1,4 +1,4 @@
-/* Tables of the ziggurats, printed by tools/ziggurat.py, which says how they are computed.
+/* Tables of the ziggurats, printed by tools/generate/ziggurat.py, which explains the method.
  * Layer i reaches to x[i] and from the height y[i] = f(x[i]) to y[i + 1]; x[0] is the width the
  * base layer with its tail would have as a rectangle, y[0] = 0 its lower end. Do not edit: run
  * the tool again. */

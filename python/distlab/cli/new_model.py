@@ -90,7 +90,7 @@ def command(argv: list[str]) -> int:
 NEXT_INSIDE = """next: build it, let the registry walk try it, derive what is generated (docs/{page}.md)
   make VARIANT=asan build/c/asan/test_registry && build/c/asan/test_registry {family}.{leaf}
   python setup.py -q build_ext --inplace
-  python tools/generate.py
+  python tools/generate
   python -m pytest -q tests/models/{family}/{leaf}"""
 NEXT_LESSON = """the draft can become lesson {id} of the course, {title}:
   mkdir -p {folder}

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 HEAD = """\
-<!-- Generated from the headers by tools/generate.py: do not edit. -->
+<!-- Generated from the headers by tools/generate: do not edit. -->
 # C library
 
 This page lists all public functions and types by header, beginning with those that most programs need.

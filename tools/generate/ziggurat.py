@@ -1,6 +1,6 @@
 """Print csrc/engine/base/ziggurat.c: the tables of the exponential and the normal ziggurat.
 
-    python tools/ziggurat.py > csrc/engine/base/ziggurat.c
+    python tools/generate/ziggurat.py > csrc/engine/base/ziggurat.c
 
 A decreasing density f on [0, inf) is covered by 256 horizontal layers of equal area v. The base layer
 (number 0) is the rectangle [0, r] x [0, f(r)] together with the whole tail beyond r, so
@@ -123,7 +123,7 @@ def print_block_tables(edges: list[Decimal]) -> None:
 
 def main():
     print(
-        "/* Tables of the ziggurats, printed by tools/ziggurat.py, which says how they are computed.\n"
+        "/* Tables of the ziggurats, printed by tools/generate/ziggurat.py, which explains the method.\n"
         " * Layer i reaches to x[i] and from the height y[i] = f(x[i]) to y[i + 1]; x[0] is the width the\n"
         " * base layer with its tail would have as a rectangle, y[0] = 0 its lower end. Do not edit: run\n"
         " * the tool again. */\n"

@@ -15,10 +15,10 @@ from distlab._inputs import example
 from distlab.cli.new_model import FAMILIES
 from distlab.lesson import _sources
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 
 HEAD = """\
-<!-- Generated from the descriptors by tools/generate.py: do not edit. -->
+<!-- Generated from the descriptors by tools/generate: do not edit. -->
 # Models
 
 The page of a model lists its parameters, those that matter most first, and its metrics.
@@ -29,7 +29,7 @@ numbers in SI units or text with a unit, such as `"10ms"`; results are in SI uni
 
 
 FAMILY = """\
-<!-- Generated from the descriptors by tools/generate.py: do not edit. -->
+<!-- Generated from the descriptors by tools/generate: do not edit. -->
 # Models: {family}
 
 [All models, and how to read the tables](../models.md)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 import distlab as dl
-import generate_real_picture
 from distlab._base import units
 from distlab._real import records
 from distlab._real.products import PRODUCTS
+from generate import real_picture
 
 NOTICE = "<!-- Written by `make generate` from python/distlab/_real; do not edit. -->"
 WHOLE_SYSTEMS = ("load_test", "web_stack")  # their programs are also measured alone
@@ -241,6 +241,6 @@ def presets() -> str:
 def targets() -> dict[str, str]:
     return {
         "docs/real.md": report(),
-        "docs/real.svg": generate_real_picture.svg(_of_kind(dl.measurements(), "number")),
+        "docs/real.svg": real_picture.svg(_of_kind(dl.measurements(), "number")),
         "docs/reference/presets.md": presets(),
     }

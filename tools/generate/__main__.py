@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from distlab._base.descriptors import ModelDescriptor
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 DIFF_MAX = 60  # lines of a diff that are printed
 # One file a family: a file of a family that is gone is stale, too.
 FOLDERS = ("csrc/include/distlab/models", "python/distlab/_signatures", "docs/reference/models")
@@ -38,28 +38,24 @@ def families(models: list[ModelDescriptor]) -> dict[str, list[ModelDescriptor]]:
 
 def targets() -> dict[str, str]:
     """Path in the repository -> text, of every derived file."""
-    import generate_c_api
-    import generate_header
-    import generate_real
-    import generate_reference
-    import generate_stubs
     from distlab import _core
     from distlab._base.descriptors import describe
+    from generate import c_api, header, real, reference, stubs
 
     groups = families([describe(name) for name in _core.models()])
-    header, stubs, reference = FOLDERS
+    headers, signatures, pages = FOLDERS
     out = {
-        f"{header}.h": generate_header.index(list(groups)),
-        "python/distlab/__init__.pyi": generate_stubs.package(list(groups)),
-        f"{stubs}/__init__.pyi": generate_stubs.shared(),
-        f"{reference}.md": generate_reference.index(groups),
-        "docs/reference/c_api.md": generate_c_api.text(ROOT / "csrc/include/distlab"),
+        f"{headers}.h": header.index(list(groups)),
+        "python/distlab/__init__.pyi": stubs.package(list(groups)),
+        f"{signatures}/__init__.pyi": stubs.shared(),
+        f"{pages}.md": reference.index(groups),
+        "docs/reference/c_api.md": c_api.text(ROOT / "csrc/include/distlab"),
     }
     for family, models in groups.items():
-        out[f"{header}/{family}.h"] = generate_header.text(family, models)
-        out[f"{stubs}/{family}.pyi"] = generate_stubs.text(family, models)
-        out[f"{reference}/{family}.md"] = generate_reference.text(family, models)
-    return out | generate_real.targets()
+        out[f"{headers}/{family}.h"] = header.text(family, models)
+        out[f"{signatures}/{family}.pyi"] = stubs.text(family, models)
+        out[f"{pages}/{family}.md"] = reference.text(family, models)
+    return out | real.targets()
 
 
 def main() -> int:
@@ -102,5 +98,5 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.path.insert(0, str(Path(__file__).resolve().parent))
+    sys.path.insert(0, str(ROOT / "tools"))
     sys.exit(main())

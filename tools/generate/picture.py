@@ -4,4 +4,4 @@ from pathlib import Path
 
 import distlab as dl
 
-dl.show("consensus.raft").strip().save(Path(__file__).resolve().parents[1] / "docs/stage.svg")
+dl.show("consensus.raft").strip().save(Path(__file__).resolve().parents[2] / "docs/stage.svg")

@@ -20,7 +20,7 @@ from selenium.webdriver.support.wait import WebDriverWait
 
 import distlab as dl
 
-TARGET = Path(__file__).resolve().parents[1] / "docs/recording.gif"
+TARGET = Path(__file__).resolve().parents[2] / "docs/recording.gif"
 CLICK = 0.62  # the simulated second at which the pointer clicks
 WIDTH, SCALE = 900, 1.5  # of the window in CSS pixels, and pixels of the picture for each of them
 FRAME_MS = 60

@@ -10,7 +10,7 @@ import numpy as np
 from distlab._base.descriptors import Field, ModelDescriptor
 
 HEAD = """\
-/* The models of this build as C structs. Generated from the descriptors by tools/generate.py: do not edit.
+/* The models of this build as C structs. Generated from the descriptors by tools/generate: do not edit.
  *
  * Every struct has the memory layout of the model's own: fill one with dlab_params_default, change what you
  * like and give it to a dlab_sweep. Units are SI; "off" is the number that switches a parameter off. */

@@ -1,7 +1,7 @@
 """Compares what the installed distlab computes with its record, or records it again.
 
-    python tools/fingerprints.py [MODEL ...]              lists the differences; the exit code is 1 if any
-    python tools/fingerprints.py --record [MODEL ...]     `make fingerprints`
+    python tools/generate/fingerprints.py [MODEL ...]              lists differences; exit code 1 if any
+    python tools/generate/fingerprints.py --record [MODEL ...]     `make fingerprints`
 
 The record of a model is tests/models/FAMILY/NAME/fingerprints.tsv, with the lines that
 tests/models/fingerprints.c prints. A recorded result may change
@@ -21,10 +21,12 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
 import distlab as dl
 from ports.compare import cases_of, compare
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 RECORD = ROOT / "tests" / "models"
 
 
