@@ -20,7 +20,7 @@ PROGRESS = $(PYTHON) tools/progress.py
 
 run: system-packages
 	@$(PROGRESS) 'installing packages and building' $(OUT) $(words $(OBJECTS)) $(MAKE) -s $(VENV)/.pages
-	@$(PROGRESS) 'executing the first lessons' - 0 $(BIN)/python tools/pages.py build/pages
+	@$(PROGRESS) 'executing the first lessons' - 0 $(BIN)/python tools/lessons/pages.py build/pages
 
 lab: $(VENV)/.notebooks
 	$(BIN)/python -m distlab notebooks build/lab

@@ -19,7 +19,6 @@ import fitting_series
 import growth
 import hand_written
 import harness
-import lessons
 import messages
 import models
 import mva
@@ -40,6 +39,8 @@ import startup
 import sweeps
 import waiting
 import whole_systems
+
+import lessons
 
 BENCHMARKS = {
     "models": models.measure,

@@ -12,12 +12,12 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-import lessons
 from harness import folder, not_measured
 from stage import browser
 from waiting import show_waits
 
 import distlab as dl
+import lessons
 from distlab._live import catalogue, parts, playground
 
 if TYPE_CHECKING:

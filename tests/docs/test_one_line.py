@@ -23,7 +23,7 @@ MODEL, LESSON = "clocks.planned", "L11.03"
 SCRIPT = """
 export PYTHONPATH=$PWD/python
 python3 setup.py -q build_ext --inplace
-python3 tools/lesson.py count notebooks
+python3 tools/lessons count notebooks
 python3 tools/generate
 python3 -m pytest -q -p no:xdist tests/notebooks/test_curriculum.py
 python3 -m pytest -q -p no:xdist tests/notebooks/test_notebooks.py -k {lesson}

@@ -4,8 +4,8 @@ import re
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
-from lesson import count
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools/lessons"))
+from lesson_text import count
 
 # size: code lines, words on the page
 SIZES = {"card": (60, 400), "standard": (150, 1000), "flagship": (250, 1700)}

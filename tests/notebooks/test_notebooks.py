@@ -154,7 +154,7 @@ def checked_source(path, entry):
 def test_source(path):
     entry = lesson_of(path)
     notebook = checked_source(path, entry)
-    assert entry["minutes"] == form.minutes_of(notebook), "run: python tools/lesson.py count notebooks"
+    assert entry["minutes"] == form.minutes_of(notebook), "run: python tools/lessons count notebooks"
     if "teaches" in entry:
         solution = solution_of(path).read_text(encoding="utf-8")
         found = form.mistakes(notebook, entry, _sources.glossary(FOLDER), solution)

@@ -26,7 +26,7 @@ from handing_in import Copy, graded
 from kernels import Nursery
 from test_notebooks import FOLDER, ROOT, environment
 
-sys.path.append(str(ROOT / "tools"))
+sys.path.append(str(ROOT / "tools/lessons"))
 import lesson_archive
 
 with tarfile.open(ROOT / "tests/stored/copies.tar.xz") as stored:
@@ -58,7 +58,7 @@ def code_of(data):
 
 def test_the_archive_has_every_lesson():
     missing = [edition.entry["id"] for edition in lesson_archive.missing(FOLDER)]
-    assert not missing, f"{', '.join(missing)} changed. Run: python tools/lesson.py archive"
+    assert not missing, f"{', '.join(missing)} changed. Run: python tools/lessons archive"
 
 
 @pytest.mark.parametrize("name", ARCHIVED)

@@ -14,7 +14,7 @@ from browsing import driver  # noqa: F401
 from distlab._pages import cores
 from distlab.lesson import _sources, page
 from jupyter_driving import until
-from lesson import to_notebook
+from lesson_text import to_notebook
 from page_review import press, tab_to
 from test_notebooks import AFTER, FOLDER, ROOT, environment
 

@@ -5,7 +5,7 @@ package except the engine and the graders, so it outlives its lesson's files and
 
 The archive has a file `_archive/LESSON/NUMBER-DIGEST.json` for each edition, which never changes. The file
 names its cells and tables by their digests, and its `contents` are those that no earlier file of the lesson
-has. `python tools/lesson.py archive` adds the files.
+has. `python tools/lessons archive` adds the files.
 """
 
 from __future__ import annotations

@@ -428,8 +428,8 @@ def test_a_class_in_one_picture():
 
 def test_a_lesson_as_text_and_back():
     pytest.importorskip("jupytext", reason="optional: jupytext is not installed")
-    sys.path.insert(0, str(ROOT / "tools"))
-    import lesson as tool
+    sys.path.insert(0, str(ROOT / "tools/lessons"))
+    import lesson_text as tool
 
     text = (
         '# %% [markdown]\n# # A question?\n\n# %%\np = lesson.predict("x")\n\n'

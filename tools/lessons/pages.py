@@ -1,6 +1,6 @@
 """Execute the starter lessons and write them as pages: `make run`.
 
-Usage: tools/pages.py FOLDER [LESSON.ipynb...]
+Usage: tools/lessons/pages.py FOLDER [LESSON.ipynb...]
 """
 
 import concurrent.futures
@@ -13,7 +13,7 @@ import tomllib
 from itertools import repeat
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 STARTERS = 4
 MORE = "more.html"
 MORE_TEXT = """<h1>More lessons</h1>
