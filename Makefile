@@ -16,7 +16,7 @@ include tools/make/core.mk tools/make/install.mk tools/make/page.mk tools/make/t
 
 # A warning of an unknown compiler is no reason to stop a user.
 run lab book playground install: export WERROR =
-PROGRESS = $(PYTHON) tools/progress.py
+PROGRESS = $(PYTHON) tools/make/progress.py
 
 run: system-packages
 	@$(PROGRESS) 'installing packages and building' $(OUT) $(words $(OBJECTS)) $(MAKE) -s $(VENV)/.pages
@@ -53,7 +53,7 @@ soak: $(VENV)/.test
 .PHONY: real real-programs real-predictions real-live
 REAL = cd tests && $(IN_PLACE) $(abspath $(BIN))/python -m real
 real real-programs real-predictions real-live: $(VENV)/.needs-real in-place
-	$(if $(filter real-live,$@),@tools/prepare.sh $(PYTHON) real)
+	$(if $(filter real-live,$@),@tools/make/prepare.sh $(PYTHON) real)
 	$(REAL) $(REAL_COMMAND) $(SYSTEM)
 real: REAL_COMMAND = $(if $(RECORD),measure,repeat)
 real-programs: REAL_COMMAND = get
@@ -110,7 +110,7 @@ INPUTS = pyproject.toml setup.py $(shell find csrc python notebooks -type f -nam
 
 .PHONY: system-packages
 system-packages:
-	@tools/prepare.sh $(PYTHON)
+	@tools/make/prepare.sh $(PYTHON)
 
 $(BIN)/python: | system-packages
 	$(PYTHON) -m venv $(VENV)
@@ -118,7 +118,7 @@ $(BIN)/python: | system-packages
 # `pages` is what lessons need without JupyterLab. One pip at a time writes to the environment.
 .PRECIOUS: $(VENV)/.needs-%
 $(VENV)/.needs-%: pyproject.toml | $(BIN)/python
-	@$(BIN)/python tools/requirements.py $* > $@.txt
+	@$(BIN)/python tools/make/requirements.py $* > $@.txt
 	$(PIP) -r $@.txt
 	@touch $@
 

@@ -93,7 +93,7 @@ def _in_the_background(request):
 
 
 def noted_times() -> tuple[list[tuple[str, float]], Counter]:
-    """Seconds of stages and of C tests, from the lines "SECONDS KIND: LABEL" that tools/timed.sh wrote."""
+    """Seconds of stages and of C tests, from the lines "SECONDS KIND: LABEL" of tools/make/timed.sh."""
     stages: list[tuple[str, float]] = []
     tests: Counter = Counter()
     for line in Path(TIMES).read_text().splitlines():

@@ -142,7 +142,7 @@ def test_one_line_or_everything(tmp_path: Path, body: str, status: int) -> None:
     program.write_text(f"#!/bin/sh\n{body}\n")
     program.chmod(0o755)
     done = subprocess.run(
-        [ROOT / "tools/run_c_test.sh", "release", program, "part"],
+        [ROOT / "tools/make/run_c_test.sh", "release", program, "part"],
         env={"PATH": "/usr/bin:/bin", "DISTLAB_TIMES": str(times)},
         capture_output=True,
         text=True,
@@ -159,6 +159,6 @@ def test_one_line_or_everything(tmp_path: Path, body: str, status: int) -> None:
 
 def test_a_sanitizer_that_is_missing_fails(tmp_path: Path) -> None:
     done = subprocess.run(
-        [ROOT / "tools/run_c_test.sh", "asan", "/bin/true"], capture_output=True, text=True, check=False
+        [ROOT / "tools/make/run_c_test.sh", "asan", "/bin/true"], capture_output=True, text=True, check=False
     )
     assert done.returncode == 1 and "built without __asan_init" in done.stderr

@@ -1,7 +1,7 @@
 # The tests. `make test`: C tests under sanitizers, then pytest. `make test MODEL=consensus.raft`: those about one
 # model. `make test-release`: what only a release needs. `make test-whole`: both, without sampling long walks.
 ifeq ($(origin MODEL),command line)
-MODEL_TESTS := $(shell $(PYTHON) tools/model_tests.py $(MODEL))
+MODEL_TESTS := $(shell $(PYTHON) tools/make/model_tests.py $(MODEL))
 $(if $(filter 0,$(.SHELLSTATUS)),,$(error $(MODEL_TESTS)))
 C_TEST_SOURCES := $(filter %.c,$(MODEL_TESTS)) $(wildcard tests/models/test_*.c)
 WALKED = $(MODEL)
@@ -35,7 +35,7 @@ test test-release: $(UNITS:%=$(BUILD)/units/%.c)
 
 ifdef MODEL_TESTS
 test:
-	@tools/prepare.sh $(PYTHON) tests
+	@tools/make/prepare.sh $(PYTHON) tests
 	@$(MAKE) -s $(SIDE_BY_SIDE) check-model check-c check-walks
 else
 test: export DISTLAB_TIMES = $(TIMES)
@@ -48,7 +48,7 @@ endif
 
 # The source distribution, the wheel, the second compiler, the book, and the compilers of other systems.
 test-release: $(VENV)/.test
-	@tools/prepare.sh $(PYTHON) tests
+	@tools/make/prepare.sh $(PYTHON) tests
 	$(PYTEST) $(SAMPLE:%=--sample=%) -m release $(shell grep -rl --include='test_*.py' 'mark\.release' tests)
 	$(MAKE) -s -j$(JOBS) --no-print-directory check-ports
 
@@ -66,12 +66,12 @@ check-site: $(VENV)/.test
 
 # Side by side, with a job to spare: pip and apt use one core at most, and often wait for the network.
 stage-python:
-	@tools/timed.sh 'stage: Python packages and build, beside the C tests' $(MAKE) $(VENV)/.test
-	@tools/timed.sh 'stage: walks without sanitizers' $(MAKE) -s check-walks
+	@tools/make/timed.sh 'stage: Python packages and build, beside the C tests' $(MAKE) $(VENV)/.test
+	@tools/make/timed.sh 'stage: walks without sanitizers' $(MAKE) -s check-walks
 
 stage-c:
-	@tools/timed.sh 'stage: system packages' tools/prepare.sh $(PYTHON) tests
-	@tools/timed.sh 'stage: C tests' $(MAKE) -s javascript-tools check-c check-threads
+	@tools/make/timed.sh 'stage: system packages' tools/make/prepare.sh $(PYTHON) tests
+	@tools/make/timed.sh 'stage: C tests' $(MAKE) -s javascript-tools check-c check-threads
 
 # Tests that run for seconds. With sanitizers, optimising any other takes longer than running it.
 LONG_TESTS = closed_forms crdt explorer fault_timeline fuzz graph_systems group hosted isolation_% lineage \
@@ -91,13 +91,13 @@ $(OUT)/test_%: test_%.c $(LIBRARY)
 c-tests: $(RUNS) $(WALKS) $(FUZZES)
 
 $(WALKS): walk-%: $(OUT)/test_registry
-	@tools/run_c_test.sh $(VARIANT) $< $* $(WALK_PART)
+	@tools/make/run_c_test.sh $(VARIANT) $< $* $(WALK_PART)
 
 $(FUZZES): fuzz-%: $(OUT)/test_fuzz
-	@tools/run_c_test.sh $(VARIANT) $< $*
+	@tools/make/run_c_test.sh $(VARIANT) $< $*
 
 $(RUNS): run-%: $(OUT)/%
-	@tools/run_c_test.sh $(VARIANT) $<
+	@tools/make/run_c_test.sh $(VARIANT) $<
 
 # The sanitizers make a run five times as long. So the statistical tests of the registry walk run in full
 # without them, and a tenth of their runs with them. `make test-sanitizers` runs all of it with them.
@@ -108,7 +108,7 @@ check-walks: lib
 	@$(MAKE) WALK_PART=statistics $(WALKS)
 
 test-sanitizers: $(UNITS:%=$(BUILD)/units/%.c)
-	@tools/prepare.sh $(PYTHON) tests
+	@tools/make/prepare.sh $(PYTHON) tests
 	$(MAKE) -s $(SIDE_BY_SIDE) VARIANT=asan c-tests
 
 # These tests bring their own models: the registry lists only those of the folders, and no others are compiled.

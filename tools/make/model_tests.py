@@ -1,7 +1,7 @@
 """Prints the files with the tests of one model and of the components that it includes.
 
-Usage: tools/model_tests.py MODEL. `make test MODEL=...` calls it before anything is built, so it reads only
-the sources.
+Usage: tools/make/model_tests.py MODEL. `make test MODEL=...` calls it before anything is built, so it reads
+only the sources.
 """
 
 import difflib
@@ -9,7 +9,7 @@ import re
 import sys
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 CSRC = ROOT / "csrc"
 
 

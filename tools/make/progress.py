@@ -1,6 +1,6 @@
 """Runs a command, and says every ten seconds what it is doing and for how long.
 
-Usage: tools/progress.py LABEL FOLDER TOTAL COMMAND...
+Usage: tools/make/progress.py LABEL FOLDER TOTAL COMMAND...
 If TOTAL is not 0, the line also says how many of that many object files are in FOLDER.
 """
 

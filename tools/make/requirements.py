@@ -1,6 +1,6 @@
 """Prints the packages that distlab needs to be built and to run with an extra, for `pip install -r`.
 
-Usage: tools/requirements.py EXTRA. The name `pages` stands for the extra `notebooks` without JupyterLab.
+Usage: tools/make/requirements.py EXTRA. The name `pages` stands for the extra `notebooks` without JupyterLab.
 """
 
 import re
@@ -8,7 +8,7 @@ import sys
 import tomllib
 from pathlib import Path
 
-PROJECT = tomllib.loads((Path(__file__).resolve().parents[1] / "pyproject.toml").read_text(encoding="utf-8"))
+PROJECT = tomllib.loads((Path(__file__).resolve().parents[2] / "pyproject.toml").read_text(encoding="utf-8"))
 
 
 def of_extra(extra: str) -> list[str]:

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs a command and adds a line "SECONDS LABEL" to the file $DISTLAB_TIMES, if that is set; tests/conftest.py
-# prints these lines after the tests. Usage: tools/timed.sh LABEL COMMAND...
+# prints these lines after the tests. Usage: tools/make/timed.sh LABEL COMMAND...
 set -eu
 label=$1
 shift

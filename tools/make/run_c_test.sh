@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs one C test of a variant and prints its summary, or all of its output if it fails. A sanitizer build whose
 # binary holds no sanitizer would pass for nothing, so its symbols are looked for first.
-# Usage: tools/run_c_test.sh VARIANT TEST [ARGUMENT...]
+# Usage: tools/make/run_c_test.sh VARIANT TEST [ARGUMENT...]
 set -eu
 variant=$1
 test=$2
@@ -20,7 +20,7 @@ done
 export ASAN_OPTIONS=detect_leaks=1:abort_on_error=0:quarantine_size_mb=16
 export UBSAN_OPTIONS=print_stacktrace=1 TSAN_OPTIONS=exitcode=66
 status=0
-tools/timed.sh "test: $name ($variant)" "$test" "$@" >"$log" 2>&1 || status=$?
+tools/make/timed.sh "test: $name ($variant)" "$test" "$@" >"$log" 2>&1 || status=$?
 [ $status = 0 ] || cat "$log"
 summary=$(grep 'PASSED.*test(s)\|FAILED.*test(s)' "$log" | tr '\n' ' ') || summary="no summary"
 echo "$name: $summary"

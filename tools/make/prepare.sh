@@ -2,7 +2,7 @@
 # What pip cannot bring: C headers of Python, cmocka and CMake for the C tests, npm for the checks of JavaScript, and in a
 # strict run (CI) a browser with its driver and clang with its fuzzer; for the experiments on real programs, Java and Maven.
 # Installs missing Debian packages when it may, otherwise asks for them in one line.
-# Usage: tools/prepare.sh PYTHON [tests|real]
+# Usage: tools/make/prepare.sh PYTHON [tests|real]
 set -eu
 python=$1
 want=${2:-}
