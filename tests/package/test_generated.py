@@ -52,23 +52,57 @@ def test_check_shows_the_difference(tmp_path):
     assert not left.exists()
 
 
+def offset_checks(name: str) -> str:
+    """C assertions that each member of a model's generated structs is where the compiled model has it."""
+    model = describe(name)
+    layouts = {"params": model.params_dtype, "metrics": model.metrics_dtype}
+    layouts |= {f"{output.name}_row": output.dtype for output in model.outputs or ()}
+    layouts |= {f"{field.name}_cell": field.table.dtype for field in model.params if field.type == "table"}
+    lines = []
+    for kind, dtype in layouts.items():
+        struct = f"dlab_{name.replace('.', '_')}_{kind}"
+        for member, (_, offset) in dtype.fields.items():
+            lines.append(f'_Static_assert(offsetof({struct}, {member}) == {offset}, "{struct}.{member}");\n')
+    return "".join(lines)
+
+
+def compiled(source: str, compiler: str = "cc") -> subprocess.CompletedProcess[str]:
+    flags = ["-std=gnu11", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-fsyntax-only"]
+    command = [compiler, *flags, f"-I{INCLUDE.parent}", "-x", "c", "-"]
+    return subprocess.run(command, input=source, capture_output=True, text=True, check=False)
+
+
 @pytest.mark.parametrize("compiler", ["gcc", "clang"])
-def test_header_compiles_and_agrees_with_the_structs(compiler, tmp_path):
+def test_header_compiles_and_agrees_with_the_structs(compiler):
     if shutil.which(compiler) is None:
         pytest.skip(f"optional: no {compiler} here")
-    source = tmp_path / "use.c"
     uses = "".join(
         f"const dlab_model *use_{i}(dlab_{n.replace('.', '_')}_params *p);\n"
         f"const dlab_model *use_{i}(dlab_{n.replace('.', '_')}_params *p)\n"
         f"{{ (void)p; return &dlab_{n.replace('.', '_')}; }}\n"
         for i, n in enumerate(NAMES)
     )
-    source.write_text(f"#include <distlab/models.h>\n{uses}")
-    flags = ["-std=gnu11", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-fsyntax-only"]
-    done = subprocess.run(
-        [compiler, *flags, f"-I{ROOT}/csrc/include", str(source)], capture_output=True, text=True, check=False
-    )
+    checks = "".join(map(offset_checks, NAMES))
+    done = compiled(f"#include <distlab/models.h>\n{uses}{checks}", compiler)
     assert done.returncode == 0, done.stderr
+
+
+def test_the_offsets_of_every_struct_are_checked() -> None:
+    headers = "".join(path.read_text() for path in INCLUDE.glob("models/*.h"))
+    checked = re.findall(r"offsetof\((\w+),", "".join(map(offset_checks, NAMES)))
+    assert set(checked) == set(re.findall(r"typedef struct (\w+)", headers))
+
+
+def test_swapped_members_are_noticed() -> None:
+    """The size of the struct stays the same, so the header alone still compiles."""
+    swap = {"int64_t servers;": "int64_t jobs;", "int64_t jobs;": "int64_t servers;"}
+    text = (INCLUDE / "models/queueing.h").read_text()
+    struct = re.search(r"struct dlab_queueing_station_params \{.*?\n\}", text, re.DOTALL)[0]
+    swapped = text.replace(struct, re.sub("|".join(swap), lambda found: swap[found[0]], struct))
+    assert compiled(swapped).returncode == 0
+    done = compiled(swapped + offset_checks("queueing.station"))
+    assert done.returncode != 0
+    assert set(re.findall(r'"dlab_queueing_station_params\.(\w+)"', done.stderr)) == {"servers", "jobs"}
 
 
 def part_of(name, folder, ending):
@@ -79,12 +113,13 @@ def part_of(name, folder, ending):
 @pytest.mark.parametrize("name", NAMES)
 def test_header_has_every_member(name):
     text, about = part_of(name, INCLUDE / "models", "h"), _core.describe(name)
+    checks = offset_checks(name)
     for kind, rows in (("params", about["params"]), ("metrics", about["metrics"])):
         struct = f"dlab_{name.replace('.', '_')}_{kind}"
         dtype = about[f"{kind}_dtype"]
         assert f"_Static_assert(sizeof({struct}) == {dtype.itemsize}" in text
         for row in rows:
-            assert f"offsetof({struct}, {row['name']}) == {dtype.fields[row['name']][1]}," in text
+            assert f"offsetof({struct}, {row['name']}) == {dtype.fields[row['name']][1]}," in checks
     for row in about["params"]:
         for i, choice in enumerate(row["choices"] or ()):
             word = re.sub(r"\W", "_", f"DLAB_{name}_{row['name']}_{choice}").upper()
@@ -117,8 +152,8 @@ def test_reference_pages_link_to_code_tests_and_lessons():
     assert lesson in linked["consensus.raft"] and lesson not in linked["queueing.station"]
 
 
-def test_every_type_of_field_compiles(tmp_path):
-    """The probe has them all; the asserts of its header hold for what the compiler makes of it."""
+def test_every_type_of_field_compiles():
+    """The probe has them all; the compiler gives its structs the sizes and offsets of its descriptor."""
     from generate import header, reference
 
     compiler = shutil.which("cc") or shutil.which("gcc")
@@ -126,9 +161,7 @@ def test_every_type_of_field_compiles(tmp_path):
         pytest.skip("no C compiler here")
     probe = pytest.importorskip("probe")
     probe.register()
-    (tmp_path / "probe.h").write_text(header.text("lab", [describe(probe.NAME)]))
-    command = [compiler, "-std=gnu11", "-fsyntax-only", f"-I{ROOT}/csrc/include", "-x", "c"]
-    done = subprocess.run([*command, str(tmp_path / "probe.h")], capture_output=True, text=True, check=False)
+    done = compiled(header.text("lab", [describe(probe.NAME)]) + offset_checks(probe.NAME), compiler)
     assert done.returncode == 0, done.stderr
     page = reference.text("lab", [describe(probe.NAME)])
     for part in (

@@ -121,11 +121,14 @@ def _wrapped(note: str) -> str:
 
 
 def _struct(name: str, fields: list[Field], dtype: np.dtype[Any]) -> str:
-    """One struct with its members in the order of memory, and asserts that it is the model's own."""
+    """One struct with its members in the order of memory, and an assertion of its size.
+
+    tests/package/test_generated.py checks the offsets of the members.
+    """
     known = {f.name: f for f in fields}
     assert dtype.names is not None and dtype.fields is not None
     places = sorted((dtype.fields[n][1], n) for n in dtype.names)
-    out, asserts, at, pads = [f"typedef struct {name} {{\n"], [], 0, 0
+    out, at, pads = [f"typedef struct {name} {{\n"], 0, 0
     widest = 1
     for offset, member in places:
         kind, align = MEMBERS[known[member].type]
@@ -139,9 +142,9 @@ def _struct(name: str, fields: list[Field], dtype: np.dtype[Any]) -> str:
             out.append(f"    unsigned char padding_{pads}[{offset - at}];\n")
             pads += 1
         out += [_wrapped(_note(known[member])), f"    {kind} {member};\n"]
-        asserts.append(f'_Static_assert(offsetof({name}, {member}) == {offset}, "{member}");\n')
         at = offset + dtype.fields[member][0].itemsize
     if -(-at // widest) * widest < dtype.itemsize:
         out.append(f"    unsigned char padding_{pads}[{dtype.itemsize - at}];\n")
-    asserts.append(f'_Static_assert(sizeof({name}) == {dtype.itemsize}, "{name}");\n')
-    return "".join([*out, f"}} {name};\n", *asserts])
+    out.append(f"}} {name};\n")
+    out.append(f'_Static_assert(sizeof({name}) == {dtype.itemsize}, "{name}");\n')
+    return "".join(out)

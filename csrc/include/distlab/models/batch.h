@@ -134,55 +134,6 @@ typedef struct dlab_batch_dag_params {
     /* Whether a barrier stays shut if a task before it was given up. */
     bool strict_barriers;
 } dlab_batch_dag_params;
-_Static_assert(offsetof(dlab_batch_dag_params, tasks) == 0, "tasks");
-_Static_assert(offsetof(dlab_batch_dag_params, task_time) == 8, "task_time");
-_Static_assert(offsetof(dlab_batch_dag_params, wait_for) == 64, "wait_for");
-_Static_assert(offsetof(dlab_batch_dag_params, error_probability) == 72, "error_probability");
-_Static_assert(offsetof(dlab_batch_dag_params, task_list) == 80, "task_list");
-_Static_assert(offsetof(dlab_batch_dag_params, graph) == 92, "graph");
-_Static_assert(offsetof(dlab_batch_dag_params, arrival_rate) == 104, "arrival_rate");
-_Static_assert(offsetof(dlab_batch_dag_params, jobs) == 112, "jobs");
-_Static_assert(offsetof(dlab_batch_dag_params, workers) == 120, "workers");
-_Static_assert(offsetof(dlab_batch_dag_params, assignment) == 128, "assignment");
-_Static_assert(offsetof(dlab_batch_dag_params, order) == 132, "order");
-_Static_assert(offsetof(dlab_batch_dag_params, dispatch_time) == 136, "dispatch_time");
-_Static_assert(offsetof(dlab_batch_dag_params, slowdown) == 144, "slowdown");
-_Static_assert(offsetof(dlab_batch_dag_params, inherent_share) == 200, "inherent_share");
-_Static_assert(offsetof(dlab_batch_dag_params, workers_per_host) == 208, "workers_per_host");
-_Static_assert(offsetof(dlab_batch_dag_params, slow_hosts) == 216, "slow_hosts");
-_Static_assert(offsetof(dlab_batch_dag_params, slow_factor) == 224, "slow_factor");
-_Static_assert(offsetof(dlab_batch_dag_params, speculate_at) == 232, "speculate_at");
-_Static_assert(offsetof(dlab_batch_dag_params, speculate_factor) == 240, "speculate_factor");
-_Static_assert(offsetof(dlab_batch_dag_params, speculate_cap) == 248, "speculate_cap");
-_Static_assert(offsetof(dlab_batch_dag_params, speculate_by) == 256, "speculate_by");
-_Static_assert(offsetof(dlab_batch_dag_params, renew_lease) == 260, "renew_lease");
-_Static_assert(offsetof(dlab_batch_dag_params, lease) == 264, "lease");
-_Static_assert(offsetof(dlab_batch_dag_params, max_attempts) == 272, "max_attempts");
-_Static_assert(offsetof(dlab_batch_dag_params, crash_rate) == 280, "crash_rate");
-_Static_assert(offsetof(dlab_batch_dag_params, restart_time) == 288, "restart_time");
-_Static_assert(offsetof(dlab_batch_dag_params, checkpoint_interval) == 296, "checkpoint_interval");
-_Static_assert(offsetof(dlab_batch_dag_params, checkpoint_time) == 304, "checkpoint_time");
-_Static_assert(offsetof(dlab_batch_dag_params, records) == 312, "records");
-_Static_assert(offsetof(dlab_batch_dag_params, keys) == 320, "keys");
-_Static_assert(offsetof(dlab_batch_dag_params, zipf) == 328, "zipf");
-_Static_assert(offsetof(dlab_batch_dag_params, record_size) == 336, "record_size");
-_Static_assert(offsetof(dlab_batch_dag_params, aggregate) == 344, "aggregate");
-_Static_assert(offsetof(dlab_batch_dag_params, mappers) == 352, "mappers");
-_Static_assert(offsetof(dlab_batch_dag_params, reducers) == 360, "reducers");
-_Static_assert(offsetof(dlab_batch_dag_params, combiner) == 368, "combiner");
-_Static_assert(offsetof(dlab_batch_dag_params, combiner_keys) == 376, "combiner_keys");
-_Static_assert(offsetof(dlab_batch_dag_params, partitioner) == 384, "partitioner");
-_Static_assert(offsetof(dlab_batch_dag_params, hot_keys) == 392, "hot_keys");
-_Static_assert(offsetof(dlab_batch_dag_params, salt) == 400, "salt");
-_Static_assert(offsetof(dlab_batch_dag_params, arity) == 408, "arity");
-_Static_assert(offsetof(dlab_batch_dag_params, map_time) == 416, "map_time");
-_Static_assert(offsetof(dlab_batch_dag_params, reduce_time) == 424, "reduce_time");
-_Static_assert(offsetof(dlab_batch_dag_params, merge_time) == 432, "merge_time");
-_Static_assert(offsetof(dlab_batch_dag_params, task_overhead) == 440, "task_overhead");
-_Static_assert(offsetof(dlab_batch_dag_params, faults) == 448, "faults");
-_Static_assert(offsetof(dlab_batch_dag_params, interval) == 464, "interval");
-_Static_assert(offsetof(dlab_batch_dag_params, bug) == 472, "bug");
-_Static_assert(offsetof(dlab_batch_dag_params, strict_barriers) == 476, "strict_barriers");
 _Static_assert(sizeof(dlab_batch_dag_params) == 480, "dlab_batch_dag_params");
 typedef struct dlab_batch_dag_metrics {
     /* [s, 0 .. inf] Time until all stages have ended. */
@@ -263,42 +214,6 @@ typedef struct dlab_batch_dag_metrics {
      * There is one for each key, and one for all keys together. */
     int64_t wrong_keys;
 } dlab_batch_dag_metrics;
-_Static_assert(offsetof(dlab_batch_dag_metrics, makespan) == 0, "makespan");
-_Static_assert(offsetof(dlab_batch_dag_metrics, wait) == 80, "wait");
-_Static_assert(offsetof(dlab_batch_dag_metrics, latency) == 160, "latency");
-_Static_assert(offsetof(dlab_batch_dag_metrics, work) == 240, "work");
-_Static_assert(offsetof(dlab_batch_dag_metrics, critical_path) == 256, "critical_path");
-_Static_assert(offsetof(dlab_batch_dag_metrics, lower_bound) == 272, "lower_bound");
-_Static_assert(offsetof(dlab_batch_dag_metrics, graham_bound) == 288, "graham_bound");
-_Static_assert(offsetof(dlab_batch_dag_metrics, straggler_share) == 304, "straggler_share");
-_Static_assert(offsetof(dlab_batch_dag_metrics, speedup) == 320, "speedup");
-_Static_assert(offsetof(dlab_batch_dag_metrics, efficiency) == 336, "efficiency");
-_Static_assert(offsetof(dlab_batch_dag_metrics, utilisation) == 352, "utilisation");
-_Static_assert(offsetof(dlab_batch_dag_metrics, idle_fraction) == 368, "idle_fraction");
-_Static_assert(offsetof(dlab_batch_dag_metrics, throughput) == 384, "throughput");
-_Static_assert(offsetof(dlab_batch_dag_metrics, worker_time) == 400, "worker_time");
-_Static_assert(offsetof(dlab_batch_dag_metrics, wasted_fraction) == 416, "wasted_fraction");
-_Static_assert(offsetof(dlab_batch_dag_metrics, extra_load) == 432, "extra_load");
-_Static_assert(offsetof(dlab_batch_dag_metrics, copy_wins) == 448, "copy_wins");
-_Static_assert(offsetof(dlab_batch_dag_metrics, expired_fraction) == 464, "expired_fraction");
-_Static_assert(offsetof(dlab_batch_dag_metrics, success_ratio) == 480, "success_ratio");
-_Static_assert(offsetof(dlab_batch_dag_metrics, failed_jobs) == 496, "failed_jobs");
-_Static_assert(offsetof(dlab_batch_dag_metrics, out_of_order) == 512, "out_of_order");
-_Static_assert(offsetof(dlab_batch_dag_metrics, attempts) == 528, "attempts");
-_Static_assert(offsetof(dlab_batch_dag_metrics, crashes) == 536, "crashes");
-_Static_assert(offsetof(dlab_batch_dag_metrics, dead_letters) == 544, "dead_letters");
-_Static_assert(offsetof(dlab_batch_dag_metrics, lost) == 552, "lost");
-_Static_assert(offsetof(dlab_batch_dag_metrics, duplicates) == 560, "duplicates");
-_Static_assert(offsetof(dlab_batch_dag_metrics, young_interval) == 568, "young_interval");
-_Static_assert(offsetof(dlab_batch_dag_metrics, violations) == 576, "violations");
-_Static_assert(offsetof(dlab_batch_dag_metrics, broken) == 584, "broken");
-_Static_assert(offsetof(dlab_batch_dag_metrics, shuffle_bytes) == 592, "shuffle_bytes");
-_Static_assert(offsetof(dlab_batch_dag_metrics, top_key_records) == 600, "top_key_records");
-_Static_assert(offsetof(dlab_batch_dag_metrics, busiest_records) == 608, "busiest_records");
-_Static_assert(offsetof(dlab_batch_dag_metrics, imbalance) == 616, "imbalance");
-_Static_assert(offsetof(dlab_batch_dag_metrics, reduce_speedup) == 624, "reduce_speedup");
-_Static_assert(offsetof(dlab_batch_dag_metrics, tree_depth) == 632, "tree_depth");
-_Static_assert(offsetof(dlab_batch_dag_metrics, wrong_keys) == 640, "wrong_keys");
 _Static_assert(sizeof(dlab_batch_dag_metrics) == 648, "dlab_batch_dag_metrics");
 typedef struct dlab_batch_dag_gantt_row {
     /* [0 .. 9e+15] The worker. */
@@ -324,17 +239,6 @@ typedef struct dlab_batch_dag_gantt_row {
     /* [s, 0 .. inf] Work of the task. */
     double work;
 } dlab_batch_dag_gantt_row;
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, worker) == 0, "worker");
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, host) == 8, "host");
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, stage) == 16, "stage");
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, item) == 24, "item");
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, reason) == 32, "reason");
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, outcome) == 36, "outcome");
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, slow_host) == 40, "slow_host");
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, ready) == 48, "ready");
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, start) == 56, "start");
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, end) == 64, "end");
-_Static_assert(offsetof(dlab_batch_dag_gantt_row, work) == 72, "work");
 _Static_assert(sizeof(dlab_batch_dag_gantt_row) == 80, "dlab_batch_dag_gantt_row");
 typedef struct dlab_batch_dag_stage_totals_row {
     /* [0 .. 64] The stage. */
@@ -366,20 +270,6 @@ typedef struct dlab_batch_dag_stage_totals_row {
     /* [s, 0 .. inf] Time of its attempts together. */
     double worker_time;
 } dlab_batch_dag_stage_totals_row;
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, stage) == 0, "stage");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, received) == 8, "received");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, tasks) == 16, "tasks");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, committed) == 24, "committed");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, filtered) == 32, "filtered");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, passed) == 40, "passed");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, lost) == 48, "lost");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, dead_letters) == 56, "dead_letters");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, cancelled) == 64, "cancelled");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, peak_backlog) == 72, "peak_backlog");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, start) == 80, "start");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, end) == 88, "end");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, mean_wait) == 96, "mean_wait");
-_Static_assert(offsetof(dlab_batch_dag_stage_totals_row, worker_time) == 104, "worker_time");
 _Static_assert(sizeof(dlab_batch_dag_stage_totals_row) == 112, "dlab_batch_dag_stage_totals_row");
 typedef struct dlab_batch_dag_flows_row {
     /* [0 .. 64] A stage. */
@@ -389,9 +279,6 @@ typedef struct dlab_batch_dag_flows_row {
     /* [0 .. 9e+15] Items sent. */
     int64_t items;
 } dlab_batch_dag_flows_row;
-_Static_assert(offsetof(dlab_batch_dag_flows_row, sender) == 0, "sender");
-_Static_assert(offsetof(dlab_batch_dag_flows_row, receiver) == 8, "receiver");
-_Static_assert(offsetof(dlab_batch_dag_flows_row, items) == 16, "items");
 _Static_assert(sizeof(dlab_batch_dag_flows_row) == 24, "dlab_batch_dag_flows_row");
 typedef struct dlab_batch_dag_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -405,17 +292,11 @@ typedef struct dlab_batch_dag_series_row {
     /* [0 .. 9e+15] Number of workers that are neither crashed nor paused at its end. */
     int64_t nodes_up;
 } dlab_batch_dag_series_row;
-_Static_assert(offsetof(dlab_batch_dag_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_batch_dag_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_batch_dag_series_row, queue_length) == 24, "queue_length");
-_Static_assert(offsetof(dlab_batch_dag_series_row, running) == 32, "running");
-_Static_assert(offsetof(dlab_batch_dag_series_row, nodes_up) == 40, "nodes_up");
 _Static_assert(sizeof(dlab_batch_dag_series_row) == 48, "dlab_batch_dag_series_row");
 typedef struct dlab_batch_dag_task_list_cell {
     /* [s, 0 .. 1e+07] Time of the task without slowdown. */
     double work;
 } dlab_batch_dag_task_list_cell;
-_Static_assert(offsetof(dlab_batch_dag_task_list_cell, work) == 0, "work");
 _Static_assert(sizeof(dlab_batch_dag_task_list_cell) == 8, "dlab_batch_dag_task_list_cell");
 typedef struct dlab_batch_dag_graph_cell {
     /* Name of the stage. */
@@ -445,18 +326,6 @@ typedef struct dlab_batch_dag_graph_cell {
     /* [0 .. 1] Probability that an attempt fails, at a uniformly random point. */
     double error_probability;
 } dlab_batch_dag_graph_cell;
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, after) == 64, "after");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, input) == 76, "input");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, route) == 80, "route");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, share) == 88, "share");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, pass_fraction) == 96, "pass_fraction");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, loss) == 104, "loss");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, concurrency) == 112, "concurrency");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, tasks) == 120, "tasks");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, task_time) == 128, "task_time");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, wait_for) == 184, "wait_for");
-_Static_assert(offsetof(dlab_batch_dag_graph_cell, error_probability) == 192, "error_probability");
 _Static_assert(sizeof(dlab_batch_dag_graph_cell) == 200, "dlab_batch_dag_graph_cell");
 typedef struct dlab_batch_dag_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -495,21 +364,6 @@ typedef struct dlab_batch_dag_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_batch_dag_faults_cell;
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_batch_dag_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_batch_dag_faults_cell) == 168, "dlab_batch_dag_faults_cell");
 extern const dlab_model dlab_batch_dag;
 

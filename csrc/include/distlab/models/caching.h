@@ -64,25 +64,6 @@ typedef struct dlab_caching_eviction_params {
      * once a minute. None: counters do not decay. */
     double lfu_decay_time;
 } dlab_caching_eviction_params;
-_Static_assert(offsetof(dlab_caching_eviction_params, policy) == 0, "policy");
-_Static_assert(offsetof(dlab_caching_eviction_params, capacity) == 8, "capacity");
-_Static_assert(offsetof(dlab_caching_eviction_params, memory) == 16, "memory");
-_Static_assert(offsetof(dlab_caching_eviction_params, ttl) == 24, "ttl");
-_Static_assert(offsetof(dlab_caching_eviction_params, lru_samples) == 32, "lru_samples");
-_Static_assert(offsetof(dlab_caching_eviction_params, keys) == 40, "keys");
-_Static_assert(offsetof(dlab_caching_eviction_params, zipf) == 48, "zipf");
-_Static_assert(offsetof(dlab_caching_eviction_params, request_count) == 56, "request_count");
-_Static_assert(offsetof(dlab_caching_eviction_params, arrival_rate) == 64, "arrival_rate");
-_Static_assert(offsetof(dlab_caching_eviction_params, object_size) == 72, "object_size");
-_Static_assert(offsetof(dlab_caching_eviction_params, scan_fraction) == 128, "scan_fraction");
-_Static_assert(offsetof(dlab_caching_eviction_params, scan_length) == 136, "scan_length");
-_Static_assert(offsetof(dlab_caching_eviction_params, scan_keys) == 144, "scan_keys");
-_Static_assert(offsetof(dlab_caching_eviction_params, requests) == 152, "requests");
-_Static_assert(offsetof(dlab_caching_eviction_params, warmup_fraction) == 168, "warmup_fraction");
-_Static_assert(offsetof(dlab_caching_eviction_params, faults) == 176, "faults");
-_Static_assert(offsetof(dlab_caching_eviction_params, bug) == 188, "bug");
-_Static_assert(offsetof(dlab_caching_eviction_params, lfu_log_factor) == 192, "lfu_log_factor");
-_Static_assert(offsetof(dlab_caching_eviction_params, lfu_decay_time) == 200, "lfu_decay_time");
 _Static_assert(sizeof(dlab_caching_eviction_params) == 208, "dlab_caching_eviction_params");
 typedef struct dlab_caching_eviction_metrics {
     /* [0 .. 1] Share of the requests that the cache answers. */
@@ -108,17 +89,6 @@ typedef struct dlab_caching_eviction_metrics {
     /* [0 .. 1] Share of the evicted entries that never had a hit. */
     dlab_ratio evicted_unused;
 } dlab_caching_eviction_metrics;
-_Static_assert(offsetof(dlab_caching_eviction_metrics, hit_ratio) == 0, "hit_ratio");
-_Static_assert(offsetof(dlab_caching_eviction_metrics, miss_ratio) == 16, "miss_ratio");
-_Static_assert(offsetof(dlab_caching_eviction_metrics, byte_hit_ratio) == 32, "byte_hit_ratio");
-_Static_assert(offsetof(dlab_caching_eviction_metrics, origin_rate) == 48, "origin_rate");
-_Static_assert(offsetof(dlab_caching_eviction_metrics, misses) == 64, "misses");
-_Static_assert(offsetof(dlab_caching_eviction_metrics, cold_misses) == 72, "cold_misses");
-_Static_assert(offsetof(dlab_caching_eviction_metrics, expired) == 80, "expired");
-_Static_assert(offsetof(dlab_caching_eviction_metrics, evictions) == 88, "evictions");
-_Static_assert(offsetof(dlab_caching_eviction_metrics, eviction_rate) == 96, "eviction_rate");
-_Static_assert(offsetof(dlab_caching_eviction_metrics, eviction_age) == 112, "eviction_age");
-_Static_assert(offsetof(dlab_caching_eviction_metrics, evicted_unused) == 128, "evicted_unused");
 _Static_assert(sizeof(dlab_caching_eviction_metrics) == 144, "dlab_caching_eviction_metrics");
 typedef struct dlab_caching_eviction_curve_row {
     /* [0 .. inf] Keys, or bytes if memory is set. A row holds up to the capacity of the next one. */
@@ -128,9 +98,6 @@ typedef struct dlab_caching_eviction_curve_row {
     /* [0 .. 1] Share of the requested bytes that miss. */
     double byte_miss_ratio;
 } dlab_caching_eviction_curve_row;
-_Static_assert(offsetof(dlab_caching_eviction_curve_row, capacity) == 0, "capacity");
-_Static_assert(offsetof(dlab_caching_eviction_curve_row, miss_ratio) == 8, "miss_ratio");
-_Static_assert(offsetof(dlab_caching_eviction_curve_row, byte_miss_ratio) == 16, "byte_miss_ratio");
 _Static_assert(sizeof(dlab_caching_eviction_curve_row) == 24, "dlab_caching_eviction_curve_row");
 typedef struct dlab_caching_eviction_windows_row {
     /* [s, 0 .. inf] Start of the window. */
@@ -138,8 +105,6 @@ typedef struct dlab_caching_eviction_windows_row {
     /* [0 .. 1] Share of its requests that the cache answers. */
     double hit_ratio;
 } dlab_caching_eviction_windows_row;
-_Static_assert(offsetof(dlab_caching_eviction_windows_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_caching_eviction_windows_row, hit_ratio) == 8, "hit_ratio");
 _Static_assert(sizeof(dlab_caching_eviction_windows_row) == 16, "dlab_caching_eviction_windows_row");
 typedef struct dlab_caching_eviction_stream_row {
     /* [0 .. inf] Number of the request. */
@@ -151,10 +116,6 @@ typedef struct dlab_caching_eviction_stream_row {
     /* Whether the cache answered it. */
     bool hit;
 } dlab_caching_eviction_stream_row;
-_Static_assert(offsetof(dlab_caching_eviction_stream_row, request) == 0, "request");
-_Static_assert(offsetof(dlab_caching_eviction_stream_row, key) == 8, "key");
-_Static_assert(offsetof(dlab_caching_eviction_stream_row, size) == 16, "size");
-_Static_assert(offsetof(dlab_caching_eviction_stream_row, hit) == 24, "hit");
 _Static_assert(sizeof(dlab_caching_eviction_stream_row) == 32, "dlab_caching_eviction_stream_row");
 typedef struct dlab_caching_eviction_requests_cell {
     /* [-9e+18 .. 9e+18] Requested key. */
@@ -164,9 +125,6 @@ typedef struct dlab_caching_eviction_requests_cell {
     /* [byte, 0 .. 5e+10, -1: off] Size of the object. A key has the largest size of its requests. */
     double size;
 } dlab_caching_eviction_requests_cell;
-_Static_assert(offsetof(dlab_caching_eviction_requests_cell, key) == 0, "key");
-_Static_assert(offsetof(dlab_caching_eviction_requests_cell, time) == 8, "time");
-_Static_assert(offsetof(dlab_caching_eviction_requests_cell, size) == 16, "size");
 _Static_assert(sizeof(dlab_caching_eviction_requests_cell) == 24, "dlab_caching_eviction_requests_cell");
 typedef struct dlab_caching_eviction_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -205,21 +163,6 @@ typedef struct dlab_caching_eviction_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_caching_eviction_faults_cell;
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_caching_eviction_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_caching_eviction_faults_cell) == 168, "dlab_caching_eviction_faults_cell");
 extern const dlab_model dlab_caching_eviction;
 
@@ -375,59 +318,6 @@ typedef struct dlab_caching_tier_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_caching_tier_params;
-_Static_assert(offsetof(dlab_caching_tier_params, pattern) == 0, "pattern");
-_Static_assert(offsetof(dlab_caching_tier_params, invalidate) == 4, "invalidate");
-_Static_assert(offsetof(dlab_caching_tier_params, initial_cache) == 8, "initial_cache");
-_Static_assert(offsetof(dlab_caching_tier_params, algorithm) == 12, "algorithm");
-_Static_assert(offsetof(dlab_caching_tier_params, policy) == 16, "policy");
-_Static_assert(offsetof(dlab_caching_tier_params, invalidate_loss) == 24, "invalidate_loss");
-_Static_assert(offsetof(dlab_caching_tier_params, lease) == 32, "lease");
-_Static_assert(offsetof(dlab_caching_tier_params, flush_interval) == 40, "flush_interval");
-_Static_assert(offsetof(dlab_caching_tier_params, refresh_share) == 48, "refresh_share");
-_Static_assert(offsetof(dlab_caching_tier_params, version_check) == 56, "version_check");
-_Static_assert(offsetof(dlab_caching_tier_params, coalesce) == 57, "coalesce");
-_Static_assert(offsetof(dlab_caching_tier_params, age_counts) == 58, "age_counts");
-_Static_assert(offsetof(dlab_caching_tier_params, sticky) == 59, "sticky");
-_Static_assert(offsetof(dlab_caching_tier_params, bypass) == 60, "bypass");
-_Static_assert(offsetof(dlab_caching_tier_params, ttl) == 64, "ttl");
-_Static_assert(offsetof(dlab_caching_tier_params, ttl_jitter) == 72, "ttl_jitter");
-_Static_assert(offsetof(dlab_caching_tier_params, negative_ttl) == 80, "negative_ttl");
-_Static_assert(offsetof(dlab_caching_tier_params, lock_timeout) == 88, "lock_timeout");
-_Static_assert(offsetof(dlab_caching_tier_params, xfetch_beta) == 96, "xfetch_beta");
-_Static_assert(offsetof(dlab_caching_tier_params, stale_while_revalidate) == 104, "stale_while_revalidate");
-_Static_assert(offsetof(dlab_caching_tier_params, levels) == 112, "levels");
-_Static_assert(offsetof(dlab_caching_tier_params, edges) == 120, "edges");
-_Static_assert(offsetof(dlab_caching_tier_params, shields) == 128, "shields");
-_Static_assert(offsetof(dlab_caching_tier_params, capacity) == 136, "capacity");
-_Static_assert(offsetof(dlab_caching_tier_params, shards) == 144, "shards");
-_Static_assert(offsetof(dlab_caching_tier_params, vnodes) == 152, "vnodes");
-_Static_assert(offsetof(dlab_caching_tier_params, replicas) == 160, "replicas");
-_Static_assert(offsetof(dlab_caching_tier_params, hot_keys) == 168, "hot_keys");
-_Static_assert(offsetof(dlab_caching_tier_params, change) == 176, "change");
-_Static_assert(offsetof(dlab_caching_tier_params, change_at) == 184, "change_at");
-_Static_assert(offsetof(dlab_caching_tier_params, purge_at) == 192, "purge_at");
-_Static_assert(offsetof(dlab_caching_tier_params, read_rate) == 200, "read_rate");
-_Static_assert(offsetof(dlab_caching_tier_params, write_rate) == 208, "write_rate");
-_Static_assert(offsetof(dlab_caching_tier_params, zipf) == 216, "zipf");
-_Static_assert(offsetof(dlab_caching_tier_params, absent_share) == 224, "absent_share");
-_Static_assert(offsetof(dlab_caching_tier_params, timeout) == 232, "timeout");
-_Static_assert(offsetof(dlab_caching_tier_params, keys) == 240, "keys");
-_Static_assert(offsetof(dlab_caching_tier_params, variants) == 248, "variants");
-_Static_assert(offsetof(dlab_caching_tier_params, clients) == 256, "clients");
-_Static_assert(offsetof(dlab_caching_tier_params, workers) == 264, "workers");
-_Static_assert(offsetof(dlab_caching_tier_params, queue) == 272, "queue");
-_Static_assert(offsetof(dlab_caching_tier_params, recompute) == 280, "recompute");
-_Static_assert(offsetof(dlab_caching_tier_params, revalidation) == 336, "revalidation");
-_Static_assert(offsetof(dlab_caching_tier_params, write_time) == 392, "write_time");
-_Static_assert(offsetof(dlab_caching_tier_params, delay) == 448, "delay");
-_Static_assert(offsetof(dlab_caching_tier_params, cache_service) == 504, "cache_service");
-_Static_assert(offsetof(dlab_caching_tier_params, restart) == 560, "restart");
-_Static_assert(offsetof(dlab_caching_tier_params, crash_rate) == 616, "crash_rate");
-_Static_assert(offsetof(dlab_caching_tier_params, duration) == 624, "duration");
-_Static_assert(offsetof(dlab_caching_tier_params, warmup) == 632, "warmup");
-_Static_assert(offsetof(dlab_caching_tier_params, interval) == 640, "interval");
-_Static_assert(offsetof(dlab_caching_tier_params, faults) == 648, "faults");
-_Static_assert(offsetof(dlab_caching_tier_params, bug) == 664, "bug");
 _Static_assert(sizeof(dlab_caching_tier_params) == 672, "dlab_caching_tier_params");
 typedef struct dlab_caching_tier_metrics {
     /* [0 .. 1] Share of the reads that a cache of any level answers without waiting for a fetch. */
@@ -491,35 +381,6 @@ typedef struct dlab_caching_tier_metrics {
      * a version reached it after a newer one. It includes the warm-up. */
     int64_t races;
 } dlab_caching_tier_metrics;
-_Static_assert(offsetof(dlab_caching_tier_metrics, hit_ratio) == 0, "hit_ratio");
-_Static_assert(offsetof(dlab_caching_tier_metrics, edge_hit_ratio) == 16, "edge_hit_ratio");
-_Static_assert(offsetof(dlab_caching_tier_metrics, shield_hit_ratio) == 32, "shield_hit_ratio");
-_Static_assert(offsetof(dlab_caching_tier_metrics, coalesced) == 48, "coalesced");
-_Static_assert(offsetof(dlab_caching_tier_metrics, success_ratio) == 64, "success_ratio");
-_Static_assert(offsetof(dlab_caching_tier_metrics, stale_fraction) == 80, "stale_fraction");
-_Static_assert(offsetof(dlab_caching_tier_metrics, herd_size) == 96, "herd_size");
-_Static_assert(offsetof(dlab_caching_tier_metrics, not_modified) == 112, "not_modified");
-_Static_assert(offsetof(dlab_caching_tier_metrics, lost_per_crash) == 128, "lost_per_crash");
-_Static_assert(offsetof(dlab_caching_tier_metrics, origin_rate) == 144, "origin_rate");
-_Static_assert(offsetof(dlab_caching_tier_metrics, origin_write_rate) == 152, "origin_write_rate");
-_Static_assert(offsetof(dlab_caching_tier_metrics, peak_origin_rate) == 160, "peak_origin_rate");
-_Static_assert(offsetof(dlab_caching_tier_metrics, utilisation) == 168, "utilisation");
-_Static_assert(offsetof(dlab_caching_tier_metrics, imbalance) == 176, "imbalance");
-_Static_assert(offsetof(dlab_caching_tier_metrics, peak_recomputes) == 184, "peak_recomputes");
-_Static_assert(offsetof(dlab_caching_tier_metrics, stale_keys) == 192, "stale_keys");
-_Static_assert(offsetof(dlab_caching_tier_metrics, stale_sets) == 200, "stale_sets");
-_Static_assert(offsetof(dlab_caching_tier_metrics, refused_fills) == 208, "refused_fills");
-_Static_assert(offsetof(dlab_caching_tier_metrics, lost_invalidations) == 216, "lost_invalidations");
-_Static_assert(offsetof(dlab_caching_tier_metrics, evictions) == 224, "evictions");
-_Static_assert(offsetof(dlab_caching_tier_metrics, lost) == 232, "lost");
-_Static_assert(offsetof(dlab_caching_tier_metrics, unsaved) == 240, "unsaved");
-_Static_assert(offsetof(dlab_caching_tier_metrics, crashes) == 248, "crashes");
-_Static_assert(offsetof(dlab_caching_tier_metrics, read_latency) == 256, "read_latency");
-_Static_assert(offsetof(dlab_caching_tier_metrics, write_latency) == 336, "write_latency");
-_Static_assert(offsetof(dlab_caching_tier_metrics, staleness) == 416, "staleness");
-_Static_assert(offsetof(dlab_caching_tier_metrics, violations) == 496, "violations");
-_Static_assert(offsetof(dlab_caching_tier_metrics, broken) == 504, "broken");
-_Static_assert(offsetof(dlab_caching_tier_metrics, races) == 512, "races");
 _Static_assert(sizeof(dlab_caching_tier_metrics) == 520, "dlab_caching_tier_metrics");
 typedef struct dlab_caching_tier_load_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -541,15 +402,6 @@ typedef struct dlab_caching_tier_load_row {
     /* [0 .. 9e+15] Writes that only a cache has at the end of the interval. */
     int64_t unsaved;
 } dlab_caching_tier_load_row;
-_Static_assert(offsetof(dlab_caching_tier_load_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_caching_tier_load_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_caching_tier_load_row, origin_rate) == 16, "origin_rate");
-_Static_assert(offsetof(dlab_caching_tier_load_row, origin_write_rate) == 24, "origin_write_rate");
-_Static_assert(offsetof(dlab_caching_tier_load_row, hit_ratio) == 32, "hit_ratio");
-_Static_assert(offsetof(dlab_caching_tier_load_row, success_ratio) == 48, "success_ratio");
-_Static_assert(offsetof(dlab_caching_tier_load_row, stale_fraction) == 64, "stale_fraction");
-_Static_assert(offsetof(dlab_caching_tier_load_row, peak_recomputes) == 80, "peak_recomputes");
-_Static_assert(offsetof(dlab_caching_tier_load_row, unsaved) == 88, "unsaved");
 _Static_assert(sizeof(dlab_caching_tier_load_row) == 96, "dlab_caching_tier_load_row");
 typedef struct dlab_caching_tier_cache_totals_row {
     /* [0 .. 9e+15] Number of the cache or shard, as in faults and traces. */
@@ -561,10 +413,6 @@ typedef struct dlab_caching_tier_cache_totals_row {
     /* [0 .. 1] Share of them that hit. */
     dlab_ratio hit_ratio;
 } dlab_caching_tier_cache_totals_row;
-_Static_assert(offsetof(dlab_caching_tier_cache_totals_row, node) == 0, "node");
-_Static_assert(offsetof(dlab_caching_tier_cache_totals_row, level) == 8, "level");
-_Static_assert(offsetof(dlab_caching_tier_cache_totals_row, offered) == 16, "offered");
-_Static_assert(offsetof(dlab_caching_tier_cache_totals_row, hit_ratio) == 24, "hit_ratio");
 _Static_assert(sizeof(dlab_caching_tier_cache_totals_row) == 40, "dlab_caching_tier_cache_totals_row");
 typedef struct dlab_caching_tier_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -583,13 +431,6 @@ typedef struct dlab_caching_tier_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_caching_tier_history_row;
-_Static_assert(offsetof(dlab_caching_tier_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_caching_tier_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_caching_tier_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_caching_tier_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_caching_tier_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_caching_tier_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_caching_tier_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_caching_tier_history_row) == 48, "dlab_caching_tier_history_row");
 typedef struct dlab_caching_tier_trace_row {
     /* [s] When (true time). */
@@ -609,14 +450,6 @@ typedef struct dlab_caching_tier_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_caching_tier_trace_row;
-_Static_assert(offsetof(dlab_caching_tier_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_caching_tier_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_caching_tier_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_caching_tier_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_caching_tier_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_caching_tier_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_caching_tier_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_caching_tier_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_caching_tier_trace_row) == 64, "dlab_caching_tier_trace_row");
 typedef struct dlab_caching_tier_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -655,21 +488,6 @@ typedef struct dlab_caching_tier_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_caching_tier_faults_cell;
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_caching_tier_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_caching_tier_faults_cell) == 168, "dlab_caching_tier_faults_cell");
 extern const dlab_model dlab_caching_tier;
 

@@ -96,23 +96,6 @@ typedef struct dlab_check_isolation_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_check_isolation_params;
-_Static_assert(offsetof(dlab_check_isolation_params, history) == 0, "history");
-_Static_assert(offsetof(dlab_check_isolation_params, generator) == 12, "generator");
-_Static_assert(offsetof(dlab_check_isolation_params, store) == 16, "store");
-_Static_assert(offsetof(dlab_check_isolation_params, transaction_count) == 24, "transaction_count");
-_Static_assert(offsetof(dlab_check_isolation_params, clients) == 32, "clients");
-_Static_assert(offsetof(dlab_check_isolation_params, keys) == 40, "keys");
-_Static_assert(offsetof(dlab_check_isolation_params, max_ops) == 48, "max_ops");
-_Static_assert(offsetof(dlab_check_isolation_params, read_fraction) == 56, "read_fraction");
-_Static_assert(offsetof(dlab_check_isolation_params, predicate_fraction) == 64, "predicate_fraction");
-_Static_assert(offsetof(dlab_check_isolation_params, fail_fraction) == 72, "fail_fraction");
-_Static_assert(offsetof(dlab_check_isolation_params, crash_fraction) == 80, "crash_fraction");
-_Static_assert(offsetof(dlab_check_isolation_params, planted) == 88, "planted");
-_Static_assert(offsetof(dlab_check_isolation_params, level) == 92, "level");
-_Static_assert(offsetof(dlab_check_isolation_params, realtime) == 96, "realtime");
-_Static_assert(offsetof(dlab_check_isolation_params, max_cycle) == 104, "max_cycle");
-_Static_assert(offsetof(dlab_check_isolation_params, search_steps) == 112, "search_steps");
-_Static_assert(offsetof(dlab_check_isolation_params, bug) == 120, "bug");
 _Static_assert(sizeof(dlab_check_isolation_params) == 128, "dlab_check_isolation_params");
 typedef struct dlab_check_isolation_metrics {
     /* [0 .. 1] Share of the histories that satisfy `level`. */
@@ -205,46 +188,6 @@ typedef struct dlab_check_isolation_metrics {
      * transactions. */
     dlab_ratio disagreements;
 } dlab_check_isolation_metrics;
-_Static_assert(offsetof(dlab_check_isolation_metrics, passed) == 0, "passed");
-_Static_assert(offsetof(dlab_check_isolation_metrics, undecided) == 16, "undecided");
-_Static_assert(offsetof(dlab_check_isolation_metrics, strongest) == 32, "strongest");
-_Static_assert(offsetof(dlab_check_isolation_metrics, anomalies) == 40, "anomalies");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g0) == 48, "g0");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g1c) == 56, "g1c");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g_single) == 64, "g_single");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g_nonadjacent) == 72, "g_nonadjacent");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g2_item) == 80, "g2_item");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g2) == 88, "g2");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g0_process) == 96, "g0_process");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g1c_process) == 104, "g1c_process");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g_single_process) == 112, "g_single_process");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g_nonadjacent_process) == 120, "g_nonadjacent_process");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g2_item_process) == 128, "g2_item_process");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g2_process) == 136, "g2_process");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g0_realtime) == 144, "g0_realtime");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g1c_realtime) == 152, "g1c_realtime");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g_single_realtime) == 160, "g_single_realtime");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g_nonadjacent_realtime) == 168, "g_nonadjacent_realtime");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g2_item_realtime) == 176, "g2_item_realtime");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g2_realtime) == 184, "g2_realtime");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g1a) == 192, "g1a");
-_Static_assert(offsetof(dlab_check_isolation_metrics, g1b) == 200, "g1b");
-_Static_assert(offsetof(dlab_check_isolation_metrics, lost_update) == 208, "lost_update");
-_Static_assert(offsetof(dlab_check_isolation_metrics, internal) == 216, "internal");
-_Static_assert(offsetof(dlab_check_isolation_metrics, non_repeatable_read) == 224, "non_repeatable_read");
-_Static_assert(offsetof(dlab_check_isolation_metrics, fractured_read) == 232, "fractured_read");
-_Static_assert(offsetof(dlab_check_isolation_metrics, dirty_update) == 240, "dirty_update");
-_Static_assert(offsetof(dlab_check_isolation_metrics, duplicate_elements) == 248, "duplicate_elements");
-_Static_assert(offsetof(dlab_check_isolation_metrics, incompatible_order) == 256, "incompatible_order");
-_Static_assert(offsetof(dlab_check_isolation_metrics, future_read) == 264, "future_read");
-_Static_assert(offsetof(dlab_check_isolation_metrics, cyclic_versions) == 272, "cyclic_versions");
-_Static_assert(offsetof(dlab_check_isolation_metrics, unwritten_value) == 280, "unwritten_value");
-_Static_assert(offsetof(dlab_check_isolation_metrics, cycle_length) == 288, "cycle_length");
-_Static_assert(offsetof(dlab_check_isolation_metrics, committed) == 296, "committed");
-_Static_assert(offsetof(dlab_check_isolation_metrics, dependencies) == 304, "dependencies");
-_Static_assert(offsetof(dlab_check_isolation_metrics, false_alarms) == 312, "false_alarms");
-_Static_assert(offsetof(dlab_check_isolation_metrics, missed) == 328, "missed");
-_Static_assert(offsetof(dlab_check_isolation_metrics, disagreements) == 344, "disagreements");
 _Static_assert(sizeof(dlab_check_isolation_metrics) == 360, "dlab_check_isolation_metrics");
 typedef struct dlab_check_isolation_history_row {
     /* [0 .. 1e+15] Number of the event: the start or end of a transaction. */
@@ -264,14 +207,6 @@ typedef struct dlab_check_isolation_history_row {
     /* [0 .. 1e+15] A value that was written or seen; 0: none. A list takes a row for each. */
     int64_t value;
 } dlab_check_isolation_history_row;
-_Static_assert(offsetof(dlab_check_isolation_history_row, event) == 0, "event");
-_Static_assert(offsetof(dlab_check_isolation_history_row, time) == 8, "time");
-_Static_assert(offsetof(dlab_check_isolation_history_row, process) == 16, "process");
-_Static_assert(offsetof(dlab_check_isolation_history_row, type) == 24, "type");
-_Static_assert(offsetof(dlab_check_isolation_history_row, step) == 32, "step");
-_Static_assert(offsetof(dlab_check_isolation_history_row, f) == 40, "f");
-_Static_assert(offsetof(dlab_check_isolation_history_row, key) == 48, "key");
-_Static_assert(offsetof(dlab_check_isolation_history_row, value) == 56, "value");
 _Static_assert(sizeof(dlab_check_isolation_history_row) == 64, "dlab_check_isolation_history_row");
 typedef struct dlab_check_isolation_levels_row {
     /* Isolation level. */
@@ -281,9 +216,6 @@ typedef struct dlab_check_isolation_levels_row {
     /* Anomaly that refutes it. */
     int32_t anomaly;
 } dlab_check_isolation_levels_row;
-_Static_assert(offsetof(dlab_check_isolation_levels_row, level) == 0, "level");
-_Static_assert(offsetof(dlab_check_isolation_levels_row, verdict) == 4, "verdict");
-_Static_assert(offsetof(dlab_check_isolation_levels_row, anomaly) == 8, "anomaly");
 _Static_assert(sizeof(dlab_check_isolation_levels_row) == 12, "dlab_check_isolation_levels_row");
 typedef struct dlab_check_isolation_cycles_row {
     /* Anomaly that the cycle shows. */
@@ -297,11 +229,6 @@ typedef struct dlab_check_isolation_cycles_row {
     /* [-1 .. inf] Key that it is about; -1: none. */
     int64_t key;
 } dlab_check_isolation_cycles_row;
-_Static_assert(offsetof(dlab_check_isolation_cycles_row, anomaly) == 0, "anomaly");
-_Static_assert(offsetof(dlab_check_isolation_cycles_row, earlier) == 8, "earlier");
-_Static_assert(offsetof(dlab_check_isolation_cycles_row, later) == 16, "later");
-_Static_assert(offsetof(dlab_check_isolation_cycles_row, kind) == 24, "kind");
-_Static_assert(offsetof(dlab_check_isolation_cycles_row, key) == 32, "key");
 _Static_assert(sizeof(dlab_check_isolation_cycles_row) == 40, "dlab_check_isolation_cycles_row");
 typedef struct dlab_check_isolation_history_cell {
     /* [0 .. 1e+15] Number of the event: the start or end of a transaction. */
@@ -321,14 +248,6 @@ typedef struct dlab_check_isolation_history_cell {
     /* [0 .. 1e+15] A value that was written or seen; 0: none. A list takes a row for each. */
     int64_t value;
 } dlab_check_isolation_history_cell;
-_Static_assert(offsetof(dlab_check_isolation_history_cell, event) == 0, "event");
-_Static_assert(offsetof(dlab_check_isolation_history_cell, time) == 8, "time");
-_Static_assert(offsetof(dlab_check_isolation_history_cell, process) == 16, "process");
-_Static_assert(offsetof(dlab_check_isolation_history_cell, type) == 24, "type");
-_Static_assert(offsetof(dlab_check_isolation_history_cell, step) == 32, "step");
-_Static_assert(offsetof(dlab_check_isolation_history_cell, f) == 40, "f");
-_Static_assert(offsetof(dlab_check_isolation_history_cell, key) == 48, "key");
-_Static_assert(offsetof(dlab_check_isolation_history_cell, value) == 56, "value");
 _Static_assert(sizeof(dlab_check_isolation_history_cell) == 64, "dlab_check_isolation_history_cell");
 extern const dlab_model dlab_check_isolation;
 
@@ -413,22 +332,6 @@ typedef struct dlab_check_linearizability_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_check_linearizability_params;
-_Static_assert(offsetof(dlab_check_linearizability_params, generator) == 0, "generator");
-_Static_assert(offsetof(dlab_check_linearizability_params, ops) == 8, "ops");
-_Static_assert(offsetof(dlab_check_linearizability_params, clients) == 16, "clients");
-_Static_assert(offsetof(dlab_check_linearizability_params, keys) == 24, "keys");
-_Static_assert(offsetof(dlab_check_linearizability_params, values) == 32, "values");
-_Static_assert(offsetof(dlab_check_linearizability_params, read_fraction) == 40, "read_fraction");
-_Static_assert(offsetof(dlab_check_linearizability_params, crash_fraction) == 48, "crash_fraction");
-_Static_assert(offsetof(dlab_check_linearizability_params, bug_rate) == 56, "bug_rate");
-_Static_assert(offsetof(dlab_check_linearizability_params, idle_ratio) == 64, "idle_ratio");
-_Static_assert(offsetof(dlab_check_linearizability_params, specification) == 72, "specification");
-_Static_assert(offsetof(dlab_check_linearizability_params, criterion) == 76, "criterion");
-_Static_assert(offsetof(dlab_check_linearizability_params, fail_semantics) == 80, "fail_semantics");
-_Static_assert(offsetof(dlab_check_linearizability_params, states_max) == 88, "states_max");
-_Static_assert(offsetof(dlab_check_linearizability_params, explain) == 96, "explain");
-_Static_assert(offsetof(dlab_check_linearizability_params, switched_off) == 100, "switched_off");
-_Static_assert(offsetof(dlab_check_linearizability_params, bug) == 104, "bug");
 _Static_assert(sizeof(dlab_check_linearizability_params) == 112, "dlab_check_linearizability_params");
 typedef struct dlab_check_linearizability_metrics {
     /* [0 .. 1] Share of decided histories that pass. */
@@ -460,19 +363,6 @@ typedef struct dlab_check_linearizability_metrics {
     /* [0 .. 1] The same share, under the name that it has in the models of stores. */
     dlab_ratio is_linearizable;
 } dlab_check_linearizability_metrics;
-_Static_assert(offsetof(dlab_check_linearizability_metrics, linearizable) == 0, "linearizable");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, undecided) == 16, "undecided");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, false_alarms) == 32, "false_alarms");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, missed) == 48, "missed");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, states) == 64, "states");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, dead_states) == 72, "dead_states");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, peak_memory) == 80, "peak_memory");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, open_ops) == 88, "open_ops");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, planted) == 96, "planted");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, window_ops) == 104, "window_ops");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, shrunk_ops) == 112, "shrunk_ops");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, misread) == 120, "misread");
-_Static_assert(offsetof(dlab_check_linearizability_metrics, is_linearizable) == 136, "is_linearizable");
 _Static_assert(sizeof(dlab_check_linearizability_metrics) == 152, "dlab_check_linearizability_metrics");
 typedef struct dlab_check_linearizability_history_row {
     /* [0 .. inf] Number of the operation, in the order of calls. */
@@ -498,17 +388,6 @@ typedef struct dlab_check_linearizability_history_row {
     /* Part in the shortest failing window. */
     int32_t role;
 } dlab_check_linearizability_history_row;
-_Static_assert(offsetof(dlab_check_linearizability_history_row, operation) == 0, "operation");
-_Static_assert(offsetof(dlab_check_linearizability_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_check_linearizability_history_row, function) == 16, "function");
-_Static_assert(offsetof(dlab_check_linearizability_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_check_linearizability_history_row, argument) == 32, "argument");
-_Static_assert(offsetof(dlab_check_linearizability_history_row, result) == 40, "result");
-_Static_assert(offsetof(dlab_check_linearizability_history_row, call) == 48, "call");
-_Static_assert(offsetof(dlab_check_linearizability_history_row, answer) == 56, "answer");
-_Static_assert(offsetof(dlab_check_linearizability_history_row, outcome) == 64, "outcome");
-_Static_assert(offsetof(dlab_check_linearizability_history_row, place) == 72, "place");
-_Static_assert(offsetof(dlab_check_linearizability_history_row, role) == 80, "role");
 _Static_assert(sizeof(dlab_check_linearizability_history_row) == 88, "dlab_check_linearizability_history_row");
 extern const dlab_model dlab_check_linearizability;
 
@@ -576,23 +455,6 @@ typedef struct dlab_check_session_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_check_session_params;
-_Static_assert(offsetof(dlab_check_session_params, history) == 0, "history");
-_Static_assert(offsetof(dlab_check_session_params, sites) == 16, "sites");
-_Static_assert(offsetof(dlab_check_session_params, clients) == 24, "clients");
-_Static_assert(offsetof(dlab_check_session_params, keys) == 32, "keys");
-_Static_assert(offsetof(dlab_check_session_params, ops) == 40, "ops");
-_Static_assert(offsetof(dlab_check_session_params, read_fraction) == 48, "read_fraction");
-_Static_assert(offsetof(dlab_check_session_params, crash_fraction) == 56, "crash_fraction");
-_Static_assert(offsetof(dlab_check_session_params, loss) == 64, "loss");
-_Static_assert(offsetof(dlab_check_session_params, think_time) == 72, "think_time");
-_Static_assert(offsetof(dlab_check_session_params, delay) == 128, "delay");
-_Static_assert(offsetof(dlab_check_session_params, routing) == 184, "routing");
-_Static_assert(offsetof(dlab_check_session_params, delivery) == 188, "delivery");
-_Static_assert(offsetof(dlab_check_session_params, guarantees) == 192, "guarantees");
-_Static_assert(offsetof(dlab_check_session_params, version_order) == 196, "version_order");
-_Static_assert(offsetof(dlab_check_session_params, staleness_bound) == 200, "staleness_bound");
-_Static_assert(offsetof(dlab_check_session_params, versions_bound) == 208, "versions_bound");
-_Static_assert(offsetof(dlab_check_session_params, bug) == 216, "bug");
 _Static_assert(sizeof(dlab_check_session_params) == 224, "dlab_check_session_params");
 typedef struct dlab_check_session_metrics {
     /* [0 .. 1] Share of the operations concerned that break the guarantee that a session's reads show its
@@ -641,23 +503,6 @@ typedef struct dlab_check_session_metrics {
     /* [0 .. 1] Share of reads that kept causality in the made-up store and fail the check. */
     dlab_ratio false_alarms;
 } dlab_check_session_metrics;
-_Static_assert(offsetof(dlab_check_session_metrics, read_your_writes) == 0, "read_your_writes");
-_Static_assert(offsetof(dlab_check_session_metrics, monotonic_reads) == 16, "monotonic_reads");
-_Static_assert(offsetof(dlab_check_session_metrics, monotonic_writes) == 32, "monotonic_writes");
-_Static_assert(offsetof(dlab_check_session_metrics, writes_follow_reads) == 48, "writes_follow_reads");
-_Static_assert(offsetof(dlab_check_session_metrics, pram) == 64, "pram");
-_Static_assert(offsetof(dlab_check_session_metrics, causal) == 80, "causal");
-_Static_assert(offsetof(dlab_check_session_metrics, causal_convergence) == 96, "causal_convergence");
-_Static_assert(offsetof(dlab_check_session_metrics, causal_memory) == 112, "causal_memory");
-_Static_assert(offsetof(dlab_check_session_metrics, bounded_staleness) == 128, "bounded_staleness");
-_Static_assert(offsetof(dlab_check_session_metrics, convergence) == 144, "convergence");
-_Static_assert(offsetof(dlab_check_session_metrics, violations) == 160, "violations");
-_Static_assert(offsetof(dlab_check_session_metrics, strongest) == 168, "strongest");
-_Static_assert(offsetof(dlab_check_session_metrics, stale_fraction) == 176, "stale_fraction");
-_Static_assert(offsetof(dlab_check_session_metrics, staleness) == 192, "staleness");
-_Static_assert(offsetof(dlab_check_session_metrics, versions_behind) == 272, "versions_behind");
-_Static_assert(offsetof(dlab_check_session_metrics, missed) == 352, "missed");
-_Static_assert(offsetof(dlab_check_session_metrics, false_alarms) == 368, "false_alarms");
 _Static_assert(sizeof(dlab_check_session_metrics) == 384, "dlab_check_session_metrics");
 typedef struct dlab_check_session_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -676,13 +521,6 @@ typedef struct dlab_check_session_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_check_session_history_row;
-_Static_assert(offsetof(dlab_check_session_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_check_session_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_check_session_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_check_session_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_check_session_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_check_session_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_check_session_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_check_session_history_row) == 48, "dlab_check_session_history_row");
 typedef struct dlab_check_session_judged_row {
     /* [0 .. inf] Number of the operation, in the order of calls. */
@@ -706,16 +544,6 @@ typedef struct dlab_check_session_judged_row {
     /* Guarantees of whose first violation it is a part. */
     uint32_t witness;
 } dlab_check_session_judged_row;
-_Static_assert(offsetof(dlab_check_session_judged_row, operation) == 0, "operation");
-_Static_assert(offsetof(dlab_check_session_judged_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_check_session_judged_row, function) == 16, "function");
-_Static_assert(offsetof(dlab_check_session_judged_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_check_session_judged_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_check_session_judged_row, time) == 40, "time");
-_Static_assert(offsetof(dlab_check_session_judged_row, staleness) == 48, "staleness");
-_Static_assert(offsetof(dlab_check_session_judged_row, versions_behind) == 56, "versions_behind");
-_Static_assert(offsetof(dlab_check_session_judged_row, broken) == 64, "broken");
-_Static_assert(offsetof(dlab_check_session_judged_row, witness) == 68, "witness");
 _Static_assert(sizeof(dlab_check_session_judged_row) == 72, "dlab_check_session_judged_row");
 typedef struct dlab_check_session_history_cell {
     /* [s, 0 .. 1e+09] Time of the event. */
@@ -733,13 +561,6 @@ typedef struct dlab_check_session_history_cell {
     /* [0 .. 1e+15, -1: off] Value that a cas replaces. */
     int64_t expected;
 } dlab_check_session_history_cell;
-_Static_assert(offsetof(dlab_check_session_history_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_check_session_history_cell, process) == 8, "process");
-_Static_assert(offsetof(dlab_check_session_history_cell, type) == 16, "type");
-_Static_assert(offsetof(dlab_check_session_history_cell, f) == 20, "f");
-_Static_assert(offsetof(dlab_check_session_history_cell, key) == 24, "key");
-_Static_assert(offsetof(dlab_check_session_history_cell, value) == 32, "value");
-_Static_assert(offsetof(dlab_check_session_history_cell, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_check_session_history_cell) == 48, "dlab_check_session_history_cell");
 extern const dlab_model dlab_check_session;
 

@@ -101,34 +101,6 @@ typedef struct dlab_clocks_id_generator_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_clocks_id_generator_params;
-_Static_assert(offsetof(dlab_clocks_id_generator_params, scheme) == 0, "scheme");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, ids) == 8, "ids");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, arrival_rate) == 16, "arrival_rate");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, generators) == 24, "generators");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, worker_ids) == 32, "worker_ids");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, worker_bits) == 40, "worker_bits");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, sequence_bits) == 48, "sequence_bits");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, tick) == 56, "tick");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, when_exhausted) == 64, "when_exhausted");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, sequence_cache) == 72, "sequence_cache");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, rtt) == 80, "rtt");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, id_bits) == 88, "id_bits");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, drift) == 96, "drift");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, skew) == 104, "skew");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, clock_spread) == 112, "clock_spread");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, sync_interval) == 120, "sync_interval");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, clock_error) == 128, "clock_error");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, rollback) == 136, "rollback");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, rows) == 144, "rows");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, page_fanout) == 152, "page_fanout");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, cache_pages) == 160, "cache_pages");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, fill_factor) == 168, "fill_factor");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, flush_inserts) == 176, "flush_inserts");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, lifetime_ids) == 184, "lifetime_ids");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, risk) == 192, "risk");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, faults) == 200, "faults");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, interval) == 216, "interval");
-_Static_assert(offsetof(dlab_clocks_id_generator_params, bug) == 224, "bug");
 _Static_assert(sizeof(dlab_clocks_id_generator_params) == 232, "dlab_clocks_id_generator_params");
 typedef struct dlab_clocks_id_generator_metrics {
     /* [0 .. 9e+15] Ids that equal an earlier one. */
@@ -170,23 +142,6 @@ typedef struct dlab_clocks_id_generator_metrics {
      * used up (snowflake). */
     int64_t exhausted;
 } dlab_clocks_id_generator_metrics;
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, duplicates) == 0, "duplicates");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, collision) == 8, "collision");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, first_duplicate) == 24, "first_duplicate");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, inversions) == 40, "inversions");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, lookback) == 56, "lookback");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, latency) == 136, "latency");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, delayed) == 216, "delayed");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, tick_overflow) == 232, "tick_overflow");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, throughput) == 248, "throughput");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, pages_dirtied) == 264, "pages_dirtied");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, pages_read) == 280, "pages_read");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, page_splits) == 296, "page_splits");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, page_fill) == 312, "page_fill");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, lifetime_collision) == 328, "lifetime_collision");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, ids_at_risk) == 336, "ids_at_risk");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, time_left) == 344, "time_left");
-_Static_assert(offsetof(dlab_clocks_id_generator_metrics, exhausted) == 352, "exhausted");
 _Static_assert(sizeof(dlab_clocks_id_generator_metrics) == 360, "dlab_clocks_id_generator_metrics");
 typedef struct dlab_clocks_id_generator_ids_row {
     /* [s, 0 .. inf] When the id was issued. */
@@ -200,11 +155,6 @@ typedef struct dlab_clocks_id_generator_ids_row {
     /* [0 .. inf] Number of the leaf page that it was inserted into. */
     int64_t page;
 } dlab_clocks_id_generator_ids_row;
-_Static_assert(offsetof(dlab_clocks_id_generator_ids_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_id_generator_ids_row, generator) == 8, "generator");
-_Static_assert(offsetof(dlab_clocks_id_generator_ids_row, id) == 16, "id");
-_Static_assert(offsetof(dlab_clocks_id_generator_ids_row, rank) == 56, "rank");
-_Static_assert(offsetof(dlab_clocks_id_generator_ids_row, page) == 64, "page");
 _Static_assert(sizeof(dlab_clocks_id_generator_ids_row) == 72, "dlab_clocks_id_generator_ids_row");
 typedef struct dlab_clocks_id_generator_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -218,11 +168,6 @@ typedef struct dlab_clocks_id_generator_series_row {
     /* [0 .. 9e+15] Number of generators that the fault plan leaves running at its end. */
     int64_t nodes_up;
 } dlab_clocks_id_generator_series_row;
-_Static_assert(offsetof(dlab_clocks_id_generator_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_id_generator_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_clocks_id_generator_series_row, inversions) == 24, "inversions");
-_Static_assert(offsetof(dlab_clocks_id_generator_series_row, duplicates) == 40, "duplicates");
-_Static_assert(offsetof(dlab_clocks_id_generator_series_row, nodes_up) == 48, "nodes_up");
 _Static_assert(sizeof(dlab_clocks_id_generator_series_row) == 56, "dlab_clocks_id_generator_series_row");
 typedef struct dlab_clocks_id_generator_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -261,21 +206,6 @@ typedef struct dlab_clocks_id_generator_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_clocks_id_generator_faults_cell;
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_clocks_id_generator_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_clocks_id_generator_faults_cell) == 168, "dlab_clocks_id_generator_faults_cell");
 extern const dlab_model dlab_clocks_id_generator;
 
@@ -357,27 +287,6 @@ typedef struct dlab_clocks_logical_params {
      * examines. None: it is not measured. */
     int64_t stamp_gap;
 } dlab_clocks_logical_params;
-_Static_assert(offsetof(dlab_clocks_logical_params, processes) == 0, "processes");
-_Static_assert(offsetof(dlab_clocks_logical_params, events) == 8, "events");
-_Static_assert(offsetof(dlab_clocks_logical_params, send_fraction) == 16, "send_fraction");
-_Static_assert(offsetof(dlab_clocks_logical_params, peers) == 24, "peers");
-_Static_assert(offsetof(dlab_clocks_logical_params, event_rate) == 32, "event_rate");
-_Static_assert(offsetof(dlab_clocks_logical_params, delay) == 40, "delay");
-_Static_assert(offsetof(dlab_clocks_logical_params, receive) == 96, "receive");
-_Static_assert(offsetof(dlab_clocks_logical_params, skew) == 104, "skew");
-_Static_assert(offsetof(dlab_clocks_logical_params, drift) == 112, "drift");
-_Static_assert(offsetof(dlab_clocks_logical_params, jump) == 120, "jump");
-_Static_assert(offsetof(dlab_clocks_logical_params, tick) == 128, "tick");
-_Static_assert(offsetof(dlab_clocks_logical_params, max_offset) == 136, "max_offset");
-_Static_assert(offsetof(dlab_clocks_logical_params, scheme) == 144, "scheme");
-_Static_assert(offsetof(dlab_clocks_logical_params, vector) == 148, "vector");
-_Static_assert(offsetof(dlab_clocks_logical_params, vector_entries) == 152, "vector_entries");
-_Static_assert(offsetof(dlab_clocks_logical_params, clients) == 160, "clients");
-_Static_assert(offsetof(dlab_clocks_logical_params, siblings_policy) == 168, "siblings_policy");
-_Static_assert(offsetof(dlab_clocks_logical_params, faults) == 176, "faults");
-_Static_assert(offsetof(dlab_clocks_logical_params, interval) == 192, "interval");
-_Static_assert(offsetof(dlab_clocks_logical_params, bug) == 200, "bug");
-_Static_assert(offsetof(dlab_clocks_logical_params, stamp_gap) == 208, "stamp_gap");
 _Static_assert(sizeof(dlab_clocks_logical_params) == 216, "dlab_clocks_logical_params");
 typedef struct dlab_clocks_logical_metrics {
     /* [0 .. 1] Share of the pairs of events put in order by their timestamps that are concurrent. */
@@ -421,25 +330,6 @@ typedef struct dlab_clocks_logical_metrics {
      * happened before the other. */
     dlab_ratio causal_at_gap;
 } dlab_clocks_logical_metrics;
-_Static_assert(offsetof(dlab_clocks_logical_metrics, false_order) == 0, "false_order");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, missed_concurrency) == 16, "missed_concurrency");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, false_concurrency) == 32, "false_concurrency");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, reversed) == 48, "reversed");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, concurrent) == 64, "concurrent");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, broken_snapshots) == 80, "broken_snapshots");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, bytes_per_message) == 96, "bytes_per_message");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, messages) == 112, "messages");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, hlc_lead) == 120, "hlc_lead");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, hlc_counter) == 200, "hlc_counter");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, clock_difference_max) == 280, "clock_difference_max");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, refused) == 288, "refused");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, siblings) == 304, "siblings");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, false_siblings) == 384, "false_siblings");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, lost_writes) == 400, "lost_writes");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, context_bytes) == 416, "context_bytes");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, violations) == 432, "violations");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, broken) == 440, "broken");
-_Static_assert(offsetof(dlab_clocks_logical_metrics, causal_at_gap) == 448, "causal_at_gap");
 _Static_assert(sizeof(dlab_clocks_logical_metrics) == 464, "dlab_clocks_logical_metrics");
 typedef struct dlab_clocks_logical_trace_row {
     /* [s] When (true time). */
@@ -459,14 +349,6 @@ typedef struct dlab_clocks_logical_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_clocks_logical_trace_row;
-_Static_assert(offsetof(dlab_clocks_logical_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_logical_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_clocks_logical_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_clocks_logical_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_clocks_logical_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_clocks_logical_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_clocks_logical_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_clocks_logical_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_clocks_logical_trace_row) == 64, "dlab_clocks_logical_trace_row");
 typedef struct dlab_clocks_logical_events_row {
     /* [s, 0 .. inf] When (true time). */
@@ -486,14 +368,6 @@ typedef struct dlab_clocks_logical_events_row {
     /* [0 .. inf] Number of events that happened before it. */
     int64_t causes;
 } dlab_clocks_logical_events_row;
-_Static_assert(offsetof(dlab_clocks_logical_events_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_logical_events_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_clocks_logical_events_row, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_clocks_logical_events_row, lamport) == 24, "lamport");
-_Static_assert(offsetof(dlab_clocks_logical_events_row, wall) == 32, "wall");
-_Static_assert(offsetof(dlab_clocks_logical_events_row, hlc) == 40, "hlc");
-_Static_assert(offsetof(dlab_clocks_logical_events_row, hlc_counter) == 48, "hlc_counter");
-_Static_assert(offsetof(dlab_clocks_logical_events_row, causes) == 56, "causes");
 _Static_assert(sizeof(dlab_clocks_logical_events_row) == 64, "dlab_clocks_logical_events_row");
 typedef struct dlab_clocks_logical_processes_row {
     /* [0 .. inf] Number of the process. */
@@ -505,10 +379,6 @@ typedef struct dlab_clocks_logical_processes_row {
     /* [0 .. inf] Number of its messages that others refused. */
     double refused;
 } dlab_clocks_logical_processes_row;
-_Static_assert(offsetof(dlab_clocks_logical_processes_row, process) == 0, "process");
-_Static_assert(offsetof(dlab_clocks_logical_processes_row, clock_offset) == 8, "clock_offset");
-_Static_assert(offsetof(dlab_clocks_logical_processes_row, hlc_lead) == 16, "hlc_lead");
-_Static_assert(offsetof(dlab_clocks_logical_processes_row, refused) == 24, "refused");
 _Static_assert(sizeof(dlab_clocks_logical_processes_row) == 32, "dlab_clocks_logical_processes_row");
 typedef struct dlab_clocks_logical_gets_row {
     /* [s, 0 .. inf] When. */
@@ -522,11 +392,6 @@ typedef struct dlab_clocks_logical_gets_row {
     /* [0 .. inf] How many of them another one had replaced. */
     int64_t false_siblings;
 } dlab_clocks_logical_gets_row;
-_Static_assert(offsetof(dlab_clocks_logical_gets_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_logical_gets_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_clocks_logical_gets_row, client) == 16, "client");
-_Static_assert(offsetof(dlab_clocks_logical_gets_row, siblings) == 24, "siblings");
-_Static_assert(offsetof(dlab_clocks_logical_gets_row, false_siblings) == 32, "false_siblings");
 _Static_assert(sizeof(dlab_clocks_logical_gets_row) == 40, "dlab_clocks_logical_gets_row");
 typedef struct dlab_clocks_logical_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -540,11 +405,6 @@ typedef struct dlab_clocks_logical_series_row {
     /* [0 .. 9e+15] Number of processes that the fault plan leaves running at its end. */
     int64_t nodes_up;
 } dlab_clocks_logical_series_row;
-_Static_assert(offsetof(dlab_clocks_logical_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_logical_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_clocks_logical_series_row, hlc_lead) == 24, "hlc_lead");
-_Static_assert(offsetof(dlab_clocks_logical_series_row, queue_length) == 104, "queue_length");
-_Static_assert(offsetof(dlab_clocks_logical_series_row, nodes_up) == 112, "nodes_up");
 _Static_assert(sizeof(dlab_clocks_logical_series_row) == 120, "dlab_clocks_logical_series_row");
 typedef struct dlab_clocks_logical_vectors_row {
     /* [0 .. inf] Row of the event in the table of events, from 0. */
@@ -554,9 +414,6 @@ typedef struct dlab_clocks_logical_vectors_row {
     /* [0 .. inf] Number of its events that the vector covers. */
     int64_t count;
 } dlab_clocks_logical_vectors_row;
-_Static_assert(offsetof(dlab_clocks_logical_vectors_row, event) == 0, "event");
-_Static_assert(offsetof(dlab_clocks_logical_vectors_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_clocks_logical_vectors_row, count) == 16, "count");
 _Static_assert(sizeof(dlab_clocks_logical_vectors_row) == 24, "dlab_clocks_logical_vectors_row");
 typedef struct dlab_clocks_logical_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -595,21 +452,6 @@ typedef struct dlab_clocks_logical_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_clocks_logical_faults_cell;
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_clocks_logical_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_clocks_logical_faults_cell) == 168, "dlab_clocks_logical_faults_cell");
 extern const dlab_model dlab_clocks_logical;
 
@@ -706,35 +548,6 @@ typedef struct dlab_clocks_physical_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_clocks_physical_params;
-_Static_assert(offsetof(dlab_clocks_physical_params, nodes) == 0, "nodes");
-_Static_assert(offsetof(dlab_clocks_physical_params, drift) == 8, "drift");
-_Static_assert(offsetof(dlab_clocks_physical_params, skew) == 16, "skew");
-_Static_assert(offsetof(dlab_clocks_physical_params, clock_spread) == 24, "clock_spread");
-_Static_assert(offsetof(dlab_clocks_physical_params, sync_interval) == 32, "sync_interval");
-_Static_assert(offsetof(dlab_clocks_physical_params, clock_error) == 40, "clock_error");
-_Static_assert(offsetof(dlab_clocks_physical_params, sync) == 48, "sync");
-_Static_assert(offsetof(dlab_clocks_physical_params, rtt) == 56, "rtt");
-_Static_assert(offsetof(dlab_clocks_physical_params, path_asymmetry) == 64, "path_asymmetry");
-_Static_assert(offsetof(dlab_clocks_physical_params, queueing) == 72, "queueing");
-_Static_assert(offsetof(dlab_clocks_physical_params, service) == 128, "service");
-_Static_assert(offsetof(dlab_clocks_physical_params, loss) == 184, "loss");
-_Static_assert(offsetof(dlab_clocks_physical_params, samples) == 192, "samples");
-_Static_assert(offsetof(dlab_clocks_physical_params, filter) == 200, "filter");
-_Static_assert(offsetof(dlab_clocks_physical_params, rate_correction) == 208, "rate_correction");
-_Static_assert(offsetof(dlab_clocks_physical_params, jump_rate) == 216, "jump_rate");
-_Static_assert(offsetof(dlab_clocks_physical_params, jump) == 224, "jump");
-_Static_assert(offsetof(dlab_clocks_physical_params, leap) == 232, "leap");
-_Static_assert(offsetof(dlab_clocks_physical_params, leap_time) == 240, "leap_time");
-_Static_assert(offsetof(dlab_clocks_physical_params, leap_smear) == 248, "leap_smear");
-_Static_assert(offsetof(dlab_clocks_physical_params, write_gap) == 256, "write_gap");
-_Static_assert(offsetof(dlab_clocks_physical_params, replication) == 312, "replication");
-_Static_assert(offsetof(dlab_clocks_physical_params, commit_wait) == 368, "commit_wait");
-_Static_assert(offsetof(dlab_clocks_physical_params, wait_factor) == 376, "wait_factor");
-_Static_assert(offsetof(dlab_clocks_physical_params, duration) == 384, "duration");
-_Static_assert(offsetof(dlab_clocks_physical_params, warmup) == 392, "warmup");
-_Static_assert(offsetof(dlab_clocks_physical_params, sample_interval) == 400, "sample_interval");
-_Static_assert(offsetof(dlab_clocks_physical_params, faults) == 408, "faults");
-_Static_assert(offsetof(dlab_clocks_physical_params, bug) == 420, "bug");
 _Static_assert(sizeof(dlab_clocks_physical_params) == 424, "dlab_clocks_physical_params");
 typedef struct dlab_clocks_physical_metrics {
     /* [s, 0 .. inf] Distance of a clock from true time. */
@@ -764,19 +577,6 @@ typedef struct dlab_clocks_physical_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_clocks_physical_metrics;
-_Static_assert(offsetof(dlab_clocks_physical_metrics, offset) == 0, "offset");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, error_bound) == 80, "error_bound");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, out_of_bound) == 160, "out_of_bound");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, clock_difference) == 176, "clock_difference");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, sync_error) == 256, "sync_error");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, correction) == 336, "correction");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, round_trip) == 416, "round_trip");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, inversions) == 496, "inversions");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, lost_updates) == 512, "lost_updates");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, latency) == 528, "latency");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, throughput) == 608, "throughput");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, violations) == 624, "violations");
-_Static_assert(offsetof(dlab_clocks_physical_metrics, broken) == 632, "broken");
 _Static_assert(sizeof(dlab_clocks_physical_metrics) == 640, "dlab_clocks_physical_metrics");
 typedef struct dlab_clocks_physical_clocks_row {
     /* [s, 0 .. inf] True time. */
@@ -788,10 +588,6 @@ typedef struct dlab_clocks_physical_clocks_row {
     /* [s, 0 .. inf] Largest error that the node claims. */
     double error_bound;
 } dlab_clocks_physical_clocks_row;
-_Static_assert(offsetof(dlab_clocks_physical_clocks_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_physical_clocks_row, node) == 8, "node");
-_Static_assert(offsetof(dlab_clocks_physical_clocks_row, offset) == 16, "offset");
-_Static_assert(offsetof(dlab_clocks_physical_clocks_row, error_bound) == 24, "error_bound");
 _Static_assert(sizeof(dlab_clocks_physical_clocks_row) == 32, "dlab_clocks_physical_clocks_row");
 typedef struct dlab_clocks_physical_syncs_row {
     /* [s, 0 .. inf] True time at its end. */
@@ -807,12 +603,6 @@ typedef struct dlab_clocks_physical_syncs_row {
     /* [s, 0 .. inf] Largest error that the node then claims. */
     double error_bound;
 } dlab_clocks_physical_syncs_row;
-_Static_assert(offsetof(dlab_clocks_physical_syncs_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_physical_syncs_row, node) == 8, "node");
-_Static_assert(offsetof(dlab_clocks_physical_syncs_row, correction) == 16, "correction");
-_Static_assert(offsetof(dlab_clocks_physical_syncs_row, round_trip) == 24, "round_trip");
-_Static_assert(offsetof(dlab_clocks_physical_syncs_row, offset) == 32, "offset");
-_Static_assert(offsetof(dlab_clocks_physical_syncs_row, error_bound) == 40, "error_bound");
 _Static_assert(sizeof(dlab_clocks_physical_syncs_row) == 48, "dlab_clocks_physical_syncs_row");
 typedef struct dlab_clocks_physical_writes_row {
     /* [s, 0 .. inf] True time at its beginning. */
@@ -826,11 +616,6 @@ typedef struct dlab_clocks_physical_writes_row {
     /* Whether an earlier write has a higher timestamp. */
     bool lost;
 } dlab_clocks_physical_writes_row;
-_Static_assert(offsetof(dlab_clocks_physical_writes_row, start) == 0, "start");
-_Static_assert(offsetof(dlab_clocks_physical_writes_row, end) == 8, "end");
-_Static_assert(offsetof(dlab_clocks_physical_writes_row, node) == 16, "node");
-_Static_assert(offsetof(dlab_clocks_physical_writes_row, timestamp) == 24, "timestamp");
-_Static_assert(offsetof(dlab_clocks_physical_writes_row, lost) == 32, "lost");
 _Static_assert(sizeof(dlab_clocks_physical_writes_row) == 40, "dlab_clocks_physical_writes_row");
 typedef struct dlab_clocks_physical_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -849,13 +634,6 @@ typedef struct dlab_clocks_physical_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_clocks_physical_history_row;
-_Static_assert(offsetof(dlab_clocks_physical_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_physical_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_clocks_physical_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_clocks_physical_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_clocks_physical_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_clocks_physical_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_clocks_physical_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_clocks_physical_history_row) == 48, "dlab_clocks_physical_history_row");
 typedef struct dlab_clocks_physical_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -894,21 +672,6 @@ typedef struct dlab_clocks_physical_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_clocks_physical_faults_cell;
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_clocks_physical_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_clocks_physical_faults_cell) == 168, "dlab_clocks_physical_faults_cell");
 extern const dlab_model dlab_clocks_physical;
 

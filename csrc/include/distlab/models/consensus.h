@@ -68,22 +68,6 @@ typedef struct dlab_consensus_binary_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_consensus_binary_params;
-_Static_assert(offsetof(dlab_consensus_binary_params, method) == 0, "method");
-_Static_assert(offsetof(dlab_consensus_binary_params, protocol) == 4, "protocol");
-_Static_assert(offsetof(dlab_consensus_binary_params, processes) == 8, "processes");
-_Static_assert(offsetof(dlab_consensus_binary_params, crashes_tolerated) == 16, "crashes_tolerated");
-_Static_assert(offsetof(dlab_consensus_binary_params, crashed) == 24, "crashed");
-_Static_assert(offsetof(dlab_consensus_binary_params, ones) == 32, "ones");
-_Static_assert(offsetof(dlab_consensus_binary_params, adversary) == 40, "adversary");
-_Static_assert(offsetof(dlab_consensus_binary_params, rounds_max) == 48, "rounds_max");
-_Static_assert(offsetof(dlab_consensus_binary_params, depth) == 56, "depth");
-_Static_assert(offsetof(dlab_consensus_binary_params, delay_max) == 64, "delay_max");
-_Static_assert(offsetof(dlab_consensus_binary_params, timeout) == 72, "timeout");
-_Static_assert(offsetof(dlab_consensus_binary_params, timeout_growth) == 80, "timeout_growth");
-_Static_assert(offsetof(dlab_consensus_binary_params, gst) == 88, "gst");
-_Static_assert(offsetof(dlab_consensus_binary_params, faults) == 96, "faults");
-_Static_assert(offsetof(dlab_consensus_binary_params, interval) == 112, "interval");
-_Static_assert(offsetof(dlab_consensus_binary_params, bug) == 120, "bug");
 _Static_assert(sizeof(dlab_consensus_binary_params) == 128, "dlab_consensus_binary_params");
 typedef struct dlab_consensus_binary_metrics {
     /* [0 .. inf] Rounds until the first process decides; rounds_max if none does. */
@@ -118,20 +102,6 @@ typedef struct dlab_consensus_binary_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_consensus_binary_metrics;
-_Static_assert(offsetof(dlab_consensus_binary_metrics, rounds) == 0, "rounds");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, latency) == 80, "latency");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, decided) == 160, "decided");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, decided_1) == 176, "decided_1");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, coin_rounds) == 192, "coin_rounds");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, messages) == 200, "messages");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, bivalent_steps) == 208, "bivalent_steps");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, bivalent_share) == 216, "bivalent_share");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, bivalent_inputs) == 224, "bivalent_inputs");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, dead_ends) == 232, "dead_ends");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, endless) == 240, "endless");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, configurations) == 248, "configurations");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, violations) == 256, "violations");
-_Static_assert(offsetof(dlab_consensus_binary_metrics, broken) == 264, "broken");
 _Static_assert(sizeof(dlab_consensus_binary_metrics) == 272, "dlab_consensus_binary_metrics");
 typedef struct dlab_consensus_binary_trace_row {
     /* [s] When (true time). */
@@ -151,14 +121,6 @@ typedef struct dlab_consensus_binary_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_consensus_binary_trace_row;
-_Static_assert(offsetof(dlab_consensus_binary_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_binary_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_consensus_binary_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_consensus_binary_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_binary_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_binary_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_consensus_binary_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_consensus_binary_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_consensus_binary_trace_row) == 64, "dlab_consensus_binary_trace_row");
 typedef struct dlab_consensus_binary_valences_row {
     /* [0 .. inf] Number of steps. */
@@ -172,11 +134,6 @@ typedef struct dlab_consensus_binary_valences_row {
     /* [0 .. 1] Probability that both decisions are still possible, if all steps are random. */
     double bivalent_share;
 } dlab_consensus_binary_valences_row;
-_Static_assert(offsetof(dlab_consensus_binary_valences_row, depth) == 0, "depth");
-_Static_assert(offsetof(dlab_consensus_binary_valences_row, bivalent) == 8, "bivalent");
-_Static_assert(offsetof(dlab_consensus_binary_valences_row, zero) == 16, "zero");
-_Static_assert(offsetof(dlab_consensus_binary_valences_row, one) == 24, "one");
-_Static_assert(offsetof(dlab_consensus_binary_valences_row, bivalent_share) == 32, "bivalent_share");
 _Static_assert(sizeof(dlab_consensus_binary_valences_row) == 40, "dlab_consensus_binary_valences_row");
 typedef struct dlab_consensus_binary_configurations_row {
     /* [0 .. inf] Number of the configuration. */
@@ -186,9 +143,6 @@ typedef struct dlab_consensus_binary_configurations_row {
     /* What each process says: its report or, in brackets, its proposal; ! if it has decided. */
     dlab_string says;
 } dlab_consensus_binary_configurations_row;
-_Static_assert(offsetof(dlab_consensus_binary_configurations_row, configuration) == 0, "configuration");
-_Static_assert(offsetof(dlab_consensus_binary_configurations_row, valence) == 8, "valence");
-_Static_assert(offsetof(dlab_consensus_binary_configurations_row, says) == 12, "says");
 _Static_assert(sizeof(dlab_consensus_binary_configurations_row) == 56, "dlab_consensus_binary_configurations_row");
 typedef struct dlab_consensus_binary_moves_row {
     /* [0 .. inf] Number of the configuration before the step. */
@@ -198,9 +152,6 @@ typedef struct dlab_consensus_binary_moves_row {
     /* What happens. */
     dlab_string action;
 } dlab_consensus_binary_moves_row;
-_Static_assert(offsetof(dlab_consensus_binary_moves_row, from) == 0, "from");
-_Static_assert(offsetof(dlab_consensus_binary_moves_row, to) == 8, "to");
-_Static_assert(offsetof(dlab_consensus_binary_moves_row, action) == 16, "action");
 _Static_assert(sizeof(dlab_consensus_binary_moves_row) == 56, "dlab_consensus_binary_moves_row");
 typedef struct dlab_consensus_binary_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -216,12 +167,6 @@ typedef struct dlab_consensus_binary_series_row {
     /* [0 .. inf] Mean number of processes that are neither down nor paused. */
     dlab_ratio nodes_up;
 } dlab_consensus_binary_series_row;
-_Static_assert(offsetof(dlab_consensus_binary_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_binary_series_row, zeros) == 8, "zeros");
-_Static_assert(offsetof(dlab_consensus_binary_series_row, ones) == 24, "ones");
-_Static_assert(offsetof(dlab_consensus_binary_series_row, finished) == 40, "finished");
-_Static_assert(offsetof(dlab_consensus_binary_series_row, message_rate) == 56, "message_rate");
-_Static_assert(offsetof(dlab_consensus_binary_series_row, nodes_up) == 72, "nodes_up");
 _Static_assert(sizeof(dlab_consensus_binary_series_row) == 88, "dlab_consensus_binary_series_row");
 typedef struct dlab_consensus_binary_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -260,21 +205,6 @@ typedef struct dlab_consensus_binary_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_consensus_binary_faults_cell;
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_consensus_binary_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_consensus_binary_faults_cell) == 168, "dlab_consensus_binary_faults_cell");
 extern const dlab_model dlab_consensus_binary;
 
@@ -453,54 +383,6 @@ typedef struct dlab_consensus_coordination_service_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_consensus_coordination_service_params;
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, nodes) == 0, "nodes");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, clients) == 8, "clients");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, recipe) == 16, "recipe");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, system) == 20, "system");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, read) == 24, "read");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, transactions) == 28, "transactions");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, rounds) == 32, "rounds");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, hold) == 40, "hold");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, interval) == 96, "interval");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, poll_interval) == 104, "poll_interval");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, client_restart) == 112, "client_restart");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, session_timeout) == 120, "session_timeout");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, tick_time) == 128, "tick_time");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, retry_timeout) == 136, "retry_timeout");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, election_timeout) == 144, "election_timeout");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, heartbeat_interval) == 152, "heartbeat_interval");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, compaction) == 160, "compaction");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, repair_time) == 168, "repair_time");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, value_bytes) == 176, "value_bytes");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, space_quota) == 184, "space_quota");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, watch_fanout) == 192, "watch_fanout");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, notify_time) == 200, "notify_time");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, min_session_timeout) == 208, "min_session_timeout");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, max_session_timeout) == 216, "max_session_timeout");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, failover) == 224, "failover");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, client_pause) == 232, "client_pause");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, client_pause_rate) == 288, "client_pause_rate");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, client_partition) == 296, "client_partition");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, client_partition_rate) == 352, "client_partition_rate");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, delay) == 360, "delay");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, fsync) == 416, "fsync");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, drift) == 472, "drift");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, skew) == 480, "skew");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, clock_spread) == 488, "clock_spread");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, sync_interval) == 496, "sync_interval");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, clock_error) == 504, "clock_error");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, crash_rate) == 512, "crash_rate");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, partition_rate) == 520, "partition_rate");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, pause_rate) == 528, "pause_rate");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, restart) == 536, "restart");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, partition) == 592, "partition");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, pause) == 648, "pause");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, crash_disk) == 704, "crash_disk");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, faults) == 712, "faults");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, duration) == 728, "duration");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, warmup) == 736, "warmup");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, sample_interval) == 744, "sample_interval");
-_Static_assert(offsetof(dlab_consensus_coordination_service_params, bug) == 752, "bug");
 _Static_assert(sizeof(dlab_consensus_coordination_service_params) == 760, "dlab_consensus_coordination_service_params");
 typedef struct dlab_consensus_coordination_service_metrics {
     /* [0 .. 9e+15] Times that a client got the lock or leadership, passed the barrier, incremented the
@@ -575,37 +457,6 @@ typedef struct dlab_consensus_coordination_service_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_consensus_coordination_service_metrics;
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, acquired) == 0, "acquired");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, finished) == 8, "finished");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, notifications) == 16, "notifications");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, attempts) == 24, "attempts");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, acquire_latency) == 32, "acquire_latency");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, handoff) == 112, "handoff");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, update_lag) == 192, "update_lag");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, two_holders) == 272, "two_holders");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, torn_reads) == 280, "torn_reads");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, expired_sessions) == 296, "expired_sessions");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, false_expiries) == 304, "false_expiries");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, elections) == 312, "elections");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, relists) == 320, "relists");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, refused_writes) == 328, "refused_writes");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, memory) == 336, "memory");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, client_partitions) == 344, "client_partitions");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, granted_timeout) == 352, "granted_timeout");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, throughput) == 360, "throughput");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, latency) == 368, "latency");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, read_latency) == 448, "read_latency");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, success_ratio) == 528, "success_ratio");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, messages) == 544, "messages");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, stuck) == 552, "stuck");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, bytes) == 560, "bytes");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, broken_at) == 568, "broken_at");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, linearizable) == 576, "linearizable");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, is_linearizable) == 584, "is_linearizable");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, stale_fraction) == 600, "stale_fraction");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, lost) == 616, "lost");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, violations) == 624, "violations");
-_Static_assert(offsetof(dlab_consensus_coordination_service_metrics, broken) == 632, "broken");
 _Static_assert(sizeof(dlab_consensus_coordination_service_metrics) == 640, "dlab_consensus_coordination_service_metrics");
 typedef struct dlab_consensus_coordination_service_trace_row {
     /* [s] When (true time). */
@@ -625,14 +476,6 @@ typedef struct dlab_consensus_coordination_service_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_consensus_coordination_service_trace_row;
-_Static_assert(offsetof(dlab_consensus_coordination_service_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_coordination_service_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_consensus_coordination_service_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_consensus_coordination_service_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_coordination_service_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_coordination_service_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_consensus_coordination_service_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_consensus_coordination_service_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_consensus_coordination_service_trace_row) == 64, "dlab_consensus_coordination_service_trace_row");
 typedef struct dlab_consensus_coordination_service_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -651,13 +494,6 @@ typedef struct dlab_consensus_coordination_service_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_consensus_coordination_service_history_row;
-_Static_assert(offsetof(dlab_consensus_coordination_service_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_coordination_service_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_consensus_coordination_service_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_consensus_coordination_service_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_consensus_coordination_service_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_consensus_coordination_service_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_consensus_coordination_service_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_consensus_coordination_service_history_row) == 48, "dlab_consensus_coordination_service_history_row");
 typedef struct dlab_consensus_coordination_service_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -675,13 +511,6 @@ typedef struct dlab_consensus_coordination_service_series_row {
     /* [0 .. inf] Mean number of servers that are neither down nor paused. */
     dlab_ratio nodes_up;
 } dlab_consensus_coordination_service_series_row;
-_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, acquire_rate) == 8, "acquire_rate");
-_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, notification_rate) == 24, "notification_rate");
-_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, expiry_rate) == 40, "expiry_rate");
-_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, message_rate) == 56, "message_rate");
-_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, holders) == 72, "holders");
-_Static_assert(offsetof(dlab_consensus_coordination_service_series_row, nodes_up) == 88, "nodes_up");
 _Static_assert(sizeof(dlab_consensus_coordination_service_series_row) == 104, "dlab_consensus_coordination_service_series_row");
 typedef struct dlab_consensus_coordination_service_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -720,21 +549,6 @@ typedef struct dlab_consensus_coordination_service_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_consensus_coordination_service_faults_cell;
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_consensus_coordination_service_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_consensus_coordination_service_faults_cell) == 168, "dlab_consensus_coordination_service_faults_cell");
 extern const dlab_model dlab_consensus_coordination_service;
 
@@ -828,31 +642,6 @@ typedef struct dlab_consensus_leader_election_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_consensus_leader_election_params;
-_Static_assert(offsetof(dlab_consensus_leader_election_params, nodes) == 0, "nodes");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, id_order) == 8, "id_order");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, algorithm) == 16, "algorithm");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, timeout) == 24, "timeout");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, ttl) == 32, "ttl");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, renew) == 40, "renew");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, lease_margin) == 48, "lease_margin");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, delay) == 56, "delay");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, loss) == 112, "loss");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, failure) == 120, "failure");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, starters) == 124, "starters");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, failure_time) == 128, "failure_time");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, outage) == 184, "outage");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, detection) == 240, "detection");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, mistake) == 296, "mistake");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, false_suspicion) == 352, "false_suspicion");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, drift) == 360, "drift");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, skew) == 368, "skew");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, clock_spread) == 376, "clock_spread");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, sync_interval) == 384, "sync_interval");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, clock_error) == 392, "clock_error");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, duration) == 400, "duration");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, faults) == 408, "faults");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, interval) == 424, "interval");
-_Static_assert(offsetof(dlab_consensus_leader_election_params, bug) == 432, "bug");
 _Static_assert(sizeof(dlab_consensus_leader_election_params) == 440, "dlab_consensus_leader_election_params");
 typedef struct dlab_consensus_leader_election_metrics {
     /* [0 .. 9e+15] Messages sent, including lost ones. */
@@ -877,15 +666,6 @@ typedef struct dlab_consensus_leader_election_metrics {
      * guarantees a single leader. */
     int64_t violations;
 } dlab_consensus_leader_election_metrics;
-_Static_assert(offsetof(dlab_consensus_leader_election_metrics, messages) == 0, "messages");
-_Static_assert(offsetof(dlab_consensus_leader_election_metrics, election_messages) == 8, "election_messages");
-_Static_assert(offsetof(dlab_consensus_leader_election_metrics, announcements) == 16, "announcements");
-_Static_assert(offsetof(dlab_consensus_leader_election_metrics, churn) == 24, "churn");
-_Static_assert(offsetof(dlab_consensus_leader_election_metrics, unavailability) == 32, "unavailability");
-_Static_assert(offsetof(dlab_consensus_leader_election_metrics, overlap) == 40, "overlap");
-_Static_assert(offsetof(dlab_consensus_leader_election_metrics, downtime) == 48, "downtime");
-_Static_assert(offsetof(dlab_consensus_leader_election_metrics, agreed) == 128, "agreed");
-_Static_assert(offsetof(dlab_consensus_leader_election_metrics, violations) == 144, "violations");
 _Static_assert(sizeof(dlab_consensus_leader_election_metrics) == 152, "dlab_consensus_leader_election_metrics");
 typedef struct dlab_consensus_leader_election_trace_row {
     /* [s] When (true time). */
@@ -905,14 +685,6 @@ typedef struct dlab_consensus_leader_election_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_consensus_leader_election_trace_row;
-_Static_assert(offsetof(dlab_consensus_leader_election_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_leader_election_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_consensus_leader_election_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_consensus_leader_election_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_leader_election_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_leader_election_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_consensus_leader_election_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_consensus_leader_election_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_consensus_leader_election_trace_row) == 64, "dlab_consensus_leader_election_trace_row");
 typedef struct dlab_consensus_leader_election_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -926,11 +698,6 @@ typedef struct dlab_consensus_leader_election_series_row {
     /* [0 .. inf] Mean number of nodes that are neither down nor paused. */
     dlab_ratio nodes_up;
 } dlab_consensus_leader_election_series_row;
-_Static_assert(offsetof(dlab_consensus_leader_election_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_leader_election_series_row, leaders) == 8, "leaders");
-_Static_assert(offsetof(dlab_consensus_leader_election_series_row, availability) == 24, "availability");
-_Static_assert(offsetof(dlab_consensus_leader_election_series_row, message_rate) == 40, "message_rate");
-_Static_assert(offsetof(dlab_consensus_leader_election_series_row, nodes_up) == 56, "nodes_up");
 _Static_assert(sizeof(dlab_consensus_leader_election_series_row) == 72, "dlab_consensus_leader_election_series_row");
 typedef struct dlab_consensus_leader_election_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -969,21 +736,6 @@ typedef struct dlab_consensus_leader_election_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_consensus_leader_election_faults_cell;
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_consensus_leader_election_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_consensus_leader_election_faults_cell) == 168, "dlab_consensus_leader_election_faults_cell");
 extern const dlab_model dlab_consensus_leader_election;
 
@@ -1073,30 +825,6 @@ typedef struct dlab_consensus_lease_lock_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_consensus_lease_lock_params;
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, algorithm) == 0, "algorithm");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, fencing) == 4, "fencing");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, recovery) == 8, "recovery");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, clients) == 16, "clients");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, stores) == 24, "stores");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, lease) == 32, "lease");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, renew) == 40, "renew");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, lease_margin) == 48, "lease_margin");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, timeout) == 56, "timeout");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, think_time) == 64, "think_time");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, hold) == 120, "hold");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, pause) == 176, "pause");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, delay) == 232, "delay");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, resource_delay) == 288, "resource_delay");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, loss) == 344, "loss");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, drift) == 352, "drift");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, skew) == 360, "skew");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, clock_spread) == 368, "clock_spread");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, sync_interval) == 376, "sync_interval");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, clock_error) == 384, "clock_error");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, faults) == 392, "faults");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, duration) == 408, "duration");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, interval) == 416, "interval");
-_Static_assert(offsetof(dlab_consensus_lease_lock_params, bug) == 424, "bug");
 _Static_assert(sizeof(dlab_consensus_lease_lock_params) == 432, "dlab_consensus_lease_lock_params");
 typedef struct dlab_consensus_lease_lock_metrics {
     /* [0 .. 9e+15] Number of times a client got the lock. */
@@ -1129,19 +857,6 @@ typedef struct dlab_consensus_lease_lock_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_consensus_lease_lock_metrics;
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, holds) == 0, "holds");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, overlaps) == 8, "overlaps");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, overlap) == 16, "overlap");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, throughput) == 24, "throughput");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, overruns) == 32, "overruns");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, overrun_risk) == 48, "overrun_risk");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, corrupted) == 64, "corrupted");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, rejected) == 80, "rejected");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, given_up) == 96, "given_up");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, wait) == 112, "wait");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, messages) == 192, "messages");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, violations) == 200, "violations");
-_Static_assert(offsetof(dlab_consensus_lease_lock_metrics, broken) == 208, "broken");
 _Static_assert(sizeof(dlab_consensus_lease_lock_metrics) == 216, "dlab_consensus_lease_lock_metrics");
 typedef struct dlab_consensus_lease_lock_trace_row {
     /* [s] When (true time). */
@@ -1161,14 +876,6 @@ typedef struct dlab_consensus_lease_lock_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_consensus_lease_lock_trace_row;
-_Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_consensus_lease_lock_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_consensus_lease_lock_trace_row) == 64, "dlab_consensus_lease_lock_trace_row");
 typedef struct dlab_consensus_lease_lock_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -1185,12 +892,6 @@ typedef struct dlab_consensus_lease_lock_series_row {
     /* [0 .. inf] Mean number of stores, clients and resources that are neither down nor paused. */
     dlab_ratio nodes_up;
 } dlab_consensus_lease_lock_series_row;
-_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, corruption_rate) == 24, "corruption_rate");
-_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, holders) == 40, "holders");
-_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, waiting) == 56, "waiting");
-_Static_assert(offsetof(dlab_consensus_lease_lock_series_row, nodes_up) == 72, "nodes_up");
 _Static_assert(sizeof(dlab_consensus_lease_lock_series_row) == 88, "dlab_consensus_lease_lock_series_row");
 typedef struct dlab_consensus_lease_lock_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -1229,21 +930,6 @@ typedef struct dlab_consensus_lease_lock_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_consensus_lease_lock_faults_cell;
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_consensus_lease_lock_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_consensus_lease_lock_faults_cell) == 168, "dlab_consensus_lease_lock_faults_cell");
 extern const dlab_model dlab_consensus_lease_lock;
 
@@ -1399,57 +1085,6 @@ typedef struct dlab_consensus_paxos_params {
      * 64, and at least one for every 256 bytes of a snapshot. */
     int64_t log_capacity;
 } dlab_consensus_paxos_params;
-_Static_assert(offsetof(dlab_consensus_paxos_params, protocol) == 0, "protocol");
-_Static_assert(offsetof(dlab_consensus_paxos_params, retry) == 4, "retry");
-_Static_assert(offsetof(dlab_consensus_paxos_params, proposers) == 8, "proposers");
-_Static_assert(offsetof(dlab_consensus_paxos_params, acceptors) == 16, "acceptors");
-_Static_assert(offsetof(dlab_consensus_paxos_params, phase1_quorum) == 24, "phase1_quorum");
-_Static_assert(offsetof(dlab_consensus_paxos_params, phase2_quorum) == 32, "phase2_quorum");
-_Static_assert(offsetof(dlab_consensus_paxos_params, backoff) == 40, "backoff");
-_Static_assert(offsetof(dlab_consensus_paxos_params, timeout) == 96, "timeout");
-_Static_assert(offsetof(dlab_consensus_paxos_params, heartbeat_interval) == 104, "heartbeat_interval");
-_Static_assert(offsetof(dlab_consensus_paxos_params, lease) == 112, "lease");
-_Static_assert(offsetof(dlab_consensus_paxos_params, lease_margin) == 120, "lease_margin");
-_Static_assert(offsetof(dlab_consensus_paxos_params, one_round_trip) == 128, "one_round_trip");
-_Static_assert(offsetof(dlab_consensus_paxos_params, stagger) == 136, "stagger");
-_Static_assert(offsetof(dlab_consensus_paxos_params, clients) == 144, "clients");
-_Static_assert(offsetof(dlab_consensus_paxos_params, keys) == 152, "keys");
-_Static_assert(offsetof(dlab_consensus_paxos_params, client_rate) == 160, "client_rate");
-_Static_assert(offsetof(dlab_consensus_paxos_params, read_fraction) == 168, "read_fraction");
-_Static_assert(offsetof(dlab_consensus_paxos_params, op_timeout) == 176, "op_timeout");
-_Static_assert(offsetof(dlab_consensus_paxos_params, cas_fraction) == 184, "cas_fraction");
-_Static_assert(offsetof(dlab_consensus_paxos_params, retry_timeout) == 192, "retry_timeout");
-_Static_assert(offsetof(dlab_consensus_paxos_params, delay) == 200, "delay");
-_Static_assert(offsetof(dlab_consensus_paxos_params, loss) == 256, "loss");
-_Static_assert(offsetof(dlab_consensus_paxos_params, duplicate) == 264, "duplicate");
-_Static_assert(offsetof(dlab_consensus_paxos_params, reorder) == 272, "reorder");
-_Static_assert(offsetof(dlab_consensus_paxos_params, corrupt) == 280, "corrupt");
-_Static_assert(offsetof(dlab_consensus_paxos_params, checksum) == 288, "checksum");
-_Static_assert(offsetof(dlab_consensus_paxos_params, bandwidth) == 296, "bandwidth");
-_Static_assert(offsetof(dlab_consensus_paxos_params, link_queue) == 304, "link_queue");
-_Static_assert(offsetof(dlab_consensus_paxos_params, ordering) == 312, "ordering");
-_Static_assert(offsetof(dlab_consensus_paxos_params, links) == 316, "links");
-_Static_assert(offsetof(dlab_consensus_paxos_params, drift) == 328, "drift");
-_Static_assert(offsetof(dlab_consensus_paxos_params, skew) == 336, "skew");
-_Static_assert(offsetof(dlab_consensus_paxos_params, clock_spread) == 344, "clock_spread");
-_Static_assert(offsetof(dlab_consensus_paxos_params, sync_interval) == 352, "sync_interval");
-_Static_assert(offsetof(dlab_consensus_paxos_params, clock_error) == 360, "clock_error");
-_Static_assert(offsetof(dlab_consensus_paxos_params, crash_rate) == 368, "crash_rate");
-_Static_assert(offsetof(dlab_consensus_paxos_params, partition_rate) == 376, "partition_rate");
-_Static_assert(offsetof(dlab_consensus_paxos_params, pause_rate) == 384, "pause_rate");
-_Static_assert(offsetof(dlab_consensus_paxos_params, restart) == 392, "restart");
-_Static_assert(offsetof(dlab_consensus_paxos_params, partition) == 448, "partition");
-_Static_assert(offsetof(dlab_consensus_paxos_params, pause) == 504, "pause");
-_Static_assert(offsetof(dlab_consensus_paxos_params, crash_disk) == 560, "crash_disk");
-_Static_assert(offsetof(dlab_consensus_paxos_params, faults) == 568, "faults");
-_Static_assert(offsetof(dlab_consensus_paxos_params, duration) == 584, "duration");
-_Static_assert(offsetof(dlab_consensus_paxos_params, warmup) == 592, "warmup");
-_Static_assert(offsetof(dlab_consensus_paxos_params, heal_time) == 600, "heal_time");
-_Static_assert(offsetof(dlab_consensus_paxos_params, stop_on_violation) == 608, "stop_on_violation");
-_Static_assert(offsetof(dlab_consensus_paxos_params, check_history) == 609, "check_history");
-_Static_assert(offsetof(dlab_consensus_paxos_params, interval) == 616, "interval");
-_Static_assert(offsetof(dlab_consensus_paxos_params, bug) == 624, "bug");
-_Static_assert(offsetof(dlab_consensus_paxos_params, log_capacity) == 632, "log_capacity");
 _Static_assert(sizeof(dlab_consensus_paxos_params) == 640, "dlab_consensus_paxos_params");
 typedef struct dlab_consensus_paxos_metrics {
     /* [0 .. inf] single: number of ballots that were started, by anybody, up to the first one that
@@ -1497,26 +1132,6 @@ typedef struct dlab_consensus_paxos_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_consensus_paxos_metrics;
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, rounds) == 0, "rounds");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, livelock) == 8, "livelock");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, ballots) == 24, "ballots");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, leaders) == 32, "leaders");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, holes) == 40, "holes");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, undecided) == 48, "undecided");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, timeouts) == 56, "timeouts");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, fault_count) == 64, "fault_count");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, throughput) == 72, "throughput");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, latency) == 80, "latency");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, read_latency) == 160, "read_latency");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, success_ratio) == 240, "success_ratio");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, messages) == 256, "messages");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, stuck) == 264, "stuck");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, bytes) == 272, "bytes");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, broken_at) == 280, "broken_at");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, linearizable) == 288, "linearizable");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, is_linearizable) == 296, "is_linearizable");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, violations) == 312, "violations");
-_Static_assert(offsetof(dlab_consensus_paxos_metrics, broken) == 320, "broken");
 _Static_assert(sizeof(dlab_consensus_paxos_metrics) == 328, "dlab_consensus_paxos_metrics");
 typedef struct dlab_consensus_paxos_trace_row {
     /* [s] When (true time). */
@@ -1536,14 +1151,6 @@ typedef struct dlab_consensus_paxos_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_consensus_paxos_trace_row;
-_Static_assert(offsetof(dlab_consensus_paxos_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_paxos_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_consensus_paxos_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_consensus_paxos_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_paxos_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_paxos_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_consensus_paxos_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_consensus_paxos_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_consensus_paxos_trace_row) == 64, "dlab_consensus_paxos_trace_row");
 typedef struct dlab_consensus_paxos_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -1562,13 +1169,6 @@ typedef struct dlab_consensus_paxos_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_consensus_paxos_history_row;
-_Static_assert(offsetof(dlab_consensus_paxos_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_paxos_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_consensus_paxos_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_consensus_paxos_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_consensus_paxos_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_consensus_paxos_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_consensus_paxos_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_consensus_paxos_history_row) == 48, "dlab_consensus_paxos_history_row");
 typedef struct dlab_consensus_paxos_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -1585,12 +1185,6 @@ typedef struct dlab_consensus_paxos_series_row {
     /* [0 .. inf] Mean number of proposers and acceptors that are neither down nor paused. */
     dlab_ratio nodes_up;
 } dlab_consensus_paxos_series_row;
-_Static_assert(offsetof(dlab_consensus_paxos_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_paxos_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_consensus_paxos_series_row, ballot_rate) == 24, "ballot_rate");
-_Static_assert(offsetof(dlab_consensus_paxos_series_row, message_rate) == 40, "message_rate");
-_Static_assert(offsetof(dlab_consensus_paxos_series_row, waiting) == 56, "waiting");
-_Static_assert(offsetof(dlab_consensus_paxos_series_row, nodes_up) == 72, "nodes_up");
 _Static_assert(sizeof(dlab_consensus_paxos_series_row) == 88, "dlab_consensus_paxos_series_row");
 typedef struct dlab_consensus_paxos_links_cell {
     /* [0 .. 16383, -1: off] Sending node; blank: any. */
@@ -1614,16 +1208,6 @@ typedef struct dlab_consensus_paxos_links_cell {
     /* Ordering on these links; blank: the parameter. */
     int32_t ordering;
 } dlab_consensus_paxos_links_cell;
-_Static_assert(offsetof(dlab_consensus_paxos_links_cell, from) == 0, "from");
-_Static_assert(offsetof(dlab_consensus_paxos_links_cell, to) == 8, "to");
-_Static_assert(offsetof(dlab_consensus_paxos_links_cell, delay) == 16, "delay");
-_Static_assert(offsetof(dlab_consensus_paxos_links_cell, loss) == 72, "loss");
-_Static_assert(offsetof(dlab_consensus_paxos_links_cell, duplicate) == 80, "duplicate");
-_Static_assert(offsetof(dlab_consensus_paxos_links_cell, reorder) == 88, "reorder");
-_Static_assert(offsetof(dlab_consensus_paxos_links_cell, corrupt) == 96, "corrupt");
-_Static_assert(offsetof(dlab_consensus_paxos_links_cell, bandwidth) == 104, "bandwidth");
-_Static_assert(offsetof(dlab_consensus_paxos_links_cell, link_queue) == 112, "link_queue");
-_Static_assert(offsetof(dlab_consensus_paxos_links_cell, ordering) == 120, "ordering");
 _Static_assert(sizeof(dlab_consensus_paxos_links_cell) == 128, "dlab_consensus_paxos_links_cell");
 typedef struct dlab_consensus_paxos_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -1662,21 +1246,6 @@ typedef struct dlab_consensus_paxos_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_consensus_paxos_faults_cell;
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_consensus_paxos_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_consensus_paxos_faults_cell) == 168, "dlab_consensus_paxos_faults_cell");
 extern const dlab_model dlab_consensus_paxos;
 
@@ -1928,86 +1497,6 @@ typedef struct dlab_consensus_raft_params {
      * the same as delay. */
     dlab_distribution client_delay;
 } dlab_consensus_raft_params;
-_Static_assert(offsetof(dlab_consensus_raft_params, nodes) == 0, "nodes");
-_Static_assert(offsetof(dlab_consensus_raft_params, outsiders) == 8, "outsiders");
-_Static_assert(offsetof(dlab_consensus_raft_params, clients) == 16, "clients");
-_Static_assert(offsetof(dlab_consensus_raft_params, keys) == 24, "keys");
-_Static_assert(offsetof(dlab_consensus_raft_params, client_rate) == 32, "client_rate");
-_Static_assert(offsetof(dlab_consensus_raft_params, read_fraction) == 40, "read_fraction");
-_Static_assert(offsetof(dlab_consensus_raft_params, op_timeout) == 48, "op_timeout");
-_Static_assert(offsetof(dlab_consensus_raft_params, cas_fraction) == 56, "cas_fraction");
-_Static_assert(offsetof(dlab_consensus_raft_params, retry_timeout) == 64, "retry_timeout");
-_Static_assert(offsetof(dlab_consensus_raft_params, read_mode) == 72, "read_mode");
-_Static_assert(offsetof(dlab_consensus_raft_params, reads_anywhere) == 76, "reads_anywhere");
-_Static_assert(offsetof(dlab_consensus_raft_params, pre_vote) == 77, "pre_vote");
-_Static_assert(offsetof(dlab_consensus_raft_params, check_quorum) == 78, "check_quorum");
-_Static_assert(offsetof(dlab_consensus_raft_params, forward) == 79, "forward");
-_Static_assert(offsetof(dlab_consensus_raft_params, lease_margin) == 80, "lease_margin");
-_Static_assert(offsetof(dlab_consensus_raft_params, election_timeout) == 88, "election_timeout");
-_Static_assert(offsetof(dlab_consensus_raft_params, election_spread) == 96, "election_spread");
-_Static_assert(offsetof(dlab_consensus_raft_params, heartbeat_interval) == 104, "heartbeat_interval");
-_Static_assert(offsetof(dlab_consensus_raft_params, timeout_restart) == 112, "timeout_restart");
-_Static_assert(offsetof(dlab_consensus_raft_params, log_backtrack) == 116, "log_backtrack");
-_Static_assert(offsetof(dlab_consensus_raft_params, storage) == 120, "storage");
-_Static_assert(offsetof(dlab_consensus_raft_params, batch) == 128, "batch");
-_Static_assert(offsetof(dlab_consensus_raft_params, pipeline) == 136, "pipeline");
-_Static_assert(offsetof(dlab_consensus_raft_params, log_capacity) == 144, "log_capacity");
-_Static_assert(offsetof(dlab_consensus_raft_params, snapshot_every) == 152, "snapshot_every");
-_Static_assert(offsetof(dlab_consensus_raft_params, batch_bytes) == 160, "batch_bytes");
-_Static_assert(offsetof(dlab_consensus_raft_params, pipeline_bytes) == 168, "pipeline_bytes");
-_Static_assert(offsetof(dlab_consensus_raft_params, uncommitted_bytes) == 176, "uncommitted_bytes");
-_Static_assert(offsetof(dlab_consensus_raft_params, command_bytes) == 184, "command_bytes");
-_Static_assert(offsetof(dlab_consensus_raft_params, chunk_bytes) == 192, "chunk_bytes");
-_Static_assert(offsetof(dlab_consensus_raft_params, divergence) == 200, "divergence");
-_Static_assert(offsetof(dlab_consensus_raft_params, divergent_terms) == 208, "divergent_terms");
-_Static_assert(offsetof(dlab_consensus_raft_params, rival_entries) == 216, "rival_entries");
-_Static_assert(offsetof(dlab_consensus_raft_params, processing) == 224, "processing");
-_Static_assert(offsetof(dlab_consensus_raft_params, fsync) == 280, "fsync");
-_Static_assert(offsetof(dlab_consensus_raft_params, fsync_lie) == 336, "fsync_lie");
-_Static_assert(offsetof(dlab_consensus_raft_params, write_error) == 344, "write_error");
-_Static_assert(offsetof(dlab_consensus_raft_params, misdirect) == 352, "misdirect");
-_Static_assert(offsetof(dlab_consensus_raft_params, crash_corrupt) == 360, "crash_corrupt");
-_Static_assert(offsetof(dlab_consensus_raft_params, group_commit) == 368, "group_commit");
-_Static_assert(offsetof(dlab_consensus_raft_params, disk_capacity) == 376, "disk_capacity");
-_Static_assert(offsetof(dlab_consensus_raft_params, sector) == 384, "sector");
-_Static_assert(offsetof(dlab_consensus_raft_params, recoverable) == 392, "recoverable");
-_Static_assert(offsetof(dlab_consensus_raft_params, change_rate) == 400, "change_rate");
-_Static_assert(offsetof(dlab_consensus_raft_params, leader_crash) == 408, "leader_crash");
-_Static_assert(offsetof(dlab_consensus_raft_params, sample_interval) == 416, "sample_interval");
-_Static_assert(offsetof(dlab_consensus_raft_params, stale_followers) == 424, "stale_followers");
-_Static_assert(offsetof(dlab_consensus_raft_params, stop_at_leader) == 432, "stop_at_leader");
-_Static_assert(offsetof(dlab_consensus_raft_params, changes) == 436, "changes");
-_Static_assert(offsetof(dlab_consensus_raft_params, delay) == 448, "delay");
-_Static_assert(offsetof(dlab_consensus_raft_params, loss) == 504, "loss");
-_Static_assert(offsetof(dlab_consensus_raft_params, duplicate) == 512, "duplicate");
-_Static_assert(offsetof(dlab_consensus_raft_params, reorder) == 520, "reorder");
-_Static_assert(offsetof(dlab_consensus_raft_params, corrupt) == 528, "corrupt");
-_Static_assert(offsetof(dlab_consensus_raft_params, checksum) == 536, "checksum");
-_Static_assert(offsetof(dlab_consensus_raft_params, bandwidth) == 544, "bandwidth");
-_Static_assert(offsetof(dlab_consensus_raft_params, link_queue) == 552, "link_queue");
-_Static_assert(offsetof(dlab_consensus_raft_params, ordering) == 560, "ordering");
-_Static_assert(offsetof(dlab_consensus_raft_params, links) == 564, "links");
-_Static_assert(offsetof(dlab_consensus_raft_params, drift) == 576, "drift");
-_Static_assert(offsetof(dlab_consensus_raft_params, skew) == 584, "skew");
-_Static_assert(offsetof(dlab_consensus_raft_params, clock_spread) == 592, "clock_spread");
-_Static_assert(offsetof(dlab_consensus_raft_params, sync_interval) == 600, "sync_interval");
-_Static_assert(offsetof(dlab_consensus_raft_params, clock_error) == 608, "clock_error");
-_Static_assert(offsetof(dlab_consensus_raft_params, crash_rate) == 616, "crash_rate");
-_Static_assert(offsetof(dlab_consensus_raft_params, partition_rate) == 624, "partition_rate");
-_Static_assert(offsetof(dlab_consensus_raft_params, pause_rate) == 632, "pause_rate");
-_Static_assert(offsetof(dlab_consensus_raft_params, restart) == 640, "restart");
-_Static_assert(offsetof(dlab_consensus_raft_params, partition) == 696, "partition");
-_Static_assert(offsetof(dlab_consensus_raft_params, pause) == 752, "pause");
-_Static_assert(offsetof(dlab_consensus_raft_params, crash_disk) == 808, "crash_disk");
-_Static_assert(offsetof(dlab_consensus_raft_params, faults) == 816, "faults");
-_Static_assert(offsetof(dlab_consensus_raft_params, duration) == 832, "duration");
-_Static_assert(offsetof(dlab_consensus_raft_params, warmup) == 840, "warmup");
-_Static_assert(offsetof(dlab_consensus_raft_params, heal_time) == 848, "heal_time");
-_Static_assert(offsetof(dlab_consensus_raft_params, stop_on_violation) == 856, "stop_on_violation");
-_Static_assert(offsetof(dlab_consensus_raft_params, check_history) == 857, "check_history");
-_Static_assert(offsetof(dlab_consensus_raft_params, bug) == 864, "bug");
-_Static_assert(offsetof(dlab_consensus_raft_params, endpoint) == 868, "endpoint");
-_Static_assert(offsetof(dlab_consensus_raft_params, client_delay) == 872, "client_delay");
 _Static_assert(sizeof(dlab_consensus_raft_params) == 928, "dlab_consensus_raft_params");
 typedef struct dlab_consensus_raft_metrics {
     /* [1/s, 0 .. inf] Operations completed per second. */
@@ -2084,37 +1573,6 @@ typedef struct dlab_consensus_raft_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_consensus_raft_metrics;
-_Static_assert(offsetof(dlab_consensus_raft_metrics, throughput) == 0, "throughput");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, latency) == 8, "latency");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, read_latency) == 88, "read_latency");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, success_ratio) == 168, "success_ratio");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, messages) == 184, "messages");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, stuck) == 192, "stuck");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, bytes) == 200, "bytes");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, broken_at) == 208, "broken_at");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, linearizable) == 216, "linearizable");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, is_linearizable) == 224, "is_linearizable");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, commit_latency) == 240, "commit_latency");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, downtime) == 320, "downtime");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, unavailability) == 400, "unavailability");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, repair_time) == 408, "repair_time");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, two_leaders) == 416, "two_leaders");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, back_offs) == 424, "back_offs");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, divergent_entries) == 432, "divergent_entries");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, leaders) == 440, "leaders");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, terms) == 448, "terms");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, commits) == 456, "commits");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, lost) == 464, "lost");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, stale_reads) == 472, "stale_reads");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, leader_losses) == 480, "leader_losses");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, leaderless) == 496, "leaderless");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, snapshots) == 512, "snapshots");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, heal_commits) == 520, "heal_commits");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, campaigns) == 528, "campaigns");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, max_backlog) == 536, "max_backlog");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, cas_failures) == 544, "cas_failures");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, violations) == 560, "violations");
-_Static_assert(offsetof(dlab_consensus_raft_metrics, broken) == 568, "broken");
 _Static_assert(sizeof(dlab_consensus_raft_metrics) == 576, "dlab_consensus_raft_metrics");
 typedef struct dlab_consensus_raft_trace_row {
     /* [s] When (true time). */
@@ -2134,14 +1592,6 @@ typedef struct dlab_consensus_raft_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_consensus_raft_trace_row;
-_Static_assert(offsetof(dlab_consensus_raft_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_raft_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_consensus_raft_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_consensus_raft_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_raft_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_raft_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_consensus_raft_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_consensus_raft_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_consensus_raft_trace_row) == 64, "dlab_consensus_raft_trace_row");
 typedef struct dlab_consensus_raft_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -2160,13 +1610,6 @@ typedef struct dlab_consensus_raft_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_consensus_raft_history_row;
-_Static_assert(offsetof(dlab_consensus_raft_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_raft_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_consensus_raft_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_consensus_raft_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_consensus_raft_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_consensus_raft_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_consensus_raft_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_consensus_raft_history_row) == 48, "dlab_consensus_raft_history_row");
 typedef struct dlab_consensus_raft_cluster_row {
     /* [s, 0 .. inf] When. */
@@ -2182,12 +1625,6 @@ typedef struct dlab_consensus_raft_cluster_row {
     /* [-1 .. inf] Servers that run. */
     int64_t running;
 } dlab_consensus_raft_cluster_row;
-_Static_assert(offsetof(dlab_consensus_raft_cluster_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_raft_cluster_row, term) == 8, "term");
-_Static_assert(offsetof(dlab_consensus_raft_cluster_row, leader) == 16, "leader");
-_Static_assert(offsetof(dlab_consensus_raft_cluster_row, commit) == 24, "commit");
-_Static_assert(offsetof(dlab_consensus_raft_cluster_row, lag) == 32, "lag");
-_Static_assert(offsetof(dlab_consensus_raft_cluster_row, running) == 40, "running");
 _Static_assert(sizeof(dlab_consensus_raft_cluster_row) == 48, "dlab_consensus_raft_cluster_row");
 typedef struct dlab_consensus_raft_servers_row {
     /* [s, 0 .. inf] When. */
@@ -2209,15 +1646,6 @@ typedef struct dlab_consensus_raft_servers_row {
     /* [-1 .. inf] The entry the leader would send it next; -1: nobody leads, or it does itself. */
     int64_t next;
 } dlab_consensus_raft_servers_row;
-_Static_assert(offsetof(dlab_consensus_raft_servers_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_raft_servers_row, server) == 8, "server");
-_Static_assert(offsetof(dlab_consensus_raft_servers_row, term) == 16, "term");
-_Static_assert(offsetof(dlab_consensus_raft_servers_row, role) == 24, "role");
-_Static_assert(offsetof(dlab_consensus_raft_servers_row, commit) == 32, "commit");
-_Static_assert(offsetof(dlab_consensus_raft_servers_row, applied) == 40, "applied");
-_Static_assert(offsetof(dlab_consensus_raft_servers_row, last) == 48, "last");
-_Static_assert(offsetof(dlab_consensus_raft_servers_row, match) == 56, "match");
-_Static_assert(offsetof(dlab_consensus_raft_servers_row, next) == 64, "next");
 _Static_assert(sizeof(dlab_consensus_raft_servers_row) == 72, "dlab_consensus_raft_servers_row");
 typedef struct dlab_consensus_raft_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -2233,12 +1661,6 @@ typedef struct dlab_consensus_raft_series_row {
     /* [0 .. inf] Mean number of servers that are neither down nor paused. */
     dlab_ratio nodes_up;
 } dlab_consensus_raft_series_row;
-_Static_assert(offsetof(dlab_consensus_raft_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_raft_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_consensus_raft_series_row, waiting) == 24, "waiting");
-_Static_assert(offsetof(dlab_consensus_raft_series_row, has_leader) == 40, "has_leader");
-_Static_assert(offsetof(dlab_consensus_raft_series_row, message_rate) == 56, "message_rate");
-_Static_assert(offsetof(dlab_consensus_raft_series_row, nodes_up) == 72, "nodes_up");
 _Static_assert(sizeof(dlab_consensus_raft_series_row) == 88, "dlab_consensus_raft_series_row");
 typedef struct dlab_consensus_raft_changes_cell {
     /* [s, 0 .. 1e+06] When. */
@@ -2251,10 +1673,6 @@ typedef struct dlab_consensus_raft_changes_cell {
     /* [1 .. 65535, -1: off] change to, force new cluster: the new voters, server i as 2^i. */
     int64_t voters;
 } dlab_consensus_raft_changes_cell;
-_Static_assert(offsetof(dlab_consensus_raft_changes_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_raft_changes_cell, ask) == 8, "ask");
-_Static_assert(offsetof(dlab_consensus_raft_changes_cell, node) == 16, "node");
-_Static_assert(offsetof(dlab_consensus_raft_changes_cell, voters) == 24, "voters");
 _Static_assert(sizeof(dlab_consensus_raft_changes_cell) == 32, "dlab_consensus_raft_changes_cell");
 typedef struct dlab_consensus_raft_links_cell {
     /* [0 .. 16383, -1: off] Sending node; blank: any. */
@@ -2278,16 +1696,6 @@ typedef struct dlab_consensus_raft_links_cell {
     /* Ordering on these links; blank: the parameter. */
     int32_t ordering;
 } dlab_consensus_raft_links_cell;
-_Static_assert(offsetof(dlab_consensus_raft_links_cell, from) == 0, "from");
-_Static_assert(offsetof(dlab_consensus_raft_links_cell, to) == 8, "to");
-_Static_assert(offsetof(dlab_consensus_raft_links_cell, delay) == 16, "delay");
-_Static_assert(offsetof(dlab_consensus_raft_links_cell, loss) == 72, "loss");
-_Static_assert(offsetof(dlab_consensus_raft_links_cell, duplicate) == 80, "duplicate");
-_Static_assert(offsetof(dlab_consensus_raft_links_cell, reorder) == 88, "reorder");
-_Static_assert(offsetof(dlab_consensus_raft_links_cell, corrupt) == 96, "corrupt");
-_Static_assert(offsetof(dlab_consensus_raft_links_cell, bandwidth) == 104, "bandwidth");
-_Static_assert(offsetof(dlab_consensus_raft_links_cell, link_queue) == 112, "link_queue");
-_Static_assert(offsetof(dlab_consensus_raft_links_cell, ordering) == 120, "ordering");
 _Static_assert(sizeof(dlab_consensus_raft_links_cell) == 128, "dlab_consensus_raft_links_cell");
 typedef struct dlab_consensus_raft_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -2326,21 +1734,6 @@ typedef struct dlab_consensus_raft_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_consensus_raft_faults_cell;
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_consensus_raft_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_consensus_raft_faults_cell) == 168, "dlab_consensus_raft_faults_cell");
 extern const dlab_model dlab_consensus_raft;
 

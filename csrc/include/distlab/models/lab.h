@@ -93,35 +93,6 @@ typedef struct dlab_lab_fault_campaign_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_lab_fault_campaign_params;
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, subject) == 0, "subject");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, fault) == 16, "fault");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, metric) == 28, "metric");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, worse) == 40, "worse");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, test) == 44, "test");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, tolerance) == 48, "tolerance");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, bound) == 56, "bound");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, abort_effect) == 64, "abort_effect");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, relative) == 72, "relative");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, outage_rate) == 80, "outage_rate");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, outage_time) == 88, "outage_time");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, effort) == 96, "effort");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, runs) == 104, "runs");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, looks) == 112, "looks");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, control) == 120, "control");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, duration) == 128, "duration");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, blast_radius) == 136, "blast_radius");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, traffic) == 144, "traffic");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, leakage) == 152, "leakage");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, alpha) == 160, "alpha");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, bonferroni) == 168, "bonferroni");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, power) == 176, "power");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, planned_baseline) == 184, "planned_baseline");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, planned_effect) == 192, "planned_effect");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, experiments) == 200, "experiments");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, designs) == 212, "designs");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, gate) == 224, "gate");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, pass_score) == 232, "pass_score");
-_Static_assert(offsetof(dlab_lab_fault_campaign_params, bug) == 240, "bug");
 _Static_assert(sizeof(dlab_lab_fault_campaign_params) == 248, "dlab_lab_fault_campaign_params");
 typedef struct dlab_lab_fault_campaign_metrics {
     /* Metric in the treated group minus that in the control group. */
@@ -183,33 +154,6 @@ typedef struct dlab_lab_fault_campaign_metrics {
      * aborted; NaN if it is inconclusive or untested. */
     dlab_ratio is_confirmed;
 } dlab_lab_fault_campaign_metrics;
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, effect) == 0, "effect");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, effect_lower) == 8, "effect_lower");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, effect_upper) == 16, "effect_upper");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, p_value) == 24, "p_value");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, baseline) == 32, "baseline");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, treated) == 40, "treated");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, verdict) == 48, "verdict");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, treated_runs) == 56, "treated_runs");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, control_runs) == 64, "control_runs");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, undefined_runs) == 72, "undefined_runs");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, violating_runs) == 80, "violating_runs");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, unseen) == 88, "unseen");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, exposed) == 96, "exposed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, harmed) == 104, "harmed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, elapsed) == 112, "elapsed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, runs_needed) == 120, "runs_needed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, requests_needed) == 128, "requests_needed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, duration_needed) == 136, "duration_needed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, yearly_loss) == 144, "yearly_loss");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, payoff) == 152, "payoff");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, significant) == 160, "significant");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, refuted) == 176, "refuted");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, aborted) == 192, "aborted");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, gate_score) == 208, "gate_score");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, gate_passed) == 224, "gate_passed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, total_harmed) == 240, "total_harmed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_metrics, is_confirmed) == 248, "is_confirmed");
 _Static_assert(sizeof(dlab_lab_fault_campaign_metrics) == 264, "dlab_lab_fault_campaign_metrics");
 typedef struct dlab_lab_fault_campaign_matrix_row {
     /* [0 .. 9e+15] Number of the design. */
@@ -265,31 +209,6 @@ typedef struct dlab_lab_fault_campaign_matrix_row {
     /* Key of the worst treated run, for dl.run_setup. */
     dlab_string worst_key;
 } dlab_lab_fault_campaign_matrix_row;
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, design) == 0, "design");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, experiment) == 8, "experiment");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, design_name) == 16, "design_name");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, experiment_name) == 80, "experiment_name");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, effect) == 144, "effect");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, effect_lower) == 152, "effect_lower");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, effect_upper) == 160, "effect_upper");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, p_value) == 168, "p_value");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, baseline) == 176, "baseline");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, treated) == 184, "treated");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, verdict) == 192, "verdict");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, treated_runs) == 200, "treated_runs");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, control_runs) == 208, "control_runs");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, undefined_runs) == 216, "undefined_runs");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, violating_runs) == 224, "violating_runs");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, unseen) == 232, "unseen");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, exposed) == 240, "exposed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, harmed) == 248, "harmed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, elapsed) == 256, "elapsed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, runs_needed) == 264, "runs_needed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, requests_needed) == 272, "requests_needed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, duration_needed) == 280, "duration_needed");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, yearly_loss) == 288, "yearly_loss");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, payoff) == 296, "payoff");
-_Static_assert(offsetof(dlab_lab_fault_campaign_matrix_row, worst_key) == 304, "worst_key");
 _Static_assert(sizeof(dlab_lab_fault_campaign_matrix_row) == 344, "dlab_lab_fault_campaign_matrix_row");
 typedef struct dlab_lab_fault_campaign_scores_row {
     /* [0 .. 9e+15] Number of the design. */
@@ -303,11 +222,6 @@ typedef struct dlab_lab_fault_campaign_scores_row {
     /* Whether it reaches `pass_score` without a blocker. */
     bool passed;
 } dlab_lab_fault_campaign_scores_row;
-_Static_assert(offsetof(dlab_lab_fault_campaign_scores_row, design) == 0, "design");
-_Static_assert(offsetof(dlab_lab_fault_campaign_scores_row, design_name) == 8, "design_name");
-_Static_assert(offsetof(dlab_lab_fault_campaign_scores_row, score) == 72, "score");
-_Static_assert(offsetof(dlab_lab_fault_campaign_scores_row, blockers) == 80, "blockers");
-_Static_assert(offsetof(dlab_lab_fault_campaign_scores_row, passed) == 88, "passed");
 _Static_assert(sizeof(dlab_lab_fault_campaign_scores_row) == 96, "dlab_lab_fault_campaign_scores_row");
 typedef struct dlab_lab_fault_campaign_evidence_row {
     /* [0 .. 9e+15] Number of the design. */
@@ -327,14 +241,6 @@ typedef struct dlab_lab_fault_campaign_evidence_row {
     /* Its key, for dl.run_setup. */
     dlab_string key;
 } dlab_lab_fault_campaign_evidence_row;
-_Static_assert(offsetof(dlab_lab_fault_campaign_evidence_row, design) == 0, "design");
-_Static_assert(offsetof(dlab_lab_fault_campaign_evidence_row, experiment) == 8, "experiment");
-_Static_assert(offsetof(dlab_lab_fault_campaign_evidence_row, run) == 16, "run");
-_Static_assert(offsetof(dlab_lab_fault_campaign_evidence_row, treated) == 24, "treated");
-_Static_assert(offsetof(dlab_lab_fault_campaign_evidence_row, faulty) == 25, "faulty");
-_Static_assert(offsetof(dlab_lab_fault_campaign_evidence_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_lab_fault_campaign_evidence_row, requests) == 40, "requests");
-_Static_assert(offsetof(dlab_lab_fault_campaign_evidence_row, key) == 48, "key");
 _Static_assert(sizeof(dlab_lab_fault_campaign_evidence_row) == 88, "dlab_lab_fault_campaign_evidence_row");
 typedef struct dlab_lab_fault_campaign_experiments_cell {
     /* Name of the experiment. */
@@ -369,20 +275,6 @@ typedef struct dlab_lab_fault_campaign_experiments_cell {
     /* Whether the gate stays closed unless this hypothesis holds. */
     bool required;
 } dlab_lab_fault_campaign_experiments_cell;
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, fault) == 64, "fault");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, metric) == 76, "metric");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, worse) == 88, "worse");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, test) == 92, "test");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, tolerance) == 96, "tolerance");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, bound) == 104, "bound");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, abort_effect) == 112, "abort_effect");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, relative) == 120, "relative");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, outage_rate) == 128, "outage_rate");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, outage_time) == 136, "outage_time");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, effort) == 144, "effort");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, weight) == 152, "weight");
-_Static_assert(offsetof(dlab_lab_fault_campaign_experiments_cell, required) == 160, "required");
 _Static_assert(sizeof(dlab_lab_fault_campaign_experiments_cell) == 168, "dlab_lab_fault_campaign_experiments_cell");
 typedef struct dlab_lab_fault_campaign_designs_cell {
     /* Name of the design. */
@@ -390,8 +282,6 @@ typedef struct dlab_lab_fault_campaign_designs_cell {
     /* Changes to the subject in both groups. */
     dlab_phrase changes;
 } dlab_lab_fault_campaign_designs_cell;
-_Static_assert(offsetof(dlab_lab_fault_campaign_designs_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_lab_fault_campaign_designs_cell, changes) == 64, "changes");
 _Static_assert(sizeof(dlab_lab_fault_campaign_designs_cell) == 76, "dlab_lab_fault_campaign_designs_cell");
 extern const dlab_model dlab_lab_fault_campaign;
 
@@ -437,15 +327,6 @@ typedef struct dlab_lab_incident_drill_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_lab_incident_drill_params;
-_Static_assert(offsetof(dlab_lab_incident_drill_params, playbook) == 0, "playbook");
-_Static_assert(offsetof(dlab_lab_incident_drill_params, difficulty) == 8, "difficulty");
-_Static_assert(offsetof(dlab_lab_incident_drill_params, noise) == 16, "noise");
-_Static_assert(offsetof(dlab_lab_incident_drill_params, actions) == 24, "actions");
-_Static_assert(offsetof(dlab_lab_incident_drill_params, policy) == 32, "policy");
-_Static_assert(offsetof(dlab_lab_incident_drill_params, moves) == 36, "moves");
-_Static_assert(offsetof(dlab_lab_incident_drill_params, cause) == 48, "cause");
-_Static_assert(offsetof(dlab_lab_incident_drill_params, place) == 60, "place");
-_Static_assert(offsetof(dlab_lab_incident_drill_params, bug) == 72, "bug");
 _Static_assert(sizeof(dlab_lab_incident_drill_params) == 80, "dlab_lab_incident_drill_params");
 typedef struct dlab_lab_incident_drill_metrics {
     /* [0 .. 100] 25 points for the cause, 15 for its place, 30 times harm_averted, and 30 times the share
@@ -479,19 +360,6 @@ typedef struct dlab_lab_incident_drill_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_lab_incident_drill_metrics;
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, score) == 0, "score");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, cause_correct) == 8, "cause_correct");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, place_correct) == 24, "place_correct");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, mitigated) == 40, "mitigated");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, time_to_mitigate) == 56, "time_to_mitigate");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, users_harmed) == 64, "users_harmed");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, users_harmed_untreated) == 72, "users_harmed_untreated");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, harm_averted) == 80, "harm_averted");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, acknowledged_lost) == 88, "acknowledged_lost");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, moves_made) == 96, "moves_made");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, unsafe_moves) == 104, "unsafe_moves");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, violations) == 112, "violations");
-_Static_assert(offsetof(dlab_lab_incident_drill_metrics, broken) == 120, "broken");
 _Static_assert(sizeof(dlab_lab_incident_drill_metrics) == 128, "dlab_lab_incident_drill_metrics");
 typedef struct dlab_lab_incident_drill_telemetry_row {
     /* [s, 0 .. inf] Time from which the player can see it. */
@@ -503,10 +371,6 @@ typedef struct dlab_lab_incident_drill_telemetry_row {
     /* Value with noise, in the SI unit of the signal. */
     double value;
 } dlab_lab_incident_drill_telemetry_row;
-_Static_assert(offsetof(dlab_lab_incident_drill_telemetry_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_lab_incident_drill_telemetry_row, signal) == 8, "signal");
-_Static_assert(offsetof(dlab_lab_incident_drill_telemetry_row, place) == 48, "place");
-_Static_assert(offsetof(dlab_lab_incident_drill_telemetry_row, value) == 88, "value");
 _Static_assert(sizeof(dlab_lab_incident_drill_telemetry_row) == 96, "dlab_lab_incident_drill_telemetry_row");
 typedef struct dlab_lab_incident_drill_log_row {
     /* [s, 0 .. inf] Time from which the player can see it. */
@@ -526,14 +390,6 @@ typedef struct dlab_lab_incident_drill_log_row {
     /* Second number in the sentence. */
     double b;
 } dlab_lab_incident_drill_log_row;
-_Static_assert(offsetof(dlab_lab_incident_drill_log_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_lab_incident_drill_log_row, stamp) == 8, "stamp");
-_Static_assert(offsetof(dlab_lab_incident_drill_log_row, level) == 16, "level");
-_Static_assert(offsetof(dlab_lab_incident_drill_log_row, place) == 20, "place");
-_Static_assert(offsetof(dlab_lab_incident_drill_log_row, sentence) == 60, "sentence");
-_Static_assert(offsetof(dlab_lab_incident_drill_log_row, peer) == 100, "peer");
-_Static_assert(offsetof(dlab_lab_incident_drill_log_row, a) == 144, "a");
-_Static_assert(offsetof(dlab_lab_incident_drill_log_row, b) == 152, "b");
 _Static_assert(sizeof(dlab_lab_incident_drill_log_row) == 160, "dlab_lab_incident_drill_log_row");
 typedef struct dlab_lab_incident_drill_spans_row {
     /* [s, 0 .. inf] Time from which the player can see it. */
@@ -553,14 +409,6 @@ typedef struct dlab_lab_incident_drill_spans_row {
     /* Whether it failed. */
     bool failed;
 } dlab_lab_incident_drill_spans_row;
-_Static_assert(offsetof(dlab_lab_incident_drill_spans_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_lab_incident_drill_spans_row, trace) == 8, "trace");
-_Static_assert(offsetof(dlab_lab_incident_drill_spans_row, span) == 16, "span");
-_Static_assert(offsetof(dlab_lab_incident_drill_spans_row, parent) == 24, "parent");
-_Static_assert(offsetof(dlab_lab_incident_drill_spans_row, place) == 32, "place");
-_Static_assert(offsetof(dlab_lab_incident_drill_spans_row, start) == 72, "start");
-_Static_assert(offsetof(dlab_lab_incident_drill_spans_row, duration) == 80, "duration");
-_Static_assert(offsetof(dlab_lab_incident_drill_spans_row, failed) == 88, "failed");
 _Static_assert(sizeof(dlab_lab_incident_drill_spans_row) == 96, "dlab_lab_incident_drill_spans_row");
 typedef struct dlab_lab_incident_drill_played_row {
     /* [s, 0 .. inf] Time at which the move began. */
@@ -574,17 +422,11 @@ typedef struct dlab_lab_incident_drill_played_row {
     /* False if this system has no such action or target, or the drill ended first. */
     bool applied;
 } dlab_lab_incident_drill_played_row;
-_Static_assert(offsetof(dlab_lab_incident_drill_played_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_lab_incident_drill_played_row, done) == 8, "done");
-_Static_assert(offsetof(dlab_lab_incident_drill_played_row, action) == 16, "action");
-_Static_assert(offsetof(dlab_lab_incident_drill_played_row, target) == 56, "target");
-_Static_assert(offsetof(dlab_lab_incident_drill_played_row, applied) == 96, "applied");
 _Static_assert(sizeof(dlab_lab_incident_drill_played_row) == 104, "dlab_lab_incident_drill_played_row");
 typedef struct dlab_lab_incident_drill_places_row {
     /* Name of the place. */
     dlab_string place;
 } dlab_lab_incident_drill_places_row;
-_Static_assert(offsetof(dlab_lab_incident_drill_places_row, place) == 0, "place");
 _Static_assert(sizeof(dlab_lab_incident_drill_places_row) == 40, "dlab_lab_incident_drill_places_row");
 typedef struct dlab_lab_incident_drill_harm_row {
     /* [s, 0 .. inf] End of the interval. */
@@ -594,9 +436,6 @@ typedef struct dlab_lab_incident_drill_harm_row {
     /* [0 .. inf] Number of them that were harmed. */
     double harmed;
 } dlab_lab_incident_drill_harm_row;
-_Static_assert(offsetof(dlab_lab_incident_drill_harm_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_lab_incident_drill_harm_row, users) == 8, "users");
-_Static_assert(offsetof(dlab_lab_incident_drill_harm_row, harmed) == 16, "harmed");
 _Static_assert(sizeof(dlab_lab_incident_drill_harm_row) == 24, "dlab_lab_incident_drill_harm_row");
 typedef struct dlab_lab_incident_drill_truth_row {
     /* Playbook that was played. */
@@ -612,12 +451,6 @@ typedef struct dlab_lab_incident_drill_truth_row {
     /* Place that the policy named; may be empty. */
     dlab_string diagnosed_place;
 } dlab_lab_incident_drill_truth_row;
-_Static_assert(offsetof(dlab_lab_incident_drill_truth_row, playbook) == 0, "playbook");
-_Static_assert(offsetof(dlab_lab_incident_drill_truth_row, cause) == 40, "cause");
-_Static_assert(offsetof(dlab_lab_incident_drill_truth_row, place) == 80, "place");
-_Static_assert(offsetof(dlab_lab_incident_drill_truth_row, start) == 120, "start");
-_Static_assert(offsetof(dlab_lab_incident_drill_truth_row, diagnosed_cause) == 128, "diagnosed_cause");
-_Static_assert(offsetof(dlab_lab_incident_drill_truth_row, diagnosed_place) == 168, "diagnosed_place");
 _Static_assert(sizeof(dlab_lab_incident_drill_truth_row) == 208, "dlab_lab_incident_drill_truth_row");
 typedef struct dlab_lab_incident_drill_moves_cell {
     /* [s, 0 .. 1e+06] Earliest time at which the move begins. It waits for the page and for the move
@@ -628,9 +461,6 @@ typedef struct dlab_lab_incident_drill_moves_cell {
     /* Name of a place, if the action needs one. */
     dlab_phrase target;
 } dlab_lab_incident_drill_moves_cell;
-_Static_assert(offsetof(dlab_lab_incident_drill_moves_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_lab_incident_drill_moves_cell, action) == 8, "action");
-_Static_assert(offsetof(dlab_lab_incident_drill_moves_cell, target) == 20, "target");
 _Static_assert(sizeof(dlab_lab_incident_drill_moves_cell) == 32, "dlab_lab_incident_drill_moves_cell");
 extern const dlab_model dlab_lab_incident_drill;
 
@@ -745,35 +575,6 @@ typedef struct dlab_lab_schedule_explorer_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_lab_schedule_explorer_params;
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, system) == 0, "system");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, system_bug) == 4, "system_bug");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, processes) == 8, "processes");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, steps) == 16, "steps");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, constraints) == 24, "constraints");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, ballots) == 32, "ballots");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, capacity) == 40, "capacity");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, head_start) == 48, "head_start");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, timeouts) == 56, "timeouts");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, operations) == 64, "operations");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, crashes) == 72, "crashes");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, duplicates) == 80, "duplicates");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, partitions) == 88, "partitions");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, in_flight) == 96, "in_flight");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, ticks_apart) == 104, "ticks_apart");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, torn_writes) == 112, "torn_writes");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, tick) == 120, "tick");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, strategy) == 128, "strategy");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, runs_max) == 136, "runs_max");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, steps_max) == 144, "steps_max");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, depth) == 152, "depth");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, delays) == 160, "delays");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, states_max) == 168, "states_max");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, symmetry) == 176, "symmetry");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, sleep_sets) == 177, "sleep_sets");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, liveness) == 178, "liveness");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, all_failures) == 179, "all_failures");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, shrink) == 180, "shrink");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_params, bug) == 184, "bug");
 _Static_assert(sizeof(dlab_lab_schedule_explorer_params) == 192, "dlab_lab_schedule_explorer_params");
 typedef struct dlab_lab_schedule_explorer_metrics {
     /* The verdict of `is_safe` as a code: 0 yes, 1 no, 2 unknown. */
@@ -809,21 +610,6 @@ typedef struct dlab_lab_schedule_explorer_metrics {
      * schedule was tried. */
     dlab_ratio is_safe;
 } dlab_lab_schedule_explorer_metrics;
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, verdict) == 0, "verdict");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, states) == 8, "states");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, generated) == 16, "generated");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, runs) == 24, "runs");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, longest) == 32, "longest");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, failing_states) == 40, "failing_states");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, runs_to_failure) == 48, "runs_to_failure");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, schedule_length) == 56, "schedule_length");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, found_length) == 64, "found_length");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, coverage) == 72, "coverage");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, collision) == 80, "collision");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, failure_ratio) == 88, "failure_ratio");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, violations) == 104, "violations");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, broken) == 112, "broken");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_metrics, is_safe) == 120, "is_safe");
 _Static_assert(sizeof(dlab_lab_schedule_explorer_metrics) == 136, "dlab_lab_schedule_explorer_metrics");
 typedef struct dlab_lab_schedule_explorer_trace_row {
     /* [s] When (true time). */
@@ -843,14 +629,6 @@ typedef struct dlab_lab_schedule_explorer_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_lab_schedule_explorer_trace_row;
-_Static_assert(offsetof(dlab_lab_schedule_explorer_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_lab_schedule_explorer_trace_row) == 64, "dlab_lab_schedule_explorer_trace_row");
 typedef struct dlab_lab_schedule_explorer_schedule_row {
     /* [1 .. inf] Number of the step. */
@@ -860,9 +638,6 @@ typedef struct dlab_lab_schedule_explorer_schedule_row {
     /* What happens. */
     dlab_string action;
 } dlab_lab_schedule_explorer_schedule_row;
-_Static_assert(offsetof(dlab_lab_schedule_explorer_schedule_row, step) == 0, "step");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_schedule_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_lab_schedule_explorer_schedule_row, action) == 16, "action");
 _Static_assert(sizeof(dlab_lab_schedule_explorer_schedule_row) == 56, "dlab_lab_schedule_explorer_schedule_row");
 extern const dlab_model dlab_lab_schedule_explorer;
 

@@ -70,30 +70,6 @@ typedef struct dlab_links_failure_detector_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_links_failure_detector_params;
-_Static_assert(offsetof(dlab_links_failure_detector_params, heartbeat_interval) == 0, "heartbeat_interval");
-_Static_assert(offsetof(dlab_links_failure_detector_params, delay) == 8, "delay");
-_Static_assert(offsetof(dlab_links_failure_detector_params, loss) == 64, "loss");
-_Static_assert(offsetof(dlab_links_failure_detector_params, observers) == 72, "observers");
-_Static_assert(offsetof(dlab_links_failure_detector_params, client_observers) == 80, "client_observers");
-_Static_assert(offsetof(dlab_links_failure_detector_params, detector) == 88, "detector");
-_Static_assert(offsetof(dlab_links_failure_detector_params, timer_from) == 92, "timer_from");
-_Static_assert(offsetof(dlab_links_failure_detector_params, timeout) == 96, "timeout");
-_Static_assert(offsetof(dlab_links_failure_detector_params, margin) == 104, "margin");
-_Static_assert(offsetof(dlab_links_failure_detector_params, phi) == 112, "phi");
-_Static_assert(offsetof(dlab_links_failure_detector_params, deviation_min) == 120, "deviation_min");
-_Static_assert(offsetof(dlab_links_failure_detector_params, window) == 128, "window");
-_Static_assert(offsetof(dlab_links_failure_detector_params, pause_rate) == 136, "pause_rate");
-_Static_assert(offsetof(dlab_links_failure_detector_params, pause) == 144, "pause");
-_Static_assert(offsetof(dlab_links_failure_detector_params, link_cut_rate) == 200, "link_cut_rate");
-_Static_assert(offsetof(dlab_links_failure_detector_params, link_cut) == 208, "link_cut");
-_Static_assert(offsetof(dlab_links_failure_detector_params, gray_rate) == 264, "gray_rate");
-_Static_assert(offsetof(dlab_links_failure_detector_params, gray) == 272, "gray");
-_Static_assert(offsetof(dlab_links_failure_detector_params, gray_loss) == 328, "gray_loss");
-_Static_assert(offsetof(dlab_links_failure_detector_params, duration) == 336, "duration");
-_Static_assert(offsetof(dlab_links_failure_detector_params, warmup) == 344, "warmup");
-_Static_assert(offsetof(dlab_links_failure_detector_params, faults) == 352, "faults");
-_Static_assert(offsetof(dlab_links_failure_detector_params, interval) == 368, "interval");
-_Static_assert(offsetof(dlab_links_failure_detector_params, bug) == 376, "bug");
 _Static_assert(sizeof(dlab_links_failure_detector_params) == 384, "dlab_links_failure_detector_params");
 typedef struct dlab_links_failure_detector_metrics {
     /* [s, 0 .. inf] Time from the crash to the suspicion that lasts. */
@@ -118,16 +94,6 @@ typedef struct dlab_links_failure_detector_metrics {
     /* [0 .. 9e+15] Number of pauses that pause_rate caused, also in the warm-up. */
     int64_t pauses;
 } dlab_links_failure_detector_metrics;
-_Static_assert(offsetof(dlab_links_failure_detector_metrics, detection_time) == 0, "detection_time");
-_Static_assert(offsetof(dlab_links_failure_detector_metrics, false_suspicion) == 80, "false_suspicion");
-_Static_assert(offsetof(dlab_links_failure_detector_metrics, mistake_rate) == 96, "mistake_rate");
-_Static_assert(offsetof(dlab_links_failure_detector_metrics, mistake_duration) == 112, "mistake_duration");
-_Static_assert(offsetof(dlab_links_failure_detector_metrics, accuracy) == 192, "accuracy");
-_Static_assert(offsetof(dlab_links_failure_detector_metrics, disagreement) == 208, "disagreement");
-_Static_assert(offsetof(dlab_links_failure_detector_metrics, suspected_by_all) == 224, "suspected_by_all");
-_Static_assert(offsetof(dlab_links_failure_detector_metrics, gray_hidden) == 240, "gray_hidden");
-_Static_assert(offsetof(dlab_links_failure_detector_metrics, messages) == 256, "messages");
-_Static_assert(offsetof(dlab_links_failure_detector_metrics, pauses) == 264, "pauses");
 _Static_assert(sizeof(dlab_links_failure_detector_metrics) == 272, "dlab_links_failure_detector_metrics");
 typedef struct dlab_links_failure_detector_beats_row {
     /* [0 .. inf] Number of the observer. */
@@ -139,10 +105,6 @@ typedef struct dlab_links_failure_detector_beats_row {
     /* [s, 0 .. inf] When it arrived; NaN: never. */
     double arrived;
 } dlab_links_failure_detector_beats_row;
-_Static_assert(offsetof(dlab_links_failure_detector_beats_row, observer) == 0, "observer");
-_Static_assert(offsetof(dlab_links_failure_detector_beats_row, number) == 8, "number");
-_Static_assert(offsetof(dlab_links_failure_detector_beats_row, sent) == 16, "sent");
-_Static_assert(offsetof(dlab_links_failure_detector_beats_row, arrived) == 24, "arrived");
 _Static_assert(sizeof(dlab_links_failure_detector_beats_row) == 32, "dlab_links_failure_detector_beats_row");
 typedef struct dlab_links_failure_detector_troubles_row {
     /* What is wrong. */
@@ -154,10 +116,6 @@ typedef struct dlab_links_failure_detector_troubles_row {
     /* [s, 0 .. inf] When it ends; NaN: never. */
     double end;
 } dlab_links_failure_detector_troubles_row;
-_Static_assert(offsetof(dlab_links_failure_detector_troubles_row, kind) == 0, "kind");
-_Static_assert(offsetof(dlab_links_failure_detector_troubles_row, observer) == 8, "observer");
-_Static_assert(offsetof(dlab_links_failure_detector_troubles_row, start) == 16, "start");
-_Static_assert(offsetof(dlab_links_failure_detector_troubles_row, end) == 24, "end");
 _Static_assert(sizeof(dlab_links_failure_detector_troubles_row) == 32, "dlab_links_failure_detector_troubles_row");
 typedef struct dlab_links_failure_detector_suspicions_row {
     /* [0 .. 9e+15] Number of the observer. */
@@ -167,9 +125,6 @@ typedef struct dlab_links_failure_detector_suspicions_row {
     /* [s, 0 .. inf] When it ends; NaN: never. */
     double end;
 } dlab_links_failure_detector_suspicions_row;
-_Static_assert(offsetof(dlab_links_failure_detector_suspicions_row, observer) == 0, "observer");
-_Static_assert(offsetof(dlab_links_failure_detector_suspicions_row, start) == 8, "start");
-_Static_assert(offsetof(dlab_links_failure_detector_suspicions_row, end) == 16, "end");
 _Static_assert(sizeof(dlab_links_failure_detector_suspicions_row) == 24, "dlab_links_failure_detector_suspicions_row");
 typedef struct dlab_links_failure_detector_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -181,10 +136,6 @@ typedef struct dlab_links_failure_detector_series_row {
     /* [0 .. 9e+15] Number of nodes that the fault plan leaves running at its end. */
     int64_t nodes_up;
 } dlab_links_failure_detector_series_row;
-_Static_assert(offsetof(dlab_links_failure_detector_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_failure_detector_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_links_failure_detector_series_row, suspected) == 24, "suspected");
-_Static_assert(offsetof(dlab_links_failure_detector_series_row, nodes_up) == 40, "nodes_up");
 _Static_assert(sizeof(dlab_links_failure_detector_series_row) == 48, "dlab_links_failure_detector_series_row");
 typedef struct dlab_links_failure_detector_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -223,21 +174,6 @@ typedef struct dlab_links_failure_detector_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_links_failure_detector_faults_cell;
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_links_failure_detector_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_links_failure_detector_faults_cell) == 168, "dlab_links_failure_detector_faults_cell");
 extern const dlab_model dlab_links_failure_detector;
 
@@ -345,38 +281,6 @@ typedef struct dlab_links_gossip_membership_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_links_gossip_membership_params;
-_Static_assert(offsetof(dlab_links_gossip_membership_params, simulate) == 0, "simulate");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, nodes) == 8, "nodes");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, loss) == 16, "loss");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, partition) == 24, "partition");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, partition_share) == 80, "partition_share");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, mode) == 88, "mode");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, fanout) == 96, "fanout");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, period) == 104, "period");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, timing) == 112, "timing");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, stop) == 116, "stop");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, stop_after) == 120, "stop_after");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, probe_interval) == 128, "probe_interval");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, probe_timeout) == 136, "probe_timeout");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, rtt) == 144, "rtt");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, probe_order) == 152, "probe_order");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, indirect_probes) == 160, "indirect_probes");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, suspicion_mult) == 168, "suspicion_mult");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, lifeguard) == 176, "lifeguard");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, retransmit_mult) == 184, "retransmit_mult");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, sync_interval) == 192, "sync_interval");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, rejoin_interval) == 200, "rejoin_interval");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, crashes) == 208, "crashes");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, churn) == 216, "churn");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, restart) == 224, "restart");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, slow_nodes) == 280, "slow_nodes");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, slow_rate) == 288, "slow_rate");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, slow) == 296, "slow");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, duration) == 352, "duration");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, warmup) == 360, "warmup");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, joins) == 368, "joins");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, faults) == 376, "faults");
-_Static_assert(offsetof(dlab_links_gossip_membership_params, bug) == 388, "bug");
 _Static_assert(sizeof(dlab_links_gossip_membership_params) == 392, "dlab_links_gossip_membership_params");
 typedef struct dlab_links_gossip_membership_metrics {
     /* [0 .. inf] Rounds until the last node learns the rumour. */
@@ -416,22 +320,6 @@ typedef struct dlab_links_gossip_membership_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_links_gossip_membership_metrics;
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, rounds) == 0, "rounds");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, residue) == 80, "residue");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, copies) == 96, "copies");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, first_probe) == 112, "first_probe");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, detection_time) == 128, "detection_time");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, agreement_time) == 208, "agreement_time");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, false_suspicions) == 288, "false_suspicions");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, false_positives) == 296, "false_positives");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, healthy_accused) == 304, "healthy_accused");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, failed_probes) == 312, "failed_probes");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, divergence) == 328, "divergence");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, wrong_views) == 344, "wrong_views");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, message_rate) == 360, "message_rate");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, join_time) == 376, "join_time");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, violations) == 456, "violations");
-_Static_assert(offsetof(dlab_links_gossip_membership_metrics, broken) == 464, "broken");
 _Static_assert(sizeof(dlab_links_gossip_membership_metrics) == 472, "dlab_links_gossip_membership_metrics");
 typedef struct dlab_links_gossip_membership_informed_row {
     /* [s, 0 .. inf] End of the round. */
@@ -443,10 +331,6 @@ typedef struct dlab_links_gossip_membership_informed_row {
     /* [0 .. inf] Number of the round; 0: the start. */
     int64_t round;
 } dlab_links_gossip_membership_informed_row;
-_Static_assert(offsetof(dlab_links_gossip_membership_informed_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_gossip_membership_informed_row, informed) == 8, "informed");
-_Static_assert(offsetof(dlab_links_gossip_membership_informed_row, expected) == 16, "expected");
-_Static_assert(offsetof(dlab_links_gossip_membership_informed_row, round) == 24, "round");
 _Static_assert(sizeof(dlab_links_gossip_membership_informed_row) == 32, "dlab_links_gossip_membership_informed_row");
 typedef struct dlab_links_gossip_membership_views_row {
     /* [s, 0 .. inf] Time. */
@@ -462,12 +346,6 @@ typedef struct dlab_links_gossip_membership_views_row {
     /* [0 .. inf] Number of members that a running node holds dead. */
     int64_t declared_dead;
 } dlab_links_gossip_membership_views_row;
-_Static_assert(offsetof(dlab_links_gossip_membership_views_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_gossip_membership_views_row, divergence) == 8, "divergence");
-_Static_assert(offsetof(dlab_links_gossip_membership_views_row, wrong_views) == 16, "wrong_views");
-_Static_assert(offsetof(dlab_links_gossip_membership_views_row, running) == 24, "running");
-_Static_assert(offsetof(dlab_links_gossip_membership_views_row, suspected) == 32, "suspected");
-_Static_assert(offsetof(dlab_links_gossip_membership_views_row, declared_dead) == 40, "declared_dead");
 _Static_assert(sizeof(dlab_links_gossip_membership_views_row) == 48, "dlab_links_gossip_membership_views_row");
 typedef struct dlab_links_gossip_membership_events_row {
     /* [s, 0 .. inf] When it happened. */
@@ -480,10 +358,6 @@ typedef struct dlab_links_gossip_membership_events_row {
     /* [0 .. 9e+15] The member that is suspected or declared dead; otherwise the node itself. */
     int64_t member;
 } dlab_links_gossip_membership_events_row;
-_Static_assert(offsetof(dlab_links_gossip_membership_events_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_gossip_membership_events_row, node) == 8, "node");
-_Static_assert(offsetof(dlab_links_gossip_membership_events_row, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_links_gossip_membership_events_row, member) == 24, "member");
 _Static_assert(sizeof(dlab_links_gossip_membership_events_row) == 32, "dlab_links_gossip_membership_events_row");
 typedef struct dlab_links_gossip_membership_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -522,21 +396,6 @@ typedef struct dlab_links_gossip_membership_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_links_gossip_membership_faults_cell;
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_links_gossip_membership_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_links_gossip_membership_faults_cell) == 168, "dlab_links_gossip_membership_faults_cell");
 extern const dlab_model dlab_links_gossip_membership;
 
@@ -600,26 +459,6 @@ typedef struct dlab_links_partition_probe_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_links_partition_probe_params;
-_Static_assert(offsetof(dlab_links_partition_probe_params, nodes) == 0, "nodes");
-_Static_assert(offsetof(dlab_links_partition_probe_params, zones) == 8, "zones");
-_Static_assert(offsetof(dlab_links_partition_probe_params, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_links_partition_probe_params, cut_links) == 24, "cut_links");
-_Static_assert(offsetof(dlab_links_partition_probe_params, cut_probability) == 32, "cut_probability");
-_Static_assert(offsetof(dlab_links_partition_probe_params, flap_period) == 40, "flap_period");
-_Static_assert(offsetof(dlab_links_partition_probe_params, mtu) == 48, "mtu");
-_Static_assert(offsetof(dlab_links_partition_probe_params, message_size) == 56, "message_size");
-_Static_assert(offsetof(dlab_links_partition_probe_params, probe_interval) == 64, "probe_interval");
-_Static_assert(offsetof(dlab_links_partition_probe_params, probe_loss) == 72, "probe_loss");
-_Static_assert(offsetof(dlab_links_partition_probe_params, probe_size) == 80, "probe_size");
-_Static_assert(offsetof(dlab_links_partition_probe_params, probes_per_verdict) == 88, "probes_per_verdict");
-_Static_assert(offsetof(dlab_links_partition_probe_params, timeout) == 96, "timeout");
-_Static_assert(offsetof(dlab_links_partition_probe_params, vantage_points) == 104, "vantage_points");
-_Static_assert(offsetof(dlab_links_partition_probe_params, duration) == 112, "duration");
-_Static_assert(offsetof(dlab_links_partition_probe_params, method) == 120, "method");
-_Static_assert(offsetof(dlab_links_partition_probe_params, trials) == 128, "trials");
-_Static_assert(offsetof(dlab_links_partition_probe_params, faults) == 136, "faults");
-_Static_assert(offsetof(dlab_links_partition_probe_params, interval) == 152, "interval");
-_Static_assert(offsetof(dlab_links_partition_probe_params, bug) == 160, "bug");
 _Static_assert(sizeof(dlab_links_partition_probe_params) == 168, "dlab_links_partition_probe_params");
 typedef struct dlab_links_partition_probe_metrics {
     /* [0 .. 1] Share of monitored directions with a correct verdict. */
@@ -657,22 +496,6 @@ typedef struct dlab_links_partition_probe_metrics {
     /* [0 .. 9e+15] Number of cuts tried. */
     int64_t link_sets;
 } dlab_links_partition_probe_metrics;
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, verdict_accuracy) == 0, "verdict_accuracy");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, false_cut) == 16, "false_cut");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, missed_cut) == 32, "missed_cut");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, cuts_found) == 48, "cuts_found");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, coverage) == 64, "coverage");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, recovered) == 80, "recovered");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, diagnosed) == 96, "diagnosed");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, time_to_verdict) == 112, "time_to_verdict");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, components) == 192, "components");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, connected) == 208, "connected");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, transitive) == 224, "transitive");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, majority) == 240, "majority");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, leader) == 256, "leader");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, quorum_nodes) == 272, "quorum_nodes");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, clients_served) == 288, "clients_served");
-_Static_assert(offsetof(dlab_links_partition_probe_metrics, link_sets) == 304, "link_sets");
 _Static_assert(sizeof(dlab_links_partition_probe_metrics) == 312, "dlab_links_partition_probe_metrics");
 typedef struct dlab_links_partition_probe_matrix_row {
     /* [0 .. inf] Number of the cut. */
@@ -686,11 +509,6 @@ typedef struct dlab_links_partition_probe_matrix_row {
     /* What the agents report. */
     int32_t verdict;
 } dlab_links_partition_probe_matrix_row;
-_Static_assert(offsetof(dlab_links_partition_probe_matrix_row, cut) == 0, "cut");
-_Static_assert(offsetof(dlab_links_partition_probe_matrix_row, from) == 8, "from");
-_Static_assert(offsetof(dlab_links_partition_probe_matrix_row, to) == 16, "to");
-_Static_assert(offsetof(dlab_links_partition_probe_matrix_row, reachable) == 24, "reachable");
-_Static_assert(offsetof(dlab_links_partition_probe_matrix_row, verdict) == 28, "verdict");
 _Static_assert(sizeof(dlab_links_partition_probe_matrix_row) == 32, "dlab_links_partition_probe_matrix_row");
 typedef struct dlab_links_partition_probe_cuts_row {
     /* [0 .. inf] Number of the cut. */
@@ -716,17 +534,6 @@ typedef struct dlab_links_partition_probe_cuts_row {
     /* Shape of the reported matrix. */
     int32_t diagnosis;
 } dlab_links_partition_probe_cuts_row;
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, cut) == 0, "cut");
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, missing) == 8, "missing");
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, components) == 16, "components");
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, largest) == 24, "largest");
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, quorum_nodes) == 32, "quorum_nodes");
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, leader) == 40, "leader");
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, served) == 48, "served");
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, transitive) == 56, "transitive");
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, majority) == 57, "majority");
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, shape) == 60, "shape");
-_Static_assert(offsetof(dlab_links_partition_probe_cuts_row, diagnosis) == 64, "diagnosis");
 _Static_assert(sizeof(dlab_links_partition_probe_cuts_row) == 72, "dlab_links_partition_probe_cuts_row");
 typedef struct dlab_links_partition_probe_series_row {
     /* [s, 0 .. inf] Time since the start of the cut. */
@@ -740,11 +547,6 @@ typedef struct dlab_links_partition_probe_series_row {
     /* [0 .. 9e+15] Number of nodes that the fault plan leaves running. */
     int64_t nodes_up;
 } dlab_links_partition_probe_series_row;
-_Static_assert(offsetof(dlab_links_partition_probe_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_partition_probe_series_row, verdict_accuracy) == 8, "verdict_accuracy");
-_Static_assert(offsetof(dlab_links_partition_probe_series_row, false_cut) == 24, "false_cut");
-_Static_assert(offsetof(dlab_links_partition_probe_series_row, missed_cut) == 40, "missed_cut");
-_Static_assert(offsetof(dlab_links_partition_probe_series_row, nodes_up) == 56, "nodes_up");
 _Static_assert(sizeof(dlab_links_partition_probe_series_row) == 64, "dlab_links_partition_probe_series_row");
 typedef struct dlab_links_partition_probe_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -783,21 +585,6 @@ typedef struct dlab_links_partition_probe_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_links_partition_probe_faults_cell;
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_links_partition_probe_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_links_partition_probe_faults_cell) == 168, "dlab_links_partition_probe_faults_cell");
 extern const dlab_model dlab_links_partition_probe;
 
@@ -853,23 +640,6 @@ typedef struct dlab_links_reliable_channel_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_links_reliable_channel_params;
-_Static_assert(offsetof(dlab_links_reliable_channel_params, protocol) == 0, "protocol");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, send_window) == 8, "send_window");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, sequence_bits) == 16, "sequence_bits");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, timeout) == 24, "timeout");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, payload) == 32, "payload");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, mss) == 40, "mss");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, handshake_rtts) == 48, "handshake_rtts");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, rtt) == 56, "rtt");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, bandwidth) == 64, "bandwidth");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, loss) == 72, "loss");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, ack_loss) == 80, "ack_loss");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, duplicate) == 88, "duplicate");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, reorder) == 96, "reorder");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, exchange) == 104, "exchange");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, faults) == 112, "faults");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, interval) == 128, "interval");
-_Static_assert(offsetof(dlab_links_reliable_channel_params, bug) == 136, "bug");
 _Static_assert(sizeof(dlab_links_reliable_channel_params) == 144, "dlab_links_reliable_channel_params");
 typedef struct dlab_links_reliable_channel_metrics {
     /* [byte/s, 0 .. inf] Payload divided by the completion time: the goodput of the link. */
@@ -898,17 +668,6 @@ typedef struct dlab_links_reliable_channel_metrics {
     /* [0 .. 9e+15] Events after which the payload was damaged or, reported as complete, had gaps. */
     int64_t violations;
 } dlab_links_reliable_channel_metrics;
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, transfer_rate) == 0, "transfer_rate");
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, utilisation) == 16, "utilisation");
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, completion_time) == 32, "completion_time");
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, transmissions) == 40, "transmissions");
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, window_mean) == 56, "window_mean");
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, transfer_rate_limit) == 72, "transfer_rate_limit");
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, window_limit) == 80, "window_limit");
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, lone_attack) == 88, "lone_attack");
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, joint_attack) == 96, "joint_attack");
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, safe_rules) == 104, "safe_rules");
-_Static_assert(offsetof(dlab_links_reliable_channel_metrics, violations) == 112, "violations");
 _Static_assert(sizeof(dlab_links_reliable_channel_metrics) == 120, "dlab_links_reliable_channel_metrics");
 typedef struct dlab_links_reliable_channel_trace_row {
     /* [s] When (true time). */
@@ -928,14 +687,6 @@ typedef struct dlab_links_reliable_channel_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_links_reliable_channel_trace_row;
-_Static_assert(offsetof(dlab_links_reliable_channel_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_reliable_channel_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_links_reliable_channel_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_links_reliable_channel_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_links_reliable_channel_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_links_reliable_channel_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_links_reliable_channel_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_links_reliable_channel_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_links_reliable_channel_trace_row) == 64, "dlab_links_reliable_channel_trace_row");
 typedef struct dlab_links_reliable_channel_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -951,12 +702,6 @@ typedef struct dlab_links_reliable_channel_series_row {
     /* [0 .. 9e+15] Number of nodes that the fault plan leaves running at its end. */
     int64_t nodes_up;
 } dlab_links_reliable_channel_series_row;
-_Static_assert(offsetof(dlab_links_reliable_channel_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_reliable_channel_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_links_reliable_channel_series_row, send_rate) == 24, "send_rate");
-_Static_assert(offsetof(dlab_links_reliable_channel_series_row, window) == 40, "window");
-_Static_assert(offsetof(dlab_links_reliable_channel_series_row, in_flight) == 48, "in_flight");
-_Static_assert(offsetof(dlab_links_reliable_channel_series_row, nodes_up) == 56, "nodes_up");
 _Static_assert(sizeof(dlab_links_reliable_channel_series_row) == 64, "dlab_links_reliable_channel_series_row");
 typedef struct dlab_links_reliable_channel_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -995,21 +740,6 @@ typedef struct dlab_links_reliable_channel_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_links_reliable_channel_faults_cell;
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_links_reliable_channel_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_links_reliable_channel_faults_cell) == 168, "dlab_links_reliable_channel_faults_cell");
 extern const dlab_model dlab_links_reliable_channel;
 
@@ -1085,30 +815,6 @@ typedef struct dlab_links_rpc_ambiguity_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_links_rpc_ambiguity_params;
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, calls) == 0, "calls");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, think_time) == 8, "think_time");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, medium) == 64, "medium");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, delay) == 72, "delay");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, request_loss) == 128, "request_loss");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, reply_loss) == 136, "reply_loss");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, service) == 144, "service");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, crash_before) == 200, "crash_before");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, crash_after) == 208, "crash_after");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, crash_visible) == 216, "crash_visible");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, restart) == 224, "restart");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, timeout) == 280, "timeout");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, retries) == 288, "retries");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, backoff) == 296, "backoff");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, backoff_factor) == 352, "backoff_factor");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, dedup) == 360, "dedup");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, dedup_ttl) == 368, "dedup_ttl");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, dedup_durable) == 376, "dedup_durable");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, ack) == 380, "ack");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, visibility) == 384, "visibility");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, max_deliveries) == 392, "max_deliveries");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, faults) == 400, "faults");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, interval) == 416, "interval");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_params, bug) == 424, "bug");
 _Static_assert(sizeof(dlab_links_rpc_ambiguity_params) == 432, "dlab_links_rpc_ambiguity_params");
 typedef struct dlab_links_rpc_ambiguity_metrics {
     /* [0 .. 1] Share of timed-out calls whose operation was carried out. */
@@ -1141,20 +847,6 @@ typedef struct dlab_links_rpc_ambiguity_metrics {
     /* [1/s, 0 .. inf] Calls that end ok per second, until the last call ends. */
     dlab_ratio throughput;
 } dlab_links_rpc_ambiguity_metrics;
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, executed_given_timeout) == 0, "executed_given_timeout");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, executed_given_error) == 16, "executed_given_error");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, executions) == 32, "executions");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, lost) == 112, "lost");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, duplicated) == 128, "duplicated");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, success_ratio) == 144, "success_ratio");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, error_ratio) == 160, "error_ratio");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, timeout_ratio) == 176, "timeout_ratio");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, attempts) == 192, "attempts");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, latency) == 272, "latency");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, messages) == 352, "messages");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, set_aside) == 360, "set_aside");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, violations) == 368, "violations");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_metrics, throughput) == 376, "throughput");
 _Static_assert(sizeof(dlab_links_rpc_ambiguity_metrics) == 392, "dlab_links_rpc_ambiguity_metrics");
 typedef struct dlab_links_rpc_ambiguity_trace_row {
     /* [s] When (true time). */
@@ -1174,14 +866,6 @@ typedef struct dlab_links_rpc_ambiguity_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_links_rpc_ambiguity_trace_row;
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_links_rpc_ambiguity_trace_row) == 64, "dlab_links_rpc_ambiguity_trace_row");
 typedef struct dlab_links_rpc_ambiguity_calls_row {
     /* [0 .. inf] Number of the call. */
@@ -1197,12 +881,6 @@ typedef struct dlab_links_rpc_ambiguity_calls_row {
     /* [0 .. inf] How often the operation was carried out. */
     int64_t executions;
 } dlab_links_rpc_ambiguity_calls_row;
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_calls_row, id) == 0, "id");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_calls_row, start) == 8, "start");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_calls_row, end) == 16, "end");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_calls_row, outcome) == 24, "outcome");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_calls_row, attempts) == 32, "attempts");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_calls_row, executions) == 40, "executions");
 _Static_assert(sizeof(dlab_links_rpc_ambiguity_calls_row) == 48, "dlab_links_rpc_ambiguity_calls_row");
 typedef struct dlab_links_rpc_ambiguity_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -1218,12 +896,6 @@ typedef struct dlab_links_rpc_ambiguity_series_row {
     /* [s, 0 .. inf] Duration of a call that ended ok. */
     dlab_histogram latency;
 } dlab_links_rpc_ambiguity_series_row;
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, success_ratio) == 24, "success_ratio");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, lost) == 40, "lost");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, duplicated) == 56, "duplicated");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_series_row, latency) == 72, "latency");
 _Static_assert(sizeof(dlab_links_rpc_ambiguity_series_row) == 152, "dlab_links_rpc_ambiguity_series_row");
 typedef struct dlab_links_rpc_ambiguity_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -1262,21 +934,6 @@ typedef struct dlab_links_rpc_ambiguity_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_links_rpc_ambiguity_faults_cell;
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_links_rpc_ambiguity_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_links_rpc_ambiguity_faults_cell) == 168, "dlab_links_rpc_ambiguity_faults_cell");
 extern const dlab_model dlab_links_rpc_ambiguity;
 

@@ -100,41 +100,6 @@ typedef struct dlab_messaging_event_store_params {
      * one after the other. */
     int64_t aggregates_per_read;
 } dlab_messaging_event_store_params;
-_Static_assert(offsetof(dlab_messaging_event_store_params, commands) == 0, "commands");
-_Static_assert(offsetof(dlab_messaging_event_store_params, command_rate) == 8, "command_rate");
-_Static_assert(offsetof(dlab_messaging_event_store_params, aggregates) == 16, "aggregates");
-_Static_assert(offsetof(dlab_messaging_event_store_params, zipf) == 24, "zipf");
-_Static_assert(offsetof(dlab_messaging_event_store_params, service) == 32, "service");
-_Static_assert(offsetof(dlab_messaging_event_store_params, store_delay) == 88, "store_delay");
-_Static_assert(offsetof(dlab_messaging_event_store_params, retries) == 144, "retries");
-_Static_assert(offsetof(dlab_messaging_event_store_params, reply_loss) == 152, "reply_loss");
-_Static_assert(offsetof(dlab_messaging_event_store_params, timeout) == 160, "timeout");
-_Static_assert(offsetof(dlab_messaging_event_store_params, deduplicate) == 168, "deduplicate");
-_Static_assert(offsetof(dlab_messaging_event_store_params, initial_events) == 176, "initial_events");
-_Static_assert(offsetof(dlab_messaging_event_store_params, snapshot_every) == 232, "snapshot_every");
-_Static_assert(offsetof(dlab_messaging_event_store_params, discard_snapshots) == 240, "discard_snapshots");
-_Static_assert(offsetof(dlab_messaging_event_store_params, replay_rate) == 248, "replay_rate");
-_Static_assert(offsetof(dlab_messaging_event_store_params, upcasters) == 256, "upcasters");
-_Static_assert(offsetof(dlab_messaging_event_store_params, upcast_time) == 264, "upcast_time");
-_Static_assert(offsetof(dlab_messaging_event_store_params, event_bytes) == 272, "event_bytes");
-_Static_assert(offsetof(dlab_messaging_event_store_params, snapshot_bytes) == 280, "snapshot_bytes");
-_Static_assert(offsetof(dlab_messaging_event_store_params, projections) == 288, "projections");
-_Static_assert(offsetof(dlab_messaging_event_store_params, projection_lag) == 296, "projection_lag");
-_Static_assert(offsetof(dlab_messaging_event_store_params, projection_order) == 352, "projection_order");
-_Static_assert(offsetof(dlab_messaging_event_store_params, skip_probability) == 360, "skip_probability");
-_Static_assert(offsetof(dlab_messaging_event_store_params, rebuild_in_place) == 368, "rebuild_in_place");
-_Static_assert(offsetof(dlab_messaging_event_store_params, think_time) == 376, "think_time");
-_Static_assert(offsetof(dlab_messaging_event_store_params, read_source) == 432, "read_source");
-_Static_assert(offsetof(dlab_messaging_event_store_params, wait_limit) == 440, "wait_limit");
-_Static_assert(offsetof(dlab_messaging_event_store_params, crash_mttf) == 448, "crash_mttf");
-_Static_assert(offsetof(dlab_messaging_event_store_params, checkpoint_interval) == 456, "checkpoint_interval");
-_Static_assert(offsetof(dlab_messaging_event_store_params, checkpoint_cost) == 464, "checkpoint_cost");
-_Static_assert(offsetof(dlab_messaging_event_store_params, restart_time) == 472, "restart_time");
-_Static_assert(offsetof(dlab_messaging_event_store_params, crashes) == 480, "crashes");
-_Static_assert(offsetof(dlab_messaging_event_store_params, faults) == 488, "faults");
-_Static_assert(offsetof(dlab_messaging_event_store_params, interval) == 504, "interval");
-_Static_assert(offsetof(dlab_messaging_event_store_params, bug) == 512, "bug");
-_Static_assert(offsetof(dlab_messaging_event_store_params, aggregates_per_read) == 520, "aggregates_per_read");
 _Static_assert(sizeof(dlab_messaging_event_store_params) == 528, "dlab_messaging_event_store_params");
 typedef struct dlab_messaging_event_store_metrics {
     /* [s, 0 .. inf] Time until a command succeeds, with its retries. */
@@ -189,31 +154,6 @@ typedef struct dlab_messaging_event_store_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_messaging_event_store_metrics;
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, latency) == 0, "latency");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, load_latency) == 80, "load_latency");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, replayed) == 160, "replayed");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, conflict_fraction) == 240, "conflict_fraction");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, success_ratio) == 256, "success_ratio");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, conflicts) == 272, "conflicts");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, committed) == 280, "committed");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, duplicates) == 288, "duplicates");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, overdrafts) == 296, "overdrafts");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, snapshots) == 304, "snapshots");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, storage_bytes) == 312, "storage_bytes");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, written_bytes) == 320, "written_bytes");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, lag) == 336, "lag");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, read_latency) == 416, "read_latency");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, read_your_writes) == 496, "read_your_writes");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, stale_fraction) == 512, "stale_fraction");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, divergent_fraction) == 528, "divergent_fraction");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, rebuild_time) == 544, "rebuild_time");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, wasted_fraction) == 552, "wasted_fraction");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, lost_work) == 568, "lost_work");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, recovery_time) == 648, "recovery_time");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, young_interval) == 656, "young_interval");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, best_interval) == 664, "best_interval");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, violations) == 672, "violations");
-_Static_assert(offsetof(dlab_messaging_event_store_metrics, broken) == 680, "broken");
 _Static_assert(sizeof(dlab_messaging_event_store_metrics) == 688, "dlab_messaging_event_store_metrics");
 typedef struct dlab_messaging_event_store_events_row {
     /* [s, 0 .. inf] Time of the append. */
@@ -231,13 +171,6 @@ typedef struct dlab_messaging_event_store_events_row {
     /* Whether this balance became a snapshot. */
     bool snapshot;
 } dlab_messaging_event_store_events_row;
-_Static_assert(offsetof(dlab_messaging_event_store_events_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_event_store_events_row, aggregate) == 8, "aggregate");
-_Static_assert(offsetof(dlab_messaging_event_store_events_row, version) == 16, "version");
-_Static_assert(offsetof(dlab_messaging_event_store_events_row, command) == 24, "command");
-_Static_assert(offsetof(dlab_messaging_event_store_events_row, amount) == 32, "amount");
-_Static_assert(offsetof(dlab_messaging_event_store_events_row, balance) == 40, "balance");
-_Static_assert(offsetof(dlab_messaging_event_store_events_row, snapshot) == 48, "snapshot");
 _Static_assert(sizeof(dlab_messaging_event_store_events_row) == 56, "dlab_messaging_event_store_events_row");
 typedef struct dlab_messaging_event_store_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -256,13 +189,6 @@ typedef struct dlab_messaging_event_store_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_messaging_event_store_history_row;
-_Static_assert(offsetof(dlab_messaging_event_store_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_event_store_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_messaging_event_store_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_messaging_event_store_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_messaging_event_store_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_messaging_event_store_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_messaging_event_store_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_messaging_event_store_history_row) == 48, "dlab_messaging_event_store_history_row");
 typedef struct dlab_messaging_event_store_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -282,14 +208,6 @@ typedef struct dlab_messaging_event_store_series_row {
     /* [0 .. 9e+15] Running nodes, store and projections, at its end. */
     int64_t nodes_up;
 } dlab_messaging_event_store_series_row;
-_Static_assert(offsetof(dlab_messaging_event_store_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_event_store_series_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_messaging_event_store_series_row, throughput) == 24, "throughput");
-_Static_assert(offsetof(dlab_messaging_event_store_series_row, latency) == 40, "latency");
-_Static_assert(offsetof(dlab_messaging_event_store_series_row, conflict_fraction) == 56, "conflict_fraction");
-_Static_assert(offsetof(dlab_messaging_event_store_series_row, stale_fraction) == 72, "stale_fraction");
-_Static_assert(offsetof(dlab_messaging_event_store_series_row, queue_length) == 88, "queue_length");
-_Static_assert(offsetof(dlab_messaging_event_store_series_row, nodes_up) == 96, "nodes_up");
 _Static_assert(sizeof(dlab_messaging_event_store_series_row) == 104, "dlab_messaging_event_store_series_row");
 typedef struct dlab_messaging_event_store_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -328,21 +246,6 @@ typedef struct dlab_messaging_event_store_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_messaging_event_store_faults_cell;
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_messaging_event_store_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_messaging_event_store_faults_cell) == 168, "dlab_messaging_event_store_faults_cell");
 extern const dlab_model dlab_messaging_event_store;
 
@@ -434,34 +337,6 @@ typedef struct dlab_messaging_idempotent_consumer_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_messaging_idempotent_consumer_params;
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, operation) == 0, "operation");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, store) == 4, "store");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, guard) == 8, "guard");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, external_effect) == 12, "external_effect");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, compare_payload) == 13, "compare_payload");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, lease) == 16, "lease");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, dedup_window) == 24, "dedup_window");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, key_bytes) == 32, "key_bytes");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, filter_error) == 40, "filter_error");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, filter_keys) == 48, "filter_keys");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, generations) == 56, "generations");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, commands) == 64, "commands");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, accounts) == 72, "accounts");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, crashes_max) == 80, "crashes_max");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, arrival_rate) == 88, "arrival_rate");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, duplicate) == 96, "duplicate");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, concurrent_share) == 104, "concurrent_share");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, reorder) == 112, "reorder");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, key_reuse) == 120, "key_reuse");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, crash_probability) == 128, "crash_probability");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, delay) == 136, "delay");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, duplicate_delay) == 192, "duplicate_delay");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, reorder_delay) == 248, "reorder_delay");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, service) == 304, "service");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, store_delay) == 360, "store_delay");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, faults) == 416, "faults");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, interval) == 432, "interval");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_params, bug) == 440, "bug");
 _Static_assert(sizeof(dlab_messaging_idempotent_consumer_params) == 448, "dlab_messaging_idempotent_consumer_params");
 typedef struct dlab_messaging_idempotent_consumer_metrics {
     /* [0 .. 1] Share of repeated deliveries that run the operation again. */
@@ -496,21 +371,6 @@ typedef struct dlab_messaging_idempotent_consumer_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_messaging_idempotent_consumer_metrics;
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, missed_duplicates) == 0, "missed_duplicates");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, false_drops) == 16, "false_drops");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, wrong_accounts) == 32, "wrong_accounts");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, newer_reads) == 48, "newer_reads");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, deliveries) == 64, "deliveries");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, double_effects) == 72, "double_effects");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, lost) == 80, "lost");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, mismatches) == 88, "mismatches");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, evicted_keys) == 96, "evicted_keys");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, balance) == 104, "balance");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, ledger_error) == 112, "ledger_error");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, memory) == 120, "memory");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, added_latency) == 128, "added_latency");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, violations) == 208, "violations");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_metrics, broken) == 216, "broken");
 _Static_assert(sizeof(dlab_messaging_idempotent_consumer_metrics) == 224, "dlab_messaging_idempotent_consumer_metrics");
 typedef struct dlab_messaging_idempotent_consumer_steps_row {
     /* [s, 0 .. inf] End of the step. */
@@ -526,12 +386,6 @@ typedef struct dlab_messaging_idempotent_consumer_steps_row {
     /* [0 .. 9e+15] Balance of the account afterwards. */
     int64_t balance;
 } dlab_messaging_idempotent_consumer_steps_row;
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_steps_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_steps_row, command) == 8, "command");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_steps_row, delivery) == 16, "delivery");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_steps_row, account) == 24, "account");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_steps_row, step) == 32, "step");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_steps_row, balance) == 40, "balance");
 _Static_assert(sizeof(dlab_messaging_idempotent_consumer_steps_row) == 48, "dlab_messaging_idempotent_consumer_steps_row");
 typedef struct dlab_messaging_idempotent_consumer_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -549,13 +403,6 @@ typedef struct dlab_messaging_idempotent_consumer_series_row {
     /* [0 .. 9e+15] Running instances at the end of the interval. */
     int64_t nodes_up;
 } dlab_messaging_idempotent_consumer_series_row;
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, throughput) == 24, "throughput");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, skip_rate) == 40, "skip_rate");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, queue_length) == 56, "queue_length");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, double_effects) == 64, "double_effects");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_series_row, nodes_up) == 72, "nodes_up");
 _Static_assert(sizeof(dlab_messaging_idempotent_consumer_series_row) == 80, "dlab_messaging_idempotent_consumer_series_row");
 typedef struct dlab_messaging_idempotent_consumer_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -594,21 +441,6 @@ typedef struct dlab_messaging_idempotent_consumer_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_messaging_idempotent_consumer_faults_cell;
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_messaging_idempotent_consumer_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_messaging_idempotent_consumer_faults_cell) == 168, "dlab_messaging_idempotent_consumer_faults_cell");
 extern const dlab_model dlab_messaging_idempotent_consumer;
 
@@ -746,50 +578,6 @@ typedef struct dlab_messaging_outbox_relay_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_messaging_outbox_relay_params;
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, pattern) == 0, "pattern");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, snapshot_mode) == 4, "snapshot_mode");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, on_purge) == 8, "on_purge");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, sink) == 12, "sink");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, events) == 16, "events");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, keys) == 24, "keys");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, writers) == 32, "writers");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, retries) == 40, "retries");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, event_rate) == 48, "event_rate");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, writer_gap) == 56, "writer_gap");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, delete_fraction) == 64, "delete_fraction");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, retry_delay) == 72, "retry_delay");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, database_delay) == 80, "database_delay");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, transaction_time) == 136, "transaction_time");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, broker_delay) == 192, "broker_delay");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, restart) == 248, "restart");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, relay_workers) == 304, "relay_workers");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, batch) == 312, "batch");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, snapshot_rows) == 320, "snapshot_rows");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, chunk_rows) == 328, "chunk_rows");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, schema_every) == 336, "schema_every");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, tasks) == 344, "tasks");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, fault_limit) == 352, "fault_limit");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, poll_interval) == 360, "poll_interval");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, cdc_lag) == 368, "cdc_lag");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, cdc_poll) == 376, "cdc_poll");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, offset_interval) == 384, "offset_interval");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, snapshot_rate) == 392, "snapshot_rate");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, log_retention) == 400, "log_retention");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, sink_time) == 408, "sink_time");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, crash_rate) == 416, "crash_rate");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, step_crash) == 424, "step_crash");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, step_stall) == 432, "step_stall");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, stall_time) == 440, "stall_time");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, broker_error) == 448, "broker_error");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, reply_loss) == 456, "reply_loss");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, drain_limit) == 464, "drain_limit");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, progress_interval) == 472, "progress_interval");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, crashing) == 480, "crashing");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, client_retry) == 484, "client_retry");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, schema_history) == 485, "schema_history");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, tombstones) == 486, "tombstones");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, faults) == 488, "faults");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_params, bug) == 504, "bug");
 _Static_assert(sizeof(dlab_messaging_outbox_relay_params) == 512, "dlab_messaging_outbox_relay_params");
 typedef struct dlab_messaging_outbox_relay_metrics {
     /* [s, 0 .. inf] Time from a commit until its event is in the broker; 0 if the event came first. */
@@ -846,32 +634,6 @@ typedef struct dlab_messaging_outbox_relay_metrics {
     /* [0 .. 9e+15] Number of requests that the broker refused, or whose reply was lost. */
     int64_t failed_requests;
 } dlab_messaging_outbox_relay_metrics;
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, publish_latency) == 0, "publish_latency");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, sink_latency) == 80, "sink_latency");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, divergent_fraction) == 160, "divergent_fraction");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, settled) == 176, "settled");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, divergent_keys) == 192, "divergent_keys");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, committed) == 200, "committed");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, published) == 208, "published");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, lost_events) == 216, "lost_events");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, absorbed) == 224, "absorbed");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, unpublished) == 232, "unpublished");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, ghost_events) == 240, "ghost_events");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, duplicates) == 248, "duplicates");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, order_inversions) == 256, "order_inversions");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, sink_duplicates) == 264, "sink_duplicates");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, regressions) == 272, "regressions");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, misread) == 280, "misread");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, snapshots) == 288, "snapshots");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, purges) == 296, "purges");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, crashes) == 304, "crashes");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, query_rate) == 312, "query_rate");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, snapshot_time) == 320, "snapshot_time");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, retention_needed) == 328, "retention_needed");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, crash_point) == 336, "crash_point");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, violations) == 344, "violations");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, broken) == 352, "broken");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_metrics, failed_requests) == 360, "failed_requests");
 _Static_assert(sizeof(dlab_messaging_outbox_relay_metrics) == 368, "dlab_messaging_outbox_relay_metrics");
 typedef struct dlab_messaging_outbox_relay_trace_row {
     /* [s] When (true time). */
@@ -891,14 +653,6 @@ typedef struct dlab_messaging_outbox_relay_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_messaging_outbox_relay_trace_row;
-_Static_assert(offsetof(dlab_messaging_outbox_relay_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_messaging_outbox_relay_trace_row) == 64, "dlab_messaging_outbox_relay_trace_row");
 typedef struct dlab_messaging_outbox_relay_progress_row {
     /* [s, 0 .. inf] Simulated time. */
@@ -912,11 +666,6 @@ typedef struct dlab_messaging_outbox_relay_progress_row {
     /* [0 .. 9e+15] Extra rows in the sink. */
     int64_t sink_duplicates;
 } dlab_messaging_outbox_relay_progress_row;
-_Static_assert(offsetof(dlab_messaging_outbox_relay_progress_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_progress_row, divergent_keys) == 8, "divergent_keys");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_progress_row, backlog) == 16, "backlog");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_progress_row, copied_rows) == 24, "copied_rows");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_progress_row, sink_duplicates) == 32, "sink_duplicates");
 _Static_assert(sizeof(dlab_messaging_outbox_relay_progress_row) == 40, "dlab_messaging_outbox_relay_progress_row");
 typedef struct dlab_messaging_outbox_relay_changes_row {
     /* [0 .. 9e+15] Number of the change, from 1. */
@@ -930,11 +679,6 @@ typedef struct dlab_messaging_outbox_relay_changes_row {
     /* [0 .. 9e+15] Copies of its event in the broker. */
     int64_t copies;
 } dlab_messaging_outbox_relay_changes_row;
-_Static_assert(offsetof(dlab_messaging_outbox_relay_changes_row, change) == 0, "change");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_changes_row, key) == 8, "key");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_changes_row, committed_at) == 16, "committed_at");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_changes_row, published_at) == 24, "published_at");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_changes_row, copies) == 32, "copies");
 _Static_assert(sizeof(dlab_messaging_outbox_relay_changes_row) == 40, "dlab_messaging_outbox_relay_changes_row");
 typedef struct dlab_messaging_outbox_relay_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -973,21 +717,6 @@ typedef struct dlab_messaging_outbox_relay_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_messaging_outbox_relay_faults_cell;
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_messaging_outbox_relay_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_messaging_outbox_relay_faults_cell) == 168, "dlab_messaging_outbox_relay_faults_cell");
 extern const dlab_model dlab_messaging_outbox_relay;
 
@@ -1430,139 +1159,6 @@ typedef struct dlab_messaging_partitioned_log_params {
     /* A failed attempt crashes the consumer, as an uncaught exception of a deserializer does. */
     bool uncaught_errors;
 } dlab_messaging_partitioned_log_params;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, brokers) == 0, "brokers");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, partitions) == 8, "partitions");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, replication_factor) == 16, "replication_factor");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, min_insync) == 24, "min_insync");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, unclean) == 32, "unclean");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, elr) == 33, "elr");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, broker_session) == 40, "broker_session");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, replica_lag_max) == 48, "replica_lag_max");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, replica_fetch_wait) == 56, "replica_fetch_wait");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, request_cost) == 64, "request_cost");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, flush) == 72, "flush");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, flush_messages) == 80, "flush_messages");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, flush_interval) == 88, "flush_interval");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, writeback) == 96, "writeback");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, fsync) == 104, "fsync");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, profile) == 164, "profile");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, arrival_rate) == 168, "arrival_rate");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, interarrival) == 176, "interarrival");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, peak_factor) == 232, "peak_factor");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, period) == 240, "period");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, burst_share) == 248, "burst_share");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, arrival_times) == 328, "arrival_times");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, keys) == 344, "keys");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, zipf) == 352, "zipf");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, record_size) == 360, "record_size");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, producers) == 368, "producers");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, partitions_added) == 376, "partitions_added");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, partitions_added_at) == 384, "partitions_added_at");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, partitioner) == 392, "partitioner");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, acks) == 396, "acks");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, linger) == 400, "linger");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, batch_bytes) == 408, "batch_bytes");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, max_in_flight) == 416, "max_in_flight");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, idempotence) == 424, "idempotence");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, producer_retries) == 432, "producer_retries");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, producer_backoff) == 440, "producer_backoff");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, producer_backoff_max) == 448, "producer_backoff_max");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, request_timeout) == 456, "request_timeout");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, delivery_timeout) == 464, "delivery_timeout");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, delay) == 472, "delay");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, replica_delay) == 528, "replica_delay");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, bandwidth) == 584, "bandwidth");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, loss) == 592, "loss");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, produce_errors) == 600, "produce_errors");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, disconnects) == 608, "disconnects");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, faults) == 616, "faults");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, crash_rate) == 632, "crash_rate");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, restart) == 640, "restart");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, crash_kind) == 696, "crash_kind");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, power_loss_at) == 704, "power_loss_at");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, power_loss_share) == 712, "power_loss_share");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, producer_crash_rate) == 720, "producer_crash_rate");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, duration) == 728, "duration");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, heal_time) == 736, "heal_time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, interval) == 744, "interval");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, metadata_max_age) == 752, "metadata_max_age");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, reconnect_backoff) == 760, "reconnect_backoff");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, consumers) == 768, "consumers");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, group_protocol) == 776, "group_protocol");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, assignor) == 780, "assignor");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, static_members) == 784, "static_members");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, session_timeout) == 792, "session_timeout");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, heartbeat_interval) == 800, "heartbeat_interval");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, initial_rebalance_delay) == 808, "initial_rebalance_delay");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, assign_cost) == 816, "assign_cost");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, poll_interval) == 824, "poll_interval");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, poll_records) == 832, "poll_records");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, poll_cost) == 840, "poll_cost");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, service) == 848, "service");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, commit) == 904, "commit");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, commit_interval) == 912, "commit_interval");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, offset_reset) == 920, "offset_reset");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, poison) == 928, "poison");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, error_probability) == 936, "error_probability");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, dependency_fails_at) == 944, "dependency_fails_at");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, dependency_outage) == 952, "dependency_outage");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, max_deliveries) == 960, "max_deliveries");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, redelivery_delay) == 968, "redelivery_delay");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, redelivery_growth) == 976, "redelivery_growth");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, retry_blocks) == 984, "retry_blocks");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, dead_letter) == 988, "dead_letter");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, redrive_at) == 992, "redrive_at");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, consumer_crash_rate) == 1000, "consumer_crash_rate");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, consumer_restart) == 1008, "consumer_restart");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, change_at) == 1016, "change_at");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, group_change) == 1024, "group_change");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, changed_consumer) == 1032, "changed_consumer");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, roll_interval) == 1040, "roll_interval");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, group_partitions) == 1048, "group_partitions");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, group_records) == 1056, "group_records");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, group_plan) == 1064, "group_plan");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, autoscaler) == 1080, "autoscaler");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, target_lag) == 1088, "target_lag");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, min_replicas) == 1096, "min_replicas");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, max_replicas) == 1104, "max_replicas");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, startup_time) == 1112, "startup_time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, scale_period) == 1120, "scale_period");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, metric_delay) == 1128, "metric_delay");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, scale_tolerance) == 1136, "scale_tolerance");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, scale_up_window) == 1144, "scale_up_window");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, scale_down_window) == 1152, "scale_down_window");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, scale_growth) == 1160, "scale_growth");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, scale_step) == 1168, "scale_step");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, transaction_interval) == 1176, "transaction_interval");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, transaction_records) == 1184, "transaction_records");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, transactional_producers) == 1192, "transactional_producers");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, transaction_timeout) == 1200, "transaction_timeout");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, transaction_scan) == 1208, "transaction_scan");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, transaction_aborts) == 1216, "transaction_aborts");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, isolation) == 1224, "isolation");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, hang_at) == 1232, "hang_at");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, hang_for) == 1240, "hang_for");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, replace_after) == 1248, "replace_after");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, cleanup) == 1256, "cleanup");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, retention) == 1264, "retention");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, retention_bytes) == 1272, "retention_bytes");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, segment_bytes) == 1280, "segment_bytes");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, segment_time) == 1288, "segment_time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, cleanup_interval) == 1296, "cleanup_interval");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, dirty_ratio) == 1304, "dirty_ratio");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, tombstone_share) == 1312, "tombstone_share");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, tombstone_retention) == 1320, "tombstone_retention");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, replay_at) == 1328, "replay_at");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, replay_rate) == 1336, "replay_rate");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, scenario) == 1344, "scenario");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, sink) == 1352, "sink");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, input_records) == 1360, "input_records");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, crash_point) == 1368, "crash_point");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, crash_record) == 1376, "crash_record");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, zombie) == 1384, "zombie");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, explored) == 1392, "explored");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, bug) == 1396, "bug");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_params, uncaught_errors) == 1400, "uncaught_errors");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_params) == 1408, "dlab_messaging_partitioned_log_params");
 typedef struct dlab_messaging_partitioned_log_metrics {
     /* [1/s, 0 .. inf] Records acknowledged per second, within duration. */
@@ -1737,90 +1333,6 @@ typedef struct dlab_messaging_partitioned_log_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_messaging_partitioned_log_metrics;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, throughput) == 0, "throughput");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, latency) == 16, "latency");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, watermark_delay) == 96, "watermark_delay");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, success_ratio) == 176, "success_ratio");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, loss_ratio) == 192, "loss_ratio");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, batch_records) == 208, "batch_records");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, writable) == 224, "writable");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, isr_size) == 240, "isr_size");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_sent) == 256, "records_sent");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_acknowledged) == 264, "records_acknowledged");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_refused) == 272, "records_refused");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_unknown) == 280, "records_unknown");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_pending) == 288, "records_pending");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_stored) == 296, "records_stored");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_lost) == 304, "records_lost");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_offline) == 312, "records_offline");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_duplicated) == 320, "records_duplicated");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_reordered) == 328, "records_reordered");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_retracted) == 336, "records_retracted");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_truncated) == 344, "records_truncated");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, batches_overtaken) == 352, "batches_overtaken");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, batches_retried) == 368, "batches_retried");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, keys_remapped) == 384, "keys_remapped");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, isr_refusals) == 400, "isr_refusals");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, isr_shrinks) == 408, "isr_shrinks");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, leader_changes) == 416, "leader_changes");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, unclean_elections) == 424, "unclean_elections");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, consumer_throughput) == 432, "consumer_throughput");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, committed_throughput) == 448, "committed_throughput");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, end_to_end) == 464, "end_to_end");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, consumer_wait) == 544, "consumer_wait");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, consumed) == 624, "consumed");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, reprocessed) == 632, "reprocessed");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_skipped) == 640, "records_skipped");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, reset_skipped) == 648, "reset_skipped");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, dead_letters) == 656, "dead_letters");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, good_dead_letters) == 664, "good_dead_letters");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, discarded) == 672, "discarded");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, unconsumed) == 680, "unconsumed");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, failed_attempts) == 688, "failed_attempts");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, consumer_crashes) == 696, "consumer_crashes");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, duplicates_per_crash) == 704, "duplicates_per_crash");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, skipped_per_crash) == 720, "skipped_per_crash");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, late_polls) == 736, "late_polls");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, offset_commits) == 752, "offset_commits");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, commits_refused) == 760, "commits_refused");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, rebalances) == 768, "rebalances");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, partitions_moved) == 776, "partitions_moved");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, partitions_revoked) == 784, "partitions_revoked");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, pause_time) == 792, "pause_time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, longest_pause) == 800, "longest_pause");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, consumer_lag) == 808, "consumer_lag");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, peak_lag) == 824, "peak_lag");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, final_lag) == 832, "final_lag");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, drain_time) == 840, "drain_time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, peak_consumers) == 848, "peak_consumers");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, visibility_delay) == 856, "visibility_delay");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, bystander_delay) == 936, "bystander_delay");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, longest_block) == 1016, "longest_block");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, transactions_committed) == 1024, "transactions_committed");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, transactions_aborted) == 1032, "transactions_aborted");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, transactions_expired) == 1040, "transactions_expired");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, markers_per_record) == 1048, "markers_per_record");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_aborted) == 1064, "records_aborted");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, aborted_reads) == 1072, "aborted_reads");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, writes_fenced) == 1080, "writes_fenced");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, disk_bytes) == 1088, "disk_bytes");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, disk_peak) == 1096, "disk_peak");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, oldest_age) == 1104, "oldest_age");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_retained) == 1112, "records_retained");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_expired) == 1120, "records_expired");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_compacted) == 1128, "records_compacted");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, records_per_key) == 1136, "records_per_key");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, replay_time) == 1152, "replay_time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, replayed) == 1160, "replayed");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, replay_missing) == 1168, "replay_missing");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, replay_undeleted) == 1176, "replay_undeleted");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, effects) == 1184, "effects");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, effects_lost) == 1192, "effects_lost");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, effects_repeated) == 1200, "effects_repeated");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, interruptions) == 1208, "interruptions");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, effect_rate) == 1216, "effect_rate");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, violations) == 1232, "violations");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_metrics, broken) == 1240, "broken");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_metrics) == 1248, "dlab_messaging_partitioned_log_metrics");
 typedef struct dlab_messaging_partitioned_log_trace_row {
     /* [s] When (true time). */
@@ -1840,14 +1352,6 @@ typedef struct dlab_messaging_partitioned_log_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_messaging_partitioned_log_trace_row;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_trace_row) == 64, "dlab_messaging_partitioned_log_trace_row");
 typedef struct dlab_messaging_partitioned_log_series_row {
     /* [s, 0 .. inf] Start of the interval, at which the levels are read. */
@@ -1873,17 +1377,6 @@ typedef struct dlab_messaging_partitioned_log_series_row {
     /* [0 .. 9e+15] Offset up to which the latest leader has partition 0 on disk. */
     int64_t flushed;
 } dlab_messaging_partitioned_log_series_row;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, latency) == 24, "latency");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, isr_min) == 40, "isr_min");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, offline_partitions) == 48, "offline_partitions");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, leader) == 56, "leader");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, epoch) == 64, "epoch");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, isr) == 72, "isr");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, log_end) == 80, "log_end");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, watermark) == 88, "watermark");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_series_row, flushed) == 96, "flushed");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_series_row) == 104, "dlab_messaging_partitioned_log_series_row");
 typedef struct dlab_messaging_partitioned_log_replicas_row {
     /* [s, 0 .. inf] Time of the reading. */
@@ -1901,13 +1394,6 @@ typedef struct dlab_messaging_partitioned_log_replicas_row {
     /* [0 .. 1] 1 if it believes that it leads. */
     int64_t leads;
 } dlab_messaging_partitioned_log_replicas_row;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_replicas_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_replicas_row, broker) == 8, "broker");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_replicas_row, log_end) == 16, "log_end");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_replicas_row, watermark) == 24, "watermark");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_replicas_row, flushed) == 32, "flushed");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_replicas_row, in_sync) == 40, "in_sync");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_replicas_row, leads) == 48, "leads");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_replicas_row) == 56, "dlab_messaging_partitioned_log_replicas_row");
 typedef struct dlab_messaging_partitioned_log_records_row {
     /* [0 .. 9e+15] Number of the record, in the order of creation. */
@@ -1931,16 +1417,6 @@ typedef struct dlab_messaging_partitioned_log_records_row {
     /* [0 .. 9e+15] Number of times that it is in the log at the end. */
     int64_t copies;
 } dlab_messaging_partitioned_log_records_row;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_records_row, record) == 0, "record");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_records_row, producer) == 8, "producer");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_records_row, partition) == 16, "partition");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_records_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_records_row, batch) == 32, "batch");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_records_row, sent) == 40, "sent");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_records_row, settled) == 48, "settled");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_records_row, outcome) == 56, "outcome");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_records_row, offset) == 64, "offset");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_records_row, copies) == 72, "copies");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_records_row) == 80, "dlab_messaging_partitioned_log_records_row");
 typedef struct dlab_messaging_partitioned_log_group_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -1954,11 +1430,6 @@ typedef struct dlab_messaging_partitioned_log_group_series_row {
     /* [1/s, 0 .. inf] Records processed for the first time, per second. */
     dlab_ratio consumer_throughput;
 } dlab_messaging_partitioned_log_group_series_row;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_group_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_group_series_row, consumer_lag) == 8, "consumer_lag");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_group_series_row, unprocessed) == 16, "unprocessed");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_group_series_row, paused_partitions) == 24, "paused_partitions");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_group_series_row, consumer_throughput) == 32, "consumer_throughput");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_group_series_row) == 48, "dlab_messaging_partitioned_log_group_series_row");
 typedef struct dlab_messaging_partitioned_log_ownership_row {
     /* [0 .. 9e+15] The partition. */
@@ -1970,10 +1441,6 @@ typedef struct dlab_messaging_partitioned_log_ownership_row {
     /* [s, 0 .. inf] When it lost the partition, or the run ended. */
     double end;
 } dlab_messaging_partitioned_log_ownership_row;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_ownership_row, partition) == 0, "partition");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_ownership_row, consumer) == 8, "consumer");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_ownership_row, start) == 16, "start");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_ownership_row, end) == 24, "end");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_ownership_row) == 32, "dlab_messaging_partitioned_log_ownership_row");
 typedef struct dlab_messaging_partitioned_log_stability_row {
     /* [s, 0 .. inf] Time of the sample. */
@@ -1985,10 +1452,6 @@ typedef struct dlab_messaging_partitioned_log_stability_row {
     /* [0 .. 9e+15] Replicated offsets of all partitions that cannot be read yet. */
     int64_t held_back;
 } dlab_messaging_partitioned_log_stability_row;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_stability_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_stability_row, watermark) == 8, "watermark");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_stability_row, stable_offset) == 16, "stable_offset");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_stability_row, held_back) == 24, "held_back");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_stability_row) == 32, "dlab_messaging_partitioned_log_stability_row");
 typedef struct dlab_messaging_partitioned_log_storage_row {
     /* [s, 0 .. inf] Time of the sample. */
@@ -2002,11 +1465,6 @@ typedef struct dlab_messaging_partitioned_log_storage_row {
     /* [0 .. 9e+15] First retained offset of partition 0. */
     int64_t log_start;
 } dlab_messaging_partitioned_log_storage_row;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_storage_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_storage_row, disk_bytes) == 8, "disk_bytes");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_storage_row, oldest_age) == 16, "oldest_age");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_storage_row, records_retained) == 24, "records_retained");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_storage_row, log_start) == 32, "log_start");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_storage_row) == 40, "dlab_messaging_partitioned_log_storage_row");
 typedef struct dlab_messaging_partitioned_log_autoscaling_row {
     /* [s, 0 .. inf] Time of the decision. */
@@ -2020,17 +1478,11 @@ typedef struct dlab_messaging_partitioned_log_autoscaling_row {
     /* [0 .. 9e+15] Consumers that are still starting. */
     int64_t starting;
 } dlab_messaging_partitioned_log_autoscaling_row;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_autoscaling_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_autoscaling_row, consumer_lag) == 8, "consumer_lag");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_autoscaling_row, recommended) == 16, "recommended");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_autoscaling_row, consumers) == 24, "consumers");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_autoscaling_row, starting) == 32, "starting");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_autoscaling_row) == 40, "dlab_messaging_partitioned_log_autoscaling_row");
 typedef struct dlab_messaging_partitioned_log_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
 } dlab_messaging_partitioned_log_arrival_times_cell;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_arrival_times_cell) == 8, "dlab_messaging_partitioned_log_arrival_times_cell");
 typedef struct dlab_messaging_partitioned_log_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -2069,21 +1521,6 @@ typedef struct dlab_messaging_partitioned_log_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_messaging_partitioned_log_faults_cell;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_faults_cell) == 168, "dlab_messaging_partitioned_log_faults_cell");
 typedef struct dlab_messaging_partitioned_log_group_plan_cell {
     /* [s, 0 .. 1e+07] When the step is taken. */
@@ -2099,10 +1536,6 @@ typedef struct dlab_messaging_partitioned_log_group_plan_cell {
     /* [0 .. 1e+06] The new number, factor or share. */
     double value;
 } dlab_messaging_partitioned_log_group_plan_cell;
-_Static_assert(offsetof(dlab_messaging_partitioned_log_group_plan_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_group_plan_cell, change) == 8, "change");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_group_plan_cell, target) == 16, "target");
-_Static_assert(offsetof(dlab_messaging_partitioned_log_group_plan_cell, value) == 24, "value");
 _Static_assert(sizeof(dlab_messaging_partitioned_log_group_plan_cell) == 32, "dlab_messaging_partitioned_log_group_plan_cell");
 extern const dlab_model dlab_messaging_partitioned_log;
 
@@ -2329,82 +1762,6 @@ typedef struct dlab_messaging_queue_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_messaging_queue_params;
-_Static_assert(offsetof(dlab_messaging_queue_params, mode) == 0, "mode");
-_Static_assert(offsetof(dlab_messaging_queue_params, dispatch) == 4, "dispatch");
-_Static_assert(offsetof(dlab_messaging_queue_params, ack) == 8, "ack");
-_Static_assert(offsetof(dlab_messaging_queue_params, on_failure) == 12, "on_failure");
-_Static_assert(offsetof(dlab_messaging_queue_params, producers) == 16, "producers");
-_Static_assert(offsetof(dlab_messaging_queue_params, initial_messages) == 24, "initial_messages");
-_Static_assert(offsetof(dlab_messaging_queue_params, sessions) == 32, "sessions");
-_Static_assert(offsetof(dlab_messaging_queue_params, arrival_rate) == 40, "arrival_rate");
-_Static_assert(offsetof(dlab_messaging_queue_params, zipf) == 48, "zipf");
-_Static_assert(offsetof(dlab_messaging_queue_params, urgent_share) == 56, "urgent_share");
-_Static_assert(offsetof(dlab_messaging_queue_params, timeout) == 64, "timeout");
-_Static_assert(offsetof(dlab_messaging_queue_params, profile) == 76, "profile");
-_Static_assert(offsetof(dlab_messaging_queue_params, interarrival) == 88, "interarrival");
-_Static_assert(offsetof(dlab_messaging_queue_params, peak_factor) == 144, "peak_factor");
-_Static_assert(offsetof(dlab_messaging_queue_params, period) == 152, "period");
-_Static_assert(offsetof(dlab_messaging_queue_params, burst_share) == 160, "burst_share");
-_Static_assert(offsetof(dlab_messaging_queue_params, arrival_times) == 240, "arrival_times");
-_Static_assert(offsetof(dlab_messaging_queue_params, max_attempts) == 256, "max_attempts");
-_Static_assert(offsetof(dlab_messaging_queue_params, backoff) == 264, "backoff");
-_Static_assert(offsetof(dlab_messaging_queue_params, backoff_factor) == 320, "backoff_factor");
-_Static_assert(offsetof(dlab_messaging_queue_params, backoff_max) == 328, "backoff_max");
-_Static_assert(offsetof(dlab_messaging_queue_params, jitter) == 336, "jitter");
-_Static_assert(offsetof(dlab_messaging_queue_params, retry_budget) == 340, "retry_budget");
-_Static_assert(offsetof(dlab_messaging_queue_params, retry_tokens) == 344, "retry_tokens");
-_Static_assert(offsetof(dlab_messaging_queue_params, retry_cost) == 352, "retry_cost");
-_Static_assert(offsetof(dlab_messaging_queue_params, retry_credit) == 360, "retry_credit");
-_Static_assert(offsetof(dlab_messaging_queue_params, retry_share) == 368, "retry_share");
-_Static_assert(offsetof(dlab_messaging_queue_params, retry_rate) == 376, "retry_rate");
-_Static_assert(offsetof(dlab_messaging_queue_params, retry_floor) == 384, "retry_floor");
-_Static_assert(offsetof(dlab_messaging_queue_params, subscriptions) == 392, "subscriptions");
-_Static_assert(offsetof(dlab_messaging_queue_params, queue) == 400, "queue");
-_Static_assert(offsetof(dlab_messaging_queue_params, max_deliveries) == 408, "max_deliveries");
-_Static_assert(offsetof(dlab_messaging_queue_params, match_share) == 416, "match_share");
-_Static_assert(offsetof(dlab_messaging_queue_params, visibility_timeout) == 424, "visibility_timeout");
-_Static_assert(offsetof(dlab_messaging_queue_params, lock_renewal) == 432, "lock_renewal");
-_Static_assert(offsetof(dlab_messaging_queue_params, delivery_delay) == 440, "delivery_delay");
-_Static_assert(offsetof(dlab_messaging_queue_params, retention) == 448, "retention");
-_Static_assert(offsetof(dlab_messaging_queue_params, duplicate_window) == 456, "duplicate_window");
-_Static_assert(offsetof(dlab_messaging_queue_params, durable) == 464, "durable");
-_Static_assert(offsetof(dlab_messaging_queue_params, late_ack) == 465, "late_ack");
-_Static_assert(offsetof(dlab_messaging_queue_params, dead_letter) == 466, "dead_letter");
-_Static_assert(offsetof(dlab_messaging_queue_params, crash_visible) == 467, "crash_visible");
-_Static_assert(offsetof(dlab_messaging_queue_params, redelivery_delay) == 472, "redelivery_delay");
-_Static_assert(offsetof(dlab_messaging_queue_params, redelivery_growth) == 480, "redelivery_growth");
-_Static_assert(offsetof(dlab_messaging_queue_params, redelivery_delay_max) == 488, "redelivery_delay_max");
-_Static_assert(offsetof(dlab_messaging_queue_params, dead_letter_retention) == 496, "dead_letter_retention");
-_Static_assert(offsetof(dlab_messaging_queue_params, redrive_at) == 504, "redrive_at");
-_Static_assert(offsetof(dlab_messaging_queue_params, redrive_rate) == 512, "redrive_rate");
-_Static_assert(offsetof(dlab_messaging_queue_params, consumers) == 520, "consumers");
-_Static_assert(offsetof(dlab_messaging_queue_params, prefetch) == 528, "prefetch");
-_Static_assert(offsetof(dlab_messaging_queue_params, crashes) == 536, "crashes");
-_Static_assert(offsetof(dlab_messaging_queue_params, service) == 544, "service");
-_Static_assert(offsetof(dlab_messaging_queue_params, fsync) == 600, "fsync");
-_Static_assert(offsetof(dlab_messaging_queue_params, delay) == 656, "delay");
-_Static_assert(offsetof(dlab_messaging_queue_params, restart) == 712, "restart");
-_Static_assert(offsetof(dlab_messaging_queue_params, idle_wait) == 768, "idle_wait");
-_Static_assert(offsetof(dlab_messaging_queue_params, loss) == 776, "loss");
-_Static_assert(offsetof(dlab_messaging_queue_params, ack_loss) == 784, "ack_loss");
-_Static_assert(offsetof(dlab_messaging_queue_params, confirm_loss) == 792, "confirm_loss");
-_Static_assert(offsetof(dlab_messaging_queue_params, poison) == 800, "poison");
-_Static_assert(offsetof(dlab_messaging_queue_params, error_probability) == 808, "error_probability");
-_Static_assert(offsetof(dlab_messaging_queue_params, stuck_at) == 816, "stuck_at");
-_Static_assert(offsetof(dlab_messaging_queue_params, stuck_time) == 824, "stuck_time");
-_Static_assert(offsetof(dlab_messaging_queue_params, dependency_fails_at) == 832, "dependency_fails_at");
-_Static_assert(offsetof(dlab_messaging_queue_params, dependency_outage) == 840, "dependency_outage");
-_Static_assert(offsetof(dlab_messaging_queue_params, crash_rate) == 848, "crash_rate");
-_Static_assert(offsetof(dlab_messaging_queue_params, broker_crash_rate) == 856, "broker_crash_rate");
-_Static_assert(offsetof(dlab_messaging_queue_params, broker_crash_at) == 864, "broker_crash_at");
-_Static_assert(offsetof(dlab_messaging_queue_params, crash_probability) == 872, "crash_probability");
-_Static_assert(offsetof(dlab_messaging_queue_params, faults) == 880, "faults");
-_Static_assert(offsetof(dlab_messaging_queue_params, duration) == 896, "duration");
-_Static_assert(offsetof(dlab_messaging_queue_params, warmup) == 904, "warmup");
-_Static_assert(offsetof(dlab_messaging_queue_params, heal_time) == 912, "heal_time");
-_Static_assert(offsetof(dlab_messaging_queue_params, deadline) == 920, "deadline");
-_Static_assert(offsetof(dlab_messaging_queue_params, interval) == 928, "interval");
-_Static_assert(offsetof(dlab_messaging_queue_params, bug) == 936, "bug");
 _Static_assert(sizeof(dlab_messaging_queue_params) == 944, "dlab_messaging_queue_params");
 typedef struct dlab_messaging_queue_metrics {
     /* [s, 0 .. inf] Time from sending a message to its first effect. */
@@ -2492,46 +1849,6 @@ typedef struct dlab_messaging_queue_metrics {
      * unless they were renewed. */
     int64_t overdue_locks;
 } dlab_messaging_queue_metrics;
-_Static_assert(offsetof(dlab_messaging_queue_metrics, latency) == 0, "latency");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, wait) == 80, "wait");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, urgent_wait) == 160, "urgent_wait");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, response_time) == 240, "response_time");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, broker_loss) == 320, "broker_loss");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, success_ratio) == 400, "success_ratio");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, goodput) == 416, "goodput");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, late) == 432, "late");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, utilisation) == 448, "utilisation");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, wasted_work) == 464, "wasted_work");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, queue_length) == 480, "queue_length");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, deliveries) == 496, "deliveries");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, never) == 512, "never");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, once) == 528, "once");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, duplicated) == 544, "duplicated");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, lost_share) == 560, "lost_share");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, inversions) == 576, "inversions");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, dead_letter_share) == 592, "dead_letter_share");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, lost_per_crash) == 608, "lost_per_crash");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, duplicates_per_crash) == 624, "duplicates_per_crash");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, sent) == 640, "sent");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, lost) == 648, "lost");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, duplicates) == 656, "duplicates");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, good_dead_letters) == 664, "good_dead_letters");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, backlog_max) == 672, "backlog_max");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, crash_count) == 680, "crash_count");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, stored) == 688, "stored");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, acknowledged) == 696, "acknowledged");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, dead_letters) == 704, "dead_letters");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, redriven) == 712, "redriven");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, waiting) == 720, "waiting");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, delayed) == 728, "delayed");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, in_flight) == 736, "in_flight");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, expired) == 744, "expired");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, dropped) == 752, "dropped");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, drain_time) == 760, "drain_time");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, crash_point) == 768, "crash_point");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, violations) == 776, "violations");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, broken) == 784, "broken");
-_Static_assert(offsetof(dlab_messaging_queue_metrics, overdue_locks) == 792, "overdue_locks");
 _Static_assert(sizeof(dlab_messaging_queue_metrics) == 800, "dlab_messaging_queue_metrics");
 typedef struct dlab_messaging_queue_load_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -2551,14 +1868,6 @@ typedef struct dlab_messaging_queue_load_row {
     /* [0 .. 9e+15] Dead letters at the end of the interval. */
     int64_t dead_letters;
 } dlab_messaging_queue_load_row;
-_Static_assert(offsetof(dlab_messaging_queue_load_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_queue_load_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_messaging_queue_load_row, goodput) == 24, "goodput");
-_Static_assert(offsetof(dlab_messaging_queue_load_row, success_ratio) == 40, "success_ratio");
-_Static_assert(offsetof(dlab_messaging_queue_load_row, latency) == 56, "latency");
-_Static_assert(offsetof(dlab_messaging_queue_load_row, backlog) == 136, "backlog");
-_Static_assert(offsetof(dlab_messaging_queue_load_row, in_flight) == 144, "in_flight");
-_Static_assert(offsetof(dlab_messaging_queue_load_row, dead_letters) == 152, "dead_letters");
 _Static_assert(sizeof(dlab_messaging_queue_load_row) == 160, "dlab_messaging_queue_load_row");
 typedef struct dlab_messaging_queue_consumers_row {
     /* [0 .. 9e+15] The consumer. */
@@ -2570,10 +1879,6 @@ typedef struct dlab_messaging_queue_consumers_row {
     /* [0 .. 9e+15] Its successful attempts. */
     int64_t effects;
 } dlab_messaging_queue_consumers_row;
-_Static_assert(offsetof(dlab_messaging_queue_consumers_row, consumer) == 0, "consumer");
-_Static_assert(offsetof(dlab_messaging_queue_consumers_row, subscription) == 8, "subscription");
-_Static_assert(offsetof(dlab_messaging_queue_consumers_row, deliveries) == 16, "deliveries");
-_Static_assert(offsetof(dlab_messaging_queue_consumers_row, effects) == 24, "effects");
 _Static_assert(sizeof(dlab_messaging_queue_consumers_row) == 32, "dlab_messaging_queue_consumers_row");
 typedef struct dlab_messaging_queue_attempts_row {
     /* [0 .. 9e+15] The message, numbered from 1 as sent. */
@@ -2593,14 +1898,6 @@ typedef struct dlab_messaging_queue_attempts_row {
     /* How it ended. */
     int32_t outcome;
 } dlab_messaging_queue_attempts_row;
-_Static_assert(offsetof(dlab_messaging_queue_attempts_row, message) == 0, "message");
-_Static_assert(offsetof(dlab_messaging_queue_attempts_row, consumer) == 8, "consumer");
-_Static_assert(offsetof(dlab_messaging_queue_attempts_row, session) == 16, "session");
-_Static_assert(offsetof(dlab_messaging_queue_attempts_row, delivery) == 24, "delivery");
-_Static_assert(offsetof(dlab_messaging_queue_attempts_row, sent) == 32, "sent");
-_Static_assert(offsetof(dlab_messaging_queue_attempts_row, start) == 40, "start");
-_Static_assert(offsetof(dlab_messaging_queue_attempts_row, end) == 48, "end");
-_Static_assert(offsetof(dlab_messaging_queue_attempts_row, outcome) == 56, "outcome");
 _Static_assert(sizeof(dlab_messaging_queue_attempts_row) == 64, "dlab_messaging_queue_attempts_row");
 typedef struct dlab_messaging_queue_trace_row {
     /* [s] When (true time). */
@@ -2620,20 +1917,11 @@ typedef struct dlab_messaging_queue_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_messaging_queue_trace_row;
-_Static_assert(offsetof(dlab_messaging_queue_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_queue_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_messaging_queue_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_messaging_queue_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_messaging_queue_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_messaging_queue_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_messaging_queue_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_messaging_queue_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_messaging_queue_trace_row) == 64, "dlab_messaging_queue_trace_row");
 typedef struct dlab_messaging_queue_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
 } dlab_messaging_queue_arrival_times_cell;
-_Static_assert(offsetof(dlab_messaging_queue_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_messaging_queue_arrival_times_cell) == 8, "dlab_messaging_queue_arrival_times_cell");
 typedef struct dlab_messaging_queue_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -2672,21 +1960,6 @@ typedef struct dlab_messaging_queue_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_messaging_queue_faults_cell;
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_messaging_queue_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_messaging_queue_faults_cell) == 168, "dlab_messaging_queue_faults_cell");
 extern const dlab_model dlab_messaging_queue;
 
@@ -2795,26 +2068,6 @@ typedef struct dlab_messaging_schema_evolution_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_messaging_schema_evolution_params;
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, mode) == 0, "mode");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, schema_change) == 4, "schema_change");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, decoder) == 8, "decoder");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, upgrade_order) == 12, "upgrade_order");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, changes) == 16, "changes");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, versions) == 32, "versions");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, changes_per_version) == 40, "changes_per_version");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, producers) == 48, "producers");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, consumers) == 56, "consumers");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, rollout) == 64, "rollout");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, upgrade_lead) == 72, "upgrade_lead");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, release_interval) == 80, "release_interval");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, arrival_rate) == 88, "arrival_rate");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, consumer_delay) == 96, "consumer_delay");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, retention) == 104, "retention");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, registry_outage) == 112, "registry_outage");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, registry_outage_at) == 120, "registry_outage_at");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, registry_cache) == 128, "registry_cache");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, faults) == 132, "faults");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_params, bug) == 144, "bug");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_params) == 152, "dlab_messaging_schema_evolution_params");
 typedef struct dlab_messaging_schema_evolution_metrics {
     /* [0 .. 9e+15] Number of reads that could not decode their record. */
@@ -2857,24 +2110,6 @@ typedef struct dlab_messaging_schema_evolution_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_messaging_schema_evolution_metrics;
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, undecodable) == 0, "undecodable");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, wrong_values) == 8, "wrong_values");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, messages) == 16, "messages");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, undecodable_fraction) == 24, "undecodable_fraction");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, rejected_versions) == 40, "rejected_versions");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, unreadable_pairs) == 48, "unreadable_pairs");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, wrong_pairs) == 56, "wrong_pairs");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, first_to_decode) == 64, "first_to_decode");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, first_to_be_right) == 68, "first_to_be_right");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, orders) == 72, "orders");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, safe_orders) == 80, "safe_orders");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, replayed) == 88, "replayed");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, replay_undecodable) == 96, "replay_undecodable");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, replay_wrong_values) == 104, "replay_wrong_values");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, registry_lookups) == 112, "registry_lookups");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, failed_lookups) == 120, "failed_lookups");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, violations) == 128, "violations");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_metrics, broken) == 136, "broken");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_metrics) == 144, "dlab_messaging_schema_evolution_metrics");
 typedef struct dlab_messaging_schema_evolution_releases_row {
     /* [0 .. 9e+15] Number of the version, from 1. */
@@ -2890,12 +2125,6 @@ typedef struct dlab_messaging_schema_evolution_releases_row {
     /* [0 .. inf] Number of orders in which all records decode. */
     double safe_orders;
 } dlab_messaging_schema_evolution_releases_row;
-_Static_assert(offsetof(dlab_messaging_schema_evolution_releases_row, version) == 0, "version");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_releases_row, schema_change) == 8, "schema_change");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_releases_row, accepted) == 12, "accepted");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_releases_row, first_to_decode) == 16, "first_to_decode");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_releases_row, first_to_be_right) == 20, "first_to_be_right");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_releases_row, safe_orders) == 24, "safe_orders");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_releases_row) == 32, "dlab_messaging_schema_evolution_releases_row");
 typedef struct dlab_messaging_schema_evolution_pairs_row {
     /* [0 .. 9e+15] Version of the writer. */
@@ -2911,12 +2140,6 @@ typedef struct dlab_messaging_schema_evolution_pairs_row {
     /* [0 .. 1] Share of records that decode with a wrong value. */
     double wrong_share;
 } dlab_messaging_schema_evolution_pairs_row;
-_Static_assert(offsetof(dlab_messaging_schema_evolution_pairs_row, writer) == 0, "writer");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_pairs_row, reader) == 8, "reader");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_pairs_row, outcome) == 16, "outcome");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_pairs_row, field) == 20, "field");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_pairs_row, undecodable_share) == 24, "undecodable_share");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_pairs_row, wrong_share) == 32, "wrong_share");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_pairs_row) == 40, "dlab_messaging_schema_evolution_pairs_row");
 typedef struct dlab_messaging_schema_evolution_schemas_row {
     /* [0 .. 9e+15] Number of the version. */
@@ -2948,20 +2171,6 @@ typedef struct dlab_messaging_schema_evolution_schemas_row {
     /* Whether the enum has the default A. */
     bool enum_default;
 } dlab_messaging_schema_evolution_schemas_row;
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, version) == 0, "version");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, field) == 8, "field");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, shape) == 12, "shape");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, types) == 16, "types");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, symbols) == 56, "symbols");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, renames) == 96, "renames");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, aliases) == 104, "aliases");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, record_renames) == 112, "record_renames");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, record_aliases) == 120, "record_aliases");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, fixed_size) == 128, "fixed_size");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, default_value) == 136, "default_value");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, identity) == 144, "identity");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, meaning) == 152, "meaning");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_schemas_row, enum_default) == 160, "enum_default");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_schemas_row) == 168, "dlab_messaging_schema_evolution_schemas_row");
 typedef struct dlab_messaging_schema_evolution_progress_row {
     /* [s, 0 .. inf] Simulated time. */
@@ -2975,11 +2184,6 @@ typedef struct dlab_messaging_schema_evolution_progress_row {
     /* [0 .. 9e+15] Silently wrong reads of the records sent so far. */
     int64_t wrong_values;
 } dlab_messaging_schema_evolution_progress_row;
-_Static_assert(offsetof(dlab_messaging_schema_evolution_progress_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_progress_row, new_producers) == 8, "new_producers");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_progress_row, new_consumers) == 16, "new_consumers");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_progress_row, undecodable) == 24, "undecodable");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_progress_row, wrong_values) == 32, "wrong_values");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_progress_row) == 40, "dlab_messaging_schema_evolution_progress_row");
 typedef struct dlab_messaging_schema_evolution_events_row {
     /* [s, 0 .. inf] Time at which the record was sent. */
@@ -2995,12 +2199,6 @@ typedef struct dlab_messaging_schema_evolution_events_row {
     /* [0 .. 9e+15] Those that read a wrong value without an error. */
     int64_t wrong_values;
 } dlab_messaging_schema_evolution_events_row;
-_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, producer) == 8, "producer");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, version) == 16, "version");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, reads) == 24, "reads");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, undecodable) == 32, "undecodable");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_events_row, wrong_values) == 40, "wrong_values");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_events_row) == 48, "dlab_messaging_schema_evolution_events_row");
 typedef struct dlab_messaging_schema_evolution_changes_cell {
     /* Kind of change. */
@@ -3012,10 +2210,6 @@ typedef struct dlab_messaging_schema_evolution_changes_cell {
     /* Whether it belongs to the same version as the row before. */
     bool together;
 } dlab_messaging_schema_evolution_changes_cell;
-_Static_assert(offsetof(dlab_messaging_schema_evolution_changes_cell, schema_change) == 0, "schema_change");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_changes_cell, field) == 4, "field");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_changes_cell, type) == 8, "type");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_changes_cell, together) == 12, "together");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_changes_cell) == 16, "dlab_messaging_schema_evolution_changes_cell");
 typedef struct dlab_messaging_schema_evolution_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -3054,21 +2248,6 @@ typedef struct dlab_messaging_schema_evolution_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_messaging_schema_evolution_faults_cell;
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_messaging_schema_evolution_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_messaging_schema_evolution_faults_cell) == 168, "dlab_messaging_schema_evolution_faults_cell");
 extern const dlab_model dlab_messaging_schema_evolution;
 
@@ -3217,53 +2396,6 @@ typedef struct dlab_messaging_stream_processor_params {
      * the newest event time. */
     int32_t join_rule;
 } dlab_messaging_stream_processor_params;
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, event_rate) == 0, "event_rate");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, duration) == 8, "duration");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, delay) == 16, "delay");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, keys) == 72, "keys");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, partitions) == 80, "partitions");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, zipf) == 88, "zipf");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, partition_delay) == 96, "partition_delay");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, idle_partition) == 104, "idle_partition");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, final_flush) == 105, "final_flush");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, idle_from) == 112, "idle_from");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, idle_for) == 120, "idle_for");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, watermark_rule) == 128, "watermark_rule");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, trigger) == 132, "trigger");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, watermark_lag) == 136, "watermark_lag");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, lateness) == 144, "lateness");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, idle_timeout) == 152, "idle_timeout");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, operation) == 160, "operation");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, window_kind) == 164, "window_kind");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, window_size) == 168, "window_size");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, window_advance) == 176, "window_advance");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, session_gap) == 184, "session_gap");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, join_window) == 192, "join_window");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, join_before) == 200, "join_before");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, conversion) == 208, "conversion");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, table_rate) == 216, "table_rate");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, step_gap) == 224, "step_gap");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, funnel_steps) == 280, "funnel_steps");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, state_limit) == 288, "state_limit");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, left_join) == 296, "left_join");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, join_by_key) == 297, "join_by_key");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, retain_both) == 298, "retain_both");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, versioned_table) == 299, "versioned_table");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, repartition) == 300, "repartition");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, shuffle_delay) == 304, "shuffle_delay");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, process_rate) == 312, "process_rate");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, entry_size) == 320, "entry_size");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, sink) == 328, "sink");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, checkpoint_interval) == 336, "checkpoint_interval");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, crash_rate) == 344, "crash_rate");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, crash_at) == 352, "crash_at");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, restore_rate) == 360, "restore_rate");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, restart) == 368, "restart");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, faults) == 424, "faults");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, interval) == 440, "interval");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, bug) == 448, "bug");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, filter_fraction) == 456, "filter_fraction");
-_Static_assert(offsetof(dlab_messaging_stream_processor_params, join_rule) == 464, "join_rule");
 _Static_assert(sizeof(dlab_messaging_stream_processor_params) == 472, "dlab_messaging_stream_processor_params");
 typedef struct dlab_messaging_stream_processor_metrics {
     /* [0 .. 1] Share of events that came too late to be used; for tumbling and hopping windows, per event
@@ -3325,33 +2457,6 @@ typedef struct dlab_messaging_stream_processor_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_messaging_stream_processor_metrics;
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, dropped_fraction) == 0, "dropped_fraction");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, behind_fraction) == 16, "behind_fraction");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, wrong_fraction) == 32, "wrong_fraction");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, windows_per_event) == 48, "windows_per_event");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, count_error) == 64, "count_error");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, latency) == 72, "latency");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, events_read) == 152, "events_read");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, results) == 160, "results");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, retractions) == 168, "retractions");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, results_withheld) == 176, "results_withheld");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, mismatches) == 184, "mismatches");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, join_completeness) == 192, "join_completeness");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, conversion_seen) == 208, "conversion_seen");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, conversion_true) == 224, "conversion_true");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, state_entries) == 240, "state_entries");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, state_peak) == 248, "state_peak");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, entries_evicted) == 256, "entries_evicted");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, state_bytes) == 264, "state_bytes");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, changelog_bytes) == 272, "changelog_bytes");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, shuffled_bytes) == 280, "shuffled_bytes");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, crashes) == 288, "crashes");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, events_replayed) == 296, "events_replayed");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, duplicates) == 304, "duplicates");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, recovery_time) == 312, "recovery_time");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, restored_bytes) == 320, "restored_bytes");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, violations) == 328, "violations");
-_Static_assert(offsetof(dlab_messaging_stream_processor_metrics, broken) == 336, "broken");
 _Static_assert(sizeof(dlab_messaging_stream_processor_metrics) == 344, "dlab_messaging_stream_processor_metrics");
 typedef struct dlab_messaging_stream_processor_events_row {
     /* [s] When the event happened. */
@@ -3371,14 +2476,6 @@ typedef struct dlab_messaging_stream_processor_events_row {
     /* Whether it was too late for every result. */
     bool refused;
 } dlab_messaging_stream_processor_events_row;
-_Static_assert(offsetof(dlab_messaging_stream_processor_events_row, event_time) == 0, "event_time");
-_Static_assert(offsetof(dlab_messaging_stream_processor_events_row, arrival_time) == 8, "arrival_time");
-_Static_assert(offsetof(dlab_messaging_stream_processor_events_row, watermark) == 16, "watermark");
-_Static_assert(offsetof(dlab_messaging_stream_processor_events_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_messaging_stream_processor_events_row, partition) == 32, "partition");
-_Static_assert(offsetof(dlab_messaging_stream_processor_events_row, step) == 40, "step");
-_Static_assert(offsetof(dlab_messaging_stream_processor_events_row, behind) == 48, "behind");
-_Static_assert(offsetof(dlab_messaging_stream_processor_events_row, refused) == 49, "refused");
 _Static_assert(sizeof(dlab_messaging_stream_processor_events_row) == 56, "dlab_messaging_stream_processor_events_row");
 typedef struct dlab_messaging_stream_processor_output_row {
     /* [s] When the change became visible. */
@@ -3397,13 +2494,6 @@ typedef struct dlab_messaging_stream_processor_output_row {
     /* [-1 .. 1] 1 for an insertion, -1 for a retraction. */
     int64_t sign;
 } dlab_messaging_stream_processor_output_row;
-_Static_assert(offsetof(dlab_messaging_stream_processor_output_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_stream_processor_output_row, start) == 8, "start");
-_Static_assert(offsetof(dlab_messaging_stream_processor_output_row, end) == 16, "end");
-_Static_assert(offsetof(dlab_messaging_stream_processor_output_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_messaging_stream_processor_output_row, task) == 32, "task");
-_Static_assert(offsetof(dlab_messaging_stream_processor_output_row, value) == 40, "value");
-_Static_assert(offsetof(dlab_messaging_stream_processor_output_row, sign) == 48, "sign");
 _Static_assert(sizeof(dlab_messaging_stream_processor_output_row) == 56, "dlab_messaging_stream_processor_output_row");
 typedef struct dlab_messaging_stream_processor_timeline_row {
     /* [s] Processing time. */
@@ -3413,9 +2503,6 @@ typedef struct dlab_messaging_stream_processor_timeline_row {
     /* [0 .. 9e+15] Entries of the keyed state. */
     int64_t state_entries;
 } dlab_messaging_stream_processor_timeline_row;
-_Static_assert(offsetof(dlab_messaging_stream_processor_timeline_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_stream_processor_timeline_row, watermark) == 8, "watermark");
-_Static_assert(offsetof(dlab_messaging_stream_processor_timeline_row, state_entries) == 16, "state_entries");
 _Static_assert(sizeof(dlab_messaging_stream_processor_timeline_row) == 24, "dlab_messaging_stream_processor_timeline_row");
 typedef struct dlab_messaging_stream_processor_funnel_row {
     /* [0 .. 9e+15] The step, from 0. */
@@ -3427,10 +2514,6 @@ typedef struct dlab_messaging_stream_processor_funnel_row {
     /* [0 .. 9e+15] Journeys that reach it at any time. */
     int64_t actual;
 } dlab_messaging_stream_processor_funnel_row;
-_Static_assert(offsetof(dlab_messaging_stream_processor_funnel_row, step) == 0, "step");
-_Static_assert(offsetof(dlab_messaging_stream_processor_funnel_row, seen) == 8, "seen");
-_Static_assert(offsetof(dlab_messaging_stream_processor_funnel_row, in_window) == 16, "in_window");
-_Static_assert(offsetof(dlab_messaging_stream_processor_funnel_row, actual) == 24, "actual");
 _Static_assert(sizeof(dlab_messaging_stream_processor_funnel_row) == 32, "dlab_messaging_stream_processor_funnel_row");
 typedef struct dlab_messaging_stream_processor_series_row {
     /* [s, 0 .. inf] Start of the interval, in processing time. */
@@ -3448,13 +2531,6 @@ typedef struct dlab_messaging_stream_processor_series_row {
     /* [0 .. 1] 1 if the job runs at its end. */
     int64_t nodes_up;
 } dlab_messaging_stream_processor_series_row;
-_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, throughput) == 24, "throughput");
-_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, result_rate) == 40, "result_rate");
-_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, queue_length) == 56, "queue_length");
-_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, state_entries) == 64, "state_entries");
-_Static_assert(offsetof(dlab_messaging_stream_processor_series_row, nodes_up) == 72, "nodes_up");
 _Static_assert(sizeof(dlab_messaging_stream_processor_series_row) == 80, "dlab_messaging_stream_processor_series_row");
 typedef struct dlab_messaging_stream_processor_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -3493,21 +2569,6 @@ typedef struct dlab_messaging_stream_processor_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_messaging_stream_processor_faults_cell;
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_messaging_stream_processor_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_messaging_stream_processor_faults_cell) == 168, "dlab_messaging_stream_processor_faults_cell");
 extern const dlab_model dlab_messaging_stream_processor;
 

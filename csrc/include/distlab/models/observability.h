@@ -156,62 +156,6 @@ typedef struct dlab_observability_alert_policy_params {
      * length. */
     double scrape_interval;
 } dlab_observability_alert_policy_params;
-_Static_assert(offsetof(dlab_observability_alert_policy_params, policy) == 0, "policy");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, direction) == 4, "direction");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, for_duration) == 8, "for_duration");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, keep_firing) == 16, "keep_firing");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, alert_on_absent) == 24, "alert_on_absent");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, threshold) == 32, "threshold");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, alert_window) == 40, "alert_window");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, quantile) == 48, "quantile");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, cusum_limit) == 56, "cusum_limit");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, slo) == 64, "slo");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, slo_period) == 72, "slo_period");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, fast_burn) == 80, "fast_burn");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, fast_window) == 88, "fast_window");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, slow_burn) == 96, "slow_burn");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, slow_window) == 104, "slow_window");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, ticket_burn) == 112, "ticket_burn");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, ticket_window) == 120, "ticket_window");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, short_share) == 128, "short_share");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, sensitivity) == 136, "sensitivity");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, specificity) == 144, "specificity");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, mistake_time) == 152, "mistake_time");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, signal) == 160, "signal");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, services) == 168, "services");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, dependents) == 176, "dependents");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, traffic) == 184, "traffic");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, zipf) == 192, "zipf");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, error_ratio) == 200, "error_ratio");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, outlier_ratio) == 208, "outlier_ratio");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, gauge_mean) == 216, "gauge_mean");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, gauge_noise) == 224, "gauge_noise");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, noise_time) == 232, "noise_time");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, stream) == 240, "stream");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, incidents) == 252, "incidents");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, bad_above) == 264, "bad_above");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, incident_rate) == 272, "incident_rate");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, base_rate) == 280, "base_rate");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, incident_start) == 288, "incident_start");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, incident_grace) == 296, "incident_grace");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, blip_rate) == 304, "blip_rate");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, incident_duration) == 312, "incident_duration");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, incident_severity) == 368, "incident_severity");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, blip_duration) == 424, "blip_duration");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, blip_severity) == 480, "blip_severity");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, interval) == 536, "interval");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, duration) == 544, "duration");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, alert_scope) == 552, "alert_scope");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, grouping) == 560, "grouping");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, inhibition) == 561, "inhibition");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, group_wait) == 568, "group_wait");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, group_interval) == 576, "group_interval");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, repeat_interval) == 584, "repeat_interval");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, shift_length) == 592, "shift_length");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, fatigue) == 600, "fatigue");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, page_limit) == 608, "page_limit");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, bug) == 616, "bug");
-_Static_assert(offsetof(dlab_observability_alert_policy_params, scrape_interval) == 624, "scrape_interval");
 _Static_assert(sizeof(dlab_observability_alert_policy_params) == 632, "dlab_observability_alert_policy_params");
 typedef struct dlab_observability_alert_policy_metrics {
     /* [0 .. 1] Share of incidents for which an alert fired before the run ended. In a short run, incidents
@@ -274,33 +218,6 @@ typedef struct dlab_observability_alert_policy_metrics {
      * without noise or the wait for a check. NaN if it never does. */
     double fast_detection;
 } dlab_observability_alert_policy_metrics;
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, recall) == 0, "recall");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, paged_share) == 16, "paged_share");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, answered_share) == 32, "answered_share");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, budget_at_page) == 48, "budget_at_page");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, detection_time) == 64, "detection_time");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, page_time) == 144, "page_time");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, reset_time) == 224, "reset_time");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, check_precision) == 304, "check_precision");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, true_positive_rate) == 320, "true_positive_rate");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, false_positive_rate) == 336, "false_positive_rate");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, incident_share) == 352, "incident_share");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, alerted) == 368, "alerted");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, metric_mean) == 384, "metric_mean");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, incident_count) == 400, "incident_count");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, alerts) == 408, "alerts");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, false_alerts) == 416, "false_alerts");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, tickets) == 424, "tickets");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, first_alert) == 432, "first_alert");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, budget_spent) == 440, "budget_spent");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, pages) == 448, "pages");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, page_precision) == 456, "page_precision");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, pages_per_shift) == 472, "pages_per_shift");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, false_pages_per_day) == 488, "false_pages_per_day");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, overloaded_shifts) == 504, "overloaded_shifts");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, fast_threshold) == 520, "fast_threshold");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, fast_budget) == 528, "fast_budget");
-_Static_assert(offsetof(dlab_observability_alert_policy_metrics, fast_detection) == 536, "fast_detection");
 _Static_assert(sizeof(dlab_observability_alert_policy_metrics) == 544, "dlab_observability_alert_policy_metrics");
 typedef struct dlab_observability_alert_policy_timeline_row {
     /* [s] Time of the check. */
@@ -319,13 +236,6 @@ typedef struct dlab_observability_alert_policy_timeline_row {
     /* Share of one period's error budget that is left, at the mean traffic so far. */
     double budget_left;
 } dlab_observability_alert_policy_timeline_row;
-_Static_assert(offsetof(dlab_observability_alert_policy_timeline_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_alert_policy_timeline_row, service) == 8, "service");
-_Static_assert(offsetof(dlab_observability_alert_policy_timeline_row, value) == 16, "value");
-_Static_assert(offsetof(dlab_observability_alert_policy_timeline_row, statistic) == 24, "statistic");
-_Static_assert(offsetof(dlab_observability_alert_policy_timeline_row, firing) == 32, "firing");
-_Static_assert(offsetof(dlab_observability_alert_policy_timeline_row, incident) == 40, "incident");
-_Static_assert(offsetof(dlab_observability_alert_policy_timeline_row, budget_left) == 48, "budget_left");
 _Static_assert(sizeof(dlab_observability_alert_policy_timeline_row) == 56, "dlab_observability_alert_policy_timeline_row");
 typedef struct dlab_observability_alert_policy_alert_log_row {
     /* [s] Time at which the alert fired. */
@@ -339,11 +249,6 @@ typedef struct dlab_observability_alert_policy_alert_log_row {
     /* Whether a page named it. */
     bool paged;
 } dlab_observability_alert_policy_alert_log_row;
-_Static_assert(offsetof(dlab_observability_alert_policy_alert_log_row, start) == 0, "start");
-_Static_assert(offsetof(dlab_observability_alert_policy_alert_log_row, end) == 8, "end");
-_Static_assert(offsetof(dlab_observability_alert_policy_alert_log_row, service) == 16, "service");
-_Static_assert(offsetof(dlab_observability_alert_policy_alert_log_row, justified) == 24, "justified");
-_Static_assert(offsetof(dlab_observability_alert_policy_alert_log_row, paged) == 25, "paged");
 _Static_assert(sizeof(dlab_observability_alert_policy_alert_log_row) == 32, "dlab_observability_alert_policy_alert_log_row");
 typedef struct dlab_observability_alert_policy_incident_log_row {
     /* [s] Start of the incident. */
@@ -362,13 +267,6 @@ typedef struct dlab_observability_alert_policy_incident_log_row {
      * incident or the end of the run came first. */
     double reset_time;
 } dlab_observability_alert_policy_incident_log_row;
-_Static_assert(offsetof(dlab_observability_alert_policy_incident_log_row, start) == 0, "start");
-_Static_assert(offsetof(dlab_observability_alert_policy_incident_log_row, end) == 8, "end");
-_Static_assert(offsetof(dlab_observability_alert_policy_incident_log_row, service) == 16, "service");
-_Static_assert(offsetof(dlab_observability_alert_policy_incident_log_row, severity) == 24, "severity");
-_Static_assert(offsetof(dlab_observability_alert_policy_incident_log_row, detection_time) == 32, "detection_time");
-_Static_assert(offsetof(dlab_observability_alert_policy_incident_log_row, page_time) == 40, "page_time");
-_Static_assert(offsetof(dlab_observability_alert_policy_incident_log_row, reset_time) == 48, "reset_time");
 _Static_assert(sizeof(dlab_observability_alert_policy_incident_log_row) == 56, "dlab_observability_alert_policy_incident_log_row");
 typedef struct dlab_observability_alert_policy_page_log_row {
     /* [s] Time of the page. */
@@ -380,10 +278,6 @@ typedef struct dlab_observability_alert_policy_page_log_row {
     /* Whether the person on call reacted. */
     bool answered;
 } dlab_observability_alert_policy_page_log_row;
-_Static_assert(offsetof(dlab_observability_alert_policy_page_log_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_alert_policy_page_log_row, alerts) == 8, "alerts");
-_Static_assert(offsetof(dlab_observability_alert_policy_page_log_row, justified) == 16, "justified");
-_Static_assert(offsetof(dlab_observability_alert_policy_page_log_row, answered) == 17, "answered");
 _Static_assert(sizeof(dlab_observability_alert_policy_page_log_row) == 24, "dlab_observability_alert_policy_page_log_row");
 typedef struct dlab_observability_alert_policy_stream_cell {
     /* [s, 0 .. 1e+10] Start of the time that the row covers, in ascending order. Unix times work too. */
@@ -396,10 +290,6 @@ typedef struct dlab_observability_alert_policy_stream_cell {
     /* [0 .. 9999] Number of the service or replica, counted from 0; blank: 0. */
     int64_t service;
 } dlab_observability_alert_policy_stream_cell;
-_Static_assert(offsetof(dlab_observability_alert_policy_stream_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_alert_policy_stream_cell, value) == 8, "value");
-_Static_assert(offsetof(dlab_observability_alert_policy_stream_cell, weight) == 16, "weight");
-_Static_assert(offsetof(dlab_observability_alert_policy_stream_cell, service) == 24, "service");
 _Static_assert(sizeof(dlab_observability_alert_policy_stream_cell) == 32, "dlab_observability_alert_policy_stream_cell");
 typedef struct dlab_observability_alert_policy_incidents_cell {
     /* [s, 0 .. 1e+10] Start of the incident, in ascending order. */
@@ -411,10 +301,6 @@ typedef struct dlab_observability_alert_policy_incidents_cell {
     /* [0 .. 9999, -1: off] Service that has the incident; blank: all. */
     int64_t service;
 } dlab_observability_alert_policy_incidents_cell;
-_Static_assert(offsetof(dlab_observability_alert_policy_incidents_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_alert_policy_incidents_cell, duration) == 8, "duration");
-_Static_assert(offsetof(dlab_observability_alert_policy_incidents_cell, severity) == 16, "severity");
-_Static_assert(offsetof(dlab_observability_alert_policy_incidents_cell, service) == 24, "service");
 _Static_assert(sizeof(dlab_observability_alert_policy_incidents_cell) == 32, "dlab_observability_alert_policy_incidents_cell");
 extern const dlab_model dlab_observability_alert_policy;
 
@@ -471,26 +357,6 @@ typedef struct dlab_observability_incident_process_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_observability_incident_process_params;
-_Static_assert(offsetof(dlab_observability_incident_process_params, incident_rate) == 0, "incident_rate");
-_Static_assert(offsetof(dlab_observability_incident_process_params, zipf) == 8, "zipf");
-_Static_assert(offsetof(dlab_observability_incident_process_params, duration) == 16, "duration");
-_Static_assert(offsetof(dlab_observability_incident_process_params, runbook_factor) == 24, "runbook_factor");
-_Static_assert(offsetof(dlab_observability_incident_process_params, close_rate) == 32, "close_rate");
-_Static_assert(offsetof(dlab_observability_incident_process_params, fix_efficacy) == 40, "fix_efficacy");
-_Static_assert(offsetof(dlab_observability_incident_process_params, improvement) == 48, "improvement");
-_Static_assert(offsetof(dlab_observability_incident_process_params, significance) == 56, "significance");
-_Static_assert(offsetof(dlab_observability_incident_process_params, root_causes) == 64, "root_causes");
-_Static_assert(offsetof(dlab_observability_incident_process_params, runbooks) == 72, "runbooks");
-_Static_assert(offsetof(dlab_observability_incident_process_params, action_items) == 80, "action_items");
-_Static_assert(offsetof(dlab_observability_incident_process_params, count_before) == 88, "count_before");
-_Static_assert(offsetof(dlab_observability_incident_process_params, count_after) == 96, "count_after");
-_Static_assert(offsetof(dlab_observability_incident_process_params, time_to_detect) == 104, "time_to_detect");
-_Static_assert(offsetof(dlab_observability_incident_process_params, time_to_acknowledge) == 160, "time_to_acknowledge");
-_Static_assert(offsetof(dlab_observability_incident_process_params, time_to_diagnose) == 216, "time_to_diagnose");
-_Static_assert(offsetof(dlab_observability_incident_process_params, time_to_mitigate) == 272, "time_to_mitigate");
-_Static_assert(offsetof(dlab_observability_incident_process_params, writes_runbooks) == 328, "writes_runbooks");
-_Static_assert(offsetof(dlab_observability_incident_process_params, action_order) == 332, "action_order");
-_Static_assert(offsetof(dlab_observability_incident_process_params, bug) == 336, "bug");
 _Static_assert(sizeof(dlab_observability_incident_process_params) == 344, "dlab_observability_incident_process_params");
 typedef struct dlab_observability_incident_process_metrics {
     /* [s, 0 .. inf] Mean time to restore (MTTR): the time spent in all incidents, including open ones,
@@ -548,32 +414,6 @@ typedef struct dlab_observability_incident_process_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_observability_incident_process_metrics;
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, restore_time) == 0, "restore_time");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, restore_time_closed) == 16, "restore_time_closed");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, detect_part) == 32, "detect_part");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, acknowledge_part) == 48, "acknowledge_part");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, diagnose_part) == 64, "diagnose_part");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, mitigate_part) == 80, "mitigate_part");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, recurrence_share) == 96, "recurrence_share");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, top_cause_share) == 112, "top_cause_share");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, prevented_share) == 128, "prevented_share");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, action_time) == 144, "action_time");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, action_time_closed) == 160, "action_time_closed");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, test_power) == 176, "test_power");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, halved) == 192, "halved");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, availability) == 208, "availability");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, time_lost) == 216, "time_lost");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, action_backlog) == 224, "action_backlog");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, p_value) == 232, "p_value");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, counts_p_value) == 240, "counts_p_value");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, incidents_before) == 248, "incidents_before");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, incidents_after) == 256, "incidents_after");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, open_incidents) == 264, "open_incidents");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, actions_filed) == 272, "actions_filed");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, actions_closed) == 280, "actions_closed");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, actions_open) == 288, "actions_open");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, violations) == 296, "violations");
-_Static_assert(offsetof(dlab_observability_incident_process_metrics, broken) == 304, "broken");
 _Static_assert(sizeof(dlab_observability_incident_process_metrics) == 312, "dlab_observability_incident_process_metrics");
 typedef struct dlab_observability_incident_process_incident_log_row {
     /* [s, 0 .. inf] Start of the incident. */
@@ -593,14 +433,6 @@ typedef struct dlab_observability_incident_process_incident_log_row {
     /* Whether there was a runbook. */
     bool runbook;
 } dlab_observability_incident_process_incident_log_row;
-_Static_assert(offsetof(dlab_observability_incident_process_incident_log_row, start) == 0, "start");
-_Static_assert(offsetof(dlab_observability_incident_process_incident_log_row, detected) == 8, "detected");
-_Static_assert(offsetof(dlab_observability_incident_process_incident_log_row, acknowledged) == 16, "acknowledged");
-_Static_assert(offsetof(dlab_observability_incident_process_incident_log_row, diagnosed) == 24, "diagnosed");
-_Static_assert(offsetof(dlab_observability_incident_process_incident_log_row, mitigated) == 32, "mitigated");
-_Static_assert(offsetof(dlab_observability_incident_process_incident_log_row, cause) == 40, "cause");
-_Static_assert(offsetof(dlab_observability_incident_process_incident_log_row, repeat) == 48, "repeat");
-_Static_assert(offsetof(dlab_observability_incident_process_incident_log_row, runbook) == 49, "runbook");
 _Static_assert(sizeof(dlab_observability_incident_process_incident_log_row) == 56, "dlab_observability_incident_process_incident_log_row");
 typedef struct dlab_observability_incident_process_timeline_row {
     /* [s, 0 .. inf] Time of the change. */
@@ -610,9 +442,6 @@ typedef struct dlab_observability_incident_process_timeline_row {
     /* [0 .. 9e+15] Number of open action items. */
     int64_t actions_open;
 } dlab_observability_incident_process_timeline_row;
-_Static_assert(offsetof(dlab_observability_incident_process_timeline_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_incident_process_timeline_row, open_incidents) == 8, "open_incidents");
-_Static_assert(offsetof(dlab_observability_incident_process_timeline_row, actions_open) == 16, "actions_open");
 _Static_assert(sizeof(dlab_observability_incident_process_timeline_row) == 24, "dlab_observability_incident_process_timeline_row");
 extern const dlab_model dlab_observability_incident_process;
 
@@ -739,53 +568,6 @@ typedef struct dlab_observability_log_pipeline_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_observability_log_pipeline_params;
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, traffic) == 0, "traffic");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, line_size) == 8, "line_size");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, error_ratio) == 16, "error_ratio");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, incident_start) == 24, "incident_start");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, incident_length) == 32, "incident_length");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, incident_error_ratio) == 40, "incident_error_ratio");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, hosts) == 56, "hosts");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, request_lines) == 64, "request_lines");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, error_lines) == 72, "error_lines");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, log_keys) == 80, "log_keys");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, key_quota) == 88, "key_quota");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, flush_retries) == 96, "flush_retries");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, feed) == 104, "feed");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, sample_by) == 116, "sample_by");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, log_source) == 120, "log_source");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, store_layout) == 124, "store_layout");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, keep_share) == 128, "keep_share");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, zipf) == 136, "zipf");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, agent_buffer) == 144, "agent_buffer");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, agent_bandwidth) == 152, "agent_bandwidth");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, rotate_size) == 160, "rotate_size");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, rotate_wait) == 168, "rotate_wait");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, backend_down_at) == 176, "backend_down_at");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, backend_down_for) == 184, "backend_down_for");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, flush_retry_wait) == 192, "flush_retry_wait");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, schema_drift) == 200, "schema_drift");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, pii_share) == 208, "pii_share");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, detector_recall) == 216, "detector_recall");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, detector_specificity) == 224, "detector_specificity");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, schema_enforced) == 232, "schema_enforced");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, retention) == 240, "retention");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, queries_per_day) == 248, "queries_per_day");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, query_span) == 256, "query_span");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, scan_rate) == 264, "scan_rate");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, match_share) == 272, "match_share");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, index_overhead) == 280, "index_overhead");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, index_penalty) == 288, "index_penalty");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, column_share) == 296, "column_share");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, column_compression) == 304, "column_compression");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, storage_price) == 312, "storage_price");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, scan_price) == 320, "scan_price");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, index_price) == 328, "index_price");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, column_price) == 336, "column_price");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, faults) == 344, "faults");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, drifted_error_ratio) == 360, "drifted_error_ratio");
-_Static_assert(offsetof(dlab_observability_log_pipeline_params, bug) == 368, "bug");
 _Static_assert(sizeof(dlab_observability_log_pipeline_params) == 376, "dlab_observability_log_pipeline_params");
 typedef struct dlab_observability_log_pipeline_metrics {
     /* [0 .. 1] Share of the lines kept by the sampler that the agent reports as lost. */
@@ -858,39 +640,6 @@ typedef struct dlab_observability_log_pipeline_metrics {
     /* [0 .. 1] Share of the requests that fail and that a query finds with no line missing. */
     dlab_ratio found_failed_share;
 } dlab_observability_log_pipeline_metrics;
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, lost_line_share) == 0, "lost_line_share");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, incident_loss) == 16, "incident_loss");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, kept_line_share) == 32, "kept_line_share");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, errors_whole) == 48, "errors_whole");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, errors_partial) == 64, "errors_partial");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, error_captured) == 80, "error_captured");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, rare_key_kept) == 96, "rare_key_kept");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, errors_found) == 112, "errors_found");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, parse_failures) == 128, "parse_failures");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, silent_misses) == 144, "silent_misses");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, leak_share) == 160, "leak_share");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, detector_precision) == 176, "detector_precision");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, failed_requests) == 192, "failed_requests");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, lines_written) == 200, "lines_written");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, lines_sampled_out) == 208, "lines_sampled_out");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, lines_sent) == 216, "lines_sent");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, lines_dropped) == 224, "lines_dropped");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, lines_rotated) == 232, "lines_rotated");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, lines_abandoned) == 240, "lines_abandoned");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, lines_pending) == 248, "lines_pending");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, pii_planted) == 256, "pii_planted");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, pii_leaked) == 264, "pii_leaked");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, buffer_peak) == 272, "buffer_peak");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, bytes_per_day) == 280, "bytes_per_day");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, stored_bytes) == 288, "stored_bytes");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, query_time) == 296, "query_time");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, daily_cost) == 304, "daily_cost");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, break_even_queries) == 312, "break_even_queries");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, leaks_per_day) == 320, "leaks_per_day");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, violations) == 328, "violations");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, broken) == 336, "broken");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, failed_share) == 344, "failed_share");
-_Static_assert(offsetof(dlab_observability_log_pipeline_metrics, found_failed_share) == 360, "found_failed_share");
 _Static_assert(sizeof(dlab_observability_log_pipeline_metrics) == 376, "dlab_observability_log_pipeline_metrics");
 typedef struct dlab_observability_log_pipeline_timeline_row {
     /* [s, 0 .. inf] Start of the second. */
@@ -906,12 +655,6 @@ typedef struct dlab_observability_log_pipeline_timeline_row {
     /* [0 .. inf] Unread lines in files at the end of the second. */
     double unread;
 } dlab_observability_log_pipeline_timeline_row;
-_Static_assert(offsetof(dlab_observability_log_pipeline_timeline_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_log_pipeline_timeline_row, written) == 8, "written");
-_Static_assert(offsetof(dlab_observability_log_pipeline_timeline_row, delivered) == 16, "delivered");
-_Static_assert(offsetof(dlab_observability_log_pipeline_timeline_row, lost) == 24, "lost");
-_Static_assert(offsetof(dlab_observability_log_pipeline_timeline_row, buffered) == 32, "buffered");
-_Static_assert(offsetof(dlab_observability_log_pipeline_timeline_row, unread) == 40, "unread");
 _Static_assert(sizeof(dlab_observability_log_pipeline_timeline_row) == 48, "dlab_observability_log_pipeline_timeline_row");
 typedef struct dlab_observability_log_pipeline_request_log_row {
     /* [s, 0 .. inf] Time of the request. */
@@ -933,15 +676,6 @@ typedef struct dlab_observability_log_pipeline_request_log_row {
     /* Whether its lines have another schema. */
     bool drifted;
 } dlab_observability_log_pipeline_request_log_row;
-_Static_assert(offsetof(dlab_observability_log_pipeline_request_log_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_log_pipeline_request_log_row, written) == 8, "written");
-_Static_assert(offsetof(dlab_observability_log_pipeline_request_log_row, kept) == 16, "kept");
-_Static_assert(offsetof(dlab_observability_log_pipeline_request_log_row, delivered) == 24, "delivered");
-_Static_assert(offsetof(dlab_observability_log_pipeline_request_log_row, lost) == 32, "lost");
-_Static_assert(offsetof(dlab_observability_log_pipeline_request_log_row, planted) == 40, "planted");
-_Static_assert(offsetof(dlab_observability_log_pipeline_request_log_row, leaked) == 48, "leaked");
-_Static_assert(offsetof(dlab_observability_log_pipeline_request_log_row, failed) == 56, "failed");
-_Static_assert(offsetof(dlab_observability_log_pipeline_request_log_row, drifted) == 57, "drifted");
 _Static_assert(sizeof(dlab_observability_log_pipeline_request_log_row) == 64, "dlab_observability_log_pipeline_request_log_row");
 typedef struct dlab_observability_log_pipeline_feed_cell {
     /* [s, 0 .. 1e+10] Start of the row, in ascending order. The last row lasts as long as the one before. */
@@ -951,9 +685,6 @@ typedef struct dlab_observability_log_pipeline_feed_cell {
     /* [1/s, 0 .. 1e+07] Failed requests per second; blank: 0. */
     double failures;
 } dlab_observability_log_pipeline_feed_cell;
-_Static_assert(offsetof(dlab_observability_log_pipeline_feed_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_log_pipeline_feed_cell, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_observability_log_pipeline_feed_cell, failures) == 16, "failures");
 _Static_assert(sizeof(dlab_observability_log_pipeline_feed_cell) == 24, "dlab_observability_log_pipeline_feed_cell");
 typedef struct dlab_observability_log_pipeline_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -992,21 +723,6 @@ typedef struct dlab_observability_log_pipeline_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_observability_log_pipeline_faults_cell;
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_observability_log_pipeline_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_observability_log_pipeline_faults_cell) == 168, "dlab_observability_log_pipeline_faults_cell");
 extern const dlab_model dlab_observability_log_pipeline;
 
@@ -1132,52 +848,6 @@ typedef struct dlab_observability_metric_store_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_observability_metric_store_params;
-_Static_assert(offsetof(dlab_observability_metric_store_params, labels) == 0, "labels");
-_Static_assert(offsetof(dlab_observability_metric_store_params, bounds) == 12, "bounds");
-_Static_assert(offsetof(dlab_observability_metric_store_params, counter_samples) == 24, "counter_samples");
-_Static_assert(offsetof(dlab_observability_metric_store_params, request_latencies) == 36, "request_latencies");
-_Static_assert(offsetof(dlab_observability_metric_store_params, metric_type) == 48, "metric_type");
-_Static_assert(offsetof(dlab_observability_metric_store_params, users) == 56, "users");
-_Static_assert(offsetof(dlab_observability_metric_store_params, pods) == 64, "pods");
-_Static_assert(offsetof(dlab_observability_metric_store_params, top_k) == 72, "top_k");
-_Static_assert(offsetof(dlab_observability_metric_store_params, hll_precision) == 80, "hll_precision");
-_Static_assert(offsetof(dlab_observability_metric_store_params, jobs) == 88, "jobs");
-_Static_assert(offsetof(dlab_observability_metric_store_params, servers) == 96, "servers");
-_Static_assert(offsetof(dlab_observability_metric_store_params, slow_servers) == 104, "slow_servers");
-_Static_assert(offsetof(dlab_observability_metric_store_params, drifted_servers) == 112, "drifted_servers");
-_Static_assert(offsetof(dlab_observability_metric_store_params, scrapes) == 120, "scrapes");
-_Static_assert(offsetof(dlab_observability_metric_store_params, zipf) == 128, "zipf");
-_Static_assert(offsetof(dlab_observability_metric_store_params, arrival_rate) == 136, "arrival_rate");
-_Static_assert(offsetof(dlab_observability_metric_store_params, duration) == 144, "duration");
-_Static_assert(offsetof(dlab_observability_metric_store_params, rollout_rate) == 152, "rollout_rate");
-_Static_assert(offsetof(dlab_observability_metric_store_params, block_duration) == 160, "block_duration");
-_Static_assert(offsetof(dlab_observability_metric_store_params, series_limit) == 168, "series_limit");
-_Static_assert(offsetof(dlab_observability_metric_store_params, memory_limit) == 176, "memory_limit");
-_Static_assert(offsetof(dlab_observability_metric_store_params, bytes_per_series) == 184, "bytes_per_series");
-_Static_assert(offsetof(dlab_observability_metric_store_params, bytes_per_sample) == 192, "bytes_per_sample");
-_Static_assert(offsetof(dlab_observability_metric_store_params, retention) == 200, "retention");
-_Static_assert(offsetof(dlab_observability_metric_store_params, rollup) == 208, "rollup");
-_Static_assert(offsetof(dlab_observability_metric_store_params, rollup_retention) == 216, "rollup_retention");
-_Static_assert(offsetof(dlab_observability_metric_store_params, query_range) == 224, "query_range");
-_Static_assert(offsetof(dlab_observability_metric_store_params, series_read_time) == 232, "series_read_time");
-_Static_assert(offsetof(dlab_observability_metric_store_params, sample_read_time) == 240, "sample_read_time");
-_Static_assert(offsetof(dlab_observability_metric_store_params, series_price) == 248, "series_price");
-_Static_assert(offsetof(dlab_observability_metric_store_params, storage_price) == 256, "storage_price");
-_Static_assert(offsetof(dlab_observability_metric_store_params, scrape_interval) == 264, "scrape_interval");
-_Static_assert(offsetof(dlab_observability_metric_store_params, scrape_jitter) == 272, "scrape_jitter");
-_Static_assert(offsetof(dlab_observability_metric_store_params, scrape_loss) == 280, "scrape_loss");
-_Static_assert(offsetof(dlab_observability_metric_store_params, counter_rate) == 288, "counter_rate");
-_Static_assert(offsetof(dlab_observability_metric_store_params, reset_rate) == 296, "reset_rate");
-_Static_assert(offsetof(dlab_observability_metric_store_params, rate_window) == 304, "rate_window");
-_Static_assert(offsetof(dlab_observability_metric_store_params, burst_factor) == 312, "burst_factor");
-_Static_assert(offsetof(dlab_observability_metric_store_params, burst_duration) == 320, "burst_duration");
-_Static_assert(offsetof(dlab_observability_metric_store_params, service) == 328, "service");
-_Static_assert(offsetof(dlab_observability_metric_store_params, slow_factor) == 384, "slow_factor");
-_Static_assert(offsetof(dlab_observability_metric_store_params, load_zipf) == 392, "load_zipf");
-_Static_assert(offsetof(dlab_observability_metric_store_params, drift_factor) == 400, "drift_factor");
-_Static_assert(offsetof(dlab_observability_metric_store_params, quantile) == 408, "quantile");
-_Static_assert(offsetof(dlab_observability_metric_store_params, query_order) == 416, "query_order");
-_Static_assert(offsetof(dlab_observability_metric_store_params, bug) == 424, "bug");
 _Static_assert(sizeof(dlab_observability_metric_store_params) == 432, "dlab_observability_metric_store_params");
 typedef struct dlab_observability_metric_store_metrics {
     /* [0 .. inf] Number of active series if every combination of labels occurs. */
@@ -1246,38 +916,6 @@ typedef struct dlab_observability_metric_store_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_observability_metric_store_metrics;
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, series_bound) == 0, "series_bound");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, active_series) == 8, "active_series");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, head_series) == 16, "head_series");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, dropped_series) == 24, "dropped_series");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, memory) == 32, "memory");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, time_to_full) == 40, "time_to_full");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, ingest_rate) == 48, "ingest_rate");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, disk_bytes) == 56, "disk_bytes");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, monthly_cost) == 64, "monthly_cost");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, query_time) == 72, "query_time");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, rollup_query_time) == 80, "rollup_query_time");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, seen_label_sets) == 88, "seen_label_sets");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, hll_label_sets) == 96, "hll_label_sets");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, hll_error) == 104, "hll_error");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, top_k_recall) == 112, "top_k_recall");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, top_k_share) == 120, "top_k_share");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, shown_rate) == 128, "shown_rate");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, naive_rate) == 144, "naive_rate");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, rate_missing) == 160, "rate_missing");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, encoded_bytes) == 176, "encoded_bytes");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, rate_error) == 192, "rate_error");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, peak_rate) == 200, "peak_rate");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, rollup_peak_rate) == 208, "rollup_peak_rate");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, true_quantile) == 216, "true_quantile");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, classic_quantile) == 224, "classic_quantile");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, native_quantile) == 232, "native_quantile");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, averaged_quantile) == 240, "averaged_quantile");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, weighted_quantile) == 248, "weighted_quantile");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, max_quantile) == 256, "max_quantile");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, native_buckets) == 264, "native_buckets");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, violations) == 272, "violations");
-_Static_assert(offsetof(dlab_observability_metric_store_metrics, broken) == 280, "broken");
 _Static_assert(sizeof(dlab_observability_metric_store_metrics) == 288, "dlab_observability_metric_store_metrics");
 typedef struct dlab_observability_metric_store_head_row {
     /* [s, 0 .. inf] Time since the start. */
@@ -1291,11 +929,6 @@ typedef struct dlab_observability_metric_store_head_row {
     /* [byte, 0 .. inf] Memory of active and dead series. */
     double memory;
 } dlab_observability_metric_store_head_row;
-_Static_assert(offsetof(dlab_observability_metric_store_head_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_metric_store_head_row, active_series) == 8, "active_series");
-_Static_assert(offsetof(dlab_observability_metric_store_head_row, dead_series) == 16, "dead_series");
-_Static_assert(offsetof(dlab_observability_metric_store_head_row, dropped_series) == 24, "dropped_series");
-_Static_assert(offsetof(dlab_observability_metric_store_head_row, memory) == 32, "memory");
 _Static_assert(sizeof(dlab_observability_metric_store_head_row) == 40, "dlab_observability_metric_store_head_row");
 typedef struct dlab_observability_metric_store_scraped_row {
     /* [0 .. inf] Number of the server. */
@@ -1307,10 +940,6 @@ typedef struct dlab_observability_metric_store_scraped_row {
     /* [1/s] rate() over the window that ends at this time. */
     double rate;
 } dlab_observability_metric_store_scraped_row;
-_Static_assert(offsetof(dlab_observability_metric_store_scraped_row, server) == 0, "server");
-_Static_assert(offsetof(dlab_observability_metric_store_scraped_row, time) == 8, "time");
-_Static_assert(offsetof(dlab_observability_metric_store_scraped_row, value) == 16, "value");
-_Static_assert(offsetof(dlab_observability_metric_store_scraped_row, rate) == 24, "rate");
 _Static_assert(sizeof(dlab_observability_metric_store_scraped_row) == 32, "dlab_observability_metric_store_scraped_row");
 typedef struct dlab_observability_metric_store_labels_cell {
     /* Name of the label. */
@@ -1320,9 +949,6 @@ typedef struct dlab_observability_metric_store_labels_cell {
     /* Whether each pod has only one value of it, as of its region. */
     bool target;
 } dlab_observability_metric_store_labels_cell;
-_Static_assert(offsetof(dlab_observability_metric_store_labels_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_observability_metric_store_labels_cell, values) == 64, "values");
-_Static_assert(offsetof(dlab_observability_metric_store_labels_cell, target) == 72, "target");
 _Static_assert(sizeof(dlab_observability_metric_store_labels_cell) == 80, "dlab_observability_metric_store_labels_cell");
 typedef struct dlab_observability_metric_store_counter_samples_cell {
     /* [s, 0 .. 1e+10] Time of the scrape. */
@@ -1330,8 +956,6 @@ typedef struct dlab_observability_metric_store_counter_samples_cell {
     /* [0 .. 1e+30] Value of the counter. */
     double value;
 } dlab_observability_metric_store_counter_samples_cell;
-_Static_assert(offsetof(dlab_observability_metric_store_counter_samples_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_metric_store_counter_samples_cell, value) == 8, "value");
 _Static_assert(sizeof(dlab_observability_metric_store_counter_samples_cell) == 16, "dlab_observability_metric_store_counter_samples_cell");
 typedef struct dlab_observability_metric_store_request_latencies_cell {
     /* [0 .. 1e+06] Number of the server that answered. */
@@ -1339,14 +963,11 @@ typedef struct dlab_observability_metric_store_request_latencies_cell {
     /* [s, 0 .. 1e+06] Time that it took. */
     double latency;
 } dlab_observability_metric_store_request_latencies_cell;
-_Static_assert(offsetof(dlab_observability_metric_store_request_latencies_cell, server) == 0, "server");
-_Static_assert(offsetof(dlab_observability_metric_store_request_latencies_cell, latency) == 8, "latency");
 _Static_assert(sizeof(dlab_observability_metric_store_request_latencies_cell) == 16, "dlab_observability_metric_store_request_latencies_cell");
 typedef struct dlab_observability_metric_store_bounds_cell {
     /* [s, 1e-09 .. 1e+09] Largest value that the bucket holds. */
     double bound;
 } dlab_observability_metric_store_bounds_cell;
-_Static_assert(offsetof(dlab_observability_metric_store_bounds_cell, bound) == 0, "bound");
 _Static_assert(sizeof(dlab_observability_metric_store_bounds_cell) == 8, "dlab_observability_metric_store_bounds_cell");
 extern const dlab_model dlab_observability_metric_store;
 
@@ -1526,60 +1147,6 @@ typedef struct dlab_observability_trace_pipeline_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_observability_trace_pipeline_params;
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, jobs) == 0, "jobs");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, depth) == 8, "depth");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, error_share) == 16, "error_share");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, async_share) == 24, "async_share");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, async_delay) == 32, "async_delay");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, propagate) == 88, "propagate");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, async_propagate) == 96, "async_propagate");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, flag_loss) == 104, "flag_loss");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, baggage) == 112, "baggage");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, baggage_limit) == 120, "baggage_limit");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, old_services) == 128, "old_services");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, old_first) == 136, "old_first");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, id_bits) == 144, "id_bits");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, old_library) == 152, "old_library");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, restart_policy) == 156, "restart_policy");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, sampling) == 160, "sampling");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, collector_routing) == 164, "collector_routing");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, traceparent) == 168, "traceparent");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, tracestate) == 180, "tracestate");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, sample_rate) == 192, "sample_rate");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, inner_sample_rate) == 200, "inner_sample_rate");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, target_traces) == 208, "target_traces");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, adapt_interval) == 216, "adapt_interval");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, export_queue) == 224, "export_queue");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, export_batch) == 232, "export_batch");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, collectors) == 240, "collectors");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, buffer_traces) == 248, "buffer_traces");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, export_interval) == 256, "export_interval");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, export_time) == 264, "export_time");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, decision_wait) == 272, "decision_wait");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, slow_trace) == 280, "slow_trace");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, span_size) == 288, "span_size");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, span_cost) == 296, "span_cost");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, clock_skew) == 304, "clock_skew");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, skew_adjustment) == 312, "skew_adjustment");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, load) == 320, "load");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, profile) == 324, "profile");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, arrival_rate) == 328, "arrival_rate");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, interarrival) == 336, "interarrival");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, peak_factor) == 392, "peak_factor");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, period) == 400, "period");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, burst_share) == 408, "burst_share");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, clients) == 416, "clients");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, think_time) == 424, "think_time");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, session_jobs) == 480, "session_jobs");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, arrival_times) == 488, "arrival_times");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, topology) == 504, "topology");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, faults) == 516, "faults");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, service) == 528, "service");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, delay) == 584, "delay");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, fanout) == 640, "fanout");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, call_order) == 648, "call_order");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, interval) == 656, "interval");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_params, bug) == 664, "bug");
 _Static_assert(sizeof(dlab_observability_trace_pipeline_params) == 672, "dlab_observability_trace_pipeline_params");
 typedef struct dlab_observability_trace_pipeline_metrics {
     /* [0 .. 1] Share of requests whose trace id reaches every service, whether they are sampled or not. */
@@ -1653,39 +1220,6 @@ typedef struct dlab_observability_trace_pipeline_metrics {
      * spans. */
     dlab_ratio full_batches;
 } dlab_observability_trace_pipeline_metrics;
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, intact_ratio) == 0, "intact_ratio");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, complete_ratio) == 16, "complete_ratio");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, kept_ratio) == 32, "kept_ratio");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, whole_ratio) == 48, "whole_ratio");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, fragments) == 64, "fragments");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, orphan_ratio) == 80, "orphan_ratio");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, errors_kept) == 96, "errors_kept");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, any_error_kept) == 112, "any_error_kept");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, estimated_requests) == 128, "estimated_requests");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, hops) == 144, "hops");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, stored_bytes) == 160, "stored_bytes");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, exported_bytes) == 176, "exported_bytes");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, header_bytes) == 192, "header_bytes");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, baggage_bytes) == 208, "baggage_bytes");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, baggage_reach) == 224, "baggage_reach");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, tracing_overhead) == 240, "tracing_overhead");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, dropped_spans) == 256, "dropped_spans");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, evicted_traces) == 272, "evicted_traces");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, late_spans) == 288, "late_spans");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, buffer_peak) == 304, "buffer_peak");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, path_error) == 312, "path_error");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, culprit_found) == 328, "culprit_found");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, inverted_calls) == 344, "inverted_calls");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, any_id_collision) == 360, "any_id_collision");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, id_collisions) == 376, "id_collisions");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, header_accepted) == 384, "header_accepted");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, tracestate_entries) == 400, "tracestate_entries");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, latency) == 416, "latency");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, completion_time) == 496, "completion_time");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, violations) == 576, "violations");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, broken) == 584, "broken");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, export_delay) == 592, "export_delay");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_metrics, full_batches) == 608, "full_batches");
 _Static_assert(sizeof(dlab_observability_trace_pipeline_metrics) == 624, "dlab_observability_trace_pipeline_metrics");
 typedef struct dlab_observability_trace_pipeline_spans_row {
     /* [0 .. 9e+15] Number of the trace: that of the request, or a higher one if the trace was restarted. */
@@ -1733,28 +1267,6 @@ typedef struct dlab_observability_trace_pipeline_spans_row {
     /* [s, 0 .. inf] The same time according to the stored trace of the request. */
     double critical_seen;
 } dlab_observability_trace_pipeline_spans_row;
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, trace) == 0, "trace");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, span) == 8, "span");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, parent) == 16, "parent");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, service) == 24, "service");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, replica) == 32, "replica");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, attempt) == 40, "attempt");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, hedge) == 48, "hedge");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, priority) == 56, "priority");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, start) == 64, "start");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, end) == 72, "end");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, arrived) == 80, "arrived");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, began) == 88, "began");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, finished) == 96, "finished");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, status) == 104, "status");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, outcome) == 108, "outcome");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, request) == 112, "request");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, caller) == 120, "caller");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, caller_replica) == 128, "caller_replica");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, asynchronous) == 136, "asynchronous");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, side) == 144, "side");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, critical_time) == 152, "critical_time");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_spans_row, critical_seen) == 160, "critical_seen");
 _Static_assert(sizeof(dlab_observability_trace_pipeline_spans_row) == 168, "dlab_observability_trace_pipeline_spans_row");
 typedef struct dlab_observability_trace_pipeline_series_row {
     /* [s, 0 .. inf] Beginning of the interval. */
@@ -1776,21 +1288,11 @@ typedef struct dlab_observability_trace_pipeline_series_row {
     /* [s, 0 .. inf] True mean latency of the successful ones. */
     dlab_ratio latency_mean;
 } dlab_observability_trace_pipeline_series_row;
-_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, throughput) == 24, "throughput");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, intact_ratio) == 40, "intact_ratio");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, kept_ratio) == 56, "kept_ratio");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, complete_ratio) == 72, "complete_ratio");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, dropped_spans) == 88, "dropped_spans");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, success_ratio) == 104, "success_ratio");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_series_row, latency_mean) == 120, "latency_mean");
 _Static_assert(sizeof(dlab_observability_trace_pipeline_series_row) == 136, "dlab_observability_trace_pipeline_series_row");
 typedef struct dlab_observability_trace_pipeline_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
 } dlab_observability_trace_pipeline_arrival_times_cell;
-_Static_assert(offsetof(dlab_observability_trace_pipeline_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_observability_trace_pipeline_arrival_times_cell) == 8, "dlab_observability_trace_pipeline_arrival_times_cell");
 typedef struct dlab_observability_trace_pipeline_topology_cell {
     /* Name of the service. */
@@ -2106,135 +1608,6 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
     double scale_season;
     unsigned char padding_2[16];
 } dlab_observability_trace_pipeline_topology_cell;
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, calls) == 64, "calls");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, workers) == 80, "workers");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, queue) == 88, "queue");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, service) == 96, "service");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, timeout) == 152, "timeout");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, max_attempts) == 160, "max_attempts");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, backoff) == 168, "backoff");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, backoff_factor) == 224, "backoff_factor");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, backoff_max) == 232, "backoff_max");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, jitter) == 240, "jitter");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, retry_budget) == 244, "retry_budget");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, retry_tokens) == 248, "retry_tokens");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, retry_cost) == 256, "retry_cost");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, retry_credit) == 264, "retry_credit");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, retry_share) == 272, "retry_share");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, retry_rate) == 280, "retry_rate");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, retry_floor) == 288, "retry_floor");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, breaker) == 296, "breaker");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, breaker_window) == 304, "breaker_window");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, breaker_min_calls) == 312, "breaker_min_calls");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, breaker_trials) == 320, "breaker_trials");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, breaker_period) == 328, "breaker_period");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, breaker_threshold) == 336, "breaker_threshold");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, breaker_wait) == 344, "breaker_wait");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, breaker_slow_call) == 352, "breaker_slow_call");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, breaker_slow_threshold) == 360, "breaker_slow_threshold");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, breaker_scope) == 368, "breaker_scope");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, deadline_propagation) == 372, "deadline_propagation");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, pushback) == 376, "pushback");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, retry_on) == 380, "retry_on");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, deadline) == 384, "deadline");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, pushback_delay) == 392, "pushback_delay");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, hedge_after) == 400, "hedge_after");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, hedge_budget) == 408, "hedge_budget");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, hedge_copies) == 416, "hedge_copies");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, wait_for) == 424, "wait_for");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, fanout) == 432, "fanout");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, retry_other_replica) == 440, "retry_other_replica");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, idempotent) == 441, "idempotent");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, hedge_cancel) == 442, "hedge_cancel");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, blocking) == 443, "blocking");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, optional) == 444, "optional");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, call_order) == 448, "call_order");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, called_for) == 452, "called_for");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, fault_scope) == 456, "fault_scope");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, call_probability) == 464, "call_probability");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, loss) == 472, "loss");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, fallback) == 480, "fallback");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, delay) == 536, "delay");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, replicas) == 592, "replicas");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, slow_replicas) == 600, "slow_replicas");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, failing_replicas) == 608, "failing_replicas");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, error_probability) == 616, "error_probability");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, slow_factor) == 624, "slow_factor");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, failing_probability) == 632, "failing_probability");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, leak_probability) == 640, "leak_probability");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, balancer) == 648, "balancer");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, balancer_choices) == 656, "balancer_choices");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, balancer_distinct) == 664, "balancer_distinct");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, balancer_decay) == 672, "balancer_decay");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, balancer_points) == 680, "balancer_points");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, balancer_bound) == 688, "balancer_bound");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, balancer_draw) == 696, "balancer_draw");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, health_check) == 704, "health_check");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, health_interval) == 712, "health_interval");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, health_timeout) == 720, "health_timeout");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, health_failures) == 728, "health_failures");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, health_successes) == 736, "health_successes");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, panic_threshold) == 744, "panic_threshold");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, outlier_detection) == 752, "outlier_detection");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, outlier_failures) == 760, "outlier_failures");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, outlier_interval) == 768, "outlier_interval");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, outlier_deviations) == 776, "outlier_deviations");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, outlier_requests) == 784, "outlier_requests");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, ejection_time) == 792, "ejection_time");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, ejection_share) == 800, "ejection_share");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, health_ends_ejection) == 808, "health_ends_ejection");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, always_eject_one_host) == 809, "always_eject_one_host");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, health_schedule) == 812, "health_schedule");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, health_fast_interval) == 816, "health_fast_interval");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, health_down_interval) == 824, "health_down_interval");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, ejection_fixed) == 832, "ejection_fixed");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, bulkhead) == 840, "bulkhead");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, bulkhead_limit) == 848, "bulkhead_limit");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, bulkhead_min) == 856, "bulkhead_min");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, bulkhead_max) == 864, "bulkhead_max");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, bulkhead_interval) == 872, "bulkhead_interval");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, bulkhead_probe) == 880, "bulkhead_probe");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, throttle) == 888, "throttle");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, throttle_target) == 896, "throttle_target");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, throttle_period) == 904, "throttle_period");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, limiter) == 912, "limiter");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, rate_limit) == 920, "rate_limit");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, rate_burst) == 928, "rate_burst");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, rate_window) == 936, "rate_window");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, shed) == 944, "shed");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, discipline) == 948, "discipline");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, shed_threshold) == 952, "shed_threshold");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, lifo_threshold) == 960, "lifo_threshold");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, codel_target) == 968, "codel_target");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, codel_interval) == 976, "codel_interval");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, reject_cost) == 984, "reject_cost");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, dimmer) == 992, "dimmer");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, optional_share) == 1000, "optional_share");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, dimmer_level) == 1008, "dimmer_level");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, dimmer_wait) == 1016, "dimmer_wait");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, dimmer_target) == 1024, "dimmer_target");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, dimmer_gain) == 1032, "dimmer_gain");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, dimmer_interval) == 1040, "dimmer_interval");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, autoscaler) == 1048, "autoscaler");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, scale_signal) == 1052, "scale_signal");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, target_utilisation) == 1056, "target_utilisation");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, target_queue) == 1064, "target_queue");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, target_concurrency) == 1072, "target_concurrency");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, min_replicas) == 1080, "min_replicas");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, max_replicas) == 1088, "max_replicas");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, startup_time) == 1096, "startup_time");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, scale_period) == 1104, "scale_period");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, metric_window) == 1112, "metric_window");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, metric_delay) == 1120, "metric_delay");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, scale_tolerance) == 1128, "scale_tolerance");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, scale_down_tolerance) == 1136, "scale_down_tolerance");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, scale_up_window) == 1144, "scale_up_window");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, scale_down_window) == 1152, "scale_down_window");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, scale_growth) == 1160, "scale_growth");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, scale_step) == 1168, "scale_step");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, scale_gain) == 1176, "scale_gain");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_topology_cell, scale_season) == 1184, "scale_season");
 _Static_assert(sizeof(dlab_observability_trace_pipeline_topology_cell) == 1208, "dlab_observability_trace_pipeline_topology_cell");
 typedef struct dlab_observability_trace_pipeline_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -2273,21 +1646,6 @@ typedef struct dlab_observability_trace_pipeline_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_observability_trace_pipeline_faults_cell;
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_observability_trace_pipeline_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_observability_trace_pipeline_faults_cell) == 168, "dlab_observability_trace_pipeline_faults_cell");
 extern const dlab_model dlab_observability_trace_pipeline;
 

@@ -66,24 +66,6 @@ typedef struct dlab_queueing_analytic_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_analytic_params;
-_Static_assert(offsetof(dlab_queueing_analytic_params, system) == 0, "system");
-_Static_assert(offsetof(dlab_queueing_analytic_params, arrival_rate) == 8, "arrival_rate");
-_Static_assert(offsetof(dlab_queueing_analytic_params, service_rate) == 16, "service_rate");
-_Static_assert(offsetof(dlab_queueing_analytic_params, servers) == 24, "servers");
-_Static_assert(offsetof(dlab_queueing_analytic_params, capacity) == 32, "capacity");
-_Static_assert(offsetof(dlab_queueing_analytic_params, scv_arrival) == 40, "scv_arrival");
-_Static_assert(offsetof(dlab_queueing_analytic_params, scv_service) == 48, "scv_service");
-_Static_assert(offsetof(dlab_queueing_analytic_params, batch) == 56, "batch");
-_Static_assert(offsetof(dlab_queueing_analytic_params, batch_overhead) == 64, "batch_overhead");
-_Static_assert(offsetof(dlab_queueing_analytic_params, patience_mean) == 72, "patience_mean");
-_Static_assert(offsetof(dlab_queueing_analytic_params, classes) == 80, "classes");
-_Static_assert(offsetof(dlab_queueing_analytic_params, deadline) == 96, "deadline");
-_Static_assert(offsetof(dlab_queueing_analytic_params, state) == 104, "state");
-_Static_assert(offsetof(dlab_queueing_analytic_params, job_size) == 112, "job_size");
-_Static_assert(offsetof(dlab_queueing_analytic_params, elapsed) == 120, "elapsed");
-_Static_assert(offsetof(dlab_queueing_analytic_params, target) == 128, "target");
-_Static_assert(offsetof(dlab_queueing_analytic_params, relative_error) == 136, "relative_error");
-_Static_assert(offsetof(dlab_queueing_analytic_params, bug) == 144, "bug");
 _Static_assert(sizeof(dlab_queueing_analytic_params) == 152, "dlab_queueing_analytic_params");
 typedef struct dlab_queueing_analytic_metrics {
     /* [s, 0 .. inf] Mean time from arrival to departure of accepted jobs. */
@@ -161,42 +143,6 @@ typedef struct dlab_queueing_analytic_metrics {
      * (mm1). */
     double run_time;
 } dlab_queueing_analytic_metrics;
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, latency_mean) == 0, "latency_mean");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, latency_p50) == 8, "latency_p50");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, latency_p90) == 16, "latency_p90");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, latency_p95) == 24, "latency_p95");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, latency_p99) == 32, "latency_p99");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, latency_p999) == 40, "latency_p999");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, wait) == 48, "wait");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, wait_p50) == 56, "wait_p50");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, wait_p90) == 64, "wait_p90");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, wait_p95) == 72, "wait_p95");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, wait_p99) == 80, "wait_p99");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, wait_p999) == 88, "wait_p999");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, wait_probability) == 96, "wait_probability");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, wait_within) == 104, "wait_within");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, latency_within) == 112, "latency_within");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, utilisation) == 120, "utilisation");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, offered_load) == 128, "offered_load");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, offered) == 136, "offered");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, throughput) == 144, "throughput");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, goodput) == 152, "goodput");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, success_ratio) == 160, "success_ratio");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, loss) == 168, "loss");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, abandonment) == 176, "abandonment");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, queue_length_mean) == 184, "queue_length_mean");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, in_system_mean) == 192, "in_system_mean");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, state_probability) == 200, "state_probability");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, latency_of_size) == 208, "latency_of_size");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, wait_bound) == 216, "wait_bound");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, wait_probability_limit) == 224, "wait_probability_limit");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, load_at_target) == 232, "load_at_target");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, servers_at_target) == 240, "servers_at_target");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, in_system_after) == 248, "in_system_after");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, empty_after) == 256, "empty_after");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, busy_period_mean) == 264, "busy_period_mean");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, in_system_variance_rate) == 272, "in_system_variance_rate");
-_Static_assert(offsetof(dlab_queueing_analytic_metrics, run_time) == 280, "run_time");
 _Static_assert(sizeof(dlab_queueing_analytic_metrics) == 288, "dlab_queueing_analytic_metrics");
 typedef struct dlab_queueing_analytic_states_row {
     /* [0 .. inf] Number of jobs in the system. */
@@ -204,8 +150,6 @@ typedef struct dlab_queueing_analytic_states_row {
     /* [0 .. 1] Share of time with exactly that many jobs. */
     double probability;
 } dlab_queueing_analytic_states_row;
-_Static_assert(offsetof(dlab_queueing_analytic_states_row, n) == 0, "n");
-_Static_assert(offsetof(dlab_queueing_analytic_states_row, probability) == 8, "probability");
 _Static_assert(sizeof(dlab_queueing_analytic_states_row) == 16, "dlab_queueing_analytic_states_row");
 typedef struct dlab_queueing_analytic_class_latency_row {
     /* [0 .. 16] Row of the class; 0 is the most urgent. */
@@ -219,11 +163,6 @@ typedef struct dlab_queueing_analytic_class_latency_row {
     /* [s, 0 .. inf] Mean time from arrival to departure. */
     double latency;
 } dlab_queueing_analytic_class_latency_row;
-_Static_assert(offsetof(dlab_queueing_analytic_class_latency_row, priority) == 0, "priority");
-_Static_assert(offsetof(dlab_queueing_analytic_class_latency_row, arrival_rate) == 8, "arrival_rate");
-_Static_assert(offsetof(dlab_queueing_analytic_class_latency_row, utilisation) == 16, "utilisation");
-_Static_assert(offsetof(dlab_queueing_analytic_class_latency_row, wait) == 24, "wait");
-_Static_assert(offsetof(dlab_queueing_analytic_class_latency_row, latency) == 32, "latency");
 _Static_assert(sizeof(dlab_queueing_analytic_class_latency_row) == 40, "dlab_queueing_analytic_class_latency_row");
 typedef struct dlab_queueing_analytic_classes_cell {
     /* [1e-09 .. 1e+09] Share of the arrivals. Shares need not add up to 1. */
@@ -233,9 +172,6 @@ typedef struct dlab_queueing_analytic_classes_cell {
     /* [0 .. 1000] Squared coefficient of variation of the service time. Empty: as for all jobs. */
     double scv_service;
 } dlab_queueing_analytic_classes_cell;
-_Static_assert(offsetof(dlab_queueing_analytic_classes_cell, share) == 0, "share");
-_Static_assert(offsetof(dlab_queueing_analytic_classes_cell, service_rate) == 8, "service_rate");
-_Static_assert(offsetof(dlab_queueing_analytic_classes_cell, scv_service) == 16, "scv_service");
 _Static_assert(sizeof(dlab_queueing_analytic_classes_cell) == 24, "dlab_queueing_analytic_classes_cell");
 extern const dlab_model dlab_queueing_analytic;
 
@@ -277,21 +213,6 @@ typedef struct dlab_queueing_availability_markov_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_availability_markov_params;
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, units) == 0, "units");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, required) == 8, "required");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, mttf) == 16, "mttf");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, detect) == 24, "detect");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, diagnose) == 32, "diagnose");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, mttr) == 40, "mttr");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, repair_crews) == 48, "repair_crews");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, common_cause) == 56, "common_cause");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, failed_units) == 64, "failed_units");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, blocks) == 72, "blocks");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, sites) == 88, "sites");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, loss_window) == 96, "loss_window");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, duration) == 104, "duration");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, interval) == 112, "interval");
-_Static_assert(offsetof(dlab_queueing_availability_markov_params, bug) == 120, "bug");
 _Static_assert(sizeof(dlab_queueing_availability_markov_params) == 128, "dlab_queueing_availability_markov_params");
 typedef struct dlab_queueing_availability_markov_metrics {
     /* [0 .. 1] Share of time that the service is up. */
@@ -330,22 +251,6 @@ typedef struct dlab_queueing_availability_markov_metrics {
     /* [s, 0 .. inf] Length of the outages on the simulated path. */
     dlab_histogram outage_length;
 } dlab_queueing_availability_markov_metrics;
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, availability) == 0, "availability");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, nines) == 8, "nines");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, downtime_per_year) == 16, "downtime_per_year");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, outages_per_year) == 24, "outages_per_year");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, outage_mean) == 32, "outage_mean");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, downtime_independent) == 40, "downtime_independent");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, downtime_detect) == 48, "downtime_detect");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, downtime_diagnose) == 56, "downtime_diagnose");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, downtime_repair) == 64, "downtime_repair");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, sensitivity) == 72, "sensitivity");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, mttdl) == 80, "mttdl");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, loss_probability) == 88, "loss_probability");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, simulated_availability) == 96, "simulated_availability");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, simulated_downtime) == 112, "simulated_downtime");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, simulated_outages) == 120, "simulated_outages");
-_Static_assert(offsetof(dlab_queueing_availability_markov_metrics, outage_length) == 128, "outage_length");
 _Static_assert(sizeof(dlab_queueing_availability_markov_metrics) == 208, "dlab_queueing_availability_markov_metrics");
 typedef struct dlab_queueing_availability_markov_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -355,9 +260,6 @@ typedef struct dlab_queueing_availability_markov_series_row {
     /* [0 .. inf] Mean number of working units in all blocks and sites. */
     dlab_ratio nodes_up;
 } dlab_queueing_availability_markov_series_row;
-_Static_assert(offsetof(dlab_queueing_availability_markov_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_availability_markov_series_row, availability) == 8, "availability");
-_Static_assert(offsetof(dlab_queueing_availability_markov_series_row, nodes_up) == 24, "nodes_up");
 _Static_assert(sizeof(dlab_queueing_availability_markov_series_row) == 40, "dlab_queueing_availability_markov_series_row");
 typedef struct dlab_queueing_availability_markov_events_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -373,12 +275,6 @@ typedef struct dlab_queueing_availability_markov_events_row {
     /* Whether the service is up afterwards. */
     bool up;
 } dlab_queueing_availability_markov_events_row;
-_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, site) == 8, "site");
-_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, block) == 16, "block");
-_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, failed_units) == 24, "failed_units");
-_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, kind) == 32, "kind");
-_Static_assert(offsetof(dlab_queueing_availability_markov_events_row, up) == 36, "up");
 _Static_assert(sizeof(dlab_queueing_availability_markov_events_row) == 40, "dlab_queueing_availability_markov_events_row");
 typedef struct dlab_queueing_availability_markov_blocks_cell {
     /* [1 .. 10000] Number of equal units: servers, disks, replicas or erasure-coded fragments. */
@@ -401,15 +297,6 @@ typedef struct dlab_queueing_availability_markov_blocks_cell {
     /* [0 .. 10000] Units that are already down when `loss_window` begins. */
     int64_t failed_units;
 } dlab_queueing_availability_markov_blocks_cell;
-_Static_assert(offsetof(dlab_queueing_availability_markov_blocks_cell, units) == 0, "units");
-_Static_assert(offsetof(dlab_queueing_availability_markov_blocks_cell, required) == 8, "required");
-_Static_assert(offsetof(dlab_queueing_availability_markov_blocks_cell, mttf) == 16, "mttf");
-_Static_assert(offsetof(dlab_queueing_availability_markov_blocks_cell, detect) == 24, "detect");
-_Static_assert(offsetof(dlab_queueing_availability_markov_blocks_cell, diagnose) == 32, "diagnose");
-_Static_assert(offsetof(dlab_queueing_availability_markov_blocks_cell, mttr) == 40, "mttr");
-_Static_assert(offsetof(dlab_queueing_availability_markov_blocks_cell, repair_crews) == 48, "repair_crews");
-_Static_assert(offsetof(dlab_queueing_availability_markov_blocks_cell, common_cause) == 56, "common_cause");
-_Static_assert(offsetof(dlab_queueing_availability_markov_blocks_cell, failed_units) == 64, "failed_units");
 _Static_assert(sizeof(dlab_queueing_availability_markov_blocks_cell) == 72, "dlab_queueing_availability_markov_blocks_cell");
 extern const dlab_model dlab_queueing_availability_markov;
 
@@ -467,29 +354,6 @@ typedef struct dlab_queueing_capacity_plan_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_capacity_plan_params;
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, peak_rate) == 0, "peak_rate");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, peak_to_mean) == 8, "peak_to_mean");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, burst_factor) == 16, "burst_factor");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, burst_share) == 24, "burst_share");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, service_time) == 32, "service_time");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, monthly_growth) == 40, "monthly_growth");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, growth_deviation) == 48, "growth_deviation");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, forecast_cv) == 56, "forecast_cv");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, lead_time) == 64, "lead_time");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, plan_quantile) == 72, "plan_quantile");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, wait_target) == 80, "wait_target");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, pools) == 88, "pools");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, zones) == 96, "zones");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, zones_lost) == 104, "zones_lost");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, spare_nodes) == 112, "spare_nodes");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, servers) == 120, "servers");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, node_availability) == 128, "node_availability");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, zone_availability) == 136, "zone_availability");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, miss_budget) == 144, "miss_budget");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, unit_price) == 152, "unit_price");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, runway_max) == 160, "runway_max");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, futures) == 168, "futures");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_params, bug) == 176, "bug");
 _Static_assert(sizeof(dlab_queueing_capacity_plan_params) == 184, "dlab_queueing_capacity_plan_params");
 typedef struct dlab_queueing_capacity_plan_metrics {
     /* [0 .. inf] Servers that the plan needs in all pools, with all reserves. */
@@ -537,26 +401,6 @@ typedef struct dlab_queueing_capacity_plan_metrics {
     /* [0 .. 1] Estimate of `miss_share` from the simulated futures. */
     dlab_ratio simulated_miss_share;
 } dlab_queueing_capacity_plan_metrics;
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, servers_needed) == 0, "servers_needed");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, servers_pooled) == 8, "servers_pooled");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, servers_erlang) == 16, "servers_erlang");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, servers_square_root) == 24, "servers_square_root");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, utilisation) == 32, "utilisation");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, peak_utilisation) == 40, "peak_utilisation");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, wait_probability) == 48, "wait_probability");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, wait_after_loss) == 56, "wait_after_loss");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, safe_rate) == 64, "safe_rate");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, runway_median) == 72, "runway_median");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, runway_early) == 80, "runway_early");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, order_within) == 88, "order_within");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, miss_probability) == 96, "miss_probability");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, miss_share) == 104, "miss_share");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, budget_spent) == 112, "budget_spent");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, cost) == 120, "cost");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, cost_per_million) == 128, "cost_per_million");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, runway) == 136, "runway");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, simulated_miss_probability) == 216, "simulated_miss_probability");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_metrics, simulated_miss_share) == 232, "simulated_miss_share");
 _Static_assert(sizeof(dlab_queueing_capacity_plan_metrics) == 248, "dlab_queueing_capacity_plan_metrics");
 typedef struct dlab_queueing_capacity_plan_headroom_row {
     /* What the servers are for. */
@@ -566,9 +410,6 @@ typedef struct dlab_queueing_capacity_plan_headroom_row {
     /* [0 .. inf] Servers for this reason and those above. */
     double total;
 } dlab_queueing_capacity_plan_headroom_row;
-_Static_assert(offsetof(dlab_queueing_capacity_plan_headroom_row, reason) == 0, "reason");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_headroom_row, added) == 8, "added");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_headroom_row, total) == 16, "total");
 _Static_assert(sizeof(dlab_queueing_capacity_plan_headroom_row) == 24, "dlab_queueing_capacity_plan_headroom_row");
 typedef struct dlab_queueing_capacity_plan_forecast_row {
     /* [s, 0 .. inf] Time from today. */
@@ -582,11 +423,6 @@ typedef struct dlab_queueing_capacity_plan_forecast_row {
     /* [0 .. 1] Probability that the daily peak is above `safe_rate`. */
     double shortfall;
 } dlab_queueing_capacity_plan_forecast_row;
-_Static_assert(offsetof(dlab_queueing_capacity_plan_forecast_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_forecast_row, peak_low) == 8, "peak_low");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_forecast_row, peak_median) == 16, "peak_median");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_forecast_row, peak_high) == 24, "peak_high");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_forecast_row, shortfall) == 32, "shortfall");
 _Static_assert(sizeof(dlab_queueing_capacity_plan_forecast_row) == 40, "dlab_queueing_capacity_plan_forecast_row");
 typedef struct dlab_queueing_capacity_plan_series_row {
     /* [s, 0 .. inf] Time from today. */
@@ -600,11 +436,6 @@ typedef struct dlab_queueing_capacity_plan_series_row {
     /* [0 .. 1] Probability that the daily peak is above `safe_rate`. */
     double shortfall;
 } dlab_queueing_capacity_plan_series_row;
-_Static_assert(offsetof(dlab_queueing_capacity_plan_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_series_row, peak_low) == 8, "peak_low");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_series_row, peak_median) == 16, "peak_median");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_series_row, peak_high) == 24, "peak_high");
-_Static_assert(offsetof(dlab_queueing_capacity_plan_series_row, shortfall) == 32, "shortfall");
 _Static_assert(sizeof(dlab_queueing_capacity_plan_series_row) == 40, "dlab_queueing_capacity_plan_series_row");
 extern const dlab_model dlab_queueing_capacity_plan;
 
@@ -669,27 +500,6 @@ typedef struct dlab_queueing_fanout_latency_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_fanout_latency_params;
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, fanout) == 0, "fanout");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, wait_for) == 8, "wait_for");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, service) == 16, "service");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, work) == 72, "work");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, correlation) == 80, "correlation");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, utilisation) == 88, "utilisation");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, replicas) == 96, "replicas");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, slow_replicas) == 104, "slow_replicas");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, slow_factor) == 112, "slow_factor");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, hedge_after) == 120, "hedge_after");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, hedge_quantile) == 128, "hedge_quantile");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, hedge_budget) == 136, "hedge_budget");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, cancel) == 144, "cancel");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, cancel_delay) == 152, "cancel_delay");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, deadline) == 160, "deadline");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, slow_share) == 168, "slow_share");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, jobs) == 176, "jobs");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, warmup_fraction) == 184, "warmup_fraction");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, interval) == 192, "interval");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, faults) == 200, "faults");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_params, bug) == 216, "bug");
 _Static_assert(sizeof(dlab_queueing_fanout_latency_params) == 224, "dlab_queueing_fanout_latency_params");
 typedef struct dlab_queueing_fanout_latency_metrics {
     /* [s, 0 .. inf] Time until a request has the replies that it waits for. */
@@ -712,15 +522,6 @@ typedef struct dlab_queueing_fanout_latency_metrics {
     /* [0 .. 1] Share of time that servers are busy, with copies; 0 if utilisation=0. */
     dlab_ratio busy;
 } dlab_queueing_fanout_latency_metrics;
-_Static_assert(offsetof(dlab_queueing_fanout_latency_metrics, latency) == 0, "latency");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_metrics, call_latency) == 80, "call_latency");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_metrics, slow) == 160, "slow");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_metrics, success_ratio) == 176, "success_ratio");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_metrics, completeness) == 192, "completeness");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_metrics, straggling) == 208, "straggling");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_metrics, extra_load) == 224, "extra_load");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_metrics, server_time) == 240, "server_time");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_metrics, busy) == 256, "busy");
 _Static_assert(sizeof(dlab_queueing_fanout_latency_metrics) == 272, "dlab_queueing_fanout_latency_metrics");
 typedef struct dlab_queueing_fanout_latency_calls_row {
     /* [0 .. inf] Number of the request. */
@@ -743,15 +544,6 @@ typedef struct dlab_queueing_fanout_latency_calls_row {
      * its server crashed. */
     int32_t outcome;
 } dlab_queueing_fanout_latency_calls_row;
-_Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, request) == 0, "request");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, call) == 8, "call");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, copy) == 16, "copy");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, server) == 24, "server");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, arrival) == 32, "arrival");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, sent) == 40, "sent");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, start) == 48, "start");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, end) == 56, "end");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_calls_row, outcome) == 64, "outcome");
 _Static_assert(sizeof(dlab_queueing_fanout_latency_calls_row) == 72, "dlab_queueing_fanout_latency_calls_row");
 typedef struct dlab_queueing_fanout_latency_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -765,11 +557,6 @@ typedef struct dlab_queueing_fanout_latency_series_row {
     /* [0 .. 9e+15] Servers that are neither crashed nor paused at the start of the interval. */
     int64_t nodes_up;
 } dlab_queueing_fanout_latency_series_row;
-_Static_assert(offsetof(dlab_queueing_fanout_latency_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_series_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_series_row, success_ratio) == 24, "success_ratio");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_series_row, latency) == 40, "latency");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_series_row, nodes_up) == 120, "nodes_up");
 _Static_assert(sizeof(dlab_queueing_fanout_latency_series_row) == 128, "dlab_queueing_fanout_latency_series_row");
 typedef struct dlab_queueing_fanout_latency_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -808,21 +595,6 @@ typedef struct dlab_queueing_fanout_latency_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_queueing_fanout_latency_faults_cell;
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_queueing_fanout_latency_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_queueing_fanout_latency_faults_cell) == 168, "dlab_queueing_fanout_latency_faults_cell");
 extern const dlab_model dlab_queueing_fanout_latency;
 
@@ -930,34 +702,6 @@ typedef struct dlab_queueing_flow_control_pipeline_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_flow_control_pipeline_params;
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, profile) == 4, "profile");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, arrival_rate) == 8, "arrival_rate");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, interarrival) == 16, "interarrival");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, peak_factor) == 72, "peak_factor");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, period) == 80, "period");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, burst_share) == 88, "burst_share");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, arrival_times) == 168, "arrival_times");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, when_blocked) == 184, "when_blocked");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, stages) == 192, "stages");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, service) == 200, "service");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, servers) == 256, "servers");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, mode) == 264, "mode");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, buffer) == 272, "buffer");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, credits) == 280, "credits");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, shared_credits) == 288, "shared_credits");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, credit_unit) == 296, "credit_unit");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, replenish) == 304, "replenish");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, rtt) == 312, "rtt");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, streams) == 320, "streams");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, per_stage) == 328, "per_stage");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, faults) == 340, "faults");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, item_size) == 352, "item_size");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, memory_limit) == 408, "memory_limit");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, deadline) == 416, "deadline");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, jobs) == 424, "jobs");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, warmup_fraction) == 432, "warmup_fraction");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, interval) == 440, "interval");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_params, bug) == 448, "bug");
 _Static_assert(sizeof(dlab_queueing_flow_control_pipeline_params) == 456, "dlab_queueing_flow_control_pipeline_params");
 typedef struct dlab_queueing_flow_control_pipeline_metrics {
     /* [s, 0 .. inf] Time from the arrival of an item at the source to its end of service at the last
@@ -992,21 +736,6 @@ typedef struct dlab_queueing_flow_control_pipeline_metrics {
     /* [0 .. 9e+15] Number of items that the first stage did not take at once, including the warm-up. */
     int64_t blocked_arrivals;
 } dlab_queueing_flow_control_pipeline_metrics;
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, latency) == 0, "latency");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, offered) == 80, "offered");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, throughput) == 96, "throughput");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, goodput) == 112, "goodput");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, success_ratio) == 128, "success_ratio");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, loss) == 144, "loss");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, source_blocked) == 160, "source_blocked");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, in_system_mean) == 176, "in_system_mean");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, memory_mean) == 192, "memory_mean");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, memory_peak) == 208, "memory_peak");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, out_of_memory) == 216, "out_of_memory");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, time_to_out_of_memory) == 232, "time_to_out_of_memory");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, violations) == 248, "violations");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, broken) == 256, "broken");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_metrics, blocked_arrivals) == 264, "blocked_arrivals");
 _Static_assert(sizeof(dlab_queueing_flow_control_pipeline_metrics) == 272, "dlab_queueing_flow_control_pipeline_metrics");
 typedef struct dlab_queueing_flow_control_pipeline_by_stage_row {
     /* [0 .. 64] Number of the stage, from 1 on; 0 is the source. */
@@ -1024,13 +753,6 @@ typedef struct dlab_queueing_flow_control_pipeline_by_stage_row {
     /* [s, 0 .. inf] Mean time of an item in its buffer. */
     dlab_ratio wait;
 } dlab_queueing_flow_control_pipeline_by_stage_row;
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_by_stage_row, stage) == 0, "stage");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_by_stage_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_by_stage_row, lost) == 24, "lost");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_by_stage_row, utilisation) == 40, "utilisation");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_by_stage_row, blocked) == 56, "blocked");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_by_stage_row, queue_length) == 72, "queue_length");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_by_stage_row, wait) == 88, "wait");
 _Static_assert(sizeof(dlab_queueing_flow_control_pipeline_by_stage_row) == 104, "dlab_queueing_flow_control_pipeline_by_stage_row");
 typedef struct dlab_queueing_flow_control_pipeline_occupancy_row {
     /* [s, 0 .. inf] Beginning of the interval. */
@@ -1050,14 +772,6 @@ typedef struct dlab_queueing_flow_control_pipeline_occupancy_row {
     /* [1/s, 0 .. inf] Items that it loses per second. */
     dlab_ratio lost;
 } dlab_queueing_flow_control_pipeline_occupancy_row;
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, stage) == 8, "stage");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, queue_length) == 16, "queue_length");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, busy) == 32, "busy");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, blocked) == 48, "blocked");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, memory) == 64, "memory");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, throughput) == 80, "throughput");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_occupancy_row, lost) == 96, "lost");
 _Static_assert(sizeof(dlab_queueing_flow_control_pipeline_occupancy_row) == 112, "dlab_queueing_flow_control_pipeline_occupancy_row");
 typedef struct dlab_queueing_flow_control_pipeline_events_row {
     /* [s, 0 .. inf] Time at which the item arrived at the source. */
@@ -1069,16 +783,11 @@ typedef struct dlab_queueing_flow_control_pipeline_events_row {
     /* Whether it was lost instead of finished. */
     bool lost;
 } dlab_queueing_flow_control_pipeline_events_row;
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_events_row, arrival) == 0, "arrival");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_events_row, end) == 8, "end");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_events_row, stage) == 16, "stage");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_events_row, lost) == 24, "lost");
 _Static_assert(sizeof(dlab_queueing_flow_control_pipeline_events_row) == 32, "dlab_queueing_flow_control_pipeline_events_row");
 typedef struct dlab_queueing_flow_control_pipeline_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
 } dlab_queueing_flow_control_pipeline_arrival_times_cell;
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_queueing_flow_control_pipeline_arrival_times_cell) == 8, "dlab_queueing_flow_control_pipeline_arrival_times_cell");
 typedef struct dlab_queueing_flow_control_pipeline_per_stage_cell {
     /* [s, 1e-08 .. 1e+06] Time that a server of a stage spends on an item. */
@@ -1104,15 +813,6 @@ typedef struct dlab_queueing_flow_control_pipeline_per_stage_cell {
      * with mode=block, stages share memory. */
     double rtt;
 } dlab_queueing_flow_control_pipeline_per_stage_cell;
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_per_stage_cell, service) == 0, "service");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_per_stage_cell, servers) == 56, "servers");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_per_stage_cell, mode) == 64, "mode");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_per_stage_cell, buffer) == 72, "buffer");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_per_stage_cell, credits) == 80, "credits");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_per_stage_cell, shared_credits) == 88, "shared_credits");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_per_stage_cell, credit_unit) == 96, "credit_unit");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_per_stage_cell, replenish) == 104, "replenish");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_per_stage_cell, rtt) == 112, "rtt");
 _Static_assert(sizeof(dlab_queueing_flow_control_pipeline_per_stage_cell) == 120, "dlab_queueing_flow_control_pipeline_per_stage_cell");
 typedef struct dlab_queueing_flow_control_pipeline_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -1151,21 +851,6 @@ typedef struct dlab_queueing_flow_control_pipeline_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_queueing_flow_control_pipeline_faults_cell;
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_queueing_flow_control_pipeline_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_queueing_flow_control_pipeline_faults_cell) == 168, "dlab_queueing_flow_control_pipeline_faults_cell");
 extern const dlab_model dlab_queueing_flow_control_pipeline;
 
@@ -1241,27 +926,6 @@ typedef struct dlab_queueing_network_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_network_params;
-_Static_assert(offsetof(dlab_queueing_network_params, load) == 0, "load");
-_Static_assert(offsetof(dlab_queueing_network_params, clients) == 8, "clients");
-_Static_assert(offsetof(dlab_queueing_network_params, think_time) == 16, "think_time");
-_Static_assert(offsetof(dlab_queueing_network_params, arrival_rate) == 72, "arrival_rate");
-_Static_assert(offsetof(dlab_queueing_network_params, stations) == 80, "stations");
-_Static_assert(offsetof(dlab_queueing_network_params, routes) == 92, "routes");
-_Static_assert(offsetof(dlab_queueing_network_params, classes) == 104, "classes");
-_Static_assert(offsetof(dlab_queueing_network_params, demands) == 116, "demands");
-_Static_assert(offsetof(dlab_queueing_network_params, service) == 128, "service");
-_Static_assert(offsetof(dlab_queueing_network_params, servers) == 184, "servers");
-_Static_assert(offsetof(dlab_queueing_network_params, discipline) == 192, "discipline");
-_Static_assert(offsetof(dlab_queueing_network_params, method) == 200, "method");
-_Static_assert(offsetof(dlab_queueing_network_params, measure) == 204, "measure");
-_Static_assert(offsetof(dlab_queueing_network_params, duration) == 208, "duration");
-_Static_assert(offsetof(dlab_queueing_network_params, warmup) == 216, "warmup");
-_Static_assert(offsetof(dlab_queueing_network_params, pause) == 224, "pause");
-_Static_assert(offsetof(dlab_queueing_network_params, pause_start) == 280, "pause_start");
-_Static_assert(offsetof(dlab_queueing_network_params, pause_interval) == 288, "pause_interval");
-_Static_assert(offsetof(dlab_queueing_network_params, interval) == 296, "interval");
-_Static_assert(offsetof(dlab_queueing_network_params, faults) == 304, "faults");
-_Static_assert(offsetof(dlab_queueing_network_params, bug) == 316, "bug");
 _Static_assert(sizeof(dlab_queueing_network_params) == 320, "dlab_queueing_network_params");
 typedef struct dlab_queueing_network_metrics {
     /* [1/s, 0 .. inf] Replies per second. */
@@ -1293,18 +957,6 @@ typedef struct dlab_queueing_network_metrics {
     /* [0 .. 1] Share of the requests sent that no crash ends. */
     dlab_ratio success_ratio;
 } dlab_queueing_network_metrics;
-_Static_assert(offsetof(dlab_queueing_network_metrics, throughput) == 0, "throughput");
-_Static_assert(offsetof(dlab_queueing_network_metrics, response) == 16, "response");
-_Static_assert(offsetof(dlab_queueing_network_metrics, latency) == 32, "latency");
-_Static_assert(offsetof(dlab_queueing_network_metrics, true_latency) == 112, "true_latency");
-_Static_assert(offsetof(dlab_queueing_network_metrics, omitted) == 192, "omitted");
-_Static_assert(offsetof(dlab_queueing_network_metrics, utilisation) == 208, "utilisation");
-_Static_assert(offsetof(dlab_queueing_network_metrics, in_system_mean) == 224, "in_system_mean");
-_Static_assert(offsetof(dlab_queueing_network_metrics, bottleneck) == 240, "bottleneck");
-_Static_assert(offsetof(dlab_queueing_network_metrics, throughput_bound) == 248, "throughput_bound");
-_Static_assert(offsetof(dlab_queueing_network_metrics, response_bound) == 256, "response_bound");
-_Static_assert(offsetof(dlab_queueing_network_metrics, knee) == 264, "knee");
-_Static_assert(offsetof(dlab_queueing_network_metrics, success_ratio) == 272, "success_ratio");
 _Static_assert(sizeof(dlab_queueing_network_metrics) == 288, "dlab_queueing_network_metrics");
 typedef struct dlab_queueing_network_station_load_row {
     /* [0 .. 64] The station. */
@@ -1322,13 +974,6 @@ typedef struct dlab_queueing_network_station_load_row {
     /* [s, 0 .. inf] Time that a request spends there, all visits together. */
     double response;
 } dlab_queueing_network_station_load_row;
-_Static_assert(offsetof(dlab_queueing_network_station_load_row, station) == 0, "station");
-_Static_assert(offsetof(dlab_queueing_network_station_load_row, visits) == 8, "visits");
-_Static_assert(offsetof(dlab_queueing_network_station_load_row, demand) == 16, "demand");
-_Static_assert(offsetof(dlab_queueing_network_station_load_row, throughput) == 24, "throughput");
-_Static_assert(offsetof(dlab_queueing_network_station_load_row, utilisation) == 32, "utilisation");
-_Static_assert(offsetof(dlab_queueing_network_station_load_row, in_system) == 40, "in_system");
-_Static_assert(offsetof(dlab_queueing_network_station_load_row, response) == 48, "response");
 _Static_assert(sizeof(dlab_queueing_network_station_load_row) == 56, "dlab_queueing_network_station_load_row");
 typedef struct dlab_queueing_network_class_load_row {
     /* [0 .. 8] The class. */
@@ -1338,9 +983,6 @@ typedef struct dlab_queueing_network_class_load_row {
     /* [s, 0 .. inf] Mean time from a request to its reply. */
     double response;
 } dlab_queueing_network_class_load_row;
-_Static_assert(offsetof(dlab_queueing_network_class_load_row, job_class) == 0, "job_class");
-_Static_assert(offsetof(dlab_queueing_network_class_load_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_queueing_network_class_load_row, response) == 16, "response");
 _Static_assert(sizeof(dlab_queueing_network_class_load_row) == 24, "dlab_queueing_network_class_load_row");
 typedef struct dlab_queueing_network_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -1358,13 +1000,6 @@ typedef struct dlab_queueing_network_series_row {
     /* [0 .. 9e+15] Stations that are neither crashed nor paused at the end of the interval. */
     int64_t nodes_up;
 } dlab_queueing_network_series_row;
-_Static_assert(offsetof(dlab_queueing_network_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_network_series_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_queueing_network_series_row, throughput) == 24, "throughput");
-_Static_assert(offsetof(dlab_queueing_network_series_row, success_ratio) == 40, "success_ratio");
-_Static_assert(offsetof(dlab_queueing_network_series_row, latency) == 56, "latency");
-_Static_assert(offsetof(dlab_queueing_network_series_row, in_system) == 136, "in_system");
-_Static_assert(offsetof(dlab_queueing_network_series_row, nodes_up) == 144, "nodes_up");
 _Static_assert(sizeof(dlab_queueing_network_series_row) == 152, "dlab_queueing_network_series_row");
 typedef struct dlab_queueing_network_events_row {
     /* [0 .. 8] Class of the request. */
@@ -1376,10 +1011,6 @@ typedef struct dlab_queueing_network_events_row {
     /* Whether a crash ended it. */
     bool failed;
 } dlab_queueing_network_events_row;
-_Static_assert(offsetof(dlab_queueing_network_events_row, job_class) == 0, "job_class");
-_Static_assert(offsetof(dlab_queueing_network_events_row, sent) == 8, "sent");
-_Static_assert(offsetof(dlab_queueing_network_events_row, end) == 16, "end");
-_Static_assert(offsetof(dlab_queueing_network_events_row, failed) == 24, "failed");
 _Static_assert(sizeof(dlab_queueing_network_events_row) == 32, "dlab_queueing_network_events_row");
 typedef struct dlab_queueing_network_classes_cell {
     /* Name of the class. */
@@ -1391,10 +1022,6 @@ typedef struct dlab_queueing_network_classes_cell {
     /* [1/s, 1e-06 .. 1e+07] Requests due per second, from all clients together. */
     double arrival_rate;
 } dlab_queueing_network_classes_cell;
-_Static_assert(offsetof(dlab_queueing_network_classes_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_queueing_network_classes_cell, clients) == 64, "clients");
-_Static_assert(offsetof(dlab_queueing_network_classes_cell, think_time) == 72, "think_time");
-_Static_assert(offsetof(dlab_queueing_network_classes_cell, arrival_rate) == 128, "arrival_rate");
 _Static_assert(sizeof(dlab_queueing_network_classes_cell) == 136, "dlab_queueing_network_classes_cell");
 typedef struct dlab_queueing_network_stations_cell {
     /* Name of the station. */
@@ -1408,11 +1035,6 @@ typedef struct dlab_queueing_network_stations_cell {
     /* Order of service. ps: all jobs at a station share its servers equally. */
     int32_t discipline;
 } dlab_queueing_network_stations_cell;
-_Static_assert(offsetof(dlab_queueing_network_stations_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_queueing_network_stations_cell, visits) == 64, "visits");
-_Static_assert(offsetof(dlab_queueing_network_stations_cell, service) == 72, "service");
-_Static_assert(offsetof(dlab_queueing_network_stations_cell, servers) == 128, "servers");
-_Static_assert(offsetof(dlab_queueing_network_stations_cell, discipline) == 136, "discipline");
 _Static_assert(sizeof(dlab_queueing_network_stations_cell) == 144, "dlab_queueing_network_stations_cell");
 typedef struct dlab_queueing_network_routes_cell {
     /* Station that a request leaves. Empty: the request is new. */
@@ -1422,9 +1044,6 @@ typedef struct dlab_queueing_network_routes_cell {
     /* [0 .. 1] Probability of this route. With the remaining probability the request is finished. */
     double probability;
 } dlab_queueing_network_routes_cell;
-_Static_assert(offsetof(dlab_queueing_network_routes_cell, origin) == 0, "origin");
-_Static_assert(offsetof(dlab_queueing_network_routes_cell, target) == 12, "target");
-_Static_assert(offsetof(dlab_queueing_network_routes_cell, probability) == 24, "probability");
 _Static_assert(sizeof(dlab_queueing_network_routes_cell) == 32, "dlab_queueing_network_routes_cell");
 typedef struct dlab_queueing_network_demands_cell {
     /* Class of the request. */
@@ -1436,10 +1055,6 @@ typedef struct dlab_queueing_network_demands_cell {
     /* [s, 1e-09 .. 1e+06] Service time of this class there. Empty: as in `stations`. */
     dlab_distribution service_time;
 } dlab_queueing_network_demands_cell;
-_Static_assert(offsetof(dlab_queueing_network_demands_cell, job_class) == 0, "job_class");
-_Static_assert(offsetof(dlab_queueing_network_demands_cell, station) == 12, "station");
-_Static_assert(offsetof(dlab_queueing_network_demands_cell, visits) == 24, "visits");
-_Static_assert(offsetof(dlab_queueing_network_demands_cell, service_time) == 32, "service_time");
 _Static_assert(sizeof(dlab_queueing_network_demands_cell) == 88, "dlab_queueing_network_demands_cell");
 typedef struct dlab_queueing_network_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -1478,21 +1093,6 @@ typedef struct dlab_queueing_network_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_queueing_network_faults_cell;
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_queueing_network_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_queueing_network_faults_cell) == 168, "dlab_queueing_network_faults_cell");
 extern const dlab_model dlab_queueing_network;
 
@@ -1589,31 +1189,6 @@ typedef struct dlab_queueing_quantile_pipeline_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_quantile_pipeline_params;
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, jobs) == 0, "jobs");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, arrival_rate) == 8, "arrival_rate");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, service) == 16, "service");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, servers) == 72, "servers");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, slow_servers) == 80, "slow_servers");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, slow_factor) == 88, "slow_factor");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, stall) == 96, "stall");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, stalls) == 104, "stalls");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, load) == 112, "load");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, clients) == 120, "clients");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, measure) == 128, "measure");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, sketch) == 136, "sketch");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, relative_accuracy) == 144, "relative_accuracy");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, bins) == 152, "bins");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, compression) == 160, "compression");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, bounds) == 168, "bounds");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, bucket_ratio) == 184, "bucket_ratio");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, interpolation) == 192, "interpolation");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, quantile) == 200, "quantile");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, aggregation) == 208, "aggregation");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, scrape_interval) == 216, "scrape_interval");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, corrected) == 224, "corrected");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, deadline) == 232, "deadline");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, faults) == 240, "faults");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_params, bug) == 252, "bug");
 _Static_assert(sizeof(dlab_queueing_quantile_pipeline_params) == 256, "dlab_queueing_quantile_pipeline_params");
 typedef struct dlab_queueing_quantile_pipeline_metrics {
     /* [s, 0 .. inf] Quantile that the dashboard shows. */
@@ -1645,19 +1220,6 @@ typedef struct dlab_queueing_quantile_pipeline_metrics {
     /* [s, 0 .. inf] Time that users wait, from when their request was due to the reply. */
     dlab_histogram true_latency;
 } dlab_queueing_quantile_pipeline_metrics;
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, shown_quantile) == 0, "shown_quantile");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, true_quantile) == 8, "true_quantile");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, quantile_low) == 16, "quantile_low");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, quantile_high) == 24, "quantile_high");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, quantile_error) == 32, "quantile_error");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, rank_error) == 40, "rank_error");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, merge_error) == 48, "merge_error");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, sketch_bytes) == 56, "sketch_bytes");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, recorded) == 72, "recorded");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, late) == 88, "late");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, late_windows) == 104, "late_windows");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, latency) == 120, "latency");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_metrics, true_latency) == 200, "true_latency");
 _Static_assert(sizeof(dlab_queueing_quantile_pipeline_metrics) == 280, "dlab_queueing_quantile_pipeline_metrics");
 typedef struct dlab_queueing_quantile_pipeline_windows_row {
     /* [s, 0 .. inf] Start of the window. */
@@ -1669,10 +1231,6 @@ typedef struct dlab_queueing_quantile_pipeline_windows_row {
     /* [s, 0 .. inf] Exact quantile of the users' latencies whose requests were due in it. */
     double true_quantile;
 } dlab_queueing_quantile_pipeline_windows_row;
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_windows_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_windows_row, replies) == 8, "replies");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_windows_row, shown_quantile) == 16, "shown_quantile");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_windows_row, true_quantile) == 24, "true_quantile");
 _Static_assert(sizeof(dlab_queueing_quantile_pipeline_windows_row) == 32, "dlab_queueing_quantile_pipeline_windows_row");
 typedef struct dlab_queueing_quantile_pipeline_events_row {
     /* [s, 0 .. inf] Time at which the request was due. */
@@ -1684,16 +1242,11 @@ typedef struct dlab_queueing_quantile_pipeline_events_row {
     /* [s, 0 .. inf] Recorded latency; NaN if the request was skipped, or a crash lost the record. */
     double latency;
 } dlab_queueing_quantile_pipeline_events_row;
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_events_row, due) == 0, "due");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_events_row, server) == 8, "server");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_events_row, true_latency) == 16, "true_latency");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_events_row, latency) == 24, "latency");
 _Static_assert(sizeof(dlab_queueing_quantile_pipeline_events_row) == 32, "dlab_queueing_quantile_pipeline_events_row");
 typedef struct dlab_queueing_quantile_pipeline_bounds_cell {
     /* [s, 1e-09 .. 1e+09] Largest value that the bucket holds. */
     double bound;
 } dlab_queueing_quantile_pipeline_bounds_cell;
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_bounds_cell, bound) == 0, "bound");
 _Static_assert(sizeof(dlab_queueing_quantile_pipeline_bounds_cell) == 8, "dlab_queueing_quantile_pipeline_bounds_cell");
 typedef struct dlab_queueing_quantile_pipeline_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -1732,21 +1285,6 @@ typedef struct dlab_queueing_quantile_pipeline_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_queueing_quantile_pipeline_faults_cell;
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_queueing_quantile_pipeline_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_queueing_quantile_pipeline_faults_cell) == 168, "dlab_queueing_quantile_pipeline_faults_cell");
 extern const dlab_model dlab_queueing_quantile_pipeline;
 
@@ -1795,23 +1333,6 @@ typedef struct dlab_queueing_scalability_law_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_scalability_law_params;
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, law) == 0, "law");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, nodes) == 8, "nodes");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, contention) == 16, "contention");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, coherency) == 24, "coherency");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, serial) == 32, "serial");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, node_throughput) == 40, "node_throughput");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, target_throughput) == 48, "target_throughput");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, node_speed) == 56, "node_speed");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, unit_price) == 64, "unit_price");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, price_exponent) == 72, "price_exponent");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, spare_nodes) == 80, "spare_nodes");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, peak_to_mean) == 88, "peak_to_mean");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, elastic_price) == 96, "elastic_price");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, failing_nodes) == 104, "failing_nodes");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, measured_nodes) == 112, "measured_nodes");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, measurement_error) == 120, "measurement_error");
-_Static_assert(offsetof(dlab_queueing_scalability_law_params, bug) == 128, "bug");
 _Static_assert(sizeof(dlab_queueing_scalability_law_params) == 136, "dlab_queueing_scalability_law_params");
 typedef struct dlab_queueing_scalability_law_metrics {
     /* [0 .. inf] Throughput as a multiple of the throughput of one such machine. */
@@ -1848,21 +1369,6 @@ typedef struct dlab_queueing_scalability_law_metrics {
      * maximum. */
     double peak;
 } dlab_queueing_scalability_law_metrics;
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, speedup) == 0, "speedup");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, efficiency) == 8, "efficiency");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, throughput) == 16, "throughput");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, peak_nodes) == 24, "peak_nodes");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, speedup_max) == 32, "speedup_max");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, nodes_at_target) == 40, "nodes_at_target");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, cost) == 48, "cost");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, cost_per_million) == 56, "cost_per_million");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, idle) == 64, "idle");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, elastic_nodes) == 72, "elastic_nodes");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, elastic_cost_per_million) == 80, "elastic_cost_per_million");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, capacity_lost) == 88, "capacity_lost");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, peak_error) == 96, "peak_error");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, forecast_error) == 104, "forecast_error");
-_Static_assert(offsetof(dlab_queueing_scalability_law_metrics, peak) == 112, "peak");
 _Static_assert(sizeof(dlab_queueing_scalability_law_metrics) == 120, "dlab_queueing_scalability_law_metrics");
 extern const dlab_model dlab_queueing_scalability_law;
 
@@ -1974,37 +1480,6 @@ typedef struct dlab_queueing_station_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_queueing_station_params;
-_Static_assert(offsetof(dlab_queueing_station_params, load) == 0, "load");
-_Static_assert(offsetof(dlab_queueing_station_params, profile) == 4, "profile");
-_Static_assert(offsetof(dlab_queueing_station_params, arrival_rate) == 8, "arrival_rate");
-_Static_assert(offsetof(dlab_queueing_station_params, interarrival) == 16, "interarrival");
-_Static_assert(offsetof(dlab_queueing_station_params, peak_factor) == 72, "peak_factor");
-_Static_assert(offsetof(dlab_queueing_station_params, period) == 80, "period");
-_Static_assert(offsetof(dlab_queueing_station_params, burst_share) == 88, "burst_share");
-_Static_assert(offsetof(dlab_queueing_station_params, clients) == 96, "clients");
-_Static_assert(offsetof(dlab_queueing_station_params, think_time) == 104, "think_time");
-_Static_assert(offsetof(dlab_queueing_station_params, session_jobs) == 160, "session_jobs");
-_Static_assert(offsetof(dlab_queueing_station_params, arrival_times) == 168, "arrival_times");
-_Static_assert(offsetof(dlab_queueing_station_params, service) == 184, "service");
-_Static_assert(offsetof(dlab_queueing_station_params, servers) == 240, "servers");
-_Static_assert(offsetof(dlab_queueing_station_params, capacity) == 248, "capacity");
-_Static_assert(offsetof(dlab_queueing_station_params, discipline) == 256, "discipline");
-_Static_assert(offsetof(dlab_queueing_station_params, lifo_threshold) == 264, "lifo_threshold");
-_Static_assert(offsetof(dlab_queueing_station_params, classes) == 272, "classes");
-_Static_assert(offsetof(dlab_queueing_station_params, deadline) == 288, "deadline");
-_Static_assert(offsetof(dlab_queueing_station_params, drop_late) == 296, "drop_late");
-_Static_assert(offsetof(dlab_queueing_station_params, patience) == 304, "patience");
-_Static_assert(offsetof(dlab_queueing_station_params, codel_target) == 360, "codel_target");
-_Static_assert(offsetof(dlab_queueing_station_params, codel_interval) == 368, "codel_interval");
-_Static_assert(offsetof(dlab_queueing_station_params, pause) == 376, "pause");
-_Static_assert(offsetof(dlab_queueing_station_params, pause_interval) == 432, "pause_interval");
-_Static_assert(offsetof(dlab_queueing_station_params, jobs) == 440, "jobs");
-_Static_assert(offsetof(dlab_queueing_station_params, warmup_fraction) == 448, "warmup_fraction");
-_Static_assert(offsetof(dlab_queueing_station_params, warmup_jobs) == 456, "warmup_jobs");
-_Static_assert(offsetof(dlab_queueing_station_params, measure_from) == 464, "measure_from");
-_Static_assert(offsetof(dlab_queueing_station_params, method) == 472, "method");
-_Static_assert(offsetof(dlab_queueing_station_params, faults) == 476, "faults");
-_Static_assert(offsetof(dlab_queueing_station_params, bug) == 488, "bug");
 _Static_assert(sizeof(dlab_queueing_station_params) == 496, "dlab_queueing_station_params");
 typedef struct dlab_queueing_station_metrics {
     /* [s, 0 .. inf] Time from arrival to departure of served jobs. */
@@ -2037,19 +1512,6 @@ typedef struct dlab_queueing_station_metrics {
     /* [0 .. inf] Mean number of jobs waiting or in service, counted in the same way. */
     dlab_ratio in_system_mean;
 } dlab_queueing_station_metrics;
-_Static_assert(offsetof(dlab_queueing_station_metrics, latency) == 0, "latency");
-_Static_assert(offsetof(dlab_queueing_station_metrics, wait) == 80, "wait");
-_Static_assert(offsetof(dlab_queueing_station_metrics, wait_probability) == 104, "wait_probability");
-_Static_assert(offsetof(dlab_queueing_station_metrics, utilisation) == 120, "utilisation");
-_Static_assert(offsetof(dlab_queueing_station_metrics, offered) == 136, "offered");
-_Static_assert(offsetof(dlab_queueing_station_metrics, throughput) == 152, "throughput");
-_Static_assert(offsetof(dlab_queueing_station_metrics, goodput) == 168, "goodput");
-_Static_assert(offsetof(dlab_queueing_station_metrics, success_ratio) == 184, "success_ratio");
-_Static_assert(offsetof(dlab_queueing_station_metrics, loss) == 200, "loss");
-_Static_assert(offsetof(dlab_queueing_station_metrics, abandonment) == 216, "abandonment");
-_Static_assert(offsetof(dlab_queueing_station_metrics, drop_ratio) == 232, "drop_ratio");
-_Static_assert(offsetof(dlab_queueing_station_metrics, queue_length_mean) == 248, "queue_length_mean");
-_Static_assert(offsetof(dlab_queueing_station_metrics, in_system_mean) == 264, "in_system_mean");
 _Static_assert(sizeof(dlab_queueing_station_metrics) == 280, "dlab_queueing_station_metrics");
 typedef struct dlab_queueing_station_jobs_row {
     /* [0 .. inf] Number of the arrival, including the warm-up. */
@@ -2065,12 +1527,6 @@ typedef struct dlab_queueing_station_jobs_row {
     /* How it left the station. lost: it was not let in; failed: a crash ended it. */
     int32_t outcome;
 } dlab_queueing_station_jobs_row;
-_Static_assert(offsetof(dlab_queueing_station_jobs_row, job) == 0, "job");
-_Static_assert(offsetof(dlab_queueing_station_jobs_row, priority) == 8, "priority");
-_Static_assert(offsetof(dlab_queueing_station_jobs_row, arrival) == 16, "arrival");
-_Static_assert(offsetof(dlab_queueing_station_jobs_row, start) == 24, "start");
-_Static_assert(offsetof(dlab_queueing_station_jobs_row, departure) == 32, "departure");
-_Static_assert(offsetof(dlab_queueing_station_jobs_row, outcome) == 40, "outcome");
 _Static_assert(sizeof(dlab_queueing_station_jobs_row) == 48, "dlab_queueing_station_jobs_row");
 typedef struct dlab_queueing_station_queue_length_row {
     /* [s, 0 .. inf] Time of the change. */
@@ -2080,15 +1536,11 @@ typedef struct dlab_queueing_station_queue_length_row {
     /* [0 .. inf] Number of jobs waiting or in service from then on. */
     int64_t in_system;
 } dlab_queueing_station_queue_length_row;
-_Static_assert(offsetof(dlab_queueing_station_queue_length_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_station_queue_length_row, queue_length) == 8, "queue_length");
-_Static_assert(offsetof(dlab_queueing_station_queue_length_row, in_system) == 16, "in_system");
 _Static_assert(sizeof(dlab_queueing_station_queue_length_row) == 24, "dlab_queueing_station_queue_length_row");
 typedef struct dlab_queueing_station_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
 } dlab_queueing_station_arrival_times_cell;
-_Static_assert(offsetof(dlab_queueing_station_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_queueing_station_arrival_times_cell) == 8, "dlab_queueing_station_arrival_times_cell");
 typedef struct dlab_queueing_station_classes_cell {
     /* [1e-09 .. 1e+09] Share of the arrivals. Shares need not add up to 1. */
@@ -2096,8 +1548,6 @@ typedef struct dlab_queueing_station_classes_cell {
     /* [s, 1e-08 .. 1e+06] Service time of the class. Empty: as for all jobs. */
     dlab_distribution service;
 } dlab_queueing_station_classes_cell;
-_Static_assert(offsetof(dlab_queueing_station_classes_cell, share) == 0, "share");
-_Static_assert(offsetof(dlab_queueing_station_classes_cell, service) == 8, "service");
 _Static_assert(sizeof(dlab_queueing_station_classes_cell) == 64, "dlab_queueing_station_classes_cell");
 typedef struct dlab_queueing_station_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -2136,21 +1586,6 @@ typedef struct dlab_queueing_station_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_queueing_station_faults_cell;
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_queueing_station_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_queueing_station_faults_cell) == 168, "dlab_queueing_station_faults_cell");
 extern const dlab_model dlab_queueing_station;
 

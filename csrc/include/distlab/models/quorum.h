@@ -60,24 +60,6 @@ typedef struct dlab_quorum_probabilistic_staleness_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_quorum_probabilistic_staleness_params;
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, n) == 0, "n");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, r) == 8, "r");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, w) == 16, "w");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, read_from_all) == 24, "read_from_all");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, t) == 32, "t");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, k) == 40, "k");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, latencies) == 48, "latencies");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, write_delay) == 56, "write_delay");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, ack_delay) == 112, "ack_delay");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, read_delay) == 168, "read_delay");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, response_delay) == 224, "response_delay");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, write_round_trip) == 280, "write_round_trip");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, read_round_trip) == 336, "read_round_trip");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, outbound_share) == 392, "outbound_share");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, region_delay) == 400, "region_delay");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, trials) == 408, "trials");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, interval) == 416, "interval");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_params, bug) == 424, "bug");
 _Static_assert(sizeof(dlab_quorum_probabilistic_staleness_params) == 432, "dlab_quorum_probabilistic_staleness_params");
 typedef struct dlab_quorum_probabilistic_staleness_metrics {
     /* [0 .. 1] Probability that a read that starts t after the acknowledgement returns the write. */
@@ -95,12 +77,6 @@ typedef struct dlab_quorum_probabilistic_staleness_metrics {
     /* [s, 0 .. inf] Time until a write is acknowledged. */
     dlab_histogram write_latency;
 } dlab_quorum_probabilistic_staleness_metrics;
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_metrics, consistent) == 0, "consistent");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_metrics, stale_fraction) == 16, "stale_fraction");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_metrics, within_k) == 32, "within_k");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_metrics, visible_after) == 48, "visible_after");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_metrics, read_latency) == 128, "read_latency");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_metrics, write_latency) == 208, "write_latency");
 _Static_assert(sizeof(dlab_quorum_probabilistic_staleness_metrics) == 288, "dlab_quorum_probabilistic_staleness_metrics");
 typedef struct dlab_quorum_probabilistic_staleness_settings_row {
     /* [1 .. 16] Replies of a read. */
@@ -126,17 +102,6 @@ typedef struct dlab_quorum_probabilistic_staleness_settings_row {
     /* [s, 0 .. inf] 99.9 % quantile of the latency of writes. */
     double write_latency_p999;
 } dlab_quorum_probabilistic_staleness_settings_row;
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, r) == 0, "r");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, w) == 8, "w");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, consistent) == 16, "consistent");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, visible_after_p99) == 24, "visible_after_p99");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, visible_after_p999) == 32, "visible_after_p999");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, read_latency_p50) == 40, "read_latency_p50");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, read_latency_p99) == 48, "read_latency_p99");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, read_latency_p999) == 56, "read_latency_p999");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, write_latency_p50) == 64, "write_latency_p50");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, write_latency_p99) == 72, "write_latency_p99");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_settings_row, write_latency_p999) == 80, "write_latency_p999");
 _Static_assert(sizeof(dlab_quorum_probabilistic_staleness_settings_row) == 88, "dlab_quorum_probabilistic_staleness_settings_row");
 typedef struct dlab_quorum_probabilistic_staleness_series_row {
     /* [s, 0 .. inf] Time from the acknowledgement of a write to the start of a read. */
@@ -146,9 +111,6 @@ typedef struct dlab_quorum_probabilistic_staleness_series_row {
     /* [0 .. 1] Probability that it returns an older version. */
     dlab_ratio stale_fraction;
 } dlab_quorum_probabilistic_staleness_series_row;
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_series_row, consistent) == 8, "consistent");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_series_row, stale_fraction) == 24, "stale_fraction");
 _Static_assert(sizeof(dlab_quorum_probabilistic_staleness_series_row) == 40, "dlab_quorum_probabilistic_staleness_series_row");
 typedef struct dlab_quorum_probabilistic_staleness_events_row {
     /* [0 .. inf] Number of the trial, from 0. */
@@ -163,11 +125,6 @@ typedef struct dlab_quorum_probabilistic_staleness_events_row {
     /* Whether the read returns the write if it starts t after the acknowledgement. */
     bool consistent;
 } dlab_quorum_probabilistic_staleness_events_row;
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_events_row, trial) == 0, "trial");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_events_row, write_latency) == 8, "write_latency");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_events_row, read_latency) == 16, "read_latency");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_events_row, visible_after) == 24, "visible_after");
-_Static_assert(offsetof(dlab_quorum_probabilistic_staleness_events_row, consistent) == 32, "consistent");
 _Static_assert(sizeof(dlab_quorum_probabilistic_staleness_events_row) == 40, "dlab_quorum_probabilistic_staleness_events_row");
 extern const dlab_model dlab_quorum_probabilistic_staleness;
 
@@ -226,26 +183,6 @@ typedef struct dlab_quorum_system_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_quorum_system_params;
-_Static_assert(offsetof(dlab_quorum_system_params, system) == 0, "system");
-_Static_assert(offsetof(dlab_quorum_system_params, nodes) == 8, "nodes");
-_Static_assert(offsetof(dlab_quorum_system_params, read_quorum) == 16, "read_quorum");
-_Static_assert(offsetof(dlab_quorum_system_params, write_quorum) == 24, "write_quorum");
-_Static_assert(offsetof(dlab_quorum_system_params, first_votes) == 32, "first_votes");
-_Static_assert(offsetof(dlab_quorum_system_params, witnesses) == 40, "witnesses");
-_Static_assert(offsetof(dlab_quorum_system_params, rows) == 48, "rows");
-_Static_assert(offsetof(dlab_quorum_system_params, quorums) == 56, "quorums");
-_Static_assert(offsetof(dlab_quorum_system_params, members) == 68, "members");
-_Static_assert(offsetof(dlab_quorum_system_params, node_availability) == 80, "node_availability");
-_Static_assert(offsetof(dlab_quorum_system_params, nodes_down) == 88, "nodes_down");
-_Static_assert(offsetof(dlab_quorum_system_params, zones) == 96, "zones");
-_Static_assert(offsetof(dlab_quorum_system_params, zone_availability) == 104, "zone_availability");
-_Static_assert(offsetof(dlab_quorum_system_params, read_fraction) == 112, "read_fraction");
-_Static_assert(offsetof(dlab_quorum_system_params, read_capacity) == 120, "read_capacity");
-_Static_assert(offsetof(dlab_quorum_system_params, write_capacity) == 128, "write_capacity");
-_Static_assert(offsetof(dlab_quorum_system_params, reply_time) == 136, "reply_time");
-_Static_assert(offsetof(dlab_quorum_system_params, node_price) == 192, "node_price");
-_Static_assert(offsetof(dlab_quorum_system_params, witness_price) == 200, "witness_price");
-_Static_assert(offsetof(dlab_quorum_system_params, bug) == 208, "bug");
 _Static_assert(sizeof(dlab_quorum_system_params) == 216, "dlab_quorum_system_params");
 typedef struct dlab_quorum_system_metrics {
     /* [0 .. 1] Probability that both reads and writes are possible. With witnesses: if the replicas that
@@ -294,25 +231,6 @@ typedef struct dlab_quorum_system_metrics {
     /* [0 .. inf] Price of all nodes. With `quorums`, those that are in none of them cost nothing. */
     double cost;
 } dlab_quorum_system_metrics;
-_Static_assert(offsetof(dlab_quorum_system_metrics, availability) == 0, "availability");
-_Static_assert(offsetof(dlab_quorum_system_metrics, read_availability) == 8, "read_availability");
-_Static_assert(offsetof(dlab_quorum_system_metrics, write_availability) == 16, "write_availability");
-_Static_assert(offsetof(dlab_quorum_system_metrics, downtime_per_year) == 24, "downtime_per_year");
-_Static_assert(offsetof(dlab_quorum_system_metrics, read_availability_min) == 32, "read_availability_min");
-_Static_assert(offsetof(dlab_quorum_system_metrics, reads_meet_writes) == 40, "reads_meet_writes");
-_Static_assert(offsetof(dlab_quorum_system_metrics, reads_find_last_write) == 41, "reads_find_last_write");
-_Static_assert(offsetof(dlab_quorum_system_metrics, writes_meet_writes) == 42, "writes_meet_writes");
-_Static_assert(offsetof(dlab_quorum_system_metrics, resilience) == 48, "resilience");
-_Static_assert(offsetof(dlab_quorum_system_metrics, zone_resilience) == 56, "zone_resilience");
-_Static_assert(offsetof(dlab_quorum_system_metrics, read_quorum_size) == 64, "read_quorum_size");
-_Static_assert(offsetof(dlab_quorum_system_metrics, write_quorum_size) == 72, "write_quorum_size");
-_Static_assert(offsetof(dlab_quorum_system_metrics, load) == 80, "load");
-_Static_assert(offsetof(dlab_quorum_system_metrics, capacity) == 88, "capacity");
-_Static_assert(offsetof(dlab_quorum_system_metrics, read_latency_p50) == 96, "read_latency_p50");
-_Static_assert(offsetof(dlab_quorum_system_metrics, read_latency_p99) == 104, "read_latency_p99");
-_Static_assert(offsetof(dlab_quorum_system_metrics, write_latency_p50) == 112, "write_latency_p50");
-_Static_assert(offsetof(dlab_quorum_system_metrics, write_latency_p99) == 120, "write_latency_p99");
-_Static_assert(offsetof(dlab_quorum_system_metrics, cost) == 128, "cost");
 _Static_assert(sizeof(dlab_quorum_system_metrics) == 136, "dlab_quorum_system_metrics");
 typedef struct dlab_quorum_system_quorums_row {
     /* read or write. */
@@ -322,9 +240,6 @@ typedef struct dlab_quorum_system_quorums_row {
     /* [0 .. 1] Share of these operations that use it, in the mix with the highest capacity. */
     double share;
 } dlab_quorum_system_quorums_row;
-_Static_assert(offsetof(dlab_quorum_system_quorums_row, operation) == 0, "operation");
-_Static_assert(offsetof(dlab_quorum_system_quorums_row, members) == 4, "members");
-_Static_assert(offsetof(dlab_quorum_system_quorums_row, share) == 8, "share");
 _Static_assert(sizeof(dlab_quorum_system_quorums_row) == 16, "dlab_quorum_system_quorums_row");
 typedef struct dlab_quorum_system_quorums_cell {
     /* Nodes of this quorum, such as a|b. */
@@ -332,8 +247,6 @@ typedef struct dlab_quorum_system_quorums_cell {
     /* Operations for which these nodes are enough. */
     int32_t operation;
 } dlab_quorum_system_quorums_cell;
-_Static_assert(offsetof(dlab_quorum_system_quorums_cell, members) == 0, "members");
-_Static_assert(offsetof(dlab_quorum_system_quorums_cell, operation) == 4, "operation");
 _Static_assert(sizeof(dlab_quorum_system_quorums_cell) == 8, "dlab_quorum_system_quorums_cell");
 typedef struct dlab_quorum_system_members_cell {
     /* [0 .. 1000, -1: off] Votes of the node, 1 by default. */
@@ -351,13 +264,6 @@ typedef struct dlab_quorum_system_members_cell {
     /* [s, 0 .. 1e+06] Time until its reply arrives. */
     dlab_distribution reply_time;
 } dlab_quorum_system_members_cell;
-_Static_assert(offsetof(dlab_quorum_system_members_cell, votes) == 0, "votes");
-_Static_assert(offsetof(dlab_quorum_system_members_cell, zone) == 8, "zone");
-_Static_assert(offsetof(dlab_quorum_system_members_cell, node_availability) == 16, "node_availability");
-_Static_assert(offsetof(dlab_quorum_system_members_cell, read_capacity) == 24, "read_capacity");
-_Static_assert(offsetof(dlab_quorum_system_members_cell, write_capacity) == 32, "write_capacity");
-_Static_assert(offsetof(dlab_quorum_system_members_cell, node_price) == 40, "node_price");
-_Static_assert(offsetof(dlab_quorum_system_members_cell, reply_time) == 48, "reply_time");
 _Static_assert(sizeof(dlab_quorum_system_members_cell) == 104, "dlab_quorum_system_members_cell");
 extern const dlab_model dlab_quorum_system;
 

@@ -114,39 +114,6 @@ typedef struct dlab_replication_causal_store_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_replication_causal_store_params;
-_Static_assert(offsetof(dlab_replication_causal_store_params, sites) == 0, "sites");
-_Static_assert(offsetof(dlab_replication_causal_store_params, keys) == 8, "keys");
-_Static_assert(offsetof(dlab_replication_causal_store_params, mode) == 16, "mode");
-_Static_assert(offsetof(dlab_replication_causal_store_params, dependency) == 20, "dependency");
-_Static_assert(offsetof(dlab_replication_causal_store_params, partial_factor) == 24, "partial_factor");
-_Static_assert(offsetof(dlab_replication_causal_store_params, write_size) == 32, "write_size");
-_Static_assert(offsetof(dlab_replication_causal_store_params, retry_timeout) == 40, "retry_timeout");
-_Static_assert(offsetof(dlab_replication_causal_store_params, op_timeout) == 48, "op_timeout");
-_Static_assert(offsetof(dlab_replication_causal_store_params, arrival_rate) == 56, "arrival_rate");
-_Static_assert(offsetof(dlab_replication_causal_store_params, replies) == 64, "replies");
-_Static_assert(offsetof(dlab_replication_causal_store_params, clients) == 72, "clients");
-_Static_assert(offsetof(dlab_replication_causal_store_params, reads) == 80, "reads");
-_Static_assert(offsetof(dlab_replication_causal_store_params, think_time) == 88, "think_time");
-_Static_assert(offsetof(dlab_replication_causal_store_params, read_gap) == 144, "read_gap");
-_Static_assert(offsetof(dlab_replication_causal_store_params, next_writer) == 200, "next_writer");
-_Static_assert(offsetof(dlab_replication_causal_store_params, page) == 204, "page");
-_Static_assert(offsetof(dlab_replication_causal_store_params, delay) == 208, "delay");
-_Static_assert(offsetof(dlab_replication_causal_store_params, loss) == 264, "loss");
-_Static_assert(offsetof(dlab_replication_causal_store_params, ordering) == 272, "ordering");
-_Static_assert(offsetof(dlab_replication_causal_store_params, crash_rate) == 280, "crash_rate");
-_Static_assert(offsetof(dlab_replication_causal_store_params, partition_rate) == 288, "partition_rate");
-_Static_assert(offsetof(dlab_replication_causal_store_params, pause_rate) == 296, "pause_rate");
-_Static_assert(offsetof(dlab_replication_causal_store_params, restart) == 304, "restart");
-_Static_assert(offsetof(dlab_replication_causal_store_params, partition) == 360, "partition");
-_Static_assert(offsetof(dlab_replication_causal_store_params, pause) == 416, "pause");
-_Static_assert(offsetof(dlab_replication_causal_store_params, crash_disk) == 472, "crash_disk");
-_Static_assert(offsetof(dlab_replication_causal_store_params, faults) == 480, "faults");
-_Static_assert(offsetof(dlab_replication_causal_store_params, duration) == 496, "duration");
-_Static_assert(offsetof(dlab_replication_causal_store_params, warmup) == 504, "warmup");
-_Static_assert(offsetof(dlab_replication_causal_store_params, heal_time) == 512, "heal_time");
-_Static_assert(offsetof(dlab_replication_causal_store_params, check_history) == 520, "check_history");
-_Static_assert(offsetof(dlab_replication_causal_store_params, interval) == 528, "interval");
-_Static_assert(offsetof(dlab_replication_causal_store_params, bug) == 536, "bug");
 _Static_assert(sizeof(dlab_replication_causal_store_params) == 544, "dlab_replication_causal_store_params");
 typedef struct dlab_replication_causal_store_metrics {
     /* [0 .. 1] Fraction of replies that a site showed before a message that they answer. Sites where one
@@ -209,31 +176,6 @@ typedef struct dlab_replication_causal_store_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_replication_causal_store_metrics;
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, overtaken) == 0, "overtaken");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, held_back) == 16, "held_back");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, orphans) == 32, "orphans");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, visibility) == 48, "visibility");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, buffering) == 128, "buffering");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, dependency_bytes) == 208, "dependency_bytes");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, turned_away) == 224, "turned_away");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, throughput) == 232, "throughput");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, latency) == 240, "latency");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, read_latency) == 320, "read_latency");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, success_ratio) == 400, "success_ratio");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, messages) == 416, "messages");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, stuck) == 424, "stuck");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, bytes) == 432, "bytes");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, broken_at) == 440, "broken_at");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, linearizable) == 448, "linearizable");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, is_linearizable) == 456, "is_linearizable");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, write_latency) == 472, "write_latency");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, read_your_writes) == 552, "read_your_writes");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, monotonic_reads) == 568, "monotonic_reads");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, monotonic_writes) == 584, "monotonic_writes");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, writes_follow_reads) == 600, "writes_follow_reads");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, causal) == 616, "causal");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, violations) == 632, "violations");
-_Static_assert(offsetof(dlab_replication_causal_store_metrics, broken) == 640, "broken");
 _Static_assert(sizeof(dlab_replication_causal_store_metrics) == 648, "dlab_replication_causal_store_metrics");
 typedef struct dlab_replication_causal_store_trace_row {
     /* [s] When (true time). */
@@ -253,14 +195,6 @@ typedef struct dlab_replication_causal_store_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_replication_causal_store_trace_row;
-_Static_assert(offsetof(dlab_replication_causal_store_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_causal_store_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_replication_causal_store_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_replication_causal_store_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_causal_store_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_causal_store_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_replication_causal_store_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_replication_causal_store_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_replication_causal_store_trace_row) == 64, "dlab_replication_causal_store_trace_row");
 typedef struct dlab_replication_causal_store_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -279,13 +213,6 @@ typedef struct dlab_replication_causal_store_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_replication_causal_store_history_row;
-_Static_assert(offsetof(dlab_replication_causal_store_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_causal_store_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_replication_causal_store_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_replication_causal_store_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_replication_causal_store_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_replication_causal_store_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_replication_causal_store_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_replication_causal_store_history_row) == 48, "dlab_replication_causal_store_history_row");
 typedef struct dlab_replication_causal_store_series_row {
     /* [s, 0 .. inf] Beginning of the interval. */
@@ -303,13 +230,6 @@ typedef struct dlab_replication_causal_store_series_row {
     /* [0 .. 9e+15] Number of sites that are neither crashed nor paused at its end. */
     int64_t nodes_up;
 } dlab_replication_causal_store_series_row;
-_Static_assert(offsetof(dlab_replication_causal_store_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_causal_store_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_replication_causal_store_series_row, success_ratio) == 24, "success_ratio");
-_Static_assert(offsetof(dlab_replication_causal_store_series_row, overtaken) == 40, "overtaken");
-_Static_assert(offsetof(dlab_replication_causal_store_series_row, visibility) == 56, "visibility");
-_Static_assert(offsetof(dlab_replication_causal_store_series_row, writes_held) == 136, "writes_held");
-_Static_assert(offsetof(dlab_replication_causal_store_series_row, nodes_up) == 144, "nodes_up");
 _Static_assert(sizeof(dlab_replication_causal_store_series_row) == 152, "dlab_replication_causal_store_series_row");
 typedef struct dlab_replication_causal_store_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -348,21 +268,6 @@ typedef struct dlab_replication_causal_store_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_replication_causal_store_faults_cell;
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_replication_causal_store_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_replication_causal_store_faults_cell) == 168, "dlab_replication_causal_store_faults_cell");
 extern const dlab_model dlab_replication_causal_store;
 
@@ -504,47 +409,6 @@ typedef struct dlab_replication_crdt_replica_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_replication_crdt_replica_params;
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, type) == 0, "type");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, propagation) == 4, "propagation");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, timestamps) == 8, "timestamps");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, replicas) == 16, "replicas");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, stock) == 24, "stock");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, gc) == 32, "gc");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, refill) == 40, "refill");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, propagation_interval) == 48, "propagation_interval");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, timestamp_step) == 56, "timestamp_step");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, write_size) == 64, "write_size");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, ops) == 72, "ops");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, keys) == 80, "keys");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, write_rate) == 88, "write_rate");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, remove_fraction) == 96, "remove_fraction");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, zipf) == 104, "zipf");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, delay) == 112, "delay");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, ordering) == 168, "ordering");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, loss) == 232, "loss");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, duplicate) == 240, "duplicate");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, reorder) == 248, "reorder");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, corrupt) == 256, "corrupt");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, checksum) == 264, "checksum");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, bandwidth) == 272, "bandwidth");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, link_queue) == 280, "link_queue");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, links) == 292, "links");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, drift) == 304, "drift");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, skew) == 312, "skew");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, clock_spread) == 320, "clock_spread");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, sync_interval) == 328, "sync_interval");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, clock_error) == 336, "clock_error");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, crash_rate) == 344, "crash_rate");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, partition_rate) == 352, "partition_rate");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, pause_rate) == 360, "pause_rate");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, restart) == 368, "restart");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, partition) == 424, "partition");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, pause) == 480, "pause");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, crash_disk) == 536, "crash_disk");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, faults) == 544, "faults");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, heal_time) == 560, "heal_time");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, stop_on_violation) == 568, "stop_on_violation");
-_Static_assert(offsetof(dlab_replication_crdt_replica_params, bug) == 572, "bug");
 _Static_assert(sizeof(dlab_replication_crdt_replica_params) == 576, "dlab_replication_crdt_replica_params");
 typedef struct dlab_replication_crdt_replica_metrics {
     /* [s, 0 .. inf] Time from the last operation until all replicas have all operations; NaN if that did
@@ -581,20 +445,6 @@ typedef struct dlab_replication_crdt_replica_metrics {
      * orders for it: the smaller of what is left and what they refused. */
     int64_t stranded;
 } dlab_replication_crdt_replica_metrics;
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, convergence_time) == 0, "convergence_time");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, state_bytes) == 8, "state_bytes");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, metadata_bytes) == 16, "metadata_bytes");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, entries) == 24, "entries");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, tombstones) == 32, "tombstones");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, lost_adds) == 40, "lost_adds");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, lost_removes) == 48, "lost_removes");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, oversold) == 56, "oversold");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, lost_fraction) == 64, "lost_fraction");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, messages) == 80, "messages");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, bytes) == 88, "bytes");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, violations) == 96, "violations");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, broken) == 104, "broken");
-_Static_assert(offsetof(dlab_replication_crdt_replica_metrics, stranded) == 112, "stranded");
 _Static_assert(sizeof(dlab_replication_crdt_replica_metrics) == 120, "dlab_replication_crdt_replica_metrics");
 typedef struct dlab_replication_crdt_replica_trace_row {
     /* [s] When (true time). */
@@ -614,14 +464,6 @@ typedef struct dlab_replication_crdt_replica_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_replication_crdt_replica_trace_row;
-_Static_assert(offsetof(dlab_replication_crdt_replica_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_crdt_replica_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_replication_crdt_replica_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_replication_crdt_replica_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_crdt_replica_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_crdt_replica_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_replication_crdt_replica_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_replication_crdt_replica_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_replication_crdt_replica_trace_row) == 64, "dlab_replication_crdt_replica_trace_row");
 typedef struct dlab_replication_crdt_replica_growth_row {
     /* [s, 0 .. inf] Time. */
@@ -637,12 +479,6 @@ typedef struct dlab_replication_crdt_replica_growth_row {
     /* [byte, 0 .. inf] Bytes besides the elements that users see. */
     double metadata_bytes;
 } dlab_replication_crdt_replica_growth_row;
-_Static_assert(offsetof(dlab_replication_crdt_replica_growth_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_crdt_replica_growth_row, operations) == 8, "operations");
-_Static_assert(offsetof(dlab_replication_crdt_replica_growth_row, entries) == 16, "entries");
-_Static_assert(offsetof(dlab_replication_crdt_replica_growth_row, tombstones) == 24, "tombstones");
-_Static_assert(offsetof(dlab_replication_crdt_replica_growth_row, state_bytes) == 32, "state_bytes");
-_Static_assert(offsetof(dlab_replication_crdt_replica_growth_row, metadata_bytes) == 40, "metadata_bytes");
 _Static_assert(sizeof(dlab_replication_crdt_replica_growth_row) == 48, "dlab_replication_crdt_replica_growth_row");
 typedef struct dlab_replication_crdt_replica_content_row {
     /* [0 .. inf] Place in the order in which users read. */
@@ -654,10 +490,6 @@ typedef struct dlab_replication_crdt_replica_content_row {
     /* [0 .. inf] Counters: how often it was counted; else 1. */
     int64_t count;
 } dlab_replication_crdt_replica_content_row;
-_Static_assert(offsetof(dlab_replication_crdt_replica_content_row, position) == 0, "position");
-_Static_assert(offsetof(dlab_replication_crdt_replica_content_row, element) == 8, "element");
-_Static_assert(offsetof(dlab_replication_crdt_replica_content_row, replica) == 16, "replica");
-_Static_assert(offsetof(dlab_replication_crdt_replica_content_row, count) == 24, "count");
 _Static_assert(sizeof(dlab_replication_crdt_replica_content_row) == 32, "dlab_replication_crdt_replica_content_row");
 typedef struct dlab_replication_crdt_replica_links_cell {
     /* [0 .. 16383, -1: off] Sending node; blank: any. */
@@ -681,16 +513,6 @@ typedef struct dlab_replication_crdt_replica_links_cell {
     /* Ordering on these links; blank: the parameter. */
     int32_t ordering;
 } dlab_replication_crdt_replica_links_cell;
-_Static_assert(offsetof(dlab_replication_crdt_replica_links_cell, from) == 0, "from");
-_Static_assert(offsetof(dlab_replication_crdt_replica_links_cell, to) == 8, "to");
-_Static_assert(offsetof(dlab_replication_crdt_replica_links_cell, delay) == 16, "delay");
-_Static_assert(offsetof(dlab_replication_crdt_replica_links_cell, loss) == 72, "loss");
-_Static_assert(offsetof(dlab_replication_crdt_replica_links_cell, duplicate) == 80, "duplicate");
-_Static_assert(offsetof(dlab_replication_crdt_replica_links_cell, reorder) == 88, "reorder");
-_Static_assert(offsetof(dlab_replication_crdt_replica_links_cell, corrupt) == 96, "corrupt");
-_Static_assert(offsetof(dlab_replication_crdt_replica_links_cell, bandwidth) == 104, "bandwidth");
-_Static_assert(offsetof(dlab_replication_crdt_replica_links_cell, link_queue) == 112, "link_queue");
-_Static_assert(offsetof(dlab_replication_crdt_replica_links_cell, ordering) == 120, "ordering");
 _Static_assert(sizeof(dlab_replication_crdt_replica_links_cell) == 128, "dlab_replication_crdt_replica_links_cell");
 typedef struct dlab_replication_crdt_replica_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -729,21 +551,6 @@ typedef struct dlab_replication_crdt_replica_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_replication_crdt_replica_faults_cell;
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_replication_crdt_replica_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_replication_crdt_replica_faults_cell) == 168, "dlab_replication_crdt_replica_faults_cell");
 extern const dlab_model dlab_replication_crdt_replica;
 
@@ -985,71 +792,6 @@ typedef struct dlab_replication_leader_follower_store_params {
      * most a quarter of op_timeout. */
     double retry_delay;
 } dlab_replication_leader_follower_store_params;
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, followers) == 0, "followers");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, witnesses) == 8, "witnesses");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, keys) == 16, "keys");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, ack_count) == 24, "ack_count");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, apply_workers) == 32, "apply_workers");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, reads) == 40, "reads");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, ack) == 48, "ack");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, ack_level) == 52, "ack_level");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, read_routing) == 56, "read_routing");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, failover) == 60, "failover");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, fencing) == 64, "fencing");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, ack_timeout) == 72, "ack_timeout");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, flush_interval) == 80, "flush_interval");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, write_size) == 88, "write_size");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, apply_time) == 96, "apply_time");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, read_time) == 152, "read_time");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, think_time) == 208, "think_time");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, read_gap) == 264, "read_gap");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, apply_conflicts) == 320, "apply_conflicts");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, slow_follower) == 328, "slow_follower");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, long_txn) == 336, "long_txn");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, replay_lock) == 344, "replay_lock");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, stall_start) == 352, "stall_start");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, pin_time) == 360, "pin_time");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, max_staleness) == 368, "max_staleness");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, op_timeout) == 376, "op_timeout");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, failover_timeout) == 384, "failover_timeout");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, heartbeat_interval) == 392, "heartbeat_interval");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, early_reads) == 400, "early_reads");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, write_rate) == 408, "write_rate");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, read_rate) == 416, "read_rate");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, peak_factor) == 424, "peak_factor");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, period) == 432, "period");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, burst_share) == 440, "burst_share");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, profile) == 448, "profile");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, applications) == 456, "applications");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, beside_servers) == 464, "beside_servers");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, sample_interval) == 472, "sample_interval");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, delay) == 480, "delay");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, client_delay) == 536, "client_delay");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, fsync) == 592, "fsync");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, loss) == 648, "loss");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, bandwidth) == 656, "bandwidth");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, drift) == 664, "drift");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, skew) == 672, "skew");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, clock_spread) == 680, "clock_spread");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, sync_interval) == 688, "sync_interval");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, clock_error) == 696, "clock_error");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, crash_rate) == 704, "crash_rate");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, partition_rate) == 712, "partition_rate");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, pause_rate) == 720, "pause_rate");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, restart) == 728, "restart");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, partition) == 784, "partition");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, pause) == 840, "pause");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, crash_disk) == 896, "crash_disk");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, faults) == 904, "faults");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, duration) == 920, "duration");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, warmup) == 928, "warmup");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, heal_time) == 936, "heal_time");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, check_history) == 944, "check_history");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, bug) == 948, "bug");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, ship_level) == 952, "ship_level");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, flush_page) == 960, "flush_page");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, apply_delay) == 968, "apply_delay");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_params, retry_delay) == 976, "retry_delay");
 _Static_assert(sizeof(dlab_replication_leader_follower_store_params) == 984, "dlab_replication_leader_follower_store_params");
 typedef struct dlab_replication_leader_follower_store_metrics {
     /* [s, 0 .. inf] Replication lag: time from when the leader accepts a write until a follower shows it. */
@@ -1120,34 +862,6 @@ typedef struct dlab_replication_leader_follower_store_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_replication_leader_follower_store_metrics;
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, lag) == 0, "lag");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, backlog) == 80, "backlog");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, write_latency) == 160, "write_latency");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, staleness) == 240, "staleness");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, stale_fraction) == 320, "stale_fraction");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, read_your_writes) == 336, "read_your_writes");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, monotonic_reads) == 352, "monotonic_reads");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, leader_reads) == 368, "leader_reads");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, lost) == 384, "lost");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, conflicting) == 392, "conflicting");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, divergent) == 400, "divergent");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, failovers) == 408, "failovers");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, unavailability) == 416, "unavailability");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, two_leaders) == 424, "two_leaders");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, fallback) == 432, "fallback");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, utilisation) == 440, "utilisation");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, throughput) == 448, "throughput");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, latency) == 456, "latency");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, read_latency) == 536, "read_latency");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, success_ratio) == 616, "success_ratio");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, messages) == 632, "messages");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, stuck) == 640, "stuck");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, bytes) == 648, "bytes");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, broken_at) == 656, "broken_at");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, linearizable) == 664, "linearizable");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, is_linearizable) == 672, "is_linearizable");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, violations) == 688, "violations");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_metrics, broken) == 696, "broken");
 _Static_assert(sizeof(dlab_replication_leader_follower_store_metrics) == 704, "dlab_replication_leader_follower_store_metrics");
 typedef struct dlab_replication_leader_follower_store_trace_row {
     /* [s] When (true time). */
@@ -1167,14 +881,6 @@ typedef struct dlab_replication_leader_follower_store_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_replication_leader_follower_store_trace_row;
-_Static_assert(offsetof(dlab_replication_leader_follower_store_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_replication_leader_follower_store_trace_row) == 64, "dlab_replication_leader_follower_store_trace_row");
 typedef struct dlab_replication_leader_follower_store_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -1193,13 +899,6 @@ typedef struct dlab_replication_leader_follower_store_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_replication_leader_follower_store_history_row;
-_Static_assert(offsetof(dlab_replication_leader_follower_store_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_replication_leader_follower_store_history_row) == 48, "dlab_replication_leader_follower_store_history_row");
 typedef struct dlab_replication_leader_follower_store_lag_row {
     /* [s, 0 .. inf] Time of the sample. */
@@ -1221,15 +920,6 @@ typedef struct dlab_replication_leader_follower_store_lag_row {
     /* [0 .. inf] Last position that it shows to reads. */
     int64_t applied;
 } dlab_replication_leader_follower_store_lag_row;
-_Static_assert(offsetof(dlab_replication_leader_follower_store_lag_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_lag_row, follower) == 8, "follower");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_lag_row, lag) == 16, "lag");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_lag_row, bytes) == 24, "bytes");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_lag_row, written) == 32, "written");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_lag_row, sent) == 40, "sent");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_lag_row, received) == 48, "received");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_lag_row, flushed) == 56, "flushed");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_lag_row, applied) == 64, "applied");
 _Static_assert(sizeof(dlab_replication_leader_follower_store_lag_row) == 72, "dlab_replication_leader_follower_store_lag_row");
 typedef struct dlab_replication_leader_follower_store_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -1268,21 +958,6 @@ typedef struct dlab_replication_leader_follower_store_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_replication_leader_follower_store_faults_cell;
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_replication_leader_follower_store_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_replication_leader_follower_store_faults_cell) == 168, "dlab_replication_leader_follower_store_faults_cell");
 extern const dlab_model dlab_replication_leader_follower_store;
 
@@ -1491,66 +1166,6 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_replication_leaderless_quorum_kv_params;
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, nodes) == 0, "nodes");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, n) == 8, "n");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, r) == 16, "r");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, w) == 24, "w");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, read_repair) == 32, "read_repair");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, timestamps) == 36, "timestamps");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, coordinator) == 40, "coordinator");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, write_back) == 44, "write_back");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, read_from_all) == 45, "read_from_all");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, write_to_all) == 46, "write_to_all");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, sloppy) == 47, "sloppy");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, replica_timeout) == 48, "replica_timeout");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, hint_ttl) == 56, "hint_ttl");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, handoff_interval) == 64, "handoff_interval");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, anti_entropy) == 72, "anti_entropy");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, write_until) == 80, "write_until");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, delete_fraction) == 88, "delete_fraction");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, gc_grace) == 96, "gc_grace");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, conflict) == 104, "conflict");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, siblings_policy) == 108, "siblings_policy");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, context) == 112, "context");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, sibling_limit) == 120, "sibling_limit");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, flush_interval) == 128, "flush_interval");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, fsync) == 136, "fsync");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, fsync_lie) == 192, "fsync_lie");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, clients) == 200, "clients");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, keys) == 208, "keys");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, client_rate) == 216, "client_rate");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, read_fraction) == 224, "read_fraction");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, op_timeout) == 232, "op_timeout");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, delay) == 240, "delay");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, loss) == 296, "loss");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, duplicate) == 304, "duplicate");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, reorder) == 312, "reorder");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, corrupt) == 320, "corrupt");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, checksum) == 328, "checksum");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, bandwidth) == 336, "bandwidth");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, link_queue) == 344, "link_queue");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, ordering) == 352, "ordering");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, links) == 356, "links");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, drift) == 368, "drift");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, skew) == 376, "skew");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, clock_spread) == 384, "clock_spread");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, sync_interval) == 392, "sync_interval");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, clock_error) == 400, "clock_error");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, crash_rate) == 408, "crash_rate");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, partition_rate) == 416, "partition_rate");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, pause_rate) == 424, "pause_rate");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, restart) == 432, "restart");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, partition) == 488, "partition");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, pause) == 544, "pause");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, crash_disk) == 600, "crash_disk");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, faults) == 608, "faults");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, duration) == 624, "duration");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, warmup) == 632, "warmup");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, heal_time) == 640, "heal_time");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, stop_on_violation) == 648, "stop_on_violation");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, check_history) == 649, "check_history");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, sample_interval) == 656, "sample_interval");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_params, bug) == 664, "bug");
 _Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_params) == 672, "dlab_replication_leaderless_quorum_kv_params");
 typedef struct dlab_replication_leaderless_quorum_kv_metrics {
     /* [1/s, 0 .. inf] Operations completed per second. */
@@ -1617,33 +1232,6 @@ typedef struct dlab_replication_leaderless_quorum_kv_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_replication_leaderless_quorum_kv_metrics;
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, throughput) == 0, "throughput");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, latency) == 8, "latency");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, read_latency) == 88, "read_latency");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, success_ratio) == 168, "success_ratio");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, messages) == 184, "messages");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, stuck) == 192, "stuck");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, bytes) == 200, "bytes");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, broken_at) == 208, "broken_at");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, linearizable) == 216, "linearizable");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, is_linearizable) == 224, "is_linearizable");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, write_latency) == 240, "write_latency");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, stale_fraction) == 320, "stale_fraction");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, lost) == 336, "lost");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, staleness) == 344, "staleness");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, divergent_fraction) == 424, "divergent_fraction");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, divergent_keys) == 440, "divergent_keys");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, hints) == 448, "hints");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, resurrected) == 456, "resurrected");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, siblings) == 464, "siblings");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, false_siblings) == 544, "false_siblings");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, read_your_writes) == 560, "read_your_writes");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, monotonic_reads) == 576, "monotonic_reads");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, monotonic_writes) == 592, "monotonic_writes");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, writes_follow_reads) == 608, "writes_follow_reads");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, causal) == 624, "causal");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, violations) == 640, "violations");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_metrics, broken) == 648, "broken");
 _Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_metrics) == 656, "dlab_replication_leaderless_quorum_kv_metrics");
 typedef struct dlab_replication_leaderless_quorum_kv_trace_row {
     /* [s] When (true time). */
@@ -1663,14 +1251,6 @@ typedef struct dlab_replication_leaderless_quorum_kv_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_replication_leaderless_quorum_kv_trace_row;
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_trace_row) == 64, "dlab_replication_leaderless_quorum_kv_trace_row");
 typedef struct dlab_replication_leaderless_quorum_kv_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -1689,13 +1269,6 @@ typedef struct dlab_replication_leaderless_quorum_kv_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_replication_leaderless_quorum_kv_history_row;
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_history_row) == 48, "dlab_replication_leaderless_quorum_kv_history_row");
 typedef struct dlab_replication_leaderless_quorum_kv_replicas_row {
     /* [s, 0 .. inf] When. */
@@ -1709,11 +1282,6 @@ typedef struct dlab_replication_leaderless_quorum_kv_replicas_row {
     /* [0 .. inf] Most siblings of a key. */
     int64_t siblings;
 } dlab_replication_leaderless_quorum_kv_replicas_row;
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_replicas_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_replicas_row, divergent) == 8, "divergent");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_replicas_row, hints) == 16, "hints");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_replicas_row, tombstones) == 24, "tombstones");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_replicas_row, siblings) == 32, "siblings");
 _Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_replicas_row) == 40, "dlab_replication_leaderless_quorum_kv_replicas_row");
 typedef struct dlab_replication_leaderless_quorum_kv_visibility_row {
     /* [s, 0 .. inf] Time from the acknowledgement of the last write to the start of the read: at least
@@ -1724,9 +1292,6 @@ typedef struct dlab_replication_leaderless_quorum_kv_visibility_row {
     /* [0 .. inf] Number of them that returned this write or a newer one. */
     int64_t consistent;
 } dlab_replication_leaderless_quorum_kv_visibility_row;
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_visibility_row, age) == 0, "age");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_visibility_row, reads) == 8, "reads");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_visibility_row, consistent) == 16, "consistent");
 _Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_visibility_row) == 24, "dlab_replication_leaderless_quorum_kv_visibility_row");
 typedef struct dlab_replication_leaderless_quorum_kv_links_cell {
     /* [0 .. 16383, -1: off] Sending node; blank: any. */
@@ -1750,16 +1315,6 @@ typedef struct dlab_replication_leaderless_quorum_kv_links_cell {
     /* Ordering on these links; blank: the parameter. */
     int32_t ordering;
 } dlab_replication_leaderless_quorum_kv_links_cell;
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_links_cell, from) == 0, "from");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_links_cell, to) == 8, "to");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_links_cell, delay) == 16, "delay");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_links_cell, loss) == 72, "loss");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_links_cell, duplicate) == 80, "duplicate");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_links_cell, reorder) == 88, "reorder");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_links_cell, corrupt) == 96, "corrupt");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_links_cell, bandwidth) == 104, "bandwidth");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_links_cell, link_queue) == 112, "link_queue");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_links_cell, ordering) == 120, "ordering");
 _Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_links_cell) == 128, "dlab_replication_leaderless_quorum_kv_links_cell");
 typedef struct dlab_replication_leaderless_quorum_kv_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -1798,21 +1353,6 @@ typedef struct dlab_replication_leaderless_quorum_kv_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_replication_leaderless_quorum_kv_faults_cell;
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_replication_leaderless_quorum_kv_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_faults_cell) == 168, "dlab_replication_leaderless_quorum_kv_faults_cell");
 extern const dlab_model dlab_replication_leaderless_quorum_kv;
 
@@ -1883,28 +1423,6 @@ typedef struct dlab_replication_merkle_sync_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_replication_merkle_sync_params;
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, method) == 0, "method");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, keys) == 8, "keys");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, differences) == 16, "differences");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, new_keys) == 24, "new_keys");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, value_bytes) == 32, "value_bytes");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, leaves) == 40, "leaves");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, fanout) == 48, "fanout");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, hash_bytes) == 56, "hash_bytes");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, leaves_by) == 64, "leaves_by");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, whole_tree) == 68, "whole_tree");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, compare_leaves) == 69, "compare_leaves");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, bits_per_key) == 72, "bits_per_key");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, bloom_hashes) == 80, "bloom_hashes");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, cells) == 88, "cells");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, iblt_hashes) == 96, "iblt_hashes");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, log_length) == 104, "log_length");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, writers) == 112, "writers");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, rtt) == 120, "rtt");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, bandwidth) == 128, "bandwidth");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, hash_rate) == 136, "hash_rate");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, hashes_kept) == 144, "hashes_kept");
-_Static_assert(offsetof(dlab_replication_merkle_sync_params, bug) == 148, "bug");
 _Static_assert(sizeof(dlab_replication_merkle_sync_params) == 152, "dlab_replication_merkle_sync_params");
 typedef struct dlab_replication_merkle_sync_metrics {
     /* [byte, 0 .. inf] Bytes sent in both directions: hashes, filters, versions and values. */
@@ -1931,17 +1449,6 @@ typedef struct dlab_replication_merkle_sync_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_replication_merkle_sync_metrics;
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, bytes) == 0, "bytes");
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, round_trips) == 8, "round_trips");
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, keys_sent) == 16, "keys_sent");
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, sync_time) == 24, "sync_time");
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, hash_time) == 32, "hash_time");
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, hashes_sent) == 40, "hashes_sent");
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, differing_nodes) == 48, "differing_nodes");
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, still_different) == 56, "still_different");
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, decoded) == 72, "decoded");
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, violations) == 88, "violations");
-_Static_assert(offsetof(dlab_replication_merkle_sync_metrics, broken) == 96, "broken");
 _Static_assert(sizeof(dlab_replication_merkle_sync_metrics) == 104, "dlab_replication_merkle_sync_metrics");
 typedef struct dlab_replication_merkle_sync_levels_row {
     /* [0 .. inf] Steps from the root; the last level has the leaves. */
@@ -1951,9 +1458,6 @@ typedef struct dlab_replication_merkle_sync_levels_row {
     /* [0 .. inf] Nodes found to differ. */
     double differing;
 } dlab_replication_merkle_sync_levels_row;
-_Static_assert(offsetof(dlab_replication_merkle_sync_levels_row, level) == 0, "level");
-_Static_assert(offsetof(dlab_replication_merkle_sync_levels_row, nodes) == 8, "nodes");
-_Static_assert(offsetof(dlab_replication_merkle_sync_levels_row, differing) == 16, "differing");
 _Static_assert(sizeof(dlab_replication_merkle_sync_levels_row) == 24, "dlab_replication_merkle_sync_levels_row");
 typedef struct dlab_replication_merkle_sync_series_row {
     /* [s, 0 .. inf] Time since the synchronisation began. */
@@ -1965,10 +1469,6 @@ typedef struct dlab_replication_merkle_sync_series_row {
     /* [0 .. inf] Number of keys that still differ. */
     double divergent_keys;
 } dlab_replication_merkle_sync_series_row;
-_Static_assert(offsetof(dlab_replication_merkle_sync_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_merkle_sync_series_row, bytes) == 8, "bytes");
-_Static_assert(offsetof(dlab_replication_merkle_sync_series_row, round_trips) == 16, "round_trips");
-_Static_assert(offsetof(dlab_replication_merkle_sync_series_row, divergent_keys) == 24, "divergent_keys");
 _Static_assert(sizeof(dlab_replication_merkle_sync_series_row) == 32, "dlab_replication_merkle_sync_series_row");
 typedef struct dlab_replication_merkle_sync_events_row {
     /* [s, 0 .. inf] Beginning of the step. */
@@ -1982,11 +1482,6 @@ typedef struct dlab_replication_merkle_sync_events_row {
     /* [0 .. 1] 1 if the step takes a round trip; 0 if it is local, or the reply to the step before. */
     double round_trips;
 } dlab_replication_merkle_sync_events_row;
-_Static_assert(offsetof(dlab_replication_merkle_sync_events_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_merkle_sync_events_row, duration) == 8, "duration");
-_Static_assert(offsetof(dlab_replication_merkle_sync_events_row, step) == 16, "step");
-_Static_assert(offsetof(dlab_replication_merkle_sync_events_row, bytes) == 24, "bytes");
-_Static_assert(offsetof(dlab_replication_merkle_sync_events_row, round_trips) == 32, "round_trips");
 _Static_assert(sizeof(dlab_replication_merkle_sync_events_row) == 40, "dlab_replication_merkle_sync_events_row");
 extern const dlab_model dlab_replication_merkle_sync;
 
@@ -2145,50 +1640,6 @@ typedef struct dlab_replication_multi_leader_store_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_replication_multi_leader_store_params;
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, sites) == 0, "sites");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, site_topology) == 8, "site_topology");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, resolution) == 12, "resolution");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, timestamps) == 16, "timestamps");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, home_keys) == 20, "home_keys");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, read_from) == 24, "read_from");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, home_fraction) == 32, "home_fraction");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, timestamp_step) == 40, "timestamp_step");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, site_timeout) == 48, "site_timeout");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, keys) == 56, "keys");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, clients) == 64, "clients");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, cut_sites) == 72, "cut_sites");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, zipf) == 80, "zipf");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, write_rate) == 88, "write_rate");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, read_rate) == 96, "read_rate");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, op_timeout) == 104, "op_timeout");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, delay) == 112, "delay");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, client_delay) == 168, "client_delay");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, partition) == 224, "partition");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, ordering) == 280, "ordering");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, loss) == 344, "loss");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, duplicate) == 352, "duplicate");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, reorder) == 360, "reorder");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, corrupt) == 368, "corrupt");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, checksum) == 376, "checksum");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, bandwidth) == 384, "bandwidth");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, link_queue) == 392, "link_queue");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, links) == 404, "links");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, faults) == 416, "faults");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, drift) == 432, "drift");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, skew) == 440, "skew");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, clock_spread) == 448, "clock_spread");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, sync_interval) == 456, "sync_interval");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, clock_error) == 464, "clock_error");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, partition_start) == 472, "partition_start");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, partition_rate) == 480, "partition_rate");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, cut) == 488, "cut");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, duration) == 496, "duration");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, warmup) == 504, "warmup");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, heal_time) == 512, "heal_time");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, sample_interval) == 520, "sample_interval");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, stop_on_violation) == 528, "stop_on_violation");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, check_history) == 529, "check_history");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_params, bug) == 532, "bug");
 _Static_assert(sizeof(dlab_replication_multi_leader_store_params) == 536, "dlab_replication_multi_leader_store_params");
 typedef struct dlab_replication_multi_leader_store_metrics {
     /* [0 .. 9e+15] Number of accepted writes. */
@@ -2256,33 +1707,6 @@ typedef struct dlab_replication_multi_leader_store_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_replication_multi_leader_store_metrics;
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, writes) == 0, "writes");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, conflicts) == 8, "conflicts");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, conflict_keys) == 16, "conflict_keys");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, lost) == 24, "lost");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, stale_fraction) == 32, "stale_fraction");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, divergent_fraction) == 48, "divergent_fraction");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, lag) == 64, "lag");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, siblings) == 144, "siblings");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, convergence_time) == 224, "convergence_time");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, throughput) == 232, "throughput");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, latency) == 240, "latency");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, read_latency) == 320, "read_latency");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, success_ratio) == 400, "success_ratio");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, messages) == 416, "messages");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, stuck) == 424, "stuck");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, bytes) == 432, "bytes");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, broken_at) == 440, "broken_at");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, linearizable) == 448, "linearizable");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, is_linearizable) == 456, "is_linearizable");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, write_latency) == 472, "write_latency");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, read_your_writes) == 552, "read_your_writes");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, monotonic_reads) == 568, "monotonic_reads");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, monotonic_writes) == 584, "monotonic_writes");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, writes_follow_reads) == 600, "writes_follow_reads");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, causal) == 616, "causal");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, violations) == 632, "violations");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_metrics, broken) == 640, "broken");
 _Static_assert(sizeof(dlab_replication_multi_leader_store_metrics) == 648, "dlab_replication_multi_leader_store_metrics");
 typedef struct dlab_replication_multi_leader_store_trace_row {
     /* [s] When (true time). */
@@ -2302,14 +1726,6 @@ typedef struct dlab_replication_multi_leader_store_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_replication_multi_leader_store_trace_row;
-_Static_assert(offsetof(dlab_replication_multi_leader_store_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_replication_multi_leader_store_trace_row) == 64, "dlab_replication_multi_leader_store_trace_row");
 typedef struct dlab_replication_multi_leader_store_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -2328,13 +1744,6 @@ typedef struct dlab_replication_multi_leader_store_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_replication_multi_leader_store_history_row;
-_Static_assert(offsetof(dlab_replication_multi_leader_store_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_replication_multi_leader_store_history_row) == 48, "dlab_replication_multi_leader_store_history_row");
 typedef struct dlab_replication_multi_leader_store_sites_row {
     /* [s, 0 .. inf] When. */
@@ -2346,10 +1755,6 @@ typedef struct dlab_replication_multi_leader_store_sites_row {
     /* [0 .. inf] Keys for which a site holds several values. */
     int64_t siblings;
 } dlab_replication_multi_leader_store_sites_row;
-_Static_assert(offsetof(dlab_replication_multi_leader_store_sites_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_sites_row, divergent) == 8, "divergent");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_sites_row, waiting) == 16, "waiting");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_sites_row, siblings) == 24, "siblings");
 _Static_assert(sizeof(dlab_replication_multi_leader_store_sites_row) == 32, "dlab_replication_multi_leader_store_sites_row");
 typedef struct dlab_replication_multi_leader_store_availability_row {
     /* [0 .. inf] Site of the clients. */
@@ -2359,9 +1764,6 @@ typedef struct dlab_replication_multi_leader_store_availability_row {
     /* [0 .. inf] Operations that were refused, or got no reply in time. */
     int64_t failed;
 } dlab_replication_multi_leader_store_availability_row;
-_Static_assert(offsetof(dlab_replication_multi_leader_store_availability_row, site) == 0, "site");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_availability_row, completed) == 8, "completed");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_availability_row, failed) == 16, "failed");
 _Static_assert(sizeof(dlab_replication_multi_leader_store_availability_row) == 24, "dlab_replication_multi_leader_store_availability_row");
 typedef struct dlab_replication_multi_leader_store_links_cell {
     /* [0 .. 16383, -1: off] Sending node; blank: any. */
@@ -2385,16 +1787,6 @@ typedef struct dlab_replication_multi_leader_store_links_cell {
     /* Ordering on these links; blank: the parameter. */
     int32_t ordering;
 } dlab_replication_multi_leader_store_links_cell;
-_Static_assert(offsetof(dlab_replication_multi_leader_store_links_cell, from) == 0, "from");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_links_cell, to) == 8, "to");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_links_cell, delay) == 16, "delay");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_links_cell, loss) == 72, "loss");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_links_cell, duplicate) == 80, "duplicate");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_links_cell, reorder) == 88, "reorder");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_links_cell, corrupt) == 96, "corrupt");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_links_cell, bandwidth) == 104, "bandwidth");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_links_cell, link_queue) == 112, "link_queue");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_links_cell, ordering) == 120, "ordering");
 _Static_assert(sizeof(dlab_replication_multi_leader_store_links_cell) == 128, "dlab_replication_multi_leader_store_links_cell");
 typedef struct dlab_replication_multi_leader_store_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -2433,21 +1825,6 @@ typedef struct dlab_replication_multi_leader_store_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_replication_multi_leader_store_faults_cell;
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_replication_multi_leader_store_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_replication_multi_leader_store_faults_cell) == 168, "dlab_replication_multi_leader_store_faults_cell");
 extern const dlab_model dlab_replication_multi_leader_store;
 
@@ -2602,56 +1979,6 @@ typedef struct dlab_replication_multi_region_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_replication_multi_region_params;
-_Static_assert(offsetof(dlab_replication_multi_region_params, regions) == 0, "regions");
-_Static_assert(offsetof(dlab_replication_multi_region_params, geography) == 8, "geography");
-_Static_assert(offsetof(dlab_replication_multi_region_params, rtt_scale) == 24, "rtt_scale");
-_Static_assert(offsetof(dlab_replication_multi_region_params, pattern) == 32, "pattern");
-_Static_assert(offsetof(dlab_replication_multi_region_params, home) == 40, "home");
-_Static_assert(offsetof(dlab_replication_multi_region_params, sync_copies) == 48, "sync_copies");
-_Static_assert(offsetof(dlab_replication_multi_region_params, async_lag) == 56, "async_lag");
-_Static_assert(offsetof(dlab_replication_multi_region_params, locality) == 64, "locality");
-_Static_assert(offsetof(dlab_replication_multi_region_params, detect) == 72, "detect");
-_Static_assert(offsetof(dlab_replication_multi_region_params, failover_success) == 80, "failover_success");
-_Static_assert(offsetof(dlab_replication_multi_region_params, manual_failover) == 88, "manual_failover");
-_Static_assert(offsetof(dlab_replication_multi_region_params, failback_delay) == 96, "failback_delay");
-_Static_assert(offsetof(dlab_replication_multi_region_params, dns_ttl) == 104, "dns_ttl");
-_Static_assert(offsetof(dlab_replication_multi_region_params, ttl_ignored) == 112, "ttl_ignored");
-_Static_assert(offsetof(dlab_replication_multi_region_params, headroom) == 120, "headroom");
-_Static_assert(offsetof(dlab_replication_multi_region_params, reroute) == 128, "reroute");
-_Static_assert(offsetof(dlab_replication_multi_region_params, clients) == 136, "clients");
-_Static_assert(offsetof(dlab_replication_multi_region_params, keys) == 144, "keys");
-_Static_assert(offsetof(dlab_replication_multi_region_params, client_rate) == 152, "client_rate");
-_Static_assert(offsetof(dlab_replication_multi_region_params, write_fraction) == 160, "write_fraction");
-_Static_assert(offsetof(dlab_replication_multi_region_params, zipf) == 168, "zipf");
-_Static_assert(offsetof(dlab_replication_multi_region_params, op_timeout) == 176, "op_timeout");
-_Static_assert(offsetof(dlab_replication_multi_region_params, retry_timeout) == 184, "retry_timeout");
-_Static_assert(offsetof(dlab_replication_multi_region_params, delay) == 192, "delay");
-_Static_assert(offsetof(dlab_replication_multi_region_params, loss) == 304, "loss");
-_Static_assert(offsetof(dlab_replication_multi_region_params, duplicate) == 312, "duplicate");
-_Static_assert(offsetof(dlab_replication_multi_region_params, reorder) == 320, "reorder");
-_Static_assert(offsetof(dlab_replication_multi_region_params, corrupt) == 328, "corrupt");
-_Static_assert(offsetof(dlab_replication_multi_region_params, checksum) == 336, "checksum");
-_Static_assert(offsetof(dlab_replication_multi_region_params, bandwidth) == 344, "bandwidth");
-_Static_assert(offsetof(dlab_replication_multi_region_params, link_queue) == 352, "link_queue");
-_Static_assert(offsetof(dlab_replication_multi_region_params, links) == 364, "links");
-_Static_assert(offsetof(dlab_replication_multi_region_params, drift) == 376, "drift");
-_Static_assert(offsetof(dlab_replication_multi_region_params, skew) == 384, "skew");
-_Static_assert(offsetof(dlab_replication_multi_region_params, clock_spread) == 392, "clock_spread");
-_Static_assert(offsetof(dlab_replication_multi_region_params, sync_interval) == 400, "sync_interval");
-_Static_assert(offsetof(dlab_replication_multi_region_params, clock_error) == 408, "clock_error");
-_Static_assert(offsetof(dlab_replication_multi_region_params, outage) == 416, "outage");
-_Static_assert(offsetof(dlab_replication_multi_region_params, outage_start) == 472, "outage_start");
-_Static_assert(offsetof(dlab_replication_multi_region_params, outage_kind) == 480, "outage_kind");
-_Static_assert(offsetof(dlab_replication_multi_region_params, lost_region) == 488, "lost_region");
-_Static_assert(offsetof(dlab_replication_multi_region_params, gray_loss) == 496, "gray_loss");
-_Static_assert(offsetof(dlab_replication_multi_region_params, region_mttf) == 504, "region_mttf");
-_Static_assert(offsetof(dlab_replication_multi_region_params, faults) == 512, "faults");
-_Static_assert(offsetof(dlab_replication_multi_region_params, duration) == 528, "duration");
-_Static_assert(offsetof(dlab_replication_multi_region_params, warmup) == 536, "warmup");
-_Static_assert(offsetof(dlab_replication_multi_region_params, interval) == 544, "interval");
-_Static_assert(offsetof(dlab_replication_multi_region_params, stop_on_violation) == 552, "stop_on_violation");
-_Static_assert(offsetof(dlab_replication_multi_region_params, check_history) == 553, "check_history");
-_Static_assert(offsetof(dlab_replication_multi_region_params, bug) == 556, "bug");
 _Static_assert(sizeof(dlab_replication_multi_region_params) == 560, "dlab_replication_multi_region_params");
 typedef struct dlab_replication_multi_region_metrics {
     /* [s, 0 .. inf] Latency of writes. */
@@ -2707,27 +2034,6 @@ typedef struct dlab_replication_multi_region_metrics {
     /* [0 .. 9e+15] Number of automatic failovers that failed and were left to operators. */
     int64_t failed_failovers;
 } dlab_replication_multi_region_metrics;
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, write_latency) == 0, "write_latency");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, recovery_time) == 80, "recovery_time");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, downtime) == 160, "downtime");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, lost) == 168, "lost");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, conflicts) == 176, "conflicts");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, stale_fraction) == 184, "stale_fraction");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, overload) == 200, "overload");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, availability) == 216, "availability");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, throughput) == 232, "throughput");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, latency) == 240, "latency");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, read_latency) == 320, "read_latency");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, success_ratio) == 400, "success_ratio");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, messages) == 416, "messages");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, stuck) == 424, "stuck");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, bytes) == 432, "bytes");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, broken_at) == 440, "broken_at");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, linearizable) == 448, "linearizable");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, is_linearizable) == 456, "is_linearizable");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, violations) == 472, "violations");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, broken) == 480, "broken");
-_Static_assert(offsetof(dlab_replication_multi_region_metrics, failed_failovers) == 488, "failed_failovers");
 _Static_assert(sizeof(dlab_replication_multi_region_metrics) == 496, "dlab_replication_multi_region_metrics");
 typedef struct dlab_replication_multi_region_trace_row {
     /* [s] When (true time). */
@@ -2747,14 +2053,6 @@ typedef struct dlab_replication_multi_region_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_replication_multi_region_trace_row;
-_Static_assert(offsetof(dlab_replication_multi_region_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_multi_region_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_replication_multi_region_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_replication_multi_region_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_multi_region_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_multi_region_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_replication_multi_region_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_replication_multi_region_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_replication_multi_region_trace_row) == 64, "dlab_replication_multi_region_trace_row");
 typedef struct dlab_replication_multi_region_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -2773,13 +2071,6 @@ typedef struct dlab_replication_multi_region_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_replication_multi_region_history_row;
-_Static_assert(offsetof(dlab_replication_multi_region_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_multi_region_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_replication_multi_region_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_replication_multi_region_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_replication_multi_region_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_replication_multi_region_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_replication_multi_region_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_replication_multi_region_history_row) == 48, "dlab_replication_multi_region_history_row");
 typedef struct dlab_replication_multi_region_users_row {
     /* [0 .. 8] Where the users are. */
@@ -2793,11 +2084,6 @@ typedef struct dlab_replication_multi_region_users_row {
     /* [s, 0 .. inf] Time without service after the loss of a region. */
     dlab_ratio downtime;
 } dlab_replication_multi_region_users_row;
-_Static_assert(offsetof(dlab_replication_multi_region_users_row, region) == 0, "region");
-_Static_assert(offsetof(dlab_replication_multi_region_users_row, read_latency) == 8, "read_latency");
-_Static_assert(offsetof(dlab_replication_multi_region_users_row, write_latency) == 88, "write_latency");
-_Static_assert(offsetof(dlab_replication_multi_region_users_row, success_ratio) == 168, "success_ratio");
-_Static_assert(offsetof(dlab_replication_multi_region_users_row, downtime) == 184, "downtime");
 _Static_assert(sizeof(dlab_replication_multi_region_users_row) == 200, "dlab_replication_multi_region_users_row");
 typedef struct dlab_replication_multi_region_timeline_row {
     /* [s, 0 .. inf] Beginning of the interval. */
@@ -2811,11 +2097,6 @@ typedef struct dlab_replication_multi_region_timeline_row {
     /* [s, 0 .. inf] Latency of these operations. */
     dlab_histogram latency;
 } dlab_replication_multi_region_timeline_row;
-_Static_assert(offsetof(dlab_replication_multi_region_timeline_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_multi_region_timeline_row, region) == 8, "region");
-_Static_assert(offsetof(dlab_replication_multi_region_timeline_row, success_ratio) == 16, "success_ratio");
-_Static_assert(offsetof(dlab_replication_multi_region_timeline_row, served) == 32, "served");
-_Static_assert(offsetof(dlab_replication_multi_region_timeline_row, latency) == 48, "latency");
 _Static_assert(sizeof(dlab_replication_multi_region_timeline_row) == 128, "dlab_replication_multi_region_timeline_row");
 typedef struct dlab_replication_multi_region_geography_cell {
     /* Name of the region. */
@@ -2839,16 +2120,6 @@ typedef struct dlab_replication_multi_region_geography_cell {
     /* [s, 0 .. 10, -1: off] Round trip to the eighth region. */
     double rtt_7;
 } dlab_replication_multi_region_geography_cell;
-_Static_assert(offsetof(dlab_replication_multi_region_geography_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_replication_multi_region_geography_cell, users) == 64, "users");
-_Static_assert(offsetof(dlab_replication_multi_region_geography_cell, rtt_0) == 72, "rtt_0");
-_Static_assert(offsetof(dlab_replication_multi_region_geography_cell, rtt_1) == 80, "rtt_1");
-_Static_assert(offsetof(dlab_replication_multi_region_geography_cell, rtt_2) == 88, "rtt_2");
-_Static_assert(offsetof(dlab_replication_multi_region_geography_cell, rtt_3) == 96, "rtt_3");
-_Static_assert(offsetof(dlab_replication_multi_region_geography_cell, rtt_4) == 104, "rtt_4");
-_Static_assert(offsetof(dlab_replication_multi_region_geography_cell, rtt_5) == 112, "rtt_5");
-_Static_assert(offsetof(dlab_replication_multi_region_geography_cell, rtt_6) == 120, "rtt_6");
-_Static_assert(offsetof(dlab_replication_multi_region_geography_cell, rtt_7) == 128, "rtt_7");
 _Static_assert(sizeof(dlab_replication_multi_region_geography_cell) == 136, "dlab_replication_multi_region_geography_cell");
 typedef struct dlab_replication_multi_region_links_cell {
     /* [0 .. 16383, -1: off] Sending node; blank: any. */
@@ -2872,16 +2143,6 @@ typedef struct dlab_replication_multi_region_links_cell {
     /* Ordering on these links; blank: the parameter. */
     int32_t ordering;
 } dlab_replication_multi_region_links_cell;
-_Static_assert(offsetof(dlab_replication_multi_region_links_cell, from) == 0, "from");
-_Static_assert(offsetof(dlab_replication_multi_region_links_cell, to) == 8, "to");
-_Static_assert(offsetof(dlab_replication_multi_region_links_cell, delay) == 16, "delay");
-_Static_assert(offsetof(dlab_replication_multi_region_links_cell, loss) == 72, "loss");
-_Static_assert(offsetof(dlab_replication_multi_region_links_cell, duplicate) == 80, "duplicate");
-_Static_assert(offsetof(dlab_replication_multi_region_links_cell, reorder) == 88, "reorder");
-_Static_assert(offsetof(dlab_replication_multi_region_links_cell, corrupt) == 96, "corrupt");
-_Static_assert(offsetof(dlab_replication_multi_region_links_cell, bandwidth) == 104, "bandwidth");
-_Static_assert(offsetof(dlab_replication_multi_region_links_cell, link_queue) == 112, "link_queue");
-_Static_assert(offsetof(dlab_replication_multi_region_links_cell, ordering) == 120, "ordering");
 _Static_assert(sizeof(dlab_replication_multi_region_links_cell) == 128, "dlab_replication_multi_region_links_cell");
 typedef struct dlab_replication_multi_region_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -2920,21 +2181,6 @@ typedef struct dlab_replication_multi_region_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_replication_multi_region_faults_cell;
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_replication_multi_region_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_replication_multi_region_faults_cell) == 168, "dlab_replication_multi_region_faults_cell");
 extern const dlab_model dlab_replication_multi_region;
 

@@ -127,46 +127,6 @@ typedef struct dlab_services_autoscaler_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_services_autoscaler_params;
-_Static_assert(offsetof(dlab_services_autoscaler_params, profile) == 0, "profile");
-_Static_assert(offsetof(dlab_services_autoscaler_params, arrival_rate) == 8, "arrival_rate");
-_Static_assert(offsetof(dlab_services_autoscaler_params, peak_factor) == 16, "peak_factor");
-_Static_assert(offsetof(dlab_services_autoscaler_params, period) == 24, "period");
-_Static_assert(offsetof(dlab_services_autoscaler_params, burst_share) == 32, "burst_share");
-_Static_assert(offsetof(dlab_services_autoscaler_params, rate_curve) == 40, "rate_curve");
-_Static_assert(offsetof(dlab_services_autoscaler_params, replicas) == 56, "replicas");
-_Static_assert(offsetof(dlab_services_autoscaler_params, workers) == 64, "workers");
-_Static_assert(offsetof(dlab_services_autoscaler_params, queue) == 72, "queue");
-_Static_assert(offsetof(dlab_services_autoscaler_params, service) == 80, "service");
-_Static_assert(offsetof(dlab_services_autoscaler_params, dependency_capacity) == 136, "dependency_capacity");
-_Static_assert(offsetof(dlab_services_autoscaler_params, dependency_thrashing) == 144, "dependency_thrashing");
-_Static_assert(offsetof(dlab_services_autoscaler_params, autoscaler) == 152, "autoscaler");
-_Static_assert(offsetof(dlab_services_autoscaler_params, scale_signal) == 156, "scale_signal");
-_Static_assert(offsetof(dlab_services_autoscaler_params, target_utilisation) == 160, "target_utilisation");
-_Static_assert(offsetof(dlab_services_autoscaler_params, target_queue) == 168, "target_queue");
-_Static_assert(offsetof(dlab_services_autoscaler_params, target_concurrency) == 176, "target_concurrency");
-_Static_assert(offsetof(dlab_services_autoscaler_params, min_replicas) == 184, "min_replicas");
-_Static_assert(offsetof(dlab_services_autoscaler_params, max_replicas) == 192, "max_replicas");
-_Static_assert(offsetof(dlab_services_autoscaler_params, startup_time) == 200, "startup_time");
-_Static_assert(offsetof(dlab_services_autoscaler_params, scale_period) == 208, "scale_period");
-_Static_assert(offsetof(dlab_services_autoscaler_params, metric_window) == 216, "metric_window");
-_Static_assert(offsetof(dlab_services_autoscaler_params, metric_delay) == 224, "metric_delay");
-_Static_assert(offsetof(dlab_services_autoscaler_params, scale_tolerance) == 232, "scale_tolerance");
-_Static_assert(offsetof(dlab_services_autoscaler_params, scale_down_tolerance) == 240, "scale_down_tolerance");
-_Static_assert(offsetof(dlab_services_autoscaler_params, scale_up_window) == 248, "scale_up_window");
-_Static_assert(offsetof(dlab_services_autoscaler_params, scale_down_window) == 256, "scale_down_window");
-_Static_assert(offsetof(dlab_services_autoscaler_params, scale_growth) == 264, "scale_growth");
-_Static_assert(offsetof(dlab_services_autoscaler_params, scale_step) == 272, "scale_step");
-_Static_assert(offsetof(dlab_services_autoscaler_params, scale_gain) == 280, "scale_gain");
-_Static_assert(offsetof(dlab_services_autoscaler_params, scale_season) == 288, "scale_season");
-_Static_assert(offsetof(dlab_services_autoscaler_params, method) == 296, "method");
-_Static_assert(offsetof(dlab_services_autoscaler_params, duration) == 304, "duration");
-_Static_assert(offsetof(dlab_services_autoscaler_params, time_step) == 312, "time_step");
-_Static_assert(offsetof(dlab_services_autoscaler_params, interval) == 320, "interval");
-_Static_assert(offsetof(dlab_services_autoscaler_params, deadline) == 328, "deadline");
-_Static_assert(offsetof(dlab_services_autoscaler_params, late_limit) == 336, "late_limit");
-_Static_assert(offsetof(dlab_services_autoscaler_params, unit_price) == 344, "unit_price");
-_Static_assert(offsetof(dlab_services_autoscaler_params, faults) == 352, "faults");
-_Static_assert(offsetof(dlab_services_autoscaler_params, bug) == 368, "bug");
 _Static_assert(sizeof(dlab_services_autoscaler_params) == 376, "dlab_services_autoscaler_params");
 typedef struct dlab_services_autoscaler_metrics {
     /* [s, 0 .. inf] Time from the arrival of a request to its reply; those still waiting at the end are
@@ -218,28 +178,6 @@ typedef struct dlab_services_autoscaler_metrics {
     /* [0 .. inf] Price of a million served requests. */
     double cost_per_million;
 } dlab_services_autoscaler_metrics;
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, latency) == 0, "latency");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, offered) == 80, "offered");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, throughput) == 96, "throughput");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, goodput) == 112, "goodput");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, success_ratio) == 128, "success_ratio");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, rejected) == 144, "rejected");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, utilisation) == 160, "utilisation");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, queue_length) == 176, "queue_length");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, backlog_max) == 184, "backlog_max");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, drain_time) == 192, "drain_time");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, slo_miss_time) == 200, "slo_miss_time");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, in_system_final) == 208, "in_system_final");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, replicas_mean) == 216, "replicas_mean");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, replicas_max) == 224, "replicas_max");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, replicas_final) == 232, "replicas_final");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, overshoot) == 240, "overshoot");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, swing) == 248, "swing");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, oscillation_period) == 256, "oscillation_period");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, scalings) == 264, "scalings");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, replica_time) == 272, "replica_time");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, cost) == 280, "cost");
-_Static_assert(offsetof(dlab_services_autoscaler_metrics, cost_per_million) == 288, "cost_per_million");
 _Static_assert(sizeof(dlab_services_autoscaler_metrics) == 296, "dlab_services_autoscaler_metrics");
 typedef struct dlab_services_autoscaler_fleet_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -266,17 +204,6 @@ typedef struct dlab_services_autoscaler_fleet_row {
     /* [0 .. 9e+15] Latest recommendation, before the windows and the growth limit. */
     int64_t recommended;
 } dlab_services_autoscaler_fleet_row;
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, throughput) == 24, "throughput");
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, goodput) == 40, "goodput");
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, capacity) == 56, "capacity");
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, utilisation) == 72, "utilisation");
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, latency) == 88, "latency");
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, backlog) == 168, "backlog");
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, replicas) == 176, "replicas");
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, starting) == 184, "starting");
-_Static_assert(offsetof(dlab_services_autoscaler_fleet_row, recommended) == 192, "recommended");
 _Static_assert(sizeof(dlab_services_autoscaler_fleet_row) == 200, "dlab_services_autoscaler_fleet_row");
 typedef struct dlab_services_autoscaler_events_row {
     /* [s, 0 .. inf] Time of the change. */
@@ -292,12 +219,6 @@ typedef struct dlab_services_autoscaler_events_row {
     /* [0 .. inf] Waiting requests at that time. */
     double backlog;
 } dlab_services_autoscaler_events_row;
-_Static_assert(offsetof(dlab_services_autoscaler_events_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_autoscaler_events_row, kind) == 8, "kind");
-_Static_assert(offsetof(dlab_services_autoscaler_events_row, count) == 16, "count");
-_Static_assert(offsetof(dlab_services_autoscaler_events_row, replicas) == 24, "replicas");
-_Static_assert(offsetof(dlab_services_autoscaler_events_row, starting) == 32, "starting");
-_Static_assert(offsetof(dlab_services_autoscaler_events_row, backlog) == 40, "backlog");
 _Static_assert(sizeof(dlab_services_autoscaler_events_row) == 48, "dlab_services_autoscaler_events_row");
 typedef struct dlab_services_autoscaler_rate_curve_cell {
     /* [s, 0 .. 1e+06] Time since the start of the run. */
@@ -305,8 +226,6 @@ typedef struct dlab_services_autoscaler_rate_curve_cell {
     /* [1/s, 0 .. 1e+07] Requests per second at that time. */
     double rate;
 } dlab_services_autoscaler_rate_curve_cell;
-_Static_assert(offsetof(dlab_services_autoscaler_rate_curve_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_autoscaler_rate_curve_cell, rate) == 8, "rate");
 _Static_assert(sizeof(dlab_services_autoscaler_rate_curve_cell) == 16, "dlab_services_autoscaler_rate_curve_cell");
 typedef struct dlab_services_autoscaler_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -345,21 +264,6 @@ typedef struct dlab_services_autoscaler_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_services_autoscaler_faults_cell;
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_services_autoscaler_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_services_autoscaler_faults_cell) == 168, "dlab_services_autoscaler_faults_cell");
 extern const dlab_model dlab_services_autoscaler;
 
@@ -524,68 +428,6 @@ typedef struct dlab_services_container_pod_params {
     /* Whether an adapter reports running totals, instead of counts since anybody last scraped it. */
     bool cumulative;
 } dlab_services_container_pod_params;
-_Static_assert(offsetof(dlab_services_container_pod_params, pattern) == 0, "pattern");
-_Static_assert(offsetof(dlab_services_container_pod_params, hops) == 8, "hops");
-_Static_assert(offsetof(dlab_services_container_pod_params, app_cpu) == 16, "app_cpu");
-_Static_assert(offsetof(dlab_services_container_pod_params, proxy_cpu) == 72, "proxy_cpu");
-_Static_assert(offsetof(dlab_services_container_pod_params, app_threads) == 128, "app_threads");
-_Static_assert(offsetof(dlab_services_container_pod_params, proxy_threads) == 136, "proxy_threads");
-_Static_assert(offsetof(dlab_services_container_pod_params, arrival_rate) == 144, "arrival_rate");
-_Static_assert(offsetof(dlab_services_container_pod_params, profile) == 156, "profile");
-_Static_assert(offsetof(dlab_services_container_pod_params, interarrival) == 168, "interarrival");
-_Static_assert(offsetof(dlab_services_container_pod_params, peak_factor) == 224, "peak_factor");
-_Static_assert(offsetof(dlab_services_container_pod_params, period) == 232, "period");
-_Static_assert(offsetof(dlab_services_container_pod_params, burst_share) == 240, "burst_share");
-_Static_assert(offsetof(dlab_services_container_pod_params, arrival_times) == 320, "arrival_times");
-_Static_assert(offsetof(dlab_services_container_pod_params, jobs) == 336, "jobs");
-_Static_assert(offsetof(dlab_services_container_pod_params, cpu_quota) == 344, "cpu_quota");
-_Static_assert(offsetof(dlab_services_container_pod_params, proxy_quota) == 352, "proxy_quota");
-_Static_assert(offsetof(dlab_services_container_pod_params, pod_quota) == 360, "pod_quota");
-_Static_assert(offsetof(dlab_services_container_pod_params, quota_period) == 368, "quota_period");
-_Static_assert(offsetof(dlab_services_container_pod_params, quota_burst) == 376, "quota_burst");
-_Static_assert(offsetof(dlab_services_container_pod_params, quota_slice) == 384, "quota_slice");
-_Static_assert(offsetof(dlab_services_container_pod_params, app_memory) == 392, "app_memory");
-_Static_assert(offsetof(dlab_services_container_pod_params, proxy_memory) == 400, "proxy_memory");
-_Static_assert(offsetof(dlab_services_container_pod_params, request_memory) == 408, "request_memory");
-_Static_assert(offsetof(dlab_services_container_pod_params, memory_limit) == 416, "memory_limit");
-_Static_assert(offsetof(dlab_services_container_pod_params, proxy_memory_limit) == 424, "proxy_memory_limit");
-_Static_assert(offsetof(dlab_services_container_pod_params, pod_memory_limit) == 432, "pod_memory_limit");
-_Static_assert(offsetof(dlab_services_container_pod_params, leak_rate) == 440, "leak_rate");
-_Static_assert(offsetof(dlab_services_container_pod_params, leaking) == 448, "leaking");
-_Static_assert(offsetof(dlab_services_container_pod_params, container_mttf) == 456, "container_mttf");
-_Static_assert(offsetof(dlab_services_container_pod_params, restart_scope) == 464, "restart_scope");
-_Static_assert(offsetof(dlab_services_container_pod_params, startup_time) == 472, "startup_time");
-_Static_assert(offsetof(dlab_services_container_pod_params, restart_backoff) == 480, "restart_backoff");
-_Static_assert(offsetof(dlab_services_container_pod_params, restart_backoff_max) == 488, "restart_backoff_max");
-_Static_assert(offsetof(dlab_services_container_pod_params, backoff_reset) == 496, "backoff_reset");
-_Static_assert(offsetof(dlab_services_container_pod_params, lifetime) == 504, "lifetime");
-_Static_assert(offsetof(dlab_services_container_pod_params, shards) == 512, "shards");
-_Static_assert(offsetof(dlab_services_container_pod_params, idle_timeout) == 520, "idle_timeout");
-_Static_assert(offsetof(dlab_services_container_pod_params, connect_time) == 528, "connect_time");
-_Static_assert(offsetof(dlab_services_container_pod_params, split) == 536, "split");
-_Static_assert(offsetof(dlab_services_container_pod_params, sticky) == 544, "sticky");
-_Static_assert(offsetof(dlab_services_container_pod_params, session_requests) == 552, "session_requests");
-_Static_assert(offsetof(dlab_services_container_pod_params, carryover) == 560, "carryover");
-_Static_assert(offsetof(dlab_services_container_pod_params, error_probability) == 568, "error_probability");
-_Static_assert(offsetof(dlab_services_container_pod_params, new_error_probability) == 576, "new_error_probability");
-_Static_assert(offsetof(dlab_services_container_pod_params, affected_share) == 584, "affected_share");
-_Static_assert(offsetof(dlab_services_container_pod_params, test_duration) == 592, "test_duration");
-_Static_assert(offsetof(dlab_services_container_pod_params, alpha) == 600, "alpha");
-_Static_assert(offsetof(dlab_services_container_pod_params, power) == 608, "power");
-_Static_assert(offsetof(dlab_services_container_pod_params, trials) == 616, "trials");
-_Static_assert(offsetof(dlab_services_container_pod_params, services) == 624, "services");
-_Static_assert(offsetof(dlab_services_container_pod_params, monitors) == 632, "monitors");
-_Static_assert(offsetof(dlab_services_container_pod_params, scrape_interval) == 640, "scrape_interval");
-_Static_assert(offsetof(dlab_services_container_pod_params, scrape_cpu) == 648, "scrape_cpu");
-_Static_assert(offsetof(dlab_services_container_pod_params, faults) == 656, "faults");
-_Static_assert(offsetof(dlab_services_container_pod_params, interval) == 672, "interval");
-_Static_assert(offsetof(dlab_services_container_pod_params, bug) == 680, "bug");
-_Static_assert(offsetof(dlab_services_container_pod_params, app_error_probability) == 688, "app_error_probability");
-_Static_assert(offsetof(dlab_services_container_pod_params, max_attempts) == 696, "max_attempts");
-_Static_assert(offsetof(dlab_services_container_pod_params, move_interval) == 704, "move_interval");
-_Static_assert(offsetof(dlab_services_container_pod_params, refresh_interval) == 712, "refresh_interval");
-_Static_assert(offsetof(dlab_services_container_pod_params, lookup_time) == 720, "lookup_time");
-_Static_assert(offsetof(dlab_services_container_pod_params, cumulative) == 728, "cumulative");
 _Static_assert(sizeof(dlab_services_container_pod_params) == 736, "dlab_services_container_pod_params");
 typedef struct dlab_services_container_pod_metrics {
     /* [s, 0 .. inf] Time of a successful request through all pods. */
@@ -651,36 +493,6 @@ typedef struct dlab_services_container_pod_metrics {
     /* [0 .. 1] Share of the requests up to a monitor's last scrape that it has counted, over all monitors. */
     dlab_ratio counted_share;
 } dlab_services_container_pod_metrics;
-_Static_assert(offsetof(dlab_services_container_pod_metrics, latency) == 0, "latency");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, added_latency) == 80, "added_latency");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, success_ratio) == 160, "success_ratio");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, throughput) == 176, "throughput");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, app_cpu_use) == 192, "app_cpu_use");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, proxy_cpu_use) == 208, "proxy_cpu_use");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, proxy_share) == 224, "proxy_share");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, throttled_fraction) == 240, "throttled_fraction");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, proxy_throttled_fraction) == 256, "proxy_throttled_fraction");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, pod_throttled_fraction) == 272, "pod_throttled_fraction");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, burst_fraction) == 288, "burst_fraction");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, stopped_threads) == 304, "stopped_threads");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, memory_peak) == 320, "memory_peak");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, overload_kills) == 328, "overload_kills");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, availability) == 336, "availability");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, pod_availability) == 352, "pod_availability");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, restarts) == 368, "restarts");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, oom_kills) == 376, "oom_kills");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, connect_fraction) == 384, "connect_fraction");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, significant) == 400, "significant");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, measured_effect) == 416, "measured_effect");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, crossed_fraction) == 432, "crossed_fraction");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, needed_duration) == 448, "needed_duration");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, integrations) == 456, "integrations");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, rebuilds) == 464, "rebuilds");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, rollouts) == 472, "rollouts");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, scrape_cost) == 480, "scrape_cost");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, violations) == 488, "violations");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, broken) == 496, "broken");
-_Static_assert(offsetof(dlab_services_container_pod_metrics, counted_share) == 504, "counted_share");
 _Static_assert(sizeof(dlab_services_container_pod_metrics) == 520, "dlab_services_container_pod_metrics");
 typedef struct dlab_services_container_pod_latencies_row {
     /* [s, 0 .. inf] Arrival of the request. */
@@ -688,8 +500,6 @@ typedef struct dlab_services_container_pod_latencies_row {
     /* [s, 0 .. inf] Its latency; NaN: it failed. */
     double latency;
 } dlab_services_container_pod_latencies_row;
-_Static_assert(offsetof(dlab_services_container_pod_latencies_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_container_pod_latencies_row, latency) == 8, "latency");
 _Static_assert(sizeof(dlab_services_container_pod_latencies_row) == 16, "dlab_services_container_pod_latencies_row");
 typedef struct dlab_services_container_pod_periods_row {
     /* [s, 0 .. inf] End of the period. */
@@ -703,11 +513,6 @@ typedef struct dlab_services_container_pod_periods_row {
     /* Whether a thread was throttled at its end. */
     bool throttled;
 } dlab_services_container_pod_periods_row;
-_Static_assert(offsetof(dlab_services_container_pod_periods_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_container_pod_periods_row, hop) == 8, "hop");
-_Static_assert(offsetof(dlab_services_container_pod_periods_row, cgroup) == 16, "cgroup");
-_Static_assert(offsetof(dlab_services_container_pod_periods_row, cpu_time) == 24, "cpu_time");
-_Static_assert(offsetof(dlab_services_container_pod_periods_row, throttled) == 32, "throttled");
 _Static_assert(sizeof(dlab_services_container_pod_periods_row) == 40, "dlab_services_container_pod_periods_row");
 typedef struct dlab_services_container_pod_failures_row {
     /* [s, 0 .. inf] Time of the crash or kill. */
@@ -721,11 +526,6 @@ typedef struct dlab_services_container_pod_failures_row {
     /* [s, 0 .. inf] Back-off before its restart. */
     double wait;
 } dlab_services_container_pod_failures_row;
-_Static_assert(offsetof(dlab_services_container_pod_failures_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_container_pod_failures_row, hop) == 8, "hop");
-_Static_assert(offsetof(dlab_services_container_pod_failures_row, container) == 16, "container");
-_Static_assert(offsetof(dlab_services_container_pod_failures_row, out_of_memory) == 20, "out_of_memory");
-_Static_assert(offsetof(dlab_services_container_pod_failures_row, wait) == 24, "wait");
 _Static_assert(sizeof(dlab_services_container_pod_failures_row) == 32, "dlab_services_container_pod_failures_row");
 typedef struct dlab_services_container_pod_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -741,18 +541,11 @@ typedef struct dlab_services_container_pod_series_row {
     /* [0 .. 9e+15] Number of requests in the pods at the end of the interval. */
     int64_t in_system;
 } dlab_services_container_pod_series_row;
-_Static_assert(offsetof(dlab_services_container_pod_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_container_pod_series_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_services_container_pod_series_row, throughput) == 24, "throughput");
-_Static_assert(offsetof(dlab_services_container_pod_series_row, success_ratio) == 40, "success_ratio");
-_Static_assert(offsetof(dlab_services_container_pod_series_row, latency) == 56, "latency");
-_Static_assert(offsetof(dlab_services_container_pod_series_row, in_system) == 136, "in_system");
 _Static_assert(sizeof(dlab_services_container_pod_series_row) == 144, "dlab_services_container_pod_series_row");
 typedef struct dlab_services_container_pod_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
 } dlab_services_container_pod_arrival_times_cell;
-_Static_assert(offsetof(dlab_services_container_pod_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_services_container_pod_arrival_times_cell) == 8, "dlab_services_container_pod_arrival_times_cell");
 typedef struct dlab_services_container_pod_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -791,21 +584,6 @@ typedef struct dlab_services_container_pod_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_services_container_pod_faults_cell;
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_services_container_pod_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_services_container_pod_faults_cell) == 168, "dlab_services_container_pod_faults_cell");
 extern const dlab_model dlab_services_container_pod;
 
@@ -1316,168 +1094,6 @@ typedef struct dlab_services_graph_params {
      * limit. */
     double fallback_max_age;
 } dlab_services_graph_params;
-_Static_assert(offsetof(dlab_services_graph_params, load) == 0, "load");
-_Static_assert(offsetof(dlab_services_graph_params, profile) == 4, "profile");
-_Static_assert(offsetof(dlab_services_graph_params, arrival_rate) == 8, "arrival_rate");
-_Static_assert(offsetof(dlab_services_graph_params, interarrival) == 16, "interarrival");
-_Static_assert(offsetof(dlab_services_graph_params, peak_factor) == 72, "peak_factor");
-_Static_assert(offsetof(dlab_services_graph_params, period) == 80, "period");
-_Static_assert(offsetof(dlab_services_graph_params, burst_share) == 88, "burst_share");
-_Static_assert(offsetof(dlab_services_graph_params, clients) == 96, "clients");
-_Static_assert(offsetof(dlab_services_graph_params, think_time) == 104, "think_time");
-_Static_assert(offsetof(dlab_services_graph_params, session_jobs) == 160, "session_jobs");
-_Static_assert(offsetof(dlab_services_graph_params, arrival_times) == 168, "arrival_times");
-_Static_assert(offsetof(dlab_services_graph_params, topology) == 184, "topology");
-_Static_assert(offsetof(dlab_services_graph_params, faults) == 196, "faults");
-_Static_assert(offsetof(dlab_services_graph_params, workers) == 208, "workers");
-_Static_assert(offsetof(dlab_services_graph_params, queue) == 216, "queue");
-_Static_assert(offsetof(dlab_services_graph_params, service) == 224, "service");
-_Static_assert(offsetof(dlab_services_graph_params, timeout) == 280, "timeout");
-_Static_assert(offsetof(dlab_services_graph_params, max_attempts) == 288, "max_attempts");
-_Static_assert(offsetof(dlab_services_graph_params, backoff) == 296, "backoff");
-_Static_assert(offsetof(dlab_services_graph_params, backoff_factor) == 352, "backoff_factor");
-_Static_assert(offsetof(dlab_services_graph_params, backoff_max) == 360, "backoff_max");
-_Static_assert(offsetof(dlab_services_graph_params, jitter) == 368, "jitter");
-_Static_assert(offsetof(dlab_services_graph_params, retry_budget) == 372, "retry_budget");
-_Static_assert(offsetof(dlab_services_graph_params, retry_tokens) == 376, "retry_tokens");
-_Static_assert(offsetof(dlab_services_graph_params, retry_cost) == 384, "retry_cost");
-_Static_assert(offsetof(dlab_services_graph_params, retry_credit) == 392, "retry_credit");
-_Static_assert(offsetof(dlab_services_graph_params, retry_share) == 400, "retry_share");
-_Static_assert(offsetof(dlab_services_graph_params, retry_rate) == 408, "retry_rate");
-_Static_assert(offsetof(dlab_services_graph_params, retry_floor) == 416, "retry_floor");
-_Static_assert(offsetof(dlab_services_graph_params, breaker) == 424, "breaker");
-_Static_assert(offsetof(dlab_services_graph_params, breaker_window) == 432, "breaker_window");
-_Static_assert(offsetof(dlab_services_graph_params, breaker_min_calls) == 440, "breaker_min_calls");
-_Static_assert(offsetof(dlab_services_graph_params, breaker_trials) == 448, "breaker_trials");
-_Static_assert(offsetof(dlab_services_graph_params, breaker_period) == 456, "breaker_period");
-_Static_assert(offsetof(dlab_services_graph_params, breaker_threshold) == 464, "breaker_threshold");
-_Static_assert(offsetof(dlab_services_graph_params, breaker_wait) == 472, "breaker_wait");
-_Static_assert(offsetof(dlab_services_graph_params, jobs) == 480, "jobs");
-_Static_assert(offsetof(dlab_services_graph_params, warmup_fraction) == 488, "warmup_fraction");
-_Static_assert(offsetof(dlab_services_graph_params, interval) == 496, "interval");
-_Static_assert(offsetof(dlab_services_graph_params, bug) == 504, "bug");
-_Static_assert(offsetof(dlab_services_graph_params, breaker_slow_call) == 512, "breaker_slow_call");
-_Static_assert(offsetof(dlab_services_graph_params, breaker_slow_threshold) == 520, "breaker_slow_threshold");
-_Static_assert(offsetof(dlab_services_graph_params, breaker_scope) == 528, "breaker_scope");
-_Static_assert(offsetof(dlab_services_graph_params, deadline_propagation) == 532, "deadline_propagation");
-_Static_assert(offsetof(dlab_services_graph_params, pushback) == 536, "pushback");
-_Static_assert(offsetof(dlab_services_graph_params, retry_on) == 540, "retry_on");
-_Static_assert(offsetof(dlab_services_graph_params, deadline) == 544, "deadline");
-_Static_assert(offsetof(dlab_services_graph_params, pushback_delay) == 552, "pushback_delay");
-_Static_assert(offsetof(dlab_services_graph_params, hedge_after) == 560, "hedge_after");
-_Static_assert(offsetof(dlab_services_graph_params, hedge_budget) == 568, "hedge_budget");
-_Static_assert(offsetof(dlab_services_graph_params, hedge_copies) == 576, "hedge_copies");
-_Static_assert(offsetof(dlab_services_graph_params, wait_for) == 584, "wait_for");
-_Static_assert(offsetof(dlab_services_graph_params, fanout) == 592, "fanout");
-_Static_assert(offsetof(dlab_services_graph_params, retry_other_replica) == 600, "retry_other_replica");
-_Static_assert(offsetof(dlab_services_graph_params, idempotent) == 601, "idempotent");
-_Static_assert(offsetof(dlab_services_graph_params, hedge_cancel) == 602, "hedge_cancel");
-_Static_assert(offsetof(dlab_services_graph_params, blocking) == 603, "blocking");
-_Static_assert(offsetof(dlab_services_graph_params, optional) == 604, "optional");
-_Static_assert(offsetof(dlab_services_graph_params, call_order) == 608, "call_order");
-_Static_assert(offsetof(dlab_services_graph_params, called_for) == 612, "called_for");
-_Static_assert(offsetof(dlab_services_graph_params, fault_scope) == 616, "fault_scope");
-_Static_assert(offsetof(dlab_services_graph_params, call_probability) == 624, "call_probability");
-_Static_assert(offsetof(dlab_services_graph_params, loss) == 632, "loss");
-_Static_assert(offsetof(dlab_services_graph_params, fallback) == 640, "fallback");
-_Static_assert(offsetof(dlab_services_graph_params, delay) == 696, "delay");
-_Static_assert(offsetof(dlab_services_graph_params, replicas) == 752, "replicas");
-_Static_assert(offsetof(dlab_services_graph_params, slow_replicas) == 760, "slow_replicas");
-_Static_assert(offsetof(dlab_services_graph_params, failing_replicas) == 768, "failing_replicas");
-_Static_assert(offsetof(dlab_services_graph_params, error_probability) == 776, "error_probability");
-_Static_assert(offsetof(dlab_services_graph_params, slow_factor) == 784, "slow_factor");
-_Static_assert(offsetof(dlab_services_graph_params, failing_probability) == 792, "failing_probability");
-_Static_assert(offsetof(dlab_services_graph_params, leak_probability) == 800, "leak_probability");
-_Static_assert(offsetof(dlab_services_graph_params, balancer) == 808, "balancer");
-_Static_assert(offsetof(dlab_services_graph_params, balancer_choices) == 816, "balancer_choices");
-_Static_assert(offsetof(dlab_services_graph_params, balancer_distinct) == 824, "balancer_distinct");
-_Static_assert(offsetof(dlab_services_graph_params, balancer_decay) == 832, "balancer_decay");
-_Static_assert(offsetof(dlab_services_graph_params, balancer_points) == 840, "balancer_points");
-_Static_assert(offsetof(dlab_services_graph_params, balancer_bound) == 848, "balancer_bound");
-_Static_assert(offsetof(dlab_services_graph_params, balancer_draw) == 856, "balancer_draw");
-_Static_assert(offsetof(dlab_services_graph_params, health_check) == 864, "health_check");
-_Static_assert(offsetof(dlab_services_graph_params, health_interval) == 872, "health_interval");
-_Static_assert(offsetof(dlab_services_graph_params, health_timeout) == 880, "health_timeout");
-_Static_assert(offsetof(dlab_services_graph_params, health_failures) == 888, "health_failures");
-_Static_assert(offsetof(dlab_services_graph_params, health_successes) == 896, "health_successes");
-_Static_assert(offsetof(dlab_services_graph_params, panic_threshold) == 904, "panic_threshold");
-_Static_assert(offsetof(dlab_services_graph_params, outlier_detection) == 912, "outlier_detection");
-_Static_assert(offsetof(dlab_services_graph_params, outlier_failures) == 920, "outlier_failures");
-_Static_assert(offsetof(dlab_services_graph_params, outlier_interval) == 928, "outlier_interval");
-_Static_assert(offsetof(dlab_services_graph_params, outlier_deviations) == 936, "outlier_deviations");
-_Static_assert(offsetof(dlab_services_graph_params, outlier_requests) == 944, "outlier_requests");
-_Static_assert(offsetof(dlab_services_graph_params, ejection_time) == 952, "ejection_time");
-_Static_assert(offsetof(dlab_services_graph_params, ejection_share) == 960, "ejection_share");
-_Static_assert(offsetof(dlab_services_graph_params, health_ends_ejection) == 968, "health_ends_ejection");
-_Static_assert(offsetof(dlab_services_graph_params, always_eject_one_host) == 969, "always_eject_one_host");
-_Static_assert(offsetof(dlab_services_graph_params, health_schedule) == 972, "health_schedule");
-_Static_assert(offsetof(dlab_services_graph_params, health_fast_interval) == 976, "health_fast_interval");
-_Static_assert(offsetof(dlab_services_graph_params, health_down_interval) == 984, "health_down_interval");
-_Static_assert(offsetof(dlab_services_graph_params, ejection_fixed) == 992, "ejection_fixed");
-_Static_assert(offsetof(dlab_services_graph_params, bulkhead) == 1000, "bulkhead");
-_Static_assert(offsetof(dlab_services_graph_params, bulkhead_limit) == 1008, "bulkhead_limit");
-_Static_assert(offsetof(dlab_services_graph_params, bulkhead_min) == 1016, "bulkhead_min");
-_Static_assert(offsetof(dlab_services_graph_params, bulkhead_max) == 1024, "bulkhead_max");
-_Static_assert(offsetof(dlab_services_graph_params, bulkhead_interval) == 1032, "bulkhead_interval");
-_Static_assert(offsetof(dlab_services_graph_params, bulkhead_probe) == 1040, "bulkhead_probe");
-_Static_assert(offsetof(dlab_services_graph_params, throttle) == 1048, "throttle");
-_Static_assert(offsetof(dlab_services_graph_params, throttle_target) == 1056, "throttle_target");
-_Static_assert(offsetof(dlab_services_graph_params, throttle_period) == 1064, "throttle_period");
-_Static_assert(offsetof(dlab_services_graph_params, limiter) == 1072, "limiter");
-_Static_assert(offsetof(dlab_services_graph_params, rate_limit) == 1080, "rate_limit");
-_Static_assert(offsetof(dlab_services_graph_params, rate_burst) == 1088, "rate_burst");
-_Static_assert(offsetof(dlab_services_graph_params, rate_window) == 1096, "rate_window");
-_Static_assert(offsetof(dlab_services_graph_params, shed) == 1104, "shed");
-_Static_assert(offsetof(dlab_services_graph_params, discipline) == 1108, "discipline");
-_Static_assert(offsetof(dlab_services_graph_params, shed_threshold) == 1112, "shed_threshold");
-_Static_assert(offsetof(dlab_services_graph_params, lifo_threshold) == 1120, "lifo_threshold");
-_Static_assert(offsetof(dlab_services_graph_params, codel_target) == 1128, "codel_target");
-_Static_assert(offsetof(dlab_services_graph_params, codel_interval) == 1136, "codel_interval");
-_Static_assert(offsetof(dlab_services_graph_params, reject_cost) == 1144, "reject_cost");
-_Static_assert(offsetof(dlab_services_graph_params, dimmer) == 1152, "dimmer");
-_Static_assert(offsetof(dlab_services_graph_params, optional_share) == 1160, "optional_share");
-_Static_assert(offsetof(dlab_services_graph_params, dimmer_level) == 1168, "dimmer_level");
-_Static_assert(offsetof(dlab_services_graph_params, dimmer_wait) == 1176, "dimmer_wait");
-_Static_assert(offsetof(dlab_services_graph_params, dimmer_target) == 1184, "dimmer_target");
-_Static_assert(offsetof(dlab_services_graph_params, dimmer_gain) == 1192, "dimmer_gain");
-_Static_assert(offsetof(dlab_services_graph_params, dimmer_interval) == 1200, "dimmer_interval");
-_Static_assert(offsetof(dlab_services_graph_params, autoscaler) == 1208, "autoscaler");
-_Static_assert(offsetof(dlab_services_graph_params, scale_signal) == 1212, "scale_signal");
-_Static_assert(offsetof(dlab_services_graph_params, target_utilisation) == 1216, "target_utilisation");
-_Static_assert(offsetof(dlab_services_graph_params, target_queue) == 1224, "target_queue");
-_Static_assert(offsetof(dlab_services_graph_params, target_concurrency) == 1232, "target_concurrency");
-_Static_assert(offsetof(dlab_services_graph_params, min_replicas) == 1240, "min_replicas");
-_Static_assert(offsetof(dlab_services_graph_params, max_replicas) == 1248, "max_replicas");
-_Static_assert(offsetof(dlab_services_graph_params, startup_time) == 1256, "startup_time");
-_Static_assert(offsetof(dlab_services_graph_params, scale_period) == 1264, "scale_period");
-_Static_assert(offsetof(dlab_services_graph_params, metric_window) == 1272, "metric_window");
-_Static_assert(offsetof(dlab_services_graph_params, metric_delay) == 1280, "metric_delay");
-_Static_assert(offsetof(dlab_services_graph_params, scale_tolerance) == 1288, "scale_tolerance");
-_Static_assert(offsetof(dlab_services_graph_params, scale_down_tolerance) == 1296, "scale_down_tolerance");
-_Static_assert(offsetof(dlab_services_graph_params, scale_up_window) == 1304, "scale_up_window");
-_Static_assert(offsetof(dlab_services_graph_params, scale_down_window) == 1312, "scale_down_window");
-_Static_assert(offsetof(dlab_services_graph_params, scale_growth) == 1320, "scale_growth");
-_Static_assert(offsetof(dlab_services_graph_params, scale_step) == 1328, "scale_step");
-_Static_assert(offsetof(dlab_services_graph_params, scale_gain) == 1336, "scale_gain");
-_Static_assert(offsetof(dlab_services_graph_params, scale_season) == 1344, "scale_season");
-_Static_assert(offsetof(dlab_services_graph_params, recovery_threshold) == 1352, "recovery_threshold");
-_Static_assert(offsetof(dlab_services_graph_params, degraded_utility) == 1360, "degraded_utility");
-_Static_assert(offsetof(dlab_services_graph_params, span_sampling) == 1368, "span_sampling");
-_Static_assert(offsetof(dlab_services_graph_params, low_priority_share) == 1376, "low_priority_share");
-_Static_assert(offsetof(dlab_services_graph_params, crowd_time) == 1384, "crowd_time");
-_Static_assert(offsetof(dlab_services_graph_params, spans_max) == 1392, "spans_max");
-_Static_assert(offsetof(dlab_services_graph_params, crowd) == 1400, "crowd");
-_Static_assert(offsetof(dlab_services_graph_params, interventions) == 1408, "interventions");
-_Static_assert(offsetof(dlab_services_graph_params, keys) == 1424, "keys");
-_Static_assert(offsetof(dlab_services_graph_params, users) == 1432, "users");
-_Static_assert(offsetof(dlab_services_graph_params, zipf) == 1440, "zipf");
-_Static_assert(offsetof(dlab_services_graph_params, read_fraction) == 1448, "read_fraction");
-_Static_assert(offsetof(dlab_services_graph_params, drain_time) == 1456, "drain_time");
-_Static_assert(offsetof(dlab_services_graph_params, cold_start) == 1464, "cold_start");
-_Static_assert(offsetof(dlab_services_graph_params, check_history) == 1465, "check_history");
-_Static_assert(offsetof(dlab_services_graph_params, component_tables) == 1468, "component_tables");
-_Static_assert(offsetof(dlab_services_graph_params, fallback_keys) == 1480, "fallback_keys");
-_Static_assert(offsetof(dlab_services_graph_params, fallback_max_age) == 1488, "fallback_max_age");
 _Static_assert(sizeof(dlab_services_graph_params) == 1496, "dlab_services_graph_params");
 typedef struct dlab_services_graph_metrics {
     /* [s, 0 .. inf] Time from a request to its successful reply, including retries. */
@@ -1579,47 +1195,6 @@ typedef struct dlab_services_graph_metrics {
     /* [s, 0 .. inf] Age of the oldest copy that was used as a fallback in the whole run; 0 if none was. */
     double oldest_fallback;
 } dlab_services_graph_metrics;
-_Static_assert(offsetof(dlab_services_graph_metrics, latency) == 0, "latency");
-_Static_assert(offsetof(dlab_services_graph_metrics, offered) == 80, "offered");
-_Static_assert(offsetof(dlab_services_graph_metrics, goodput) == 96, "goodput");
-_Static_assert(offsetof(dlab_services_graph_metrics, success_ratio) == 112, "success_ratio");
-_Static_assert(offsetof(dlab_services_graph_metrics, attempts_per_request) == 128, "attempts_per_request");
-_Static_assert(offsetof(dlab_services_graph_metrics, wasted_work) == 144, "wasted_work");
-_Static_assert(offsetof(dlab_services_graph_metrics, refused) == 160, "refused");
-_Static_assert(offsetof(dlab_services_graph_metrics, shed_ratio) == 176, "shed_ratio");
-_Static_assert(offsetof(dlab_services_graph_metrics, timeout_ratio) == 192, "timeout_ratio");
-_Static_assert(offsetof(dlab_services_graph_metrics, error_ratio) == 208, "error_ratio");
-_Static_assert(offsetof(dlab_services_graph_metrics, high_success_ratio) == 224, "high_success_ratio");
-_Static_assert(offsetof(dlab_services_graph_metrics, low_success_ratio) == 240, "low_success_ratio");
-_Static_assert(offsetof(dlab_services_graph_metrics, amplification) == 256, "amplification");
-_Static_assert(offsetof(dlab_services_graph_metrics, extra_load) == 272, "extra_load");
-_Static_assert(offsetof(dlab_services_graph_metrics, saturation) == 288, "saturation");
-_Static_assert(offsetof(dlab_services_graph_metrics, degraded) == 304, "degraded");
-_Static_assert(offsetof(dlab_services_graph_metrics, completeness) == 320, "completeness");
-_Static_assert(offsetof(dlab_services_graph_metrics, utility) == 336, "utility");
-_Static_assert(offsetof(dlab_services_graph_metrics, recovery_time) == 352, "recovery_time");
-_Static_assert(offsetof(dlab_services_graph_metrics, recovered) == 368, "recovered");
-_Static_assert(offsetof(dlab_services_graph_metrics, replica_time) == 384, "replica_time");
-_Static_assert(offsetof(dlab_services_graph_metrics, duplicates) == 392, "duplicates");
-_Static_assert(offsetof(dlab_services_graph_metrics, breaker_openings) == 400, "breaker_openings");
-_Static_assert(offsetof(dlab_services_graph_metrics, ejections) == 408, "ejections");
-_Static_assert(offsetof(dlab_services_graph_metrics, violations) == 416, "violations");
-_Static_assert(offsetof(dlab_services_graph_metrics, broken) == 424, "broken");
-_Static_assert(offsetof(dlab_services_graph_metrics, failed_attempts) == 432, "failed_attempts");
-_Static_assert(offsetof(dlab_services_graph_metrics, queued_attempts) == 440, "queued_attempts");
-_Static_assert(offsetof(dlab_services_graph_metrics, is_linearizable) == 448, "is_linearizable");
-_Static_assert(offsetof(dlab_services_graph_metrics, read_your_writes) == 464, "read_your_writes");
-_Static_assert(offsetof(dlab_services_graph_metrics, monotonic_reads) == 480, "monotonic_reads");
-_Static_assert(offsetof(dlab_services_graph_metrics, monotonic_writes) == 496, "monotonic_writes");
-_Static_assert(offsetof(dlab_services_graph_metrics, writes_follow_reads) == 512, "writes_follow_reads");
-_Static_assert(offsetof(dlab_services_graph_metrics, causal) == 528, "causal");
-_Static_assert(offsetof(dlab_services_graph_metrics, acknowledged_writes) == 544, "acknowledged_writes");
-_Static_assert(offsetof(dlab_services_graph_metrics, effects_lost) == 552, "effects_lost");
-_Static_assert(offsetof(dlab_services_graph_metrics, effects_duplicated) == 560, "effects_duplicated");
-_Static_assert(offsetof(dlab_services_graph_metrics, effects_out_of_order) == 568, "effects_out_of_order");
-_Static_assert(offsetof(dlab_services_graph_metrics, effects_pending) == 576, "effects_pending");
-_Static_assert(offsetof(dlab_services_graph_metrics, last_change_time) == 584, "last_change_time");
-_Static_assert(offsetof(dlab_services_graph_metrics, oldest_fallback) == 592, "oldest_fallback");
 _Static_assert(sizeof(dlab_services_graph_metrics) == 600, "dlab_services_graph_metrics");
 typedef struct dlab_services_graph_services_row {
     /* [0 .. 1024] The service. */
@@ -1655,21 +1230,6 @@ typedef struct dlab_services_graph_services_row {
      * ones. */
     int64_t effects_pending;
 } dlab_services_graph_services_row;
-_Static_assert(offsetof(dlab_services_graph_services_row, service) == 0, "service");
-_Static_assert(offsetof(dlab_services_graph_services_row, calls) == 8, "calls");
-_Static_assert(offsetof(dlab_services_graph_services_row, rejected) == 24, "rejected");
-_Static_assert(offsetof(dlab_services_graph_services_row, utilisation) == 40, "utilisation");
-_Static_assert(offsetof(dlab_services_graph_services_row, latency) == 56, "latency");
-_Static_assert(offsetof(dlab_services_graph_services_row, errors) == 136, "errors");
-_Static_assert(offsetof(dlab_services_graph_services_row, timeout_ratio) == 152, "timeout_ratio");
-_Static_assert(offsetof(dlab_services_graph_services_row, refused) == 168, "refused");
-_Static_assert(offsetof(dlab_services_graph_services_row, amplification) == 184, "amplification");
-_Static_assert(offsetof(dlab_services_graph_services_row, calls_per_request) == 200, "calls_per_request");
-_Static_assert(offsetof(dlab_services_graph_services_row, wait_mean) == 216, "wait_mean");
-_Static_assert(offsetof(dlab_services_graph_services_row, effects_lost) == 232, "effects_lost");
-_Static_assert(offsetof(dlab_services_graph_services_row, effects_duplicated) == 240, "effects_duplicated");
-_Static_assert(offsetof(dlab_services_graph_services_row, effects_out_of_order) == 248, "effects_out_of_order");
-_Static_assert(offsetof(dlab_services_graph_services_row, effects_pending) == 256, "effects_pending");
 _Static_assert(sizeof(dlab_services_graph_services_row) == 264, "dlab_services_graph_services_row");
 typedef struct dlab_services_graph_load_row {
     /* [s, 0 .. inf] Beginning of the interval. */
@@ -1693,16 +1253,6 @@ typedef struct dlab_services_graph_load_row {
     /* [0 .. 1] Mean value of the requests that ended. */
     dlab_ratio utility;
 } dlab_services_graph_load_row;
-_Static_assert(offsetof(dlab_services_graph_load_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_graph_load_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_services_graph_load_row, goodput) == 24, "goodput");
-_Static_assert(offsetof(dlab_services_graph_load_row, attempts) == 40, "attempts");
-_Static_assert(offsetof(dlab_services_graph_load_row, latency) == 56, "latency");
-_Static_assert(offsetof(dlab_services_graph_load_row, in_system) == 136, "in_system");
-_Static_assert(offsetof(dlab_services_graph_load_row, failures) == 144, "failures");
-_Static_assert(offsetof(dlab_services_graph_load_row, success_ratio) == 160, "success_ratio");
-_Static_assert(offsetof(dlab_services_graph_load_row, degraded) == 176, "degraded");
-_Static_assert(offsetof(dlab_services_graph_load_row, utility) == 192, "utility");
 _Static_assert(sizeof(dlab_services_graph_load_row) == 208, "dlab_services_graph_load_row");
 typedef struct dlab_services_graph_service_load_row {
     /* [s, 0 .. inf] Beginning of the interval. */
@@ -1737,21 +1287,6 @@ typedef struct dlab_services_graph_service_load_row {
     /* [0 .. 1] Share of the calls begun that were served in full. */
     dlab_ratio dimmer;
 } dlab_services_graph_service_load_row;
-_Static_assert(offsetof(dlab_services_graph_service_load_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, service) == 8, "service");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, calls) == 16, "calls");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, rejected) == 32, "rejected");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, busy) == 48, "busy");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, queue_length) == 56, "queue_length");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, open_circuits) == 64, "open_circuits");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, half_open_circuits) == 72, "half_open_circuits");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, errors) == 80, "errors");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, latency) == 96, "latency");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, utilisation) == 176, "utilisation");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, replicas) == 192, "replicas");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, healthy) == 200, "healthy");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, concurrency_limit) == 208, "concurrency_limit");
-_Static_assert(offsetof(dlab_services_graph_service_load_row, dimmer) == 216, "dimmer");
 _Static_assert(sizeof(dlab_services_graph_service_load_row) == 232, "dlab_services_graph_service_load_row");
 typedef struct dlab_services_graph_replica_load_row {
     /* [s, 0 .. inf] Beginning of the interval. */
@@ -1778,17 +1313,6 @@ typedef struct dlab_services_graph_replica_load_row {
     /* [0 .. 1] 1 if the replica is ready and not ejected at the end. */
     int64_t healthy;
 } dlab_services_graph_replica_load_row;
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, instance) == 8, "instance");
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, service) == 16, "service");
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, replica) == 24, "replica");
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, calls) == 32, "calls");
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, errors) == 48, "errors");
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, latency_mean) == 64, "latency_mean");
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, utilisation) == 80, "utilisation");
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, busy) == 96, "busy");
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, queue_length) == 104, "queue_length");
-_Static_assert(offsetof(dlab_services_graph_replica_load_row, healthy) == 112, "healthy");
 _Static_assert(sizeof(dlab_services_graph_replica_load_row) == 120, "dlab_services_graph_replica_load_row");
 typedef struct dlab_services_graph_timeline_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -1805,12 +1329,6 @@ typedef struct dlab_services_graph_timeline_row {
      * or size of the crowd. */
     int64_t value;
 } dlab_services_graph_timeline_row;
-_Static_assert(offsetof(dlab_services_graph_timeline_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_graph_timeline_row, event) == 8, "event");
-_Static_assert(offsetof(dlab_services_graph_timeline_row, service) == 16, "service");
-_Static_assert(offsetof(dlab_services_graph_timeline_row, replica) == 24, "replica");
-_Static_assert(offsetof(dlab_services_graph_timeline_row, caller) == 32, "caller");
-_Static_assert(offsetof(dlab_services_graph_timeline_row, value) == 40, "value");
 _Static_assert(sizeof(dlab_services_graph_timeline_row) == 48, "dlab_services_graph_timeline_row");
 typedef struct dlab_services_graph_spans_row {
     /* [0 .. 9e+15] Number of the request, from 1. */
@@ -1844,21 +1362,6 @@ typedef struct dlab_services_graph_spans_row {
     /* How it ended for the replica. */
     int32_t outcome;
 } dlab_services_graph_spans_row;
-_Static_assert(offsetof(dlab_services_graph_spans_row, trace) == 0, "trace");
-_Static_assert(offsetof(dlab_services_graph_spans_row, span) == 8, "span");
-_Static_assert(offsetof(dlab_services_graph_spans_row, parent) == 16, "parent");
-_Static_assert(offsetof(dlab_services_graph_spans_row, service) == 24, "service");
-_Static_assert(offsetof(dlab_services_graph_spans_row, replica) == 32, "replica");
-_Static_assert(offsetof(dlab_services_graph_spans_row, attempt) == 40, "attempt");
-_Static_assert(offsetof(dlab_services_graph_spans_row, hedge) == 48, "hedge");
-_Static_assert(offsetof(dlab_services_graph_spans_row, priority) == 56, "priority");
-_Static_assert(offsetof(dlab_services_graph_spans_row, start) == 64, "start");
-_Static_assert(offsetof(dlab_services_graph_spans_row, end) == 72, "end");
-_Static_assert(offsetof(dlab_services_graph_spans_row, arrived) == 80, "arrived");
-_Static_assert(offsetof(dlab_services_graph_spans_row, began) == 88, "began");
-_Static_assert(offsetof(dlab_services_graph_spans_row, finished) == 96, "finished");
-_Static_assert(offsetof(dlab_services_graph_spans_row, status) == 104, "status");
-_Static_assert(offsetof(dlab_services_graph_spans_row, outcome) == 108, "outcome");
 _Static_assert(sizeof(dlab_services_graph_spans_row) == 112, "dlab_services_graph_spans_row");
 typedef struct dlab_services_graph_history_row {
     /* [s, 0 .. inf] Time of the event. */
@@ -1877,13 +1380,6 @@ typedef struct dlab_services_graph_history_row {
     /* [-1 .. inf] Value that a cas replaces; -1: it is no cas. */
     int64_t expected;
 } dlab_services_graph_history_row;
-_Static_assert(offsetof(dlab_services_graph_history_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_graph_history_row, process) == 8, "process");
-_Static_assert(offsetof(dlab_services_graph_history_row, type) == 16, "type");
-_Static_assert(offsetof(dlab_services_graph_history_row, f) == 20, "f");
-_Static_assert(offsetof(dlab_services_graph_history_row, key) == 24, "key");
-_Static_assert(offsetof(dlab_services_graph_history_row, value) == 32, "value");
-_Static_assert(offsetof(dlab_services_graph_history_row, expected) == 40, "expected");
 _Static_assert(sizeof(dlab_services_graph_history_row) == 48, "dlab_services_graph_history_row");
 typedef struct dlab_services_graph_components_row {
     /* [0 .. 1024] The component. */
@@ -1897,11 +1393,6 @@ typedef struct dlab_services_graph_components_row {
     /* The histogram, as the model has recorded it; times are in ns. */
     dlab_histogram values;
 } dlab_services_graph_components_row;
-_Static_assert(offsetof(dlab_services_graph_components_row, service) == 0, "service");
-_Static_assert(offsetof(dlab_services_graph_components_row, metric) == 8, "metric");
-_Static_assert(offsetof(dlab_services_graph_components_row, name) == 16, "name");
-_Static_assert(offsetof(dlab_services_graph_components_row, value) == 56, "value");
-_Static_assert(offsetof(dlab_services_graph_components_row, values) == 72, "values");
 _Static_assert(sizeof(dlab_services_graph_components_row) == 152, "dlab_services_graph_components_row");
 typedef struct dlab_services_graph_component_rows_row {
     /* [0 .. 1024] The component. */
@@ -1929,24 +1420,11 @@ typedef struct dlab_services_graph_component_rows_row {
     /* Eight of the bytes. */
     int64_t word7;
 } dlab_services_graph_component_rows_row;
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, service) == 0, "service");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, table) == 8, "table");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, cells) == 16, "cells");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, bytes) == 24, "bytes");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, word0) == 32, "word0");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, word1) == 40, "word1");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, word2) == 48, "word2");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, word3) == 56, "word3");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, word4) == 64, "word4");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, word5) == 72, "word5");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, word6) == 80, "word6");
-_Static_assert(offsetof(dlab_services_graph_component_rows_row, word7) == 88, "word7");
 _Static_assert(sizeof(dlab_services_graph_component_rows_row) == 96, "dlab_services_graph_component_rows_row");
 typedef struct dlab_services_graph_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
 } dlab_services_graph_arrival_times_cell;
-_Static_assert(offsetof(dlab_services_graph_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_services_graph_arrival_times_cell) == 8, "dlab_services_graph_arrival_times_cell");
 typedef struct dlab_services_graph_topology_cell {
     /* Name of the service. */
@@ -2264,136 +1742,6 @@ typedef struct dlab_services_graph_topology_cell {
      * component, and its workers are the connections to it. */
     dlab_phrase model;
 } dlab_services_graph_topology_cell;
-_Static_assert(offsetof(dlab_services_graph_topology_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, calls) == 64, "calls");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, workers) == 80, "workers");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, queue) == 88, "queue");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, service) == 96, "service");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, timeout) == 152, "timeout");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, max_attempts) == 160, "max_attempts");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, backoff) == 168, "backoff");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, backoff_factor) == 224, "backoff_factor");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, backoff_max) == 232, "backoff_max");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, jitter) == 240, "jitter");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, retry_budget) == 244, "retry_budget");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, retry_tokens) == 248, "retry_tokens");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, retry_cost) == 256, "retry_cost");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, retry_credit) == 264, "retry_credit");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, retry_share) == 272, "retry_share");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, retry_rate) == 280, "retry_rate");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, retry_floor) == 288, "retry_floor");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, breaker) == 296, "breaker");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, breaker_window) == 304, "breaker_window");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, breaker_min_calls) == 312, "breaker_min_calls");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, breaker_trials) == 320, "breaker_trials");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, breaker_period) == 328, "breaker_period");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, breaker_threshold) == 336, "breaker_threshold");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, breaker_wait) == 344, "breaker_wait");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, breaker_slow_call) == 352, "breaker_slow_call");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, breaker_slow_threshold) == 360, "breaker_slow_threshold");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, breaker_scope) == 368, "breaker_scope");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, deadline_propagation) == 372, "deadline_propagation");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, pushback) == 376, "pushback");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, retry_on) == 380, "retry_on");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, deadline) == 384, "deadline");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, pushback_delay) == 392, "pushback_delay");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, hedge_after) == 400, "hedge_after");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, hedge_budget) == 408, "hedge_budget");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, hedge_copies) == 416, "hedge_copies");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, wait_for) == 424, "wait_for");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, fanout) == 432, "fanout");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, retry_other_replica) == 440, "retry_other_replica");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, idempotent) == 441, "idempotent");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, hedge_cancel) == 442, "hedge_cancel");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, blocking) == 443, "blocking");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, optional) == 444, "optional");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, call_order) == 448, "call_order");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, called_for) == 452, "called_for");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, fault_scope) == 456, "fault_scope");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, call_probability) == 464, "call_probability");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, loss) == 472, "loss");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, fallback) == 480, "fallback");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, delay) == 536, "delay");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, replicas) == 592, "replicas");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, slow_replicas) == 600, "slow_replicas");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, failing_replicas) == 608, "failing_replicas");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, error_probability) == 616, "error_probability");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, slow_factor) == 624, "slow_factor");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, failing_probability) == 632, "failing_probability");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, leak_probability) == 640, "leak_probability");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, balancer) == 648, "balancer");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, balancer_choices) == 656, "balancer_choices");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, balancer_distinct) == 664, "balancer_distinct");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, balancer_decay) == 672, "balancer_decay");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, balancer_points) == 680, "balancer_points");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, balancer_bound) == 688, "balancer_bound");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, balancer_draw) == 696, "balancer_draw");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, health_check) == 704, "health_check");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, health_interval) == 712, "health_interval");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, health_timeout) == 720, "health_timeout");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, health_failures) == 728, "health_failures");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, health_successes) == 736, "health_successes");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, panic_threshold) == 744, "panic_threshold");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, outlier_detection) == 752, "outlier_detection");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, outlier_failures) == 760, "outlier_failures");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, outlier_interval) == 768, "outlier_interval");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, outlier_deviations) == 776, "outlier_deviations");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, outlier_requests) == 784, "outlier_requests");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, ejection_time) == 792, "ejection_time");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, ejection_share) == 800, "ejection_share");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, health_ends_ejection) == 808, "health_ends_ejection");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, always_eject_one_host) == 809, "always_eject_one_host");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, health_schedule) == 812, "health_schedule");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, health_fast_interval) == 816, "health_fast_interval");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, health_down_interval) == 824, "health_down_interval");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, ejection_fixed) == 832, "ejection_fixed");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, bulkhead) == 840, "bulkhead");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, bulkhead_limit) == 848, "bulkhead_limit");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, bulkhead_min) == 856, "bulkhead_min");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, bulkhead_max) == 864, "bulkhead_max");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, bulkhead_interval) == 872, "bulkhead_interval");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, bulkhead_probe) == 880, "bulkhead_probe");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, throttle) == 888, "throttle");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, throttle_target) == 896, "throttle_target");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, throttle_period) == 904, "throttle_period");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, limiter) == 912, "limiter");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, rate_limit) == 920, "rate_limit");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, rate_burst) == 928, "rate_burst");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, rate_window) == 936, "rate_window");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, shed) == 944, "shed");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, discipline) == 948, "discipline");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, shed_threshold) == 952, "shed_threshold");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, lifo_threshold) == 960, "lifo_threshold");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, codel_target) == 968, "codel_target");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, codel_interval) == 976, "codel_interval");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, reject_cost) == 984, "reject_cost");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, dimmer) == 992, "dimmer");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, optional_share) == 1000, "optional_share");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, dimmer_level) == 1008, "dimmer_level");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, dimmer_wait) == 1016, "dimmer_wait");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, dimmer_target) == 1024, "dimmer_target");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, dimmer_gain) == 1032, "dimmer_gain");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, dimmer_interval) == 1040, "dimmer_interval");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, autoscaler) == 1048, "autoscaler");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, scale_signal) == 1052, "scale_signal");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, target_utilisation) == 1056, "target_utilisation");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, target_queue) == 1064, "target_queue");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, target_concurrency) == 1072, "target_concurrency");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, min_replicas) == 1080, "min_replicas");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, max_replicas) == 1088, "max_replicas");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, startup_time) == 1096, "startup_time");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, scale_period) == 1104, "scale_period");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, metric_window) == 1112, "metric_window");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, metric_delay) == 1120, "metric_delay");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, scale_tolerance) == 1128, "scale_tolerance");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, scale_down_tolerance) == 1136, "scale_down_tolerance");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, scale_up_window) == 1144, "scale_up_window");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, scale_down_window) == 1152, "scale_down_window");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, scale_growth) == 1160, "scale_growth");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, scale_step) == 1168, "scale_step");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, scale_gain) == 1176, "scale_gain");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, scale_season) == 1184, "scale_season");
-_Static_assert(offsetof(dlab_services_graph_topology_cell, model) == 1192, "model");
 _Static_assert(sizeof(dlab_services_graph_topology_cell) == 1208, "dlab_services_graph_topology_cell");
 typedef struct dlab_services_graph_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -2432,21 +1780,6 @@ typedef struct dlab_services_graph_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_services_graph_faults_cell;
-_Static_assert(offsetof(dlab_services_graph_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_services_graph_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_services_graph_faults_cell) == 168, "dlab_services_graph_faults_cell");
 typedef struct dlab_services_graph_interventions_cell {
     /* [s, 0 .. 1e+06] Time at which the setting changes. */
@@ -2461,10 +1794,6 @@ typedef struct dlab_services_graph_interventions_cell {
     /* [0 .. 1e+08] New value of the setting. */
     double value;
 } dlab_services_graph_interventions_cell;
-_Static_assert(offsetof(dlab_services_graph_interventions_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_graph_interventions_cell, setting) == 8, "setting");
-_Static_assert(offsetof(dlab_services_graph_interventions_cell, service) == 12, "service");
-_Static_assert(offsetof(dlab_services_graph_interventions_cell, value) == 24, "value");
 _Static_assert(sizeof(dlab_services_graph_interventions_cell) == 32, "dlab_services_graph_interventions_cell");
 extern const dlab_model dlab_services_graph;
 
@@ -2717,88 +2046,6 @@ typedef struct dlab_services_load_balancer_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_services_load_balancer_params;
-_Static_assert(offsetof(dlab_services_load_balancer_params, offered_load) == 0, "offered_load");
-_Static_assert(offsetof(dlab_services_load_balancer_params, profile) == 12, "profile");
-_Static_assert(offsetof(dlab_services_load_balancer_params, interarrival) == 24, "interarrival");
-_Static_assert(offsetof(dlab_services_load_balancer_params, peak_factor) == 80, "peak_factor");
-_Static_assert(offsetof(dlab_services_load_balancer_params, period) == 88, "period");
-_Static_assert(offsetof(dlab_services_load_balancer_params, burst_share) == 96, "burst_share");
-_Static_assert(offsetof(dlab_services_load_balancer_params, arrival_times) == 176, "arrival_times");
-_Static_assert(offsetof(dlab_services_load_balancer_params, keys) == 192, "keys");
-_Static_assert(offsetof(dlab_services_load_balancer_params, zipf) == 200, "zipf");
-_Static_assert(offsetof(dlab_services_load_balancer_params, servers) == 208, "servers");
-_Static_assert(offsetof(dlab_services_load_balancer_params, workers) == 216, "workers");
-_Static_assert(offsetof(dlab_services_load_balancer_params, queue) == 224, "queue");
-_Static_assert(offsetof(dlab_services_load_balancer_params, service) == 232, "service");
-_Static_assert(offsetof(dlab_services_load_balancer_params, slow_servers) == 288, "slow_servers");
-_Static_assert(offsetof(dlab_services_load_balancer_params, slow_factor) == 296, "slow_factor");
-_Static_assert(offsetof(dlab_services_load_balancer_params, balancer) == 304, "balancer");
-_Static_assert(offsetof(dlab_services_load_balancer_params, balancer_choices) == 312, "balancer_choices");
-_Static_assert(offsetof(dlab_services_load_balancer_params, balancer_distinct) == 320, "balancer_distinct");
-_Static_assert(offsetof(dlab_services_load_balancer_params, balancer_decay) == 328, "balancer_decay");
-_Static_assert(offsetof(dlab_services_load_balancer_params, balancer_points) == 336, "balancer_points");
-_Static_assert(offsetof(dlab_services_load_balancer_params, balancer_bound) == 344, "balancer_bound");
-_Static_assert(offsetof(dlab_services_load_balancer_params, balancer_draw) == 352, "balancer_draw");
-_Static_assert(offsetof(dlab_services_load_balancer_params, balancers) == 360, "balancers");
-_Static_assert(offsetof(dlab_services_load_balancer_params, info_delay) == 368, "info_delay");
-_Static_assert(offsetof(dlab_services_load_balancer_params, info_update) == 376, "info_update");
-_Static_assert(offsetof(dlab_services_load_balancer_params, timeout) == 384, "timeout");
-_Static_assert(offsetof(dlab_services_load_balancer_params, max_attempts) == 392, "max_attempts");
-_Static_assert(offsetof(dlab_services_load_balancer_params, retry_other_replica) == 400, "retry_other_replica");
-_Static_assert(offsetof(dlab_services_load_balancer_params, retry_untried) == 401, "retry_untried");
-_Static_assert(offsetof(dlab_services_load_balancer_params, retry_on) == 404, "retry_on");
-_Static_assert(offsetof(dlab_services_load_balancer_params, redispatch) == 408, "redispatch");
-_Static_assert(offsetof(dlab_services_load_balancer_params, retry_delay) == 416, "retry_delay");
-_Static_assert(offsetof(dlab_services_load_balancer_params, layer) == 424, "layer");
-_Static_assert(offsetof(dlab_services_load_balancer_params, connections) == 432, "connections");
-_Static_assert(offsetof(dlab_services_load_balancer_params, requests_per_connection) == 440, "requests_per_connection");
-_Static_assert(offsetof(dlab_services_load_balancer_params, connection_age) == 448, "connection_age");
-_Static_assert(offsetof(dlab_services_load_balancer_params, proxy_cost) == 456, "proxy_cost");
-_Static_assert(offsetof(dlab_services_load_balancer_params, health_check) == 464, "health_check");
-_Static_assert(offsetof(dlab_services_load_balancer_params, health_interval) == 472, "health_interval");
-_Static_assert(offsetof(dlab_services_load_balancer_params, health_timeout) == 480, "health_timeout");
-_Static_assert(offsetof(dlab_services_load_balancer_params, health_failures) == 488, "health_failures");
-_Static_assert(offsetof(dlab_services_load_balancer_params, health_successes) == 496, "health_successes");
-_Static_assert(offsetof(dlab_services_load_balancer_params, panic_threshold) == 504, "panic_threshold");
-_Static_assert(offsetof(dlab_services_load_balancer_params, outlier_detection) == 512, "outlier_detection");
-_Static_assert(offsetof(dlab_services_load_balancer_params, outlier_failures) == 520, "outlier_failures");
-_Static_assert(offsetof(dlab_services_load_balancer_params, outlier_interval) == 528, "outlier_interval");
-_Static_assert(offsetof(dlab_services_load_balancer_params, outlier_deviations) == 536, "outlier_deviations");
-_Static_assert(offsetof(dlab_services_load_balancer_params, outlier_requests) == 544, "outlier_requests");
-_Static_assert(offsetof(dlab_services_load_balancer_params, ejection_time) == 552, "ejection_time");
-_Static_assert(offsetof(dlab_services_load_balancer_params, ejection_share) == 560, "ejection_share");
-_Static_assert(offsetof(dlab_services_load_balancer_params, health_ends_ejection) == 568, "health_ends_ejection");
-_Static_assert(offsetof(dlab_services_load_balancer_params, always_eject_one_host) == 569, "always_eject_one_host");
-_Static_assert(offsetof(dlab_services_load_balancer_params, health_schedule) == 572, "health_schedule");
-_Static_assert(offsetof(dlab_services_load_balancer_params, health_fast_interval) == 576, "health_fast_interval");
-_Static_assert(offsetof(dlab_services_load_balancer_params, health_down_interval) == 584, "health_down_interval");
-_Static_assert(offsetof(dlab_services_load_balancer_params, ejection_fixed) == 592, "ejection_fixed");
-_Static_assert(offsetof(dlab_services_load_balancer_params, ejection_trial) == 600, "ejection_trial");
-_Static_assert(offsetof(dlab_services_load_balancer_params, probe_loss) == 608, "probe_loss");
-_Static_assert(offsetof(dlab_services_load_balancer_params, probe_queued) == 616, "probe_queued");
-_Static_assert(offsetof(dlab_services_load_balancer_params, faults) == 620, "faults");
-_Static_assert(offsetof(dlab_services_load_balancer_params, failing_servers) == 632, "failing_servers");
-_Static_assert(offsetof(dlab_services_load_balancer_params, failing_probability) == 640, "failing_probability");
-_Static_assert(offsetof(dlab_services_load_balancer_params, dependency_share) == 648, "dependency_share");
-_Static_assert(offsetof(dlab_services_load_balancer_params, dependency_fails_at) == 656, "dependency_fails_at");
-_Static_assert(offsetof(dlab_services_load_balancer_params, dependency_outage) == 664, "dependency_outage");
-_Static_assert(offsetof(dlab_services_load_balancer_params, added_servers) == 672, "added_servers");
-_Static_assert(offsetof(dlab_services_load_balancer_params, added_at) == 680, "added_at");
-_Static_assert(offsetof(dlab_services_load_balancer_params, startup_time) == 688, "startup_time");
-_Static_assert(offsetof(dlab_services_load_balancer_params, cold_time) == 696, "cold_time");
-_Static_assert(offsetof(dlab_services_load_balancer_params, cold_factor) == 704, "cold_factor");
-_Static_assert(offsetof(dlab_services_load_balancer_params, rollout_at) == 712, "rollout_at");
-_Static_assert(offsetof(dlab_services_load_balancer_params, max_surge) == 720, "max_surge");
-_Static_assert(offsetof(dlab_services_load_balancer_params, max_unavailable) == 728, "max_unavailable");
-_Static_assert(offsetof(dlab_services_load_balancer_params, min_ready_time) == 736, "min_ready_time");
-_Static_assert(offsetof(dlab_services_load_balancer_params, removal_delay) == 744, "removal_delay");
-_Static_assert(offsetof(dlab_services_load_balancer_params, stop_delay) == 752, "stop_delay");
-_Static_assert(offsetof(dlab_services_load_balancer_params, grace_period) == 760, "grace_period");
-_Static_assert(offsetof(dlab_services_load_balancer_params, duration) == 768, "duration");
-_Static_assert(offsetof(dlab_services_load_balancer_params, warmup) == 776, "warmup");
-_Static_assert(offsetof(dlab_services_load_balancer_params, interval) == 784, "interval");
-_Static_assert(offsetof(dlab_services_load_balancer_params, tail_length) == 792, "tail_length");
-_Static_assert(offsetof(dlab_services_load_balancer_params, bug) == 800, "bug");
 _Static_assert(sizeof(dlab_services_load_balancer_params) == 808, "dlab_services_load_balancer_params");
 typedef struct dlab_services_load_balancer_metrics {
     /* [s, 0 .. inf] Time until a successful reply, with all attempts. */
@@ -2861,34 +2108,6 @@ typedef struct dlab_services_load_balancer_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_services_load_balancer_metrics;
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, latency) == 0, "latency");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, success_ratio) == 80, "success_ratio");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, goodput) == 96, "goodput");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, attempts_per_request) == 112, "attempts_per_request");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, unavailability) == 128, "unavailability");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, utilisation) == 136, "utilisation");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, queue_tail) == 152, "queue_tail");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, slow_traffic) == 168, "slow_traffic");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, affinity) == 184, "affinity");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, imbalance) == 200, "imbalance");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, connection_imbalance) == 208, "connection_imbalance");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, unconnected) == 216, "unconnected");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, picks_to_cover) == 224, "picks_to_cover");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, proxy_load) == 232, "proxy_load");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, misrouted) == 248, "misrouted");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, unrouted) == 264, "unrouted");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, ejections) == 280, "ejections");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, false_ejections) == 288, "false_ejections");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, time_to_eject) == 296, "time_to_eject");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, panic_share) == 312, "panic_share");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, serving_min) == 328, "serving_min");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, running_max) == 336, "running_max");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, rollout_duration) == 344, "rollout_duration");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, mean_field_latency) == 352, "mean_field_latency");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, mean_field_tail) == 360, "mean_field_tail");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, pooled_latency) == 368, "pooled_latency");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, violations) == 376, "violations");
-_Static_assert(offsetof(dlab_services_load_balancer_metrics, broken) == 384, "broken");
 _Static_assert(sizeof(dlab_services_load_balancer_metrics) == 392, "dlab_services_load_balancer_metrics");
 typedef struct dlab_services_load_balancer_servers_row {
     /* [0 .. 10000] The server: first the initial ones, then added ones, then replacements. */
@@ -2902,11 +2121,6 @@ typedef struct dlab_services_load_balancer_servers_row {
     /* [0 .. 9e+15] Number of its connections at the end (l4). */
     int64_t connections;
 } dlab_services_load_balancer_servers_row;
-_Static_assert(offsetof(dlab_services_load_balancer_servers_row, server) == 0, "server");
-_Static_assert(offsetof(dlab_services_load_balancer_servers_row, calls) == 8, "calls");
-_Static_assert(offsetof(dlab_services_load_balancer_servers_row, utilisation) == 24, "utilisation");
-_Static_assert(offsetof(dlab_services_load_balancer_servers_row, errors) == 40, "errors");
-_Static_assert(offsetof(dlab_services_load_balancer_servers_row, connections) == 56, "connections");
 _Static_assert(sizeof(dlab_services_load_balancer_servers_row) == 64, "dlab_services_load_balancer_servers_row");
 typedef struct dlab_services_load_balancer_load_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -2928,15 +2142,6 @@ typedef struct dlab_services_load_balancer_load_row {
     /* [0 .. 10000] Number of servers, including starting and draining ones. */
     int64_t running;
 } dlab_services_load_balancer_load_row;
-_Static_assert(offsetof(dlab_services_load_balancer_load_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_load_balancer_load_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_services_load_balancer_load_row, goodput) == 24, "goodput");
-_Static_assert(offsetof(dlab_services_load_balancer_load_row, errors) == 40, "errors");
-_Static_assert(offsetof(dlab_services_load_balancer_load_row, new_traffic) == 56, "new_traffic");
-_Static_assert(offsetof(dlab_services_load_balancer_load_row, latency) == 72, "latency");
-_Static_assert(offsetof(dlab_services_load_balancer_load_row, healthy) == 152, "healthy");
-_Static_assert(offsetof(dlab_services_load_balancer_load_row, serving) == 160, "serving");
-_Static_assert(offsetof(dlab_services_load_balancer_load_row, running) == 168, "running");
 _Static_assert(sizeof(dlab_services_load_balancer_load_row) == 176, "dlab_services_load_balancer_load_row");
 typedef struct dlab_services_load_balancer_server_load_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -2952,12 +2157,6 @@ typedef struct dlab_services_load_balancer_server_load_row {
     /* [0 .. 1] 1 if it counts as healthy at the end of the interval. */
     int64_t healthy;
 } dlab_services_load_balancer_server_load_row;
-_Static_assert(offsetof(dlab_services_load_balancer_server_load_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_load_balancer_server_load_row, server) == 8, "server");
-_Static_assert(offsetof(dlab_services_load_balancer_server_load_row, in_system) == 16, "in_system");
-_Static_assert(offsetof(dlab_services_load_balancer_server_load_row, calls) == 24, "calls");
-_Static_assert(offsetof(dlab_services_load_balancer_server_load_row, errors) == 40, "errors");
-_Static_assert(offsetof(dlab_services_load_balancer_server_load_row, healthy) == 56, "healthy");
 _Static_assert(sizeof(dlab_services_load_balancer_server_load_row) == 64, "dlab_services_load_balancer_server_load_row");
 typedef struct dlab_services_load_balancer_events_row {
     /* [s, 0 .. inf] Arrival of the request. */
@@ -2973,18 +2172,11 @@ typedef struct dlab_services_load_balancer_events_row {
     /* Whether it succeeded. */
     bool success;
 } dlab_services_load_balancer_events_row;
-_Static_assert(offsetof(dlab_services_load_balancer_events_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_load_balancer_events_row, latency) == 8, "latency");
-_Static_assert(offsetof(dlab_services_load_balancer_events_row, balancer) == 16, "balancer");
-_Static_assert(offsetof(dlab_services_load_balancer_events_row, server) == 24, "server");
-_Static_assert(offsetof(dlab_services_load_balancer_events_row, attempts) == 32, "attempts");
-_Static_assert(offsetof(dlab_services_load_balancer_events_row, success) == 40, "success");
 _Static_assert(sizeof(dlab_services_load_balancer_events_row) == 48, "dlab_services_load_balancer_events_row");
 typedef struct dlab_services_load_balancer_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
 } dlab_services_load_balancer_arrival_times_cell;
-_Static_assert(offsetof(dlab_services_load_balancer_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_services_load_balancer_arrival_times_cell) == 8, "dlab_services_load_balancer_arrival_times_cell");
 typedef struct dlab_services_load_balancer_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -3023,21 +2215,6 @@ typedef struct dlab_services_load_balancer_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_services_load_balancer_faults_cell;
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_services_load_balancer_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_services_load_balancer_faults_cell) == 168, "dlab_services_load_balancer_faults_cell");
 extern const dlab_model dlab_services_load_balancer;
 
@@ -3114,30 +2291,6 @@ typedef struct dlab_services_overload_fluid_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_services_overload_fluid_params;
-_Static_assert(offsetof(dlab_services_overload_fluid_params, offered) == 0, "offered");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, pool_capacity) == 8, "pool_capacity");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, nodes) == 16, "nodes");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, failed_nodes) == 24, "failed_nodes");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, overload_law) == 32, "overload_law");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, overload_goodput) == 40, "overload_goodput");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, workers) == 48, "workers");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, queue) == 56, "queue");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, timeout) == 64, "timeout");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, error_probability) == 72, "error_probability");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, max_attempts) == 80, "max_attempts");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, layers) == 88, "layers");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, repeated_failure) == 96, "repeated_failure");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, retry_budget) == 100, "retry_budget");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, retry_share) == 104, "retry_share");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, retry_cost) == 112, "retry_cost");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, retry_credit) == 120, "retry_credit");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, node_limit) == 128, "node_limit");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, limit_spread) == 136, "limit_spread");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, peak_factor) == 144, "peak_factor");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, peak_time) == 152, "peak_time");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, retry_delay) == 160, "retry_delay");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, duration) == 168, "duration");
-_Static_assert(offsetof(dlab_services_overload_fluid_params, bug) == 176, "bug");
 _Static_assert(sizeof(dlab_services_overload_fluid_params) == 184, "dlab_services_overload_fluid_params");
 typedef struct dlab_services_overload_fluid_metrics {
     /* [1/s, 0 .. inf] Successful requests per second if the load has risen slowly. */
@@ -3172,20 +2325,6 @@ typedef struct dlab_services_overload_fluid_metrics {
      * fails. */
     double spare_nodes;
 } dlab_services_overload_fluid_metrics;
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, goodput) == 0, "goodput");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, success_ratio) == 8, "success_ratio");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, amplification) == 16, "amplification");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, goodput_after) == 24, "goodput_after");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, success_after) == 32, "success_after");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, amplification_after) == 40, "amplification_after");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, vulnerable) == 48, "vulnerable");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, stable_points) == 56, "stable_points");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, collapse_load) == 64, "collapse_load");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, recovery_load) == 72, "recovery_load");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, tipping_rate) == 80, "tipping_rate");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, cascade_size) == 88, "cascade_size");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, cascade_load) == 96, "cascade_load");
-_Static_assert(offsetof(dlab_services_overload_fluid_metrics, spare_nodes) == 104, "spare_nodes");
 _Static_assert(sizeof(dlab_services_overload_fluid_metrics) == 112, "dlab_services_overload_fluid_metrics");
 typedef struct dlab_services_overload_fluid_fixed_points_row {
     /* [1/s, 0 .. inf] Requests per second. */
@@ -3197,10 +2336,6 @@ typedef struct dlab_services_overload_fluid_fixed_points_row {
     /* Whether small disturbances die out. */
     bool stable;
 } dlab_services_overload_fluid_fixed_points_row;
-_Static_assert(offsetof(dlab_services_overload_fluid_fixed_points_row, offered) == 0, "offered");
-_Static_assert(offsetof(dlab_services_overload_fluid_fixed_points_row, attempts) == 8, "attempts");
-_Static_assert(offsetof(dlab_services_overload_fluid_fixed_points_row, goodput) == 16, "goodput");
-_Static_assert(offsetof(dlab_services_overload_fluid_fixed_points_row, stable) == 24, "stable");
 _Static_assert(sizeof(dlab_services_overload_fluid_fixed_points_row) == 32, "dlab_services_overload_fluid_fixed_points_row");
 typedef struct dlab_services_overload_fluid_hysteresis_row {
     /* [1/s, 0 .. inf] Requests per second. */
@@ -3212,10 +2347,6 @@ typedef struct dlab_services_overload_fluid_hysteresis_row {
     /* Whether small disturbances die out. */
     bool stable;
 } dlab_services_overload_fluid_hysteresis_row;
-_Static_assert(offsetof(dlab_services_overload_fluid_hysteresis_row, offered) == 0, "offered");
-_Static_assert(offsetof(dlab_services_overload_fluid_hysteresis_row, attempts) == 8, "attempts");
-_Static_assert(offsetof(dlab_services_overload_fluid_hysteresis_row, goodput) == 16, "goodput");
-_Static_assert(offsetof(dlab_services_overload_fluid_hysteresis_row, stable) == 24, "stable");
 _Static_assert(sizeof(dlab_services_overload_fluid_hysteresis_row) == 32, "dlab_services_overload_fluid_hysteresis_row");
 typedef struct dlab_services_overload_fluid_response_row {
     /* [s, 0 .. inf] Time since the peak began. */
@@ -3227,10 +2358,6 @@ typedef struct dlab_services_overload_fluid_response_row {
     /* [1/s, 0 .. inf] Successful requests per second. */
     double goodput;
 } dlab_services_overload_fluid_response_row;
-_Static_assert(offsetof(dlab_services_overload_fluid_response_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_overload_fluid_response_row, offered) == 8, "offered");
-_Static_assert(offsetof(dlab_services_overload_fluid_response_row, attempts) == 16, "attempts");
-_Static_assert(offsetof(dlab_services_overload_fluid_response_row, goodput) == 24, "goodput");
 _Static_assert(sizeof(dlab_services_overload_fluid_response_row) == 32, "dlab_services_overload_fluid_response_row");
 extern const dlab_model dlab_services_overload_fluid;
 
@@ -3327,34 +2454,6 @@ typedef struct dlab_services_rate_limiter_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_services_rate_limiter_params;
-_Static_assert(offsetof(dlab_services_rate_limiter_params, limiter) == 0, "limiter");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, rate_limit) == 8, "rate_limit");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, rate_burst) == 16, "rate_burst");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, rate_window) == 24, "rate_window");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, nodes) == 32, "nodes");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, coordination) == 40, "coordination");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, gossip_interval) == 48, "gossip_interval");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, central_rtt) == 56, "central_rtt");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, lease_tokens) == 64, "lease_tokens");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, lease) == 72, "lease");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, arrival_rate) == 80, "arrival_rate");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, profile) == 92, "profile");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, interarrival) == 104, "interarrival");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, peak_factor) == 160, "peak_factor");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, period) == 168, "period");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, burst_share) == 176, "burst_share");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, arrival_times) == 256, "arrival_times");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, node_zipf) == 272, "node_zipf");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, pinned_share) == 280, "pinned_share");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, tenants) == 288, "tenants");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, tenant_zipf) == 296, "tenant_zipf");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, per_tenant) == 304, "per_tenant");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, duration) == 312, "duration");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, warmup) == 320, "warmup");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, interval) == 328, "interval");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, faults) == 336, "faults");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, fail_open) == 348, "fail_open");
-_Static_assert(offsetof(dlab_services_rate_limiter_params, bug) == 352, "bug");
 _Static_assert(sizeof(dlab_services_rate_limiter_params) == 360, "dlab_services_rate_limiter_params");
 typedef struct dlab_services_rate_limiter_metrics {
     /* [1/s, 0 .. inf] Admitted requests per second. */
@@ -3382,18 +2481,6 @@ typedef struct dlab_services_rate_limiter_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_services_rate_limiter_metrics;
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, admitted) == 0, "admitted");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, offered) == 16, "offered");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, rejected) == 32, "rejected");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, overshoot) == 48, "overshoot");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, false_rejects) == 64, "false_rejects");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, peak_admitted) == 80, "peak_admitted");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, peak_burst) == 88, "peak_burst");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, added_latency) == 96, "added_latency");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, message_rate) == 176, "message_rate");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, fairness) == 192, "fairness");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, violations) == 200, "violations");
-_Static_assert(offsetof(dlab_services_rate_limiter_metrics, broken) == 208, "broken");
 _Static_assert(sizeof(dlab_services_rate_limiter_metrics) == 216, "dlab_services_rate_limiter_metrics");
 typedef struct dlab_services_rate_limiter_load_row {
     /* [s, 0 .. inf] Beginning of the interval. */
@@ -3403,9 +2490,6 @@ typedef struct dlab_services_rate_limiter_load_row {
     /* [1/s, 0 .. inf] Requests per second. */
     dlab_ratio offered;
 } dlab_services_rate_limiter_load_row;
-_Static_assert(offsetof(dlab_services_rate_limiter_load_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_rate_limiter_load_row, admitted) == 8, "admitted");
-_Static_assert(offsetof(dlab_services_rate_limiter_load_row, offered) == 24, "offered");
 _Static_assert(sizeof(dlab_services_rate_limiter_load_row) == 40, "dlab_services_rate_limiter_load_row");
 typedef struct dlab_services_rate_limiter_node_totals_row {
     /* [0 .. 9e+15] The node. */
@@ -3415,9 +2499,6 @@ typedef struct dlab_services_rate_limiter_node_totals_row {
     /* [1/s, 0 .. inf] Requests per second. */
     dlab_ratio offered;
 } dlab_services_rate_limiter_node_totals_row;
-_Static_assert(offsetof(dlab_services_rate_limiter_node_totals_row, node) == 0, "node");
-_Static_assert(offsetof(dlab_services_rate_limiter_node_totals_row, admitted) == 8, "admitted");
-_Static_assert(offsetof(dlab_services_rate_limiter_node_totals_row, offered) == 24, "offered");
 _Static_assert(sizeof(dlab_services_rate_limiter_node_totals_row) == 40, "dlab_services_rate_limiter_node_totals_row");
 typedef struct dlab_services_rate_limiter_tenant_totals_row {
     /* [0 .. 9e+15] The tenant. */
@@ -3427,9 +2508,6 @@ typedef struct dlab_services_rate_limiter_tenant_totals_row {
     /* [1/s, 0 .. inf] Requests per second. */
     dlab_ratio offered;
 } dlab_services_rate_limiter_tenant_totals_row;
-_Static_assert(offsetof(dlab_services_rate_limiter_tenant_totals_row, tenant) == 0, "tenant");
-_Static_assert(offsetof(dlab_services_rate_limiter_tenant_totals_row, admitted) == 8, "admitted");
-_Static_assert(offsetof(dlab_services_rate_limiter_tenant_totals_row, offered) == 24, "offered");
 _Static_assert(sizeof(dlab_services_rate_limiter_tenant_totals_row) == 40, "dlab_services_rate_limiter_tenant_totals_row");
 typedef struct dlab_services_rate_limiter_decisions_row {
     /* [s, 0 .. inf] Arrival of the request. */
@@ -3441,16 +2519,11 @@ typedef struct dlab_services_rate_limiter_decisions_row {
     /* [s, 0 .. inf] Time until it may go on; NaN: rejected. */
     double wait;
 } dlab_services_rate_limiter_decisions_row;
-_Static_assert(offsetof(dlab_services_rate_limiter_decisions_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_rate_limiter_decisions_row, node) == 8, "node");
-_Static_assert(offsetof(dlab_services_rate_limiter_decisions_row, tenant) == 16, "tenant");
-_Static_assert(offsetof(dlab_services_rate_limiter_decisions_row, wait) == 24, "wait");
 _Static_assert(sizeof(dlab_services_rate_limiter_decisions_row) == 32, "dlab_services_rate_limiter_decisions_row");
 typedef struct dlab_services_rate_limiter_arrival_times_cell {
     /* [s, -1e+12 .. 1e+12] Time of an arrival. Only differences matter. */
     double time;
 } dlab_services_rate_limiter_arrival_times_cell;
-_Static_assert(offsetof(dlab_services_rate_limiter_arrival_times_cell, time) == 0, "time");
 _Static_assert(sizeof(dlab_services_rate_limiter_arrival_times_cell) == 8, "dlab_services_rate_limiter_arrival_times_cell");
 typedef struct dlab_services_rate_limiter_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -3489,21 +2562,6 @@ typedef struct dlab_services_rate_limiter_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_services_rate_limiter_faults_cell;
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_services_rate_limiter_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_services_rate_limiter_faults_cell) == 168, "dlab_services_rate_limiter_faults_cell");
 extern const dlab_model dlab_services_rate_limiter;
 

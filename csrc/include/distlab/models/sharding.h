@@ -61,23 +61,6 @@ typedef struct dlab_sharding_hash_placement_params {
     /* Whether the copies of a key must be in different zones. */
     bool zone_aware;
 } dlab_sharding_hash_placement_params;
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, algorithm) == 0, "algorithm");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, nodes) == 8, "nodes");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, vnodes) == 16, "vnodes");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, load_factor) == 24, "load_factor");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, weights) == 32, "weights");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, zones) == 48, "zones");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, replicas) == 56, "replicas");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, change) == 64, "change");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, keys) == 72, "keys");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, zipf) == 80, "zipf");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, failures) == 88, "failures");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, failure_domain) == 96, "failure_domain");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, bug) == 100, "bug");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, cluster) == 104, "cluster");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, cluster_after) == 116, "cluster_after");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, slots) == 128, "slots");
-_Static_assert(offsetof(dlab_sharding_hash_placement_params, zone_aware) == 136, "zone_aware");
 _Static_assert(sizeof(dlab_sharding_hash_placement_params) == 144, "dlab_sharding_hash_placement_params");
 typedef struct dlab_sharding_hash_placement_metrics {
     /* [1 .. inf] Load of the busiest node, in multiples of its fair share. */
@@ -115,22 +98,6 @@ typedef struct dlab_sharding_hash_placement_metrics {
      * estimate if more fail, NaN if zones fail. */
     double copyset_loss;
 } dlab_sharding_hash_placement_metrics;
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, load_max) == 0, "load_max");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, load_cv) == 8, "load_cv");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, load_scv) == 16, "load_scv");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, moved) == 24, "moved");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, lookup_steps) == 40, "lookup_steps");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, colocated) == 56, "colocated");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, data_loss) == 72, "data_loss");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, keys_lost) == 88, "keys_lost");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, load_max_after) == 104, "load_max_after");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, stored_max) == 112, "stored_max");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, stored_max_after) == 120, "stored_max_after");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, moved_min) == 128, "moved_min");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, copies_moved) == 136, "copies_moved");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, zone_colocated) == 152, "zone_colocated");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, copysets) == 168, "copysets");
-_Static_assert(offsetof(dlab_sharding_hash_placement_metrics, copyset_loss) == 176, "copyset_loss");
 _Static_assert(sizeof(dlab_sharding_hash_placement_metrics) == 184, "dlab_sharding_hash_placement_metrics");
 typedef struct dlab_sharding_hash_placement_nodes_row {
     /* [0 .. inf] Number of the node. */
@@ -152,15 +119,6 @@ typedef struct dlab_sharding_hash_placement_nodes_row {
     /* [0 .. inf] Copies that it gives up, as a share of the keys. */
     double dropped;
 } dlab_sharding_hash_placement_nodes_row;
-_Static_assert(offsetof(dlab_sharding_hash_placement_nodes_row, node) == 0, "node");
-_Static_assert(offsetof(dlab_sharding_hash_placement_nodes_row, load) == 8, "load");
-_Static_assert(offsetof(dlab_sharding_hash_placement_nodes_row, load_after) == 16, "load_after");
-_Static_assert(offsetof(dlab_sharding_hash_placement_nodes_row, name) == 24, "name");
-_Static_assert(offsetof(dlab_sharding_hash_placement_nodes_row, zone) == 88, "zone");
-_Static_assert(offsetof(dlab_sharding_hash_placement_nodes_row, stored) == 152, "stored");
-_Static_assert(offsetof(dlab_sharding_hash_placement_nodes_row, stored_after) == 160, "stored_after");
-_Static_assert(offsetof(dlab_sharding_hash_placement_nodes_row, received) == 168, "received");
-_Static_assert(offsetof(dlab_sharding_hash_placement_nodes_row, dropped) == 176, "dropped");
 _Static_assert(sizeof(dlab_sharding_hash_placement_nodes_row) == 184, "dlab_sharding_hash_placement_nodes_row");
 typedef struct dlab_sharding_hash_placement_points_row {
     /* Whether this is the placement after the change. */
@@ -172,10 +130,6 @@ typedef struct dlab_sharding_hash_placement_points_row {
     /* Hash of the point, or of the node (rendezvous), in hexadecimal. */
     dlab_string hash;
 } dlab_sharding_hash_placement_points_row;
-_Static_assert(offsetof(dlab_sharding_hash_placement_points_row, after) == 0, "after");
-_Static_assert(offsetof(dlab_sharding_hash_placement_points_row, position) == 8, "position");
-_Static_assert(offsetof(dlab_sharding_hash_placement_points_row, node) == 16, "node");
-_Static_assert(offsetof(dlab_sharding_hash_placement_points_row, hash) == 24, "hash");
 _Static_assert(sizeof(dlab_sharding_hash_placement_points_row) == 64, "dlab_sharding_hash_placement_points_row");
 typedef struct dlab_sharding_hash_placement_lookups_row {
     /* [0 .. inf] Number of the key; 0 is the most popular. */
@@ -189,17 +143,11 @@ typedef struct dlab_sharding_hash_placement_lookups_row {
     /* Hash of the key, in hexadecimal. */
     dlab_string hash;
 } dlab_sharding_hash_placement_lookups_row;
-_Static_assert(offsetof(dlab_sharding_hash_placement_lookups_row, key) == 0, "key");
-_Static_assert(offsetof(dlab_sharding_hash_placement_lookups_row, copy) == 8, "copy");
-_Static_assert(offsetof(dlab_sharding_hash_placement_lookups_row, node) == 16, "node");
-_Static_assert(offsetof(dlab_sharding_hash_placement_lookups_row, node_after) == 24, "node_after");
-_Static_assert(offsetof(dlab_sharding_hash_placement_lookups_row, hash) == 32, "hash");
 _Static_assert(sizeof(dlab_sharding_hash_placement_lookups_row) == 72, "dlab_sharding_hash_placement_lookups_row");
 typedef struct dlab_sharding_hash_placement_weights_cell {
     /* [0.001 .. 1000] Share of the keys that the node should have, relative to others. */
     double weight;
 } dlab_sharding_hash_placement_weights_cell;
-_Static_assert(offsetof(dlab_sharding_hash_placement_weights_cell, weight) == 0, "weight");
 _Static_assert(sizeof(dlab_sharding_hash_placement_weights_cell) == 8, "dlab_sharding_hash_placement_weights_cell");
 typedef struct dlab_sharding_hash_placement_cluster_cell {
     /* Name of the node. Without one, it is known by the number of its row. */
@@ -209,9 +157,6 @@ typedef struct dlab_sharding_hash_placement_cluster_cell {
     /* Name of its zone, rack or data centre. */
     dlab_phrase zone;
 } dlab_sharding_hash_placement_cluster_cell;
-_Static_assert(offsetof(dlab_sharding_hash_placement_cluster_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_sharding_hash_placement_cluster_cell, weight) == 16, "weight");
-_Static_assert(offsetof(dlab_sharding_hash_placement_cluster_cell, zone) == 24, "zone");
 _Static_assert(sizeof(dlab_sharding_hash_placement_cluster_cell) == 40, "dlab_sharding_hash_placement_cluster_cell");
 typedef struct dlab_sharding_hash_placement_cluster_after_cell {
     /* Name of the node. Without one, it is known by the number of its row. */
@@ -221,9 +166,6 @@ typedef struct dlab_sharding_hash_placement_cluster_after_cell {
     /* Name of its zone, rack or data centre. */
     dlab_phrase zone;
 } dlab_sharding_hash_placement_cluster_after_cell;
-_Static_assert(offsetof(dlab_sharding_hash_placement_cluster_after_cell, name) == 0, "name");
-_Static_assert(offsetof(dlab_sharding_hash_placement_cluster_after_cell, weight) == 16, "weight");
-_Static_assert(offsetof(dlab_sharding_hash_placement_cluster_after_cell, zone) == 24, "zone");
 _Static_assert(sizeof(dlab_sharding_hash_placement_cluster_after_cell) == 40, "dlab_sharding_hash_placement_cluster_after_cell");
 extern const dlab_model dlab_sharding_hash_placement;
 
@@ -386,57 +328,6 @@ typedef struct dlab_sharding_partitioned_store_params {
     /* [2 .. 1e+07] Number of products. Each order has two, and all sell about equally often. */
     int64_t products;
 } dlab_sharding_partitioned_store_params;
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, shards) == 0, "shards");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, scheme) == 8, "scheme");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, assignment) == 12, "assignment");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, chunks) == 16, "chunks");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, keys) == 24, "keys");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, node_rate) == 32, "node_rate");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, stall_chance) == 40, "stall_chance");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, stall) == 48, "stall");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, arrival_rate) == 56, "arrival_rate");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, write_fraction) == 64, "write_fraction");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, scan_fraction) == 72, "scan_fraction");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, lookup_fraction) == 80, "lookup_fraction");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, scan_length) == 88, "scan_length");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, index) == 96, "index");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, zipf) == 104, "zipf");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, hot_period) == 112, "hot_period");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, clustered) == 120, "clustered");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, sequential) == 121, "sequential");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, hot_keys) == 128, "hot_keys");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, salt) == 136, "salt");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, salt_mode) == 144, "salt_mode");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, cache_size) == 152, "cache_size");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, cache_ttl) == 160, "cache_ttl");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, sample_fraction) == 168, "sample_fraction");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, hot_factor) == 176, "hot_factor");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, alarm_factor) == 184, "alarm_factor");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, split_hot) == 192, "split_hot");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, split_keys) == 200, "split_keys");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, merge_keys) == 208, "merge_keys");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, change) == 216, "change");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, change_at) == 224, "change_at");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, migration_share) == 232, "migration_share");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, batch) == 240, "batch");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, concurrent_moves) == 248, "concurrent_moves");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, clients) == 256, "clients");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, routing_ttl) == 264, "routing_ttl");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, routing_time) == 272, "routing_time");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, layout) == 280, "layout");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, fanout) == 288, "fanout");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, page_items) == 296, "page_items");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, celebrities) == 304, "celebrities");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, locality) == 312, "locality");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, duration) == 320, "duration");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, warmup) == 328, "warmup");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, interval) == 336, "interval");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, faults) == 344, "faults");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, bug) == 360, "bug");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, data_model) == 364, "data_model");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, query) == 368, "query");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, customers) == 376, "customers");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_params, products) == 384, "products");
 _Static_assert(sizeof(dlab_sharding_partitioned_store_params) == 392, "dlab_sharding_partitioned_store_params");
 typedef struct dlab_sharding_partitioned_store_metrics {
     /* [s, 0 .. inf] Time from the arrival of a request to its last reply. */
@@ -512,42 +403,6 @@ typedef struct dlab_sharding_partitioned_store_metrics {
     /* [0 .. inf] Orders that the shards read for one query; NaN without a data_model. */
     dlab_ratio orders_read;
 } dlab_sharding_partitioned_store_metrics;
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, latency) == 0, "latency");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, read_latency) == 80, "read_latency");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, write_latency) == 160, "write_latency");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, scan_latency) == 240, "scan_latency");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, lookup_latency) == 320, "lookup_latency");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, load_max) == 400, "load_max");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, offered_max) == 408, "offered_max");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, top_key_share) == 416, "top_key_share");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, calls_per_request) == 432, "calls_per_request");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, read_width) == 448, "read_width");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, scan_width) == 464, "scan_width");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, lookup_width) == 480, "lookup_width");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, write_amplification) == 496, "write_amplification");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, stalled_reads) == 512, "stalled_reads");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, stalled_scans) == 528, "stalled_scans");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, hit_ratio) == 544, "hit_ratio");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, misrouted) == 560, "misrouted");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, directory_misses) == 576, "directory_misses");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, detected) == 592, "detected");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, false_alarms) == 608, "false_alarms");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, splits) == 624, "splits");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, merges) == 632, "merges");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, moves) == 640, "moves");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, keys_moved) == 648, "keys_moved");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, keys_resent) == 656, "keys_resent");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, migration_time) == 664, "migration_time");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, migration_latency) == 672, "migration_latency");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, freeze_time) == 752, "freeze_time");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, keys_audited) == 832, "keys_audited");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, lost) == 840, "lost");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, served_twice) == 848, "served_twice");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, stale_reads) == 856, "stale_reads");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, violations) == 864, "violations");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, broken) == 872, "broken");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, success_ratio) == 880, "success_ratio");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_metrics, orders_read) == 896, "orders_read");
 _Static_assert(sizeof(dlab_sharding_partitioned_store_metrics) == 912, "dlab_sharding_partitioned_store_metrics");
 typedef struct dlab_sharding_partitioned_store_load_row {
     /* [s, 0 .. inf] Beginning of the interval. */
@@ -567,14 +422,6 @@ typedef struct dlab_sharding_partitioned_store_load_row {
     /* Whether the detector reports it. */
     bool alarm;
 } dlab_sharding_partitioned_store_load_row;
-_Static_assert(offsetof(dlab_sharding_partitioned_store_load_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_load_row, shard) == 8, "shard");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_load_row, offered) == 16, "offered");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_load_row, write_share) == 24, "write_share");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_load_row, backlog) == 32, "backlog");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_load_row, keys) == 40, "keys");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_load_row, hot) == 48, "hot");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_load_row, alarm) == 49, "alarm");
 _Static_assert(sizeof(dlab_sharding_partitioned_store_load_row) == 56, "dlab_sharding_partitioned_store_load_row");
 typedef struct dlab_sharding_partitioned_store_moves_row {
     /* [s, 0 .. inf] Beginning of the copy. */
@@ -592,13 +439,6 @@ typedef struct dlab_sharding_partitioned_store_moves_row {
     /* [0 .. 9e+15] Keys sent during catch-up. */
     int64_t resent;
 } dlab_sharding_partitioned_store_moves_row;
-_Static_assert(offsetof(dlab_sharding_partitioned_store_moves_row, start) == 0, "start");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_moves_row, copied) == 8, "copied");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_moves_row, end) == 16, "end");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_moves_row, source) == 24, "source");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_moves_row, target) == 32, "target");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_moves_row, keys) == 40, "keys");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_moves_row, resent) == 48, "resent");
 _Static_assert(sizeof(dlab_sharding_partitioned_store_moves_row) == 56, "dlab_sharding_partitioned_store_moves_row");
 typedef struct dlab_sharding_partitioned_store_ledger_row {
     /* [0 .. 9e+15] The key, or its hash with scheme=hash. */
@@ -612,11 +452,6 @@ typedef struct dlab_sharding_partitioned_store_ledger_row {
     /* [0 .. 9e+15] Shards that hold it and answer for it. */
     int64_t servers;
 } dlab_sharding_partitioned_store_ledger_row;
-_Static_assert(offsetof(dlab_sharding_partitioned_store_ledger_row, position) == 0, "position");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_ledger_row, acknowledged) == 8, "acknowledged");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_ledger_row, shard) == 16, "shard");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_ledger_row, version) == 24, "version");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_ledger_row, servers) == 32, "servers");
 _Static_assert(sizeof(dlab_sharding_partitioned_store_ledger_row) == 40, "dlab_sharding_partitioned_store_ledger_row");
 typedef struct dlab_sharding_partitioned_store_events_row {
     /* [s, 0 .. inf] Arrival of the request. */
@@ -630,11 +465,6 @@ typedef struct dlab_sharding_partitioned_store_events_row {
     /* Whether a crash ended one of its calls. */
     bool failed;
 } dlab_sharding_partitioned_store_events_row;
-_Static_assert(offsetof(dlab_sharding_partitioned_store_events_row, start) == 0, "start");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_events_row, end) == 8, "end");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_events_row, calls) == 16, "calls");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_events_row, kind) == 24, "kind");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_events_row, failed) == 28, "failed");
 _Static_assert(sizeof(dlab_sharding_partitioned_store_events_row) == 32, "dlab_sharding_partitioned_store_events_row");
 typedef struct dlab_sharding_partitioned_store_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -673,21 +503,6 @@ typedef struct dlab_sharding_partitioned_store_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_sharding_partitioned_store_faults_cell;
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_sharding_partitioned_store_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_sharding_partitioned_store_faults_cell) == 168, "dlab_sharding_partitioned_store_faults_cell");
 extern const dlab_model dlab_sharding_partitioned_store;
 

@@ -147,42 +147,6 @@ typedef struct dlab_transactions_atomic_commit_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_transactions_atomic_commit_params;
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, protocol) == 0, "protocol");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, termination) == 4, "termination");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, participants) == 8, "participants");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, coordinators) == 16, "coordinators");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, thrifty) == 24, "thrifty");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, timeout) == 32, "timeout");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, fsync) == 40, "fsync");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, transaction_count) == 96, "transaction_count");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, arrival_rate) == 104, "arrival_rate");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, vote_no) == 112, "vote_no");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, hot_fraction) == 120, "hot_fraction");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, drain_limit) == 128, "drain_limit");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, delay) == 136, "delay");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, ordering) == 192, "ordering");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, loss) == 256, "loss");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, duplicate) == 264, "duplicate");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, reorder) == 272, "reorder");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, corrupt) == 280, "corrupt");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, checksum) == 288, "checksum");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, bandwidth) == 296, "bandwidth");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, link_queue) == 304, "link_queue");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, links) == 316, "links");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, crash_role) == 328, "crash_role");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, crash_step) == 332, "crash_step");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, crash_time) == 336, "crash_time");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, crash_rate) == 344, "crash_rate");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, partition_rate) == 352, "partition_rate");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, step_crash) == 360, "step_crash");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, step_loss) == 368, "step_loss");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, step_partition) == 376, "step_partition");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, fault_limit) == 384, "fault_limit");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, restart) == 392, "restart");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, partition) == 448, "partition");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, faults) == 504, "faults");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, interval) == 520, "interval");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_params, bug) == 528, "bug");
 _Static_assert(sizeof(dlab_transactions_atomic_commit_params) == 536, "dlab_transactions_atomic_commit_params");
 typedef struct dlab_transactions_atomic_commit_metrics {
     /* [0 .. 1] Fraction of the transactions that committed. */
@@ -235,29 +199,6 @@ typedef struct dlab_transactions_atomic_commit_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_transactions_atomic_commit_metrics;
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, success_ratio) == 0, "success_ratio");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, committed) == 16, "committed");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, aborts) == 24, "aborts");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, inconsistent) == 32, "inconsistent");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, blocked_transactions) == 40, "blocked_transactions");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, unresolved) == 48, "unresolved");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, throughput) == 56, "throughput");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, in_doubt) == 64, "in_doubt");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, hot_outage) == 72, "hot_outage");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, latency) == 80, "latency");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, completion_time) == 160, "completion_time");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, doubt_time) == 240, "doubt_time");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, lock_time) == 320, "lock_time");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, messages) == 400, "messages");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, forced_writes) == 408, "forced_writes");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, crashes) == 416, "crashes");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, crash_point) == 424, "crash_point");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, fault_node) == 432, "fault_node");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, fault_peer) == 440, "fault_peer");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, cut_off) == 448, "cut_off");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, timeouts) == 456, "timeouts");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, violations) == 464, "violations");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_metrics, broken) == 472, "broken");
 _Static_assert(sizeof(dlab_transactions_atomic_commit_metrics) == 480, "dlab_transactions_atomic_commit_metrics");
 typedef struct dlab_transactions_atomic_commit_trace_row {
     /* [s] When (true time). */
@@ -277,14 +218,6 @@ typedef struct dlab_transactions_atomic_commit_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_transactions_atomic_commit_trace_row;
-_Static_assert(offsetof(dlab_transactions_atomic_commit_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_transactions_atomic_commit_trace_row) == 64, "dlab_transactions_atomic_commit_trace_row");
 typedef struct dlab_transactions_atomic_commit_timeline_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -296,10 +229,6 @@ typedef struct dlab_transactions_atomic_commit_timeline_row {
     /* [0 .. inf] Mean number of transactions that are in doubt at one participant. */
     double in_doubt;
 } dlab_transactions_atomic_commit_timeline_row;
-_Static_assert(offsetof(dlab_transactions_atomic_commit_timeline_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_timeline_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_timeline_row, hot_throughput) == 16, "hot_throughput");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_timeline_row, in_doubt) == 24, "in_doubt");
 _Static_assert(sizeof(dlab_transactions_atomic_commit_timeline_row) == 32, "dlab_transactions_atomic_commit_timeline_row");
 typedef struct dlab_transactions_atomic_commit_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -313,11 +242,6 @@ typedef struct dlab_transactions_atomic_commit_series_row {
     /* [0 .. inf] Mean number of coordinators and participants that are neither down nor paused. */
     dlab_ratio nodes_up;
 } dlab_transactions_atomic_commit_series_row;
-_Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, arrival_rate) == 8, "arrival_rate");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, throughput) == 24, "throughput");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, in_doubt) == 40, "in_doubt");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_series_row, nodes_up) == 56, "nodes_up");
 _Static_assert(sizeof(dlab_transactions_atomic_commit_series_row) == 72, "dlab_transactions_atomic_commit_series_row");
 typedef struct dlab_transactions_atomic_commit_links_cell {
     /* [0 .. 16383, -1: off] Sending node; blank: any. */
@@ -341,16 +265,6 @@ typedef struct dlab_transactions_atomic_commit_links_cell {
     /* Ordering on these links; blank: the parameter. */
     int32_t ordering;
 } dlab_transactions_atomic_commit_links_cell;
-_Static_assert(offsetof(dlab_transactions_atomic_commit_links_cell, from) == 0, "from");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_links_cell, to) == 8, "to");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_links_cell, delay) == 16, "delay");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_links_cell, loss) == 72, "loss");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_links_cell, duplicate) == 80, "duplicate");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_links_cell, reorder) == 88, "reorder");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_links_cell, corrupt) == 96, "corrupt");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_links_cell, bandwidth) == 104, "bandwidth");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_links_cell, link_queue) == 112, "link_queue");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_links_cell, ordering) == 120, "ordering");
 _Static_assert(sizeof(dlab_transactions_atomic_commit_links_cell) == 128, "dlab_transactions_atomic_commit_links_cell");
 typedef struct dlab_transactions_atomic_commit_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -389,21 +303,6 @@ typedef struct dlab_transactions_atomic_commit_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_transactions_atomic_commit_faults_cell;
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_transactions_atomic_commit_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_transactions_atomic_commit_faults_cell) == 168, "dlab_transactions_atomic_commit_faults_cell");
 extern const dlab_model dlab_transactions_atomic_commit;
 
@@ -582,56 +481,6 @@ typedef struct dlab_transactions_engine_params {
      * snapshot. False: it overwrites the row, as with write_conflict=overwrite. */
     bool snapshot_isolation;
 } dlab_transactions_engine_params;
-_Static_assert(offsetof(dlab_transactions_engine_params, isolation) == 0, "isolation");
-_Static_assert(offsetof(dlab_transactions_engine_params, write_conflict) == 4, "write_conflict");
-_Static_assert(offsetof(dlab_transactions_engine_params, page_rows) == 8, "page_rows");
-_Static_assert(offsetof(dlab_transactions_engine_params, deadlock) == 16, "deadlock");
-_Static_assert(offsetof(dlab_transactions_engine_params, deadlock_timeout) == 24, "deadlock_timeout");
-_Static_assert(offsetof(dlab_transactions_engine_params, lock_timeout) == 32, "lock_timeout");
-_Static_assert(offsetof(dlab_transactions_engine_params, shards) == 40, "shards");
-_Static_assert(offsetof(dlab_transactions_engine_params, timestamps) == 48, "timestamps");
-_Static_assert(offsetof(dlab_transactions_engine_params, skew) == 56, "skew");
-_Static_assert(offsetof(dlab_transactions_engine_params, drift) == 64, "drift");
-_Static_assert(offsetof(dlab_transactions_engine_params, jump) == 72, "jump");
-_Static_assert(offsetof(dlab_transactions_engine_params, uncertainty) == 80, "uncertainty");
-_Static_assert(offsetof(dlab_transactions_engine_params, clock_spread) == 88, "clock_spread");
-_Static_assert(offsetof(dlab_transactions_engine_params, transaction_count) == 96, "transaction_count");
-_Static_assert(offsetof(dlab_transactions_engine_params, concurrency) == 104, "concurrency");
-_Static_assert(offsetof(dlab_transactions_engine_params, ops) == 112, "ops");
-_Static_assert(offsetof(dlab_transactions_engine_params, read_fraction) == 120, "read_fraction");
-_Static_assert(offsetof(dlab_transactions_engine_params, modify_fraction) == 128, "modify_fraction");
-_Static_assert(offsetof(dlab_transactions_engine_params, for_update) == 136, "for_update");
-_Static_assert(offsetof(dlab_transactions_engine_params, scan_fraction) == 144, "scan_fraction");
-_Static_assert(offsetof(dlab_transactions_engine_params, scan_keys) == 152, "scan_keys");
-_Static_assert(offsetof(dlab_transactions_engine_params, long_fraction) == 160, "long_fraction");
-_Static_assert(offsetof(dlab_transactions_engine_params, long_ops) == 168, "long_ops");
-_Static_assert(offsetof(dlab_transactions_engine_params, long_read_fraction) == 176, "long_read_fraction");
-_Static_assert(offsetof(dlab_transactions_engine_params, keys) == 184, "keys");
-_Static_assert(offsetof(dlab_transactions_engine_params, zipf) == 192, "zipf");
-_Static_assert(offsetof(dlab_transactions_engine_params, hot_fraction) == 200, "hot_fraction");
-_Static_assert(offsetof(dlab_transactions_engine_params, hot_keys) == 208, "hot_keys");
-_Static_assert(offsetof(dlab_transactions_engine_params, service) == 216, "service");
-_Static_assert(offsetof(dlab_transactions_engine_params, workers) == 272, "workers");
-_Static_assert(offsetof(dlab_transactions_engine_params, fsync) == 280, "fsync");
-_Static_assert(offsetof(dlab_transactions_engine_params, delay) == 336, "delay");
-_Static_assert(offsetof(dlab_transactions_engine_params, think_time) == 392, "think_time");
-_Static_assert(offsetof(dlab_transactions_engine_params, max_attempts) == 448, "max_attempts");
-_Static_assert(offsetof(dlab_transactions_engine_params, backoff) == 456, "backoff");
-_Static_assert(offsetof(dlab_transactions_engine_params, backoff_max) == 512, "backoff_max");
-_Static_assert(offsetof(dlab_transactions_engine_params, check_history) == 520, "check_history");
-_Static_assert(offsetof(dlab_transactions_engine_params, script) == 524, "script");
-_Static_assert(offsetof(dlab_transactions_engine_params, interleave) == 536, "interleave");
-_Static_assert(offsetof(dlab_transactions_engine_params, faults) == 540, "faults");
-_Static_assert(offsetof(dlab_transactions_engine_params, interval) == 552, "interval");
-_Static_assert(offsetof(dlab_transactions_engine_params, bug) == 560, "bug");
-_Static_assert(offsetof(dlab_transactions_engine_params, system) == 568, "system");
-_Static_assert(offsetof(dlab_transactions_engine_params, seq_scan_rows) == 576, "seq_scan_rows");
-_Static_assert(offsetof(dlab_transactions_engine_params, row_bytes) == 584, "row_bytes");
-_Static_assert(offsetof(dlab_transactions_engine_params, fillfactor) == 592, "fillfactor");
-_Static_assert(offsetof(dlab_transactions_engine_params, index_page_rows) == 600, "index_page_rows");
-_Static_assert(offsetof(dlab_transactions_engine_params, max_page_locks) == 608, "max_page_locks");
-_Static_assert(offsetof(dlab_transactions_engine_params, max_table_locks) == 616, "max_table_locks");
-_Static_assert(offsetof(dlab_transactions_engine_params, snapshot_isolation) == 624, "snapshot_isolation");
 _Static_assert(sizeof(dlab_transactions_engine_params) == 632, "dlab_transactions_engine_params");
 typedef struct dlab_transactions_engine_metrics {
     /* [1/s, 0 .. inf] Transactions committed per second, until the last one starts. */
@@ -717,45 +566,6 @@ typedef struct dlab_transactions_engine_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_transactions_engine_metrics;
-_Static_assert(offsetof(dlab_transactions_engine_metrics, throughput) == 0, "throughput");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, latency) == 8, "latency");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, long_latency) == 88, "long_latency");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, lock_wait) == 168, "lock_wait");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, success_ratio) == 248, "success_ratio");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, long_success_ratio) == 264, "long_success_ratio");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, wait_fraction) == 280, "wait_fraction");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, abort_fraction) == 296, "abort_fraction");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, committed) == 312, "committed");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, aborts) == 320, "aborts");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, deadlocks) == 328, "deadlocks");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, lock_timeouts) == 336, "lock_timeouts");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, prevention_aborts) == 344, "prevention_aborts");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, write_conflicts) == 352, "write_conflicts");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, validation_aborts) == 360, "validation_aborts");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, timestamp_aborts) == 368, "timestamp_aborts");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, uncertainty_restarts) == 376, "uncertainty_restarts");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, false_aborts) == 384, "false_aborts");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, stale_fraction) == 400, "stale_fraction");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, serializable) == 416, "serializable");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, strict_serializable) == 432, "strict_serializable");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, anomalies) == 448, "anomalies");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, g0) == 456, "g0");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, g1a) == 464, "g1a");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, g1b) == 472, "g1b");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, g1c) == 480, "g1c");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, g_single) == 488, "g_single");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, g_nonadjacent) == 496, "g_nonadjacent");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, g2_item) == 504, "g2_item");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, g2) == 512, "g2");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, lost_update) == 520, "lost_update");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, non_repeatable_read) == 528, "non_repeatable_read");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, fractured_read) == 536, "fractured_read");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, interleavings) == 544, "interleavings");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, conflict_serializable) == 552, "conflict_serializable");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, admitted) == 560, "admitted");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, anomalous) == 568, "anomalous");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, violations) == 576, "violations");
-_Static_assert(offsetof(dlab_transactions_engine_metrics, broken) == 584, "broken");
 _Static_assert(sizeof(dlab_transactions_engine_metrics) == 592, "dlab_transactions_engine_metrics");
 typedef struct dlab_transactions_engine_history_row {
     /* [0 .. 9e+15] Number of the event: the start or end of an attempt. */
@@ -775,14 +585,6 @@ typedef struct dlab_transactions_engine_history_row {
     /* [0 .. 9e+15] A version that was written or seen; 0: none. */
     int64_t value;
 } dlab_transactions_engine_history_row;
-_Static_assert(offsetof(dlab_transactions_engine_history_row, event) == 0, "event");
-_Static_assert(offsetof(dlab_transactions_engine_history_row, time) == 8, "time");
-_Static_assert(offsetof(dlab_transactions_engine_history_row, process) == 16, "process");
-_Static_assert(offsetof(dlab_transactions_engine_history_row, type) == 24, "type");
-_Static_assert(offsetof(dlab_transactions_engine_history_row, step) == 32, "step");
-_Static_assert(offsetof(dlab_transactions_engine_history_row, f) == 40, "f");
-_Static_assert(offsetof(dlab_transactions_engine_history_row, key) == 44, "key");
-_Static_assert(offsetof(dlab_transactions_engine_history_row, value) == 88, "value");
 _Static_assert(sizeof(dlab_transactions_engine_history_row) == 96, "dlab_transactions_engine_history_row");
 typedef struct dlab_transactions_engine_attempts_row {
     /* [0 .. 9e+15] Client, or transaction of the script. */
@@ -798,12 +600,6 @@ typedef struct dlab_transactions_engine_attempts_row {
     /* [0 .. 9e+15] Rows written. */
     int64_t writes;
 } dlab_transactions_engine_attempts_row;
-_Static_assert(offsetof(dlab_transactions_engine_attempts_row, process) == 0, "process");
-_Static_assert(offsetof(dlab_transactions_engine_attempts_row, start) == 8, "start");
-_Static_assert(offsetof(dlab_transactions_engine_attempts_row, end) == 16, "end");
-_Static_assert(offsetof(dlab_transactions_engine_attempts_row, outcome) == 24, "outcome");
-_Static_assert(offsetof(dlab_transactions_engine_attempts_row, reads) == 32, "reads");
-_Static_assert(offsetof(dlab_transactions_engine_attempts_row, writes) == 40, "writes");
 _Static_assert(sizeof(dlab_transactions_engine_attempts_row) == 48, "dlab_transactions_engine_attempts_row");
 typedef struct dlab_transactions_engine_interleavings_row {
     /* The transaction that takes each step, as digits. */
@@ -819,12 +615,6 @@ typedef struct dlab_transactions_engine_interleavings_row {
     /* Classes of the anomalies in its history. */
     uint32_t anomalies;
 } dlab_transactions_engine_interleavings_row;
-_Static_assert(offsetof(dlab_transactions_engine_interleavings_row, order) == 0, "order");
-_Static_assert(offsetof(dlab_transactions_engine_interleavings_row, conflict_serializable) == 40, "conflict_serializable");
-_Static_assert(offsetof(dlab_transactions_engine_interleavings_row, committed) == 48, "committed");
-_Static_assert(offsetof(dlab_transactions_engine_interleavings_row, aborts) == 56, "aborts");
-_Static_assert(offsetof(dlab_transactions_engine_interleavings_row, waits) == 64, "waits");
-_Static_assert(offsetof(dlab_transactions_engine_interleavings_row, anomalies) == 72, "anomalies");
 _Static_assert(sizeof(dlab_transactions_engine_interleavings_row) == 80, "dlab_transactions_engine_interleavings_row");
 typedef struct dlab_transactions_engine_series_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -840,12 +630,6 @@ typedef struct dlab_transactions_engine_series_row {
     /* [0 .. 9e+15] Shards that are neither crashed nor paused at its end. */
     int64_t nodes_up;
 } dlab_transactions_engine_series_row;
-_Static_assert(offsetof(dlab_transactions_engine_series_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_transactions_engine_series_row, throughput) == 8, "throughput");
-_Static_assert(offsetof(dlab_transactions_engine_series_row, latency) == 24, "latency");
-_Static_assert(offsetof(dlab_transactions_engine_series_row, abort_fraction) == 40, "abort_fraction");
-_Static_assert(offsetof(dlab_transactions_engine_series_row, queue_length) == 56, "queue_length");
-_Static_assert(offsetof(dlab_transactions_engine_series_row, nodes_up) == 64, "nodes_up");
 _Static_assert(sizeof(dlab_transactions_engine_series_row) == 72, "dlab_transactions_engine_series_row");
 typedef struct dlab_transactions_engine_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -884,21 +668,6 @@ typedef struct dlab_transactions_engine_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_transactions_engine_faults_cell;
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_transactions_engine_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_transactions_engine_faults_cell) == 168, "dlab_transactions_engine_faults_cell");
 extern const dlab_model dlab_transactions_engine;
 
@@ -1035,50 +804,6 @@ typedef struct dlab_transactions_saga_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_transactions_saga_params;
-_Static_assert(offsetof(dlab_transactions_saga_params, style) == 0, "style");
-_Static_assert(offsetof(dlab_transactions_saga_params, persistence) == 4, "persistence");
-_Static_assert(offsetof(dlab_transactions_saga_params, update) == 8, "update");
-_Static_assert(offsetof(dlab_transactions_saga_params, isolation) == 12, "isolation");
-_Static_assert(offsetof(dlab_transactions_saga_params, notify) == 16, "notify");
-_Static_assert(offsetof(dlab_transactions_saga_params, sagas) == 24, "sagas");
-_Static_assert(offsetof(dlab_transactions_saga_params, steps) == 32, "steps");
-_Static_assert(offsetof(dlab_transactions_saga_params, services) == 40, "services");
-_Static_assert(offsetof(dlab_transactions_saga_params, pivot) == 48, "pivot");
-_Static_assert(offsetof(dlab_transactions_saga_params, keys) == 56, "keys");
-_Static_assert(offsetof(dlab_transactions_saga_params, workers) == 64, "workers");
-_Static_assert(offsetof(dlab_transactions_saga_params, retries) == 72, "retries");
-_Static_assert(offsetof(dlab_transactions_saga_params, compensation_retries) == 80, "compensation_retries");
-_Static_assert(offsetof(dlab_transactions_saga_params, cycle) == 88, "cycle");
-_Static_assert(offsetof(dlab_transactions_saga_params, event_limit) == 96, "event_limit");
-_Static_assert(offsetof(dlab_transactions_saga_params, callback_retries) == 104, "callback_retries");
-_Static_assert(offsetof(dlab_transactions_saga_params, fault_limit) == 112, "fault_limit");
-_Static_assert(offsetof(dlab_transactions_saga_params, plan) == 120, "plan");
-_Static_assert(offsetof(dlab_transactions_saga_params, faults) == 132, "faults");
-_Static_assert(offsetof(dlab_transactions_saga_params, step_time) == 144, "step_time");
-_Static_assert(offsetof(dlab_transactions_saga_params, delay) == 200, "delay");
-_Static_assert(offsetof(dlab_transactions_saga_params, fsync) == 256, "fsync");
-_Static_assert(offsetof(dlab_transactions_saga_params, restart) == 312, "restart");
-_Static_assert(offsetof(dlab_transactions_saga_params, arrival_rate) == 368, "arrival_rate");
-_Static_assert(offsetof(dlab_transactions_saga_params, step_failure) == 376, "step_failure");
-_Static_assert(offsetof(dlab_transactions_saga_params, compensation_failure) == 384, "compensation_failure");
-_Static_assert(offsetof(dlab_transactions_saga_params, retry_delay) == 392, "retry_delay");
-_Static_assert(offsetof(dlab_transactions_saga_params, timeout) == 400, "timeout");
-_Static_assert(offsetof(dlab_transactions_saga_params, watchdog) == 408, "watchdog");
-_Static_assert(offsetof(dlab_transactions_saga_params, cycle_probability) == 416, "cycle_probability");
-_Static_assert(offsetof(dlab_transactions_saga_params, loss) == 424, "loss");
-_Static_assert(offsetof(dlab_transactions_saga_params, duplicate) == 432, "duplicate");
-_Static_assert(offsetof(dlab_transactions_saga_params, crash_rate) == 440, "crash_rate");
-_Static_assert(offsetof(dlab_transactions_saga_params, crash_at) == 448, "crash_at");
-_Static_assert(offsetof(dlab_transactions_saga_params, step_crash) == 456, "step_crash");
-_Static_assert(offsetof(dlab_transactions_saga_params, poll_interval) == 464, "poll_interval");
-_Static_assert(offsetof(dlab_transactions_saga_params, callback_loss) == 472, "callback_loss");
-_Static_assert(offsetof(dlab_transactions_saga_params, caller_timeout) == 480, "caller_timeout");
-_Static_assert(offsetof(dlab_transactions_saga_params, timer_jitter) == 488, "timer_jitter");
-_Static_assert(offsetof(dlab_transactions_saga_params, drain_limit) == 496, "drain_limit");
-_Static_assert(offsetof(dlab_transactions_saga_params, progress_interval) == 504, "progress_interval");
-_Static_assert(offsetof(dlab_transactions_saga_params, recovery_limit) == 512, "recovery_limit");
-_Static_assert(offsetof(dlab_transactions_saga_params, idempotent) == 520, "idempotent");
-_Static_assert(offsetof(dlab_transactions_saga_params, bug) == 528, "bug");
 _Static_assert(sizeof(dlab_transactions_saga_params) == 536, "dlab_transactions_saga_params");
 typedef struct dlab_transactions_saga_metrics {
     /* [0 .. 1] Share of sagas that completed. */
@@ -1160,43 +885,6 @@ typedef struct dlab_transactions_saga_metrics {
     /* First invariant that was violated. */
     int32_t broken;
 } dlab_transactions_saga_metrics;
-_Static_assert(offsetof(dlab_transactions_saga_metrics, success_ratio) == 0, "success_ratio");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, compensated_fraction) == 16, "compensated_fraction");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, stuck_fraction) == 32, "stuck_fraction");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, latency) == 48, "latency");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, completion_time) == 128, "completion_time");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, exposure) == 208, "exposure");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, detection_time) == 288, "detection_time");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, resume_time) == 368, "resume_time");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, result_delay) == 448, "result_delay");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, stuck_sagas) == 528, "stuck_sagas");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, parked) == 536, "parked");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, unnoticed) == 544, "unnoticed");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, unfinished) == 552, "unfinished");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, torn) == 560, "torn");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, imbalance) == 568, "imbalance");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, misordered) == 576, "misordered");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, dirty_reads) == 584, "dirty_reads");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, aborted_reads) == 592, "aborted_reads");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, conflicts) == 600, "conflicts");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, lock_waits) == 608, "lock_waits");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, repeats) == 616, "repeats");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, false_alarms) == 624, "false_alarms");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, messages) == 632, "messages");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, log_writes) == 640, "log_writes");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, storms) == 648, "storms");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, couplings) == 656, "couplings");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, possible_couplings) == 664, "possible_couplings");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, crashes) == 672, "crashes");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, interrupted) == 680, "interrupted");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, messages_per_saga) == 688, "messages_per_saga");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, polls_per_saga) == 704, "polls_per_saga");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, uninformed_fraction) == 720, "uninformed_fraction");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, poll_rate) == 736, "poll_rate");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, peak_rate) == 744, "peak_rate");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, crash_point) == 752, "crash_point");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, violations) == 760, "violations");
-_Static_assert(offsetof(dlab_transactions_saga_metrics, broken) == 768, "broken");
 _Static_assert(sizeof(dlab_transactions_saga_metrics) == 776, "dlab_transactions_saga_metrics");
 typedef struct dlab_transactions_saga_trace_row {
     /* [s] When (true time). */
@@ -1216,14 +904,6 @@ typedef struct dlab_transactions_saga_trace_row {
     /* Second word. */
     int64_t b;
 } dlab_transactions_saga_trace_row;
-_Static_assert(offsetof(dlab_transactions_saga_trace_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_transactions_saga_trace_row, type) == 8, "type");
-_Static_assert(offsetof(dlab_transactions_saga_trace_row, label) == 16, "label");
-_Static_assert(offsetof(dlab_transactions_saga_trace_row, node) == 24, "node");
-_Static_assert(offsetof(dlab_transactions_saga_trace_row, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_transactions_saga_trace_row, id) == 40, "id");
-_Static_assert(offsetof(dlab_transactions_saga_trace_row, a) == 48, "a");
-_Static_assert(offsetof(dlab_transactions_saga_trace_row, b) == 56, "b");
 _Static_assert(sizeof(dlab_transactions_saga_trace_row) == 64, "dlab_transactions_saga_trace_row");
 typedef struct dlab_transactions_saga_progress_row {
     /* [s, 0 .. inf] Start of the interval. */
@@ -1239,12 +919,6 @@ typedef struct dlab_transactions_saga_progress_row {
     /* [1/s, 0 .. inf] Fired timers per second. */
     double timer_rate;
 } dlab_transactions_saga_progress_row;
-_Static_assert(offsetof(dlab_transactions_saga_progress_row, time) == 0, "time");
-_Static_assert(offsetof(dlab_transactions_saga_progress_row, open_sagas) == 8, "open_sagas");
-_Static_assert(offsetof(dlab_transactions_saga_progress_row, queue_length) == 16, "queue_length");
-_Static_assert(offsetof(dlab_transactions_saga_progress_row, message_rate) == 24, "message_rate");
-_Static_assert(offsetof(dlab_transactions_saga_progress_row, poll_rate) == 32, "poll_rate");
-_Static_assert(offsetof(dlab_transactions_saga_progress_row, timer_rate) == 40, "timer_rate");
 _Static_assert(sizeof(dlab_transactions_saga_progress_row) == 48, "dlab_transactions_saga_progress_row");
 typedef struct dlab_transactions_saga_fates_row {
     /* [0 .. 9e+15] Number of the saga, from 1. */
@@ -1262,13 +936,6 @@ typedef struct dlab_transactions_saga_fates_row {
     /* [-9e+15 .. 9e+15] Executed steps minus compensations. */
     int64_t effects;
 } dlab_transactions_saga_fates_row;
-_Static_assert(offsetof(dlab_transactions_saga_fates_row, saga) == 0, "saga");
-_Static_assert(offsetof(dlab_transactions_saga_fates_row, key) == 8, "key");
-_Static_assert(offsetof(dlab_transactions_saga_fates_row, state) == 16, "state");
-_Static_assert(offsetof(dlab_transactions_saga_fates_row, started_at) == 24, "started_at");
-_Static_assert(offsetof(dlab_transactions_saga_fates_row, ended_at) == 32, "ended_at");
-_Static_assert(offsetof(dlab_transactions_saga_fates_row, known_at) == 40, "known_at");
-_Static_assert(offsetof(dlab_transactions_saga_fates_row, effects) == 48, "effects");
 _Static_assert(sizeof(dlab_transactions_saga_fates_row) == 56, "dlab_transactions_saga_fates_row");
 typedef struct dlab_transactions_saga_edges_row {
     /* [0 .. 9e+15] A service, from 1; 0: the orchestrator, caller or watchdog. */
@@ -1278,9 +945,6 @@ typedef struct dlab_transactions_saga_edges_row {
     /* [0 .. 9e+15] Messages sent. */
     int64_t messages;
 } dlab_transactions_saga_edges_row;
-_Static_assert(offsetof(dlab_transactions_saga_edges_row, sender) == 0, "sender");
-_Static_assert(offsetof(dlab_transactions_saga_edges_row, receiver) == 8, "receiver");
-_Static_assert(offsetof(dlab_transactions_saga_edges_row, messages) == 16, "messages");
 _Static_assert(sizeof(dlab_transactions_saga_edges_row) == 24, "dlab_transactions_saga_edges_row");
 typedef struct dlab_transactions_saga_history_row {
     /* [0 .. 9e+15] Number of the saga. */
@@ -1298,13 +962,6 @@ typedef struct dlab_transactions_saga_history_row {
     /* [0 .. 9e+15] Number of the write, or of the latest uncompensated write that the read saw; 0: none. */
     int64_t value;
 } dlab_transactions_saga_history_row;
-_Static_assert(offsetof(dlab_transactions_saga_history_row, transaction) == 0, "transaction");
-_Static_assert(offsetof(dlab_transactions_saga_history_row, outcome) == 8, "outcome");
-_Static_assert(offsetof(dlab_transactions_saga_history_row, f) == 12, "f");
-_Static_assert(offsetof(dlab_transactions_saga_history_row, call) == 16, "call");
-_Static_assert(offsetof(dlab_transactions_saga_history_row, ret) == 24, "ret");
-_Static_assert(offsetof(dlab_transactions_saga_history_row, key) == 32, "key");
-_Static_assert(offsetof(dlab_transactions_saga_history_row, value) == 40, "value");
 _Static_assert(sizeof(dlab_transactions_saga_history_row) == 48, "dlab_transactions_saga_history_row");
 typedef struct dlab_transactions_saga_plan_cell {
     /* [s, 0 .. 1e+06] Time that this step takes. */
@@ -1314,9 +971,6 @@ typedef struct dlab_transactions_saga_plan_cell {
     /* [0 .. 1] Probability that an attempt to compensate this step fails. */
     double compensation_failure;
 } dlab_transactions_saga_plan_cell;
-_Static_assert(offsetof(dlab_transactions_saga_plan_cell, step_time) == 0, "step_time");
-_Static_assert(offsetof(dlab_transactions_saga_plan_cell, step_failure) == 56, "step_failure");
-_Static_assert(offsetof(dlab_transactions_saga_plan_cell, compensation_failure) == 64, "compensation_failure");
 _Static_assert(sizeof(dlab_transactions_saga_plan_cell) == 72, "dlab_transactions_saga_plan_cell");
 typedef struct dlab_transactions_saga_faults_cell {
     /* [s, 0 .. 1e+09, -1: off] When the (first) fault begins; blank: drawn with rate. */
@@ -1355,21 +1009,6 @@ typedef struct dlab_transactions_saga_faults_cell {
      * victims. */
     bool by_hand;
 } dlab_transactions_saga_faults_cell;
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, time) == 0, "time");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, rate) == 8, "rate");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, kind) == 16, "kind");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, target) == 20, "target");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, node) == 24, "node");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, peer) == 32, "peer");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, members) == 40, "members");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, duration) == 48, "duration");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, amount) == 104, "amount");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, message) == 112, "message");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, disk) == 120, "disk");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, node_name) == 124, "node_name");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, peer_name) == 136, "peer_name");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, member_names) == 148, "member_names");
-_Static_assert(offsetof(dlab_transactions_saga_faults_cell, by_hand) == 160, "by_hand");
 _Static_assert(sizeof(dlab_transactions_saga_faults_cell) == 168, "dlab_transactions_saga_faults_cell");
 extern const dlab_model dlab_transactions_saga;
 
