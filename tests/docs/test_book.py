@@ -182,7 +182,7 @@ def test_a_full_gallery_has_every_ready_lesson():
 
     ready = [entry for entry in CURRICULUM["lesson"] if (ROOT / "notebooks" / entry["path"]).is_file()]
     text = contents.Book(CURRICULUM, ready, {}).gallery()
-    assert [text.count(f'"_static/gallery/{e["id"]}.png"') for e in ready] == [1] * len(ready)
+    assert [text.count(f'"_static/gallery/{e["id"]}.svg"') for e in ready] == [1] * len(ready)
 
 
 def test_an_extra_is_listed_in_its_chapter_and_not_counted(tmp_path):
