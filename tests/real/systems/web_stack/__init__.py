@@ -1,12 +1,13 @@
 """nginx, a service, Redis and PostgreSQL against services.graph with caching.tier as a component.
 
-The model has only the times that the system is given: the service's work and the query's pg_sleep. Proxy,
-cache and network take no time in it.
+The model has two times: the service's work, and the time of a query, which the experiment `query` measures.
+Proxy, cache and network take no time in it.
 """
 
 from __future__ import annotations
 
 import math
+import time
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -25,7 +26,7 @@ STEADY_SECONDS, WARMUP, STEADY_ATTEMPTS, STEADY_STACKS = 20, 4, 3, 4
 OUTAGE_SECONDS, FLUSH_AT, OUTAGE_STACKS, ROUNDS = 24, 1, 3, 2
 HEALTHY = 0.9  # share of the requests that end in a second
 REPS = 100
-OVERHEAD = "The model leaves out the time that nginx, Redis, the clients of both stores and the network take."
+OVERHEAD = "The model leaves out the time that nginx, reads from Redis and the network take."
 Row = dict[str, float]
 
 
@@ -33,6 +34,7 @@ def simulated(load: Load, attempts: int, ttl: float | None, **more: Any) -> Call
     """The mean of each column of services.graph. A call of the row `cache` is one attempt of the service."""
     retries = {"max_attempts": attempts, "backoff": stack.BACKOFF, "backoff_factor": 1, "jitter": "none"}
     cache = {"name": "caching.tier", "ttl": ttl, "delay": 0}
+    query_time = float(np.mean(dl.measurements("web_stack", "query")[0].values))
     topology = {
         "nginx": {"calls": ["service"], "service": 0},
         "service": {
@@ -42,7 +44,7 @@ def simulated(load: Load, attempts: int, ttl: float | None, **more: Any) -> Call
             "timeout": stack.PROXY_TIMEOUT,
         },
         "cache": {"calls": ["db"], "model": cache, "timeout": stack.TIMEOUT, **retries},
-        "db": {"workers": stack.CONNECTIONS, "queue": stack.QUEUE, "service": stack.QUERY_TIME},
+        "db": {"workers": stack.CONNECTIONS, "queue": stack.QUEUE, "service": query_time},
     }
     traffic = {name: getattr(load, name) for name in ("arrival_rate", "keys", "zipf", "read_fraction")}
     unlimited = {"workers": 1000, "queue": None, "timeout": None, "max_attempts": 1}
@@ -62,6 +64,27 @@ def _side_by_side(
     for _ in range(rounds):
         rows += side_by_side([partial(trial, one, len(rows) + k) for k, one in enumerate(stacks)])
     return by_figure(rows)
+
+
+# The time of a query
+
+
+def measure_query(lab: Lab) -> Values:
+    load = Load(
+        2 * stack.CONNECTIONS / stack.QUERY_TIME, 600, zipf=0, read_fraction=1, seconds=STEADY_SECONDS
+    )
+
+    def trial(one: Stack, seed: int) -> Row:
+        counts: list[tuple[int, float]] = []
+
+        def count() -> None:
+            counts.append((one.queries(), time.monotonic()))
+
+        one.run(load, seed, {2: count, load.seconds - 2: count})
+        queries, seconds = np.subtract(counts[1], counts[0])
+        return {"query_time": stack.CONNECTIONS * seconds / queries}
+
+    return _side_by_side(lab, trial, OUTAGE_STACKS, ROUNDS, keys=load.keys, attempts=1, ttl=0.001)
 
 
 # The steady state
@@ -178,19 +201,25 @@ OUTAGE = Experiment(
     {
         "failed": Figure("Failed requests"),
         "queries": Figure("Queries that reach the database"),
-        "latency_mean": Figure(
-            "Mean latency of successful requests",
-            "s",
-            "latency_mean",
-            difference="The prediction has queries of exactly 100 ms, and this figure is sensitive to that: "
-            "with 1 to 3 ms more for each query, the model gives 146 to 131 ms. The real overhead was not "
-            "measured.",
-        ),
+        "latency_mean": Figure("Mean latency of successful requests", "s", "latency_mean"),
         "recovery_time": Figure("Time to recover", "s", "recovery_time"),
     },
     measure_outage,
     settings=(),
-    new=[{"arrival_rate": 100, "keys": 600, "zipf": 0.8, "attempts": attempts} for attempts in (1, 3)],
+    new=[{"arrival_rate": 100, "keys": 600, "zipf": 0.8, "attempts": attempts} for attempts in (1, 3, 4)],
     predict=predict_outage,
 )
-SYSTEM = System("Web stack", ["nginx", "redis", "postgresql"], version, {"steady": STEADY, "outage": OUTAGE})
+QUERY = Experiment(
+    f"""Entries expire at once and nothing is retried, and the load keeps all connections busy. The rate of
+    queries then gives the time for which one holds its connection: its sleep of {stack.QUERY_TIME} s, the
+    round trip and the write to Redis. The predictions above use the mean of this time. The first predictions
+    for the steady state and for 1 and 3 attempts used the sleep alone; those trials ran earlier, on another
+    machine. In the model, the latency with retries has a sharp peak where a query takes exactly as long as
+    the pause between attempts.""",
+    "services.graph",
+    {"query_time": Figure("Time of a query", "s", kind="readings")},
+    measure_query,
+    predict=lambda: {"query_time": []},
+)
+EXPERIMENTS = {"steady": STEADY, "outage": OUTAGE, "query": QUERY}
+SYSTEM = System("Web stack", ["nginx", "redis", "postgresql"], version, EXPERIMENTS)
