@@ -214,8 +214,8 @@ QUERY = Experiment(
     queries then gives the time for which one holds its connection: its sleep of {stack.QUERY_TIME} s, the
     round trip and the write to Redis. The predictions above use the mean of this time. The first predictions
     for the steady state and for 1 and 3 attempts used the sleep alone; those trials ran earlier, on another
-    machine. In the model, the latency with retries has a sharp peak where a query takes exactly as long as
-    the pause between attempts.""",
+    machine. In the model, the latency with retries has a sharp peak at exactly the time of the sleep, of
+    which the pause and the timeout are multiples.""",
     "services.graph",
     {"query_time": Figure("Time of a query", "s", kind="readings")},
     measure_query,
