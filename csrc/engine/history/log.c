@@ -83,6 +83,9 @@ static bool find_operation(const char *at, const char *end, span parts[4])
 static bool is_edn_event(const char *at, const char *end)
 {
     bool process = false, type = false;
+    /* Clojure prints a record with a tag before its map: #jepsen.history.Op{...}. */
+    if (at < end && *at == '#')
+        while (at < end && *at != '{' && *at != ' ') at++;
     if (at == end || *at != '{') return false;
     for (span key = form(at + 1, end); key.at < key.end;) {
         span value = form(key.end, end);

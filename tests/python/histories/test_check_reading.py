@@ -106,12 +106,13 @@ def test_a_reply_that_was_not_understood_lets_no_check_pass(text, tmp_path):
         assert dl.check_linearizable(path, "register").valid is None
 
 
-def test_events_in_edn_among_the_lines_of_a_log_are_not_skipped(tmp_path) -> None:
+@pytest.mark.parametrize("tag", ["", "#jepsen.history.Op"])
+def test_events_in_edn_among_the_lines_of_a_log_are_not_skipped(tmp_path, tag: str) -> None:
     log = tmp_path / "jepsen.log"
     lines = "INFO jepsen.util 0 :invoke :write 1\nINFO jepsen.util 0 :ok :write 1\n"
     quoted = "{:valid? false, :op {:process 1, :type :ok}}\n {:process 1, :type :ok, :f :read}\n"
     log.write_text(lines + quoted)
     assert len(dl.read_history(log)) == 1
-    log.write_text(lines + "{:f :read, :value nil, :process 1, :type :invoke}\n")
+    log.write_text(lines + tag + "{:f :read, :value nil, :process 1, :type :invoke}\n")
     with pytest.raises(ValueError, match="line 3: this is an event in EDN"):
         dl.read_history(log)
