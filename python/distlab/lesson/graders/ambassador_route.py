@@ -8,11 +8,12 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from copy import deepcopy
-from types import CellType, CodeType, FunctionType
+from types import CellType, FunctionType
 from typing import cast
 
 from distlab._base.checks import short
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.memory import names_in
 from distlab.lesson.graders.seeds import varied
 
 Table = dict[str, list[str]]
@@ -45,13 +46,6 @@ def _hash_elsewhere(value: object) -> int:
     return hash(value) if isinstance(value, (int, float)) else hash(f"elsewhere {value}")
 
 
-def _names(code: CodeType) -> Iterator[str]:
-    yield from code.co_names
-    for inner in code.co_consts:
-        if isinstance(inner, CodeType):
-            yield from _names(inner)
-
-
 def _another_pod(rule: Rule) -> Rule:
     """The rule as another process would run it: with its own `hash`, and copies of what it can remember."""
     home = getattr(rule, "__globals__", {})
@@ -74,7 +68,7 @@ def _another_pod(rule: Rule) -> Rule:
         for cell, source in zip(cells, value.__closure__ or (), strict=True):
             with suppress(ValueError):  # the variable has no value
                 cell.cell_contents = copied(source.cell_contents)
-        names.update({name: copied(home[name]) for name in _names(value.__code__) if name in home})
+        names.update({name: copied(home[name]) for name in names_in(value.__code__) if name in home})
         return twin
 
     other = cast("Rule", copied(rule))

@@ -8,12 +8,14 @@ import math
 import numbers
 import statistics
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from types import FunctionType
 from typing import Protocol
 
 import numpy as np
 
 from distlab._base.checks import short
 from distlab.lesson._finding import Finding, Goal
+from distlab.lesson.graders.memory import forgetting
 from distlab.lesson.graders.seeds import varied
 
 NUMBERS_MAX = 10  # in a partial result
@@ -49,6 +51,8 @@ def _size(partial: object) -> int:
         return sum(map(_size, partial.values()))
     if isinstance(partial, Iterable):
         return sum(map(_size, partial))
+    if isinstance(partial, FunctionType):
+        return _size([cell.cell_contents for cell in partial.__closure__ or ()]) + _size(partial.__defaults__)
     if isinstance(partial, numbers.Number):
         return 1
     names = [*getattr(partial, "__dict__", ()), *getattr(partial, "__slots__", ())]
@@ -61,6 +65,14 @@ def _cases() -> Iterator[Sequence[Sequence[float]]]:
     rng = np.random.default_rng(varied(1))
     for _ in range(10):
         yield [rng.uniform(0, 60, rng.integers(1, 5)).round(1).tolist() for _ in range(4)]
+
+
+def _is_enough(rule: Rule, partial: object, expected: object) -> bool:
+    """Whether `finish` still gives the result that it gave in the mapper's memory."""
+    try:
+        return bool(np.allclose(np.asarray(rule().finish(partial), float), np.asarray(expected, float)))
+    except Exception:  # noqa: BLE001 - the same call has just worked, so it misses what was forgotten
+        return False
 
 
 def grader(rule: Rule) -> Finding:
@@ -85,7 +97,16 @@ def grader(rule: Rule) -> Finding:
                 run=f"| a mapper reads | its combiner sends |\n|---|---|\n{rows}\n"
                 f"The reducer combines these to `{short(partial)}`, and finishes with `{short(result)}`.",
             )
-    size = _size(_reduce(rule, [[k + 0.5 for k in range(1000)]]))
+    with forgetting(rule) as changed:
+        partial = _reduce(rule, [[k + 0.5 for k in range(1000)]])
+        size, expected = _size(partial), copy.copy(rule().finish(copy.deepcopy(partial)))
+    if size <= NUMBERS_MAX and changed and not _is_enough(rule, partial, expected):
+        return Finding(
+            Goal("The reducer needs nothing but the partial result", False),
+            run=f"For 1000 visits of a page, your combiner sends `{short(partial)}`, and leaves data in "
+            f"`{'`, `'.join(changed)}`. The reducer runs on another machine, and without that data `finish` "
+            "does not get the result. Put all that it needs into the partial result: which totals are enough?",
+        )
     return Finding(
         Goal("All means and variances are right", True),
         Goal("Numbers in a partial result", size, at_most=NUMBERS_MAX),
