@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import math
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple, overload
@@ -21,8 +22,9 @@ if TYPE_CHECKING:
 
     from distlab._base.style import Picture
 
+TERMS = 3  # parameters of the law
 CURVE = 97  # points of the drawn curve
-SCATTERS = ("constant", "proportional")
+SCATTERS = ("constant", "proportional", "unknown")
 ANSWERS = ("contention", "coherency", "node_throughput", "peak", "peak_throughput")
 SHARES = ("contention", "coherency")
 
@@ -74,8 +76,26 @@ class ScalabilityFit:
             setattr(self, name, Estimate(*row[:3]))
 
     def _fit(self, at: np.ndarray) -> tuple[np.ndarray, np.ndarray, float]:
-        proportional = self.scatter == "proportional"
-        return _core.fit_scalability(self.nodes, self.throughput, proportional, self.confidence, at)
+        """The answers and the forecasts as rows that begin with value, low and high, and the deviation."""
+        fit = functools.partial(_core.fit_scalability, self.nodes, self.throughput)
+        answers, forecasts, deviation = fit(self.scatter == "proportional", self.confidence, at)
+        if self.scatter == "unknown":
+            other_answers, other_forecasts, relative = fit(True, self.confidence, at)
+            if self._may_be_proportional(deviation, relative):
+                answers, forecasts = _widened(answers, other_answers), _widened(forecasts, other_forecasts)
+        return answers, forecasts, deviation
+
+    def _may_be_proportional(self, absolute: float, relative: float) -> bool:
+        """Whether the likelihood of proportional scatter is at least 1 - confidence times that of constant.
+
+        The deviations of the two fits are comparable at the geometric mean of the throughputs. Each
+        likelihood is its deviation to the power of minus the degrees of freedom.
+        """
+        freedom = self.nodes.size - TERMS
+        if freedom < 1:
+            return False
+        typical = math.exp(np.log(self.throughput).mean())
+        return absolute >= relative * typical * math.pow(1 - self.confidence, 1 / freedom)
 
     @property
     def params(self) -> dict[str, float]:
@@ -197,6 +217,14 @@ class ScalabilityFit:
         return f"<pre>{escape(self.summary())}</pre>"
 
 
+def _widened(rows: np.ndarray, others: np.ndarray) -> np.ndarray:
+    """The rows with intervals that include those of the others. An unknown limit stays unknown."""
+    out = rows.copy()
+    out[:, 1] = np.where(others[:, 1] < rows[:, 1], others[:, 1], rows[:, 1])
+    out[:, 2] = np.where(others[:, 2] > rows[:, 2], others[:, 2], rows[:, 2])
+    return out
+
+
 def _text(name: str, value: float) -> str:
     """A value as people read it: shares in per cent, no peak as "none"."""
     if math.isnan(value):
@@ -214,7 +242,7 @@ def fit_scalability(
     *,
     columns: tuple[str | int | None, str | int | None] = (None, None),
     where: Mapping[str, object] | None = None,
-    scatter: str = "constant",
+    scatter: str = "unknown",
     confidence: float = 0.95,
 ) -> ScalabilityFit:
     """Fit the universal scalability law to a load test.
@@ -230,8 +258,10 @@ def fit_scalability(
         as "clients" or "rps", or else the first remaining one with numbers.
     where : dict, optional
         Reads only the rows of a file that have these values in other columns.
-    scatter : "constant" or "proportional"
+    scatter : "unknown", "constant" or "proportional"
         Whether measurements scatter by the same amount everywhere, or in proportion to the throughput.
+        "unknown" gives the estimates of "constant", with intervals that also allow for "proportional"
+        unless the measurements rule it out.
     confidence : float
         Level of the intervals. They are profile likelihood intervals.
 

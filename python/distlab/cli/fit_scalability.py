@@ -70,9 +70,9 @@ def _parser() -> Parser:
     )
     parser.add_argument(
         "--scatter",
-        default="constant",
+        default="unknown",
         metavar="KIND",
-        help="constant (default) or proportional to the throughput",
+        help="constant, proportional to the throughput, or unknown (default), which allows for both",
     )
     parser.add_argument(
         "--forecast", metavar="N,N", help="print the throughput for these numbers of nodes, too"

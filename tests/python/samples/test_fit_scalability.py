@@ -62,6 +62,23 @@ def test_intervals_contain_planted_values_as_often_as_they_say(scatter, contenti
         assert (covered < 0.954).all(), covered
 
 
+def test_the_default_intervals_allow_for_proportional_scatter() -> None:
+    """With scatter="constant", 85 % of these hold the peak. 3 standard errors are 2.9 %."""
+    at, rng, inside = np.tile(2.0 ** np.arange(6), 5), np.random.default_rng(3), []
+    for _ in range(500):
+        fit = dl.fit_scalability(at, curve(at, 0.03, 0.0015, 1000) * rng.lognormal(0, 0.03, at.size))
+        answers = (fit.peak, np.sqrt(0.97 / 0.0015)), (fit.forecast(64), curve(64, 0.03, 0.0015, 1000))
+        inside.append([found.low <= true <= found.high for found, true in answers])
+    assert (np.mean(inside, axis=0) > 0.921).all()
+
+
+def test_scatter_that_is_clearly_constant_widens_no_interval() -> None:
+    at = np.tile(2.0 ** np.arange(6), 5)
+    measured = np.random.default_rng(3).normal(curve(at, 0.03, 0.0015, 1000), 150)
+    told = dl.fit_scalability(at, measured, scatter="constant")
+    assert dl.fit_scalability(at, measured).summary() == told.summary()
+
+
 def test_exact_measurements_give_the_parameters_back():
     at = np.array([1, 3, 10, 40, 100.0])
     fit = dl.fit_scalability(at, curve(at, 0.05, 0.001, 700))
