@@ -1,7 +1,7 @@
 """Whether dl.fit recovers known settings as often as it says: `python benchmarks/fitting.py [CASE...]`.
 
 Each load test is one run of the model at each load, with random numbers of its own, in some cases with added
-errors of 3 %. Shares come with their binomial interval; a goal is missed if that lies below it.
+errors of 3 or 10 %. Shares come with their binomial interval; a goal is missed if that lies below it.
 """
 
 import collections
@@ -76,6 +76,10 @@ CASES = {
 }  # fmt: skip
 CASES["stated_errors"] = CASES["exact"]._replace(stated=True)
 CASES["added_errors"] = CASES["integer"]._replace(error=0.03, loads=[50, 120, 200, 280] * 2, tests=100)
+CASES["three_loads"] = CASES["shape"]._replace(loads=[20, 50, 80], tests=100)
+CASES["three_loads_errors"] = CASES["three_loads"]._replace(error=0.1)
+CASES["twelve_loads"] = CASES["three_loads"]._replace(loads=[20, 40, 60, 80] * 3)
+CASES["twelve_loads_errors"] = CASES["twelve_loads"]._replace(error=0.1)
 
 
 def system(case: Case) -> dict[str, Any]:
@@ -96,7 +100,7 @@ def load_test(case: Case, seed: int) -> dict[str, Any]:
 def true_answers(case: Case) -> tuple[float, float]:
     """The typical p99 at the load `beyond`, and the load at which it is twice that at the lowest load."""
     loads = np.linspace(case.loads[0], case.beyond, 15)
-    runs = dl.sweep(case.model, arrival_rate=loads, reps=2000, seed=0, **system(case))
+    runs = dl.sweep(case.model, arrival_rate=loads, reps=2000, seed=0, threads=1, **system(case))
     typical = np.log(runs.array["latency_p99"]).mean(axis=1)
     return float(np.exp(typical[-1])), float(np.interp(typical[0] + np.log(2), typical, loads))
 

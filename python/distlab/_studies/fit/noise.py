@@ -3,9 +3,10 @@
 Repetitions of the model tell how the values of one row scatter together. The covariance of the measurements
 is taken to be a multiple of that, because a real test is seldom as long as the model's run, and the residuals
 tell the multiple. If they reject this form (restricted likelihood), errors of one relative size are added.
+A few residuals often fail to show such errors, or how long they last. So the intervals do not rest on that
+test: they use the mean of all sizes and forms, weighted by their likelihood.
 
-A time series is as long as the model's run, so its errors are at least the model's noise. It seldom tells how
-long further errors last, so its intervals use the mean of all their forms, weighted by their likelihood.
+A time series is as long as the model's run, so its errors are at least the model's noise.
 
 Weights that come from a few repetitions are not the ideal ones, so nothing assumes that they are: intervals
 use the sandwich form with the covariance of other repetitions, and Satterthwaite's degrees of freedom.
@@ -101,9 +102,7 @@ class Noise:
         trust = len(found) / (len(found) + self.same_row.sum(axis=1).max())  # in the correlations
         self._own = trust * (own - np.diag(np.diag(own))) + np.diag(variance)
         self.extra: Array | None = None
-        self._likely: tuple[float, Array] | None = (
-            None  # of a series: the multiple of `_own`, and what is added
-        )
+        self._likely: tuple[float, Array] | None = None  # the multiple of `_own`, and what is added
         self.own_weights = whitening(self._own)  # without `extra`
         self.shape, self.weights = self._own, self.own_weights
 
@@ -154,7 +153,7 @@ class Noise:
         if found.min() < deviance(0.0)[0] - CHI2_95:
             form, size = np.unravel_index(found.argmin(), found.shape)
             self.extra = sizes[size] * forms[form]
-        if self.problem.in_time:
+        if self.problem.in_time or not (self.silent or self.stated):
             likely = np.exp((found.min() - found) / 2)
             likely *= multiples / likely.sum()
             self._likely = float(likely.sum()), np.tensordot(likely @ sizes, forms, 1)
@@ -196,10 +195,11 @@ class Noise:
         found, mean, spare = self.squares(local, covariance)
         as_given = not spare or (self.stated and self.extra is None and self.chance(local) > RARE)
         multiple, added = self._likely or (1 if as_given else found / mean, 0)
-        if self.problem.in_time and (self._likely or not self.silent):
+        if self._likely:
             covariance = self.of_a_run(local.deviations)
-            multiple = multiple if self.silent else max(multiple, 1)
-            spare = spare if self.silent else min(spare, max(len(local.deviations) - 1, 1))
+        if self.problem.in_time and not self.silent:
+            multiple = max(multiple, 1)
+            spare = min(spare, max(len(local.deviations) - 1, 1))
         covariance = covariance * multiple + added + self.of_the_mean(local)
         floor = 1e-9 if self.problem.exact else RESOLUTION
         covariance += np.diag(np.maximum(floor**2 - np.diag(covariance), 0))
