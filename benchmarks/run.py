@@ -14,7 +14,9 @@ import closed_forms
 import events
 import eviction
 import explorer
+import false_holds
 import fitting
+import fitting_scalability
 import fitting_series
 import growth
 import hand_written
@@ -79,7 +81,9 @@ BENCHMARKS = {
 # These count right answers over many seeds, which takes minutes each. They run only if they are named.
 WITNESSES = {
     "cheapest": cheapest.measure,
+    "false_holds": false_holds.measure,
     "fit": fitting.measure,
+    "fit_scalability": fitting_scalability.measure,
     "fit_series": fitting_series.measure,
     "pareto": pareto.measure,
 }
