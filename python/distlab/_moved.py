@@ -137,6 +137,7 @@ HOMES = {
     "_plots.harm": ["_outputs.main_columns"],
     "_engine.show": ["_stage.show"],
     "_histories.simulated": ["_outputs.history"],
+    "_samples.amounts": ["_readers.amounts"],
 }
 
 RENAMED = {

@@ -20,13 +20,11 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import short
+from distlab._readers.durations import TIME, seconds
 from distlab._samples.measured import Bins, unit_of
 
 ENDS = {"min": 0.0, "max": 100.0}
 UNKNOWN = 1000.0  # stands for the number of values where it is not told
-SECONDS = {"h": 3600.0, "m": 60.0, "s": 1.0, "ms": 1e-3, "us": 1e-6, "µs": 1e-6, "μs": 1e-6, "ns": 1e-9}
-TIME = r"(?:\d+(?:\.\d+)?(?:ms|us|µs|μs|ns|h|m|s))+"
-PART = re.compile(r"(\d+(?:\.\d+)?)(ms|us|µs|μs|ns|h|m|s)")
 SPECTRUM = re.compile(rf"(\d+(?:\.\d+)?)%\s+({TIME})")
 LATENCY = re.compile(rf"Latency\s+({TIME})\s+{TIME}\s+({TIME})\s")
 REQUESTS = re.compile(r"(\d+) requests in |Requests\s+\[total[^\]]*\]\s+(\d+)")
@@ -91,14 +89,6 @@ def given(percentiles: object, unit: str | None) -> tuple[dict[float, float], st
         except (TypeError, ValueError, KeyError) as error:
             raise ValueError(f"p{p:g}: {error}") from None
     return out, "s" if texts else unit
-
-
-def seconds(text: str) -> float:
-    """A time as Go and wrk write it, such as 1m2.5s or 635.91us."""
-    parts = PART.findall(text)
-    if not parts and text.strip() != "0":
-        raise ValueError(f"expected a time such as 1.13ms, got {short(text)}")
-    return math.fsum(float(number) * SECONDS[unit] for number, unit in parts)
 
 
 def report(name: str, lines: list[tuple[int, str]]) -> tuple[Bins, dict[str, Any]] | None:

@@ -19,11 +19,10 @@ import numpy as np
 from distlab._base.checks import short
 from distlab._base.files import LEGACY, text_of
 from distlab._base.spreadsheets import unescaped
-from distlab._readers import header, tables
+from distlab._readers import amounts, header, tables
 from distlab._readers.decimals import is_number
 from distlab._readers.header import EmptyError, filled
 from distlab._readers.lines import first_lines, spaced_rows
-from distlab._samples import amounts
 
 CHARACTERS_MAX = 2**26
 SUMMARY = re.compile(rf"({tables.TOTAL.pattern}|\b(average|avg|mean|aggregated|overall)\b)", re.IGNORECASE)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from distlab._base import units
-from distlab._samples import amounts
+from distlab._readers import amounts
 from distlab._studies.fit.labelled import Labelled
 from distlab._studies.fit.titles import COLUMN, SETTING
 from distlab._studies.space.space import Space

@@ -14,7 +14,8 @@ from distlab._base import notices, units
 from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.vocabulary import PARAMETERS, synonym
-from distlab._samples import amounts, timestamps
+from distlab._readers import amounts
+from distlab._samples import timestamps
 from distlab._samples.load_test import REPEAT
 from distlab._studies.fit import scale, series
 from distlab._studies.fit.given import is_set, kind_of_load, leave_given, tell_default_load

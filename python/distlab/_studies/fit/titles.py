@@ -13,8 +13,9 @@ from distlab._base import vocabulary
 from distlab._base.descriptors import Column, Field
 from distlab._base.vocabulary import synonym
 from distlab._inputs.model import Model
-from distlab._samples import amounts, load_test
-from distlab._samples.amounts import Unit
+from distlab._readers import amounts
+from distlab._readers.amounts import Unit
+from distlab._samples import load_test
 
 # Roles. A RATE is a throughput, or the load if the table has no other. FAILED is 1 - success_ratio.
 SETTING, COLUMN, ERROR, RATE, FAILED, REQUESTS, TIME, UNUSED = (

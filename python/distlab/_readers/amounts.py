@@ -12,8 +12,8 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import short
+from distlab._readers import durations
 from distlab._readers.decimals import Numbers, is_number
-from distlab._samples import percentiles
 
 BLANK = re.compile(r"[-–—?]*|n/?a|n\.a\.|#n/a|<na>|nan|nat|null|none|#div/0!", re.IGNORECASE)
 ROWS_SEEN = 1000  # for the decimal sign
@@ -109,8 +109,8 @@ def _parts(text: str) -> tuple[str, Unit | None] | None:
     found = CELL.fullmatch(text) if len(text) < 60 else None
     if found and is_number(found[1].strip()) and (unit := unit_of(found[2])):
         return found[1].strip(), unit
-    if re.fullmatch(percentiles.TIME, text) and not text.endswith("m"):  # 1m2.5s
-        return f"{percentiles.seconds(text):.9e}", unit_of("s")
+    if re.fullmatch(durations.TIME, text) and not text.endswith("m"):  # 1m2.5s
+        return f"{durations.seconds(text):.9e}", unit_of("s")
     return None
 
 
