@@ -138,6 +138,7 @@ HOMES = {
     "_engine.show": ["_stage.show"],
     "_histories.simulated": ["_outputs.history"],
     "_samples.amounts": ["_readers.amounts"],
+    "_samples.sheet": ["_readers.sheet"],
 }
 
 RENAMED = {

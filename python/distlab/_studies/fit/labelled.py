@@ -16,7 +16,7 @@ from distlab._base.descriptors import Column, Field, accepted
 from distlab._inputs import params
 from distlab._readers import amounts, header
 from distlab._readers.amounts import Unit
-from distlab._samples.sheet import Sheet
+from distlab._readers.sheet import Sheet
 from distlab._studies.fit import titles
 from distlab._studies.fit.titles import COLUMN, ERROR, FAILED, REQUESTS, SETTING, TIME, UNUSED, Meaning, Names
 

@@ -13,8 +13,7 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import short
-from distlab._readers import amounts, header
-from distlab._samples import sheet
+from distlab._readers import amounts, header, sheet
 from distlab._studies.fit import recording, series, titles
 from distlab._studies.fit.given import drop_unset, is_set, kind_of_load, leave_given, tell_default_load
 from distlab._studies.fit.labelled import Chosen, Labelled
