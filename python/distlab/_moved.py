@@ -139,6 +139,7 @@ HOMES = {
     "_histories.simulated": ["_outputs.history"],
     "_samples.amounts": ["_readers.amounts"],
     "_samples.sheet": ["_readers.sheet"],
+    "_samples.logs": ["_readers.logs", "_samples.log_table"],
 }
 
 RENAMED = {

@@ -19,8 +19,9 @@ from distlab._base.files import LEGACY
 from distlab._inputs.table import ROWS_MAX, Table
 from distlab._readers import header
 from distlab._readers.decimals import is_number
+from distlab._readers.logs import Column, Log, open_log, plural
 from distlab._samples import log_fields, timestamps
-from distlab._samples.logs import Column, Log, LogTable, open_log, plural
+from distlab._samples.log_table import LogTable
 from distlab._samples.timestamps import NS, Times
 
 TICKS = ((NS, "whole seconds"), (10**6, "whole milliseconds"))

@@ -10,8 +10,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from distlab._base.checks import warn
+from distlab._readers.logs import Column, Log, plural
 from distlab._samples.log_fields import URLS
-from distlab._samples.logs import Column, Log, plural
 
 KEYS = ("key", "obj_id", "object_id", "object", "cache_key")
 HOSTS = ("vhost", "cs(Host)", "cs-host", "request.host", "http_host", "ClientRequestHost", "url.domain",

@@ -13,8 +13,8 @@ from itertools import pairwise
 from distlab._base.checks import short, warn
 from distlab._base.doubts import doubt
 from distlab._readers.decimals import is_number
+from distlab._readers.logs import UNIT, Column, Log
 from distlab._samples import timestamps
-from distlab._samples.logs import UNIT, Column, Log
 from distlab._samples.timestamps import Cell, Times
 
 TIMES = (  # the start of a request before its end, and fine clocks before coarse ones

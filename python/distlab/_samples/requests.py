@@ -19,10 +19,11 @@ from distlab._base.units import _TIME
 from distlab._inputs.table import ROWS_MAX, Table
 from distlab._readers.decimals import Numbers, is_number
 from distlab._readers.header import LINES, first_of, is_table
+from distlab._readers.logs import CONTROL, Column, Log, open_log, plural
 from distlab._samples import log_fields, timestamps
 from distlab._samples.keys import KEYS, READS, WRITES, Keys, Where
 from distlab._samples.log_fields import URLS
-from distlab._samples.logs import CONTROL, Column, Log, LogTable, open_log, plural
+from distlab._samples.log_table import LogTable
 
 SIZES = (
     "size", "obj_size", "object_size", "bytes", "body_bytes_sent", "bytes_sent", "sc-bytes", "response_size",

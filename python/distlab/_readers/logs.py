@@ -18,7 +18,6 @@ from typing import Any
 from distlab._base.checks import short, suggestion, warn
 from distlab._base.doubts import doubt
 from distlab._base.files import COLOURS, open_text
-from distlab._inputs.table import Table
 from distlab._readers import header, tables
 from distlab._readers.lines import with_tabs
 
@@ -46,19 +45,6 @@ BINARY = (
 
 Column = str | int | None
 Row = tuple[int, list[str]]  # line, cells
-
-
-class LogTable(Table):
-    """A table that was read from a log. Its attribute `source` says what was read."""
-
-    __slots__ = ("source",)
-
-    def __init__(self, columns: dict[str, Any], count: int, label: str | None, source: str = "") -> None:
-        super().__init__(columns, count, label)
-        self.source = source
-
-    def __repr__(self) -> str:
-        return f"<distlab table: {self.source}>" if self.source else super().__repr__()
 
 
 class Log:
