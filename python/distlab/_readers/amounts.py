@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from distlab._base import units
-from distlab._base.checks import short
+from distlab._base.checks import short, warn
 from distlab._readers import durations
 from distlab._readers.decimals import Numbers, is_number
 
@@ -66,6 +66,15 @@ def unit_of(text: str) -> Unit | None:
 def is_unit(text: str) -> bool:
     """Whether a text is a unit."""
     return unit_of(text) is not None
+
+
+def check_stated(where: str, written: Unit, stated: str | None) -> None:
+    """The unit in a table applies. An argument that names another one gets a warning, or an error."""
+    given = unit_of(stated) if stated else None
+    if given and given.si != written.si:
+        raise ValueError(f"{where}: the row of units says {written.text}, which cannot be read as {stated}")
+    if given and given.size != written.size:
+        warn(f"{where}: the numbers are read as {written.text}, as the row of units says, not as {stated}")
 
 
 def split(title: str) -> tuple[str, Unit | None]:
@@ -132,9 +141,13 @@ class Amounts(NamedTuple):
 
 
 def of_cells(
-    cells: Sequence[Any] | np.ndarray, lines: Sequence[int], title: str, where: tuple[str, str],
-    decimal: str | None, semicolons: bool = False,
-) -> Amounts:  # fmt: skip
+    cells: Sequence[Any] | np.ndarray,
+    lines: Sequence[int],
+    title: str,
+    where: tuple[str, str],
+    decimal: str | None,
+    semicolons: bool = False,
+) -> Amounts:
     """Read a column. where: the name of the table, and what `lines` count."""
     if isinstance(cells, np.ndarray) and cells.dtype.kind in "iuf" and not np.isinf(cells).any():
         return Amounts(cells.astype(float), {})

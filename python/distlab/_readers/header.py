@@ -57,7 +57,7 @@ class EmptyError(ValueError):
 def find(head: list[str], column: str | int, source: str, separator: str | None = None) -> Header:
     """The header of a table from which this column is read."""
     separator = separator or _declared_separator(head) or _best_separator(head, column)
-    rows = _rows(head, separator)
+    rows = rows_of(head, separator)
     if not rows:
         raise EmptyError(f"{source}: column {column} is empty")
     line, first = rows[_first_wide(rows) or 0]
@@ -82,7 +82,7 @@ def find_all(head: list[str]) -> tuple[str, int]:
     first = next((line for line in head[skip:] if line.strip()), "")
     best, most = (declared or commonest_separator(first), skip + 1), (0, 0)
     for separator in [declared] if declared else SEPARATORS:
-        rows = _rows(head[skip:], separator)
+        rows = rows_of(head[skip:], separator)
         at = _first_wide(rows)
         if at is None or (separator == "|" and at > 0):  # "|" also separates the names in one cell
             continue
@@ -162,7 +162,7 @@ def _declared_separator(head: list[str]) -> str | None:
 def _beside_decimal_commas(head: list[str]) -> str | None:
     """The separator of rows such as "a;5,25", in which every comma is a part of a number."""
     for separator in ";\t":
-        rows = [row for _, row in _rows(head, separator)]
+        rows = [row for _, row in rows_of(head, separator)]
         rows = rows[next((k for k, row in enumerate(rows) if len(row) > 1), len(rows)) :]
         commas = [cell for row in rows[len(rows) > 1 :] for cell in row if "," in cell]
         if commas and all(len(row) > 1 for row in rows) and all(map(is_number, commas)):
@@ -176,7 +176,7 @@ def _best_separator(head: list[str], column: str | int) -> str:
         return certain
     best, most = ",", 0.0
     for separator in SEPARATORS:
-        rows = [row for _, row in _rows(head, separator)]
+        rows = [row for _, row in rows_of(head, separator)]
         if isinstance(column, str):
             score = float(max((len(row) for row in rows if position(column, row) is not None), default=1) - 1)
         else:
@@ -187,7 +187,7 @@ def _best_separator(head: list[str], column: str | int) -> str:
     return best
 
 
-def _rows(head: list[str], separator: str) -> list[Row]:
+def rows_of(head: list[str], separator: str) -> list[Row]:
     """The rows that are not empty, with stripped cells."""
     reader, rows, end = csv.reader(head, delimiter=separator), [], 0
     for row in reader:

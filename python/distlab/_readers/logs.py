@@ -19,10 +19,13 @@ from distlab._base.checks import short, suggestion, warn
 from distlab._base.doubts import doubt
 from distlab._base.files import COLOURS, open_text
 from distlab._readers import header, tables
+from distlab._readers.amounts import Unit
+from distlab._readers.header import Row
 from distlab._readers.lines import with_tabs
+from distlab._readers.sieve import REMARK, SHOWN, Sieve, left_out_text
 
 HEAD = 1000  # lines in which format and fields are recognised
-SHOWN = 3  # numbers of lines in a warning
+ROWS_COMPARED = 10_000  # with a last row whose key is "Total"
 DEPTH, FIELDS_MAX = 4, 500  # of JSON
 UNIT = re.compile(r"[\s_(\[]+(ns|us|ms|s|bytes)[)\]]?$")  # at the end of a name
 MISSING = {"None", "nan", "<NA>", "NaT"}  # as Python, NumPy and pandas print an empty cell
@@ -44,7 +47,6 @@ BINARY = (
 )
 
 Column = str | int | None
-Row = tuple[int, list[str]]  # line, cells
 
 
 class Log:
@@ -70,6 +72,7 @@ class Log:
         self.top = next((k for k, line in enumerate(self.head) if line.strip() and line[0] != "#"), 0)
         self.data = [t for k, t in enumerate(self.head, 1) if t.strip() and not self.is_comment(k, t)]
         self.names: list[str] = []
+        self.units: dict[int, Unit] = {}  # from a row of units, by position
         self.named = True  # False: the names are the numbers of the columns
         self.rows: Iterator[Row] = iter(())
         self.sample: list[list[str]] = []  # the first rows
@@ -100,11 +103,7 @@ class Log:
 
     def left_out(self) -> list[str]:
         """One sentence for each reason."""
-        return [
-            f"left out {plural(count, 'line')} {reason}: line{'s' * (count > 1)} "
-            f"{', '.join(map(str, first))}{', ...' * (count > SHOWN)}"
-            for reason, (count, first) in self.left.items()
-        ]
+        return [left_out_text(reason, count, first) for reason, (count, first) in self.left.items()]
 
     def nothing(self, what: str) -> ValueError:
         """The error of a log that gave no rows."""
@@ -117,9 +116,10 @@ class Log:
             harmless = reason in self.harmless or lines == (1, [1])  # a title
             (warn if harmless else doubt)(f"{self.name}: {text}")
         parts = [self.kind, ", ".join(f"{role} = {name}" for role, name in taken.items()), found]
-        parts += [plural(self.comments, "comment line")] * bool(self.comments)
-        left = sum(count for count, _ in self.left.values())
-        parts += [f"{plural(left, 'line')} left out"] * bool(left)
+        if self.comments:
+            parts.append(plural(self.comments, "comment line"))
+        if left := sum(count for count, _ in self.left.values()):
+            parts.append(f"{plural(left, 'line')} left out")
         return f"{self.name}: " + "; ".join(filter(None, parts))
 
     def as_rows(self, kind: str, names: Iterable[str], rows: Iterator[Row]) -> None:
@@ -210,17 +210,36 @@ class Log:
         titles, table.ragged = table.header.cells, ragged
         self.named = named(titles)
         table.header = table.header._replace(named=self.named)
-
-        def rows() -> Iterator[Row]:
-            for line, _ in table.cells(None):
-                cells = [cell.strip() for cell in table.latest]
-                if self.named and cells == titles:
-                    self.leave(line, "with the header once more", harmless=True)
-                else:
-                    yield line, cells + [""] * (len(titles) - len(cells))
-
+        table.named_rows = ROWS_COMPARED
         names = titles if self.named else [f"column {k}" for k in range(len(titles))]
-        self.as_rows("table" if self.named else "table without a header", names, rows())
+        self._as_sifted("table" if self.named else "table without a header", names, table.sieve, table.rows())
+
+    def as_column(self, title: str, top: int) -> None:
+        """Take each line below the title in `data[top]` as one cell."""
+        sieve = Sieve(self.name, [title], ROWS_COMPARED)
+        rows = ((line, [text.strip('"')]) for line, text in islice(self.texts(), top + 1, None))
+        self._as_sifted("table", [title], sieve, sieve.data(rows))
+
+    def _as_sifted(self, kind: str, names: list[str], sieve: Sieve, data: Iterator[Row]) -> None:
+        def rows() -> Iterator[Row]:
+            for line, cells in data:
+                yield line, [cell.strip() for cell in cells]
+            for reason, lines in sieve.left_out.items():
+                for line in lines:
+                    self.leave(line, f"with {reason}", harmless=reason != REMARK)
+            sieve.report_unsure()
+
+        self.as_rows(kind, names, rows())
+        self.units = sieve.units
+
+    def unit(self, place: int, si: str, role: str) -> Unit | None:
+        """What a row of units says about a field, which must fit the field's role."""
+        unit = self.units.get(place)
+        if unit and unit.si != si:
+            raise ValueError(
+                f"{self.name}: {self.names[place]!r} is in {unit.text}, so it cannot be the {role}"
+            )
+        return unit
 
     def place(self, column: str | int) -> int:
         """The position of a field that is given by name or number."""
@@ -234,7 +253,7 @@ class Log:
 
     def listed(self) -> str:
         """The fields, for an error."""
-        more = ", ..." * (len(self.names) > header.COLUMNS_SHOWN)
+        more = ", ..." if len(self.names) > header.COLUMNS_SHOWN else ""
         return f"{self.kind} with {', '.join(self.names[: header.COLUMNS_SHOWN])}{more}"
 
     def places(self, names: Iterable[str]) -> list[int]:
@@ -248,7 +267,7 @@ class Log:
 
     def selected(self, where: Mapping[str | int, object] | None, used: Iterable[int | None]) -> Iterator[Row]:
         """The rows with these values, of which the caller uses the cells at some positions."""
-        wanted = [(self.place(column), tables._texts(value)) for column, value in (where or {}).items()]
+        wanted = [(self.place(column), tables.texts_of(value)) for column, value in (where or {}).items()]
         self.used = {k for k in used if k is not None} | {at for at, _ in wanted}
         if not wanted:
             yield from self.rows
@@ -327,7 +346,7 @@ def open_log(source: object, default: str, errors: str) -> Iterator[Log]:
 
 def plural(count: int, word: str) -> str:
     """A number with its noun."""
-    return f"{count} {word}{'s' * (count != 1)}"
+    return f"{count} {word}" if count == 1 else f"{count} {word}s"
 
 
 def _plain(name: str) -> str:

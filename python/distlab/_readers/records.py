@@ -1,7 +1,7 @@
-"""Whole tables that people and spreadsheets save as text, as rows of texts.
+"""A table for a parameter, as columns of texts: a view of `tables.TableReader`.
 
-Titles and comments above the header, empty rows and columns, a data frame's unnamed index and a last row
-with the total are left out. Columns of numbers follow the rules of `decimals` for commas and points.
+Empty columns and a data frame's unnamed index are left out. Columns of numbers follow the rules of `decimals`
+for commas and points, and a row of units gives its unit to each plain number.
 """
 
 from __future__ import annotations
@@ -11,17 +11,18 @@ import math
 import os
 import re
 import unicodedata
-from collections.abc import Iterator
-from itertools import chain
+from itertools import islice
 from typing import NamedTuple
 
 from distlab._base.checks import short, warn
 from distlab._base.files import LEGACY, open_text
 from distlab._base.spreadsheets import unescaped
-from distlab._readers.decimals import Numbers
-from distlab._readers.header import NAME, EmptyError, Row, filled, find_all, trimmed_width
-from distlab._readers.lines import COMMENT, first_lines, spaced_rows, with_tabs, without_titles
-from distlab._readers.tables import TOTAL, kind_of
+from distlab._readers.amounts import Unit
+from distlab._readers.decimals import Numbers, is_number
+from distlab._readers.header import NAME, EmptyError, Header, Row, filled, find_all, trimmed_width
+from distlab._readers.tables import TableReader
+
+SUFFIXES = {"byte": "B", "1/s": "/s", "byte/s": "B/s"}  # SI units as parameters are written
 
 
 class Records(NamedTuple):
@@ -33,20 +34,51 @@ class Records(NamedTuple):
     lines: list[int]  # of the header, and of each row
 
 
+class _Typed(csv.excel):
+    """People type a space after a comma, also before a quoted cell."""
+
+    skipinitialspace = True
+    strict = True
+
+
+class _Reader(TableReader):
+    """Finds a header of which no title is known. People turn rows of such a table off with "#"."""
+
+    dialect = _Typed
+
+    def _is_spaced(self, head: list[str], rows: list[list[str]]) -> bool:
+        delimiter, top = find_all(head)
+        return delimiter not in "".join(head[top - 1 : top]) and all(map(_is_word, rows[0]))
+
+    def _find_header(self, head: list[str], delimiter: str | None) -> Header:
+        delimiter, top = (delimiter, 1) if delimiter else find_all(head)
+        for line, row in enumerate(csv.reader(head[top - 1 :], self.dialect, delimiter=delimiter), top):
+            if filled(row):
+                return Header(delimiter, line, [cell.strip() for cell in row])
+        raise EmptyError(f"{self.name}: expected a line with the names of the columns, and rows below it")
+
+    def _is_comment(self, line: int, row: list[str]) -> bool:
+        if trimmed_width(row) != trimmed_width(self.header.cells) or row[0].startswith("# "):
+            return True
+        warn(f"{self.name}: line {line} begins with # but is read as a row; remove it if it is a comment")
+        return False
+
+
 def read(source: object, most: int) -> Records:
     """A table with a header, as texts."""
     with open_text(source, LEGACY) as (stream, path):
         name = os.path.basename(path) or "table"
-        kind, lines = _rows(stream, name, most + 2)
-    if not 2 <= len(lines) <= most + 1:
-        error = EmptyError if len(lines) < 2 else ValueError
-        raise error(f"{name}: expected a line with the names of the columns and 1 to {most} rows")
-    columns = _columns(name, lines[0], lines[1:])
-    for title, cells in columns.items():
-        _plain_numbers(Numbers(name, title, None, kind == kind_of(";")), cells, lines[1:])
-    if _ends_with_total(list(columns.values())):
-        columns, lines = {title: cells[:-1] for title, cells in columns.items()}, lines[:-1]
-    return Records(columns, name, kind, [line for line, _ in lines])
+        try:
+            table = _Reader((unicodedata.normalize("NFC", line) for line in stream), name, 0, None)
+        except csv.Error as error:
+            raise ValueError(f"{name}: {error}") from None
+        table.named_rows = most
+        rows = list(islice(table.texts(), most + 1))
+    table.sieve.report()
+    if not 1 <= len(rows) <= most:
+        refusal = ValueError if rows else EmptyError
+        raise refusal(f"{name}: expected a line with the names of the columns and 1 to {most} rows")
+    return Records(_columns(table, rows), name, table.kind, [table.header.line, *(line for line, _ in rows)])
 
 
 def records(source: object, most: int) -> list[dict[str, str]]:
@@ -55,62 +87,29 @@ def records(source: object, most: int) -> list[dict[str, str]]:
     return [dict(zip(columns, cells, strict=True)) for cells in zip(*columns.values(), strict=True)]
 
 
-def _rows(stream: Iterator[str], name: str, most: int) -> tuple[str, list[Row]]:
-    """The kind of the table, and its header and rows without the comments between them."""
-    head = first_lines(stream)
-    try:
-        delimiter, top = find_all(head)
-    except csv.Error as error:
-        raise ValueError(f"{name}: {error}") from None
-    kind, spaced = kind_of(delimiter), spaced_rows(head)
-    if spaced and delimiter not in "".join(head[top - 1 : top]) and all(map(_is_word, spaced[0])):
-        head, stream = list(with_tabs(without_titles(head, spaced[0]))), with_tabs(stream)
-        kind, delimiter, top = kind_of(" "), "\t", 1
-    above = top - 1
-    text = (unicodedata.normalize("NFC", line) for line in chain(head[above:], stream))
-    reader = csv.reader(text, delimiter=delimiter, skipinitialspace=True, strict=True)
-    rows: list[Row] = []
-    try:
-        for row in reader:
-            line = above + reader.line_num
-            if rows and row and COMMENT.match(row[0]):
-                if trimmed_width(row) != trimmed_width(rows[0][1]) or row[0].startswith("# "):
-                    warn(f"{name}: line {line} begins with # and is left out")
-                    continue
-                warn(f"{name}: line {line} begins with # but is read as a row; remove it if it is a comment")
-            if filled(row):
-                rows.append((line, [unescaped(cell.strip()) for cell in row]))
-            if len(rows) == most:
-                break
-    except csv.Error as error:
-        raise ValueError(f"{name}: line {above + reader.line_num}: {error}") from None
-    return kind, rows
-
-
 def _is_word(cell: str) -> bool:
     return NAME.fullmatch(cell.strip('"')) is not None and not cell.startswith("(")
 
 
-def _columns(name: str, header: Row, rows: list[Row]) -> dict[str, list[str]]:
-    top, titles = header
-    width = trimmed_width(titles)
-    for line, row in rows:
-        if trimmed_width(row) > width or len(row) < width:
-            raise ValueError(f"{name}: line {line}: expected {width} cells, got {len(row)}")
+def _columns(table: TableReader, rows: list[Row]) -> dict[str, list[str]]:
+    name, top, titles = table.name, table.header.line, list(map(unescaped, table.header.cells))
     columns: dict[str, list[str]] = {}
-    for k, title in enumerate(titles[:width]):
+    for k, title in enumerate(titles):
         key, cells = re.sub(r"[\s-]+", "_", title.casefold()), [row[k] for _, row in rows]
         if not key and (not any(cells) or (k == 0 and all(map(str.isdigit, cells)))):
             continue
         if not key or key in columns:
             raise ValueError(f"{name}: line {top}: each column needs a name of its own, got {short(titles)}")
+        _plain_numbers(
+            Numbers(name, key, None, table.delimiter == ";"), cells, rows, table.sieve.units.get(k)
+        )
         columns[key] = cells
     return columns
 
 
-def _plain_numbers(found: Numbers, cells: list[str], rows: list[Row]) -> None:
-    """Write "1,5" as 1.5 and "1,250.5" as 1250.5, if the column has nothing but numbers."""
-    given = [k for k, cell in enumerate(cells) if cell]
+def _plain_numbers(found: Numbers, cells: list[str], rows: list[Row], unit: Unit | None) -> None:
+    """Write "1,5" as 1.5 and "1,250.5" as 1250.5, if the column has a unit or nothing but numbers."""
+    given = [k for k, cell in enumerate(cells) if cell and (unit is None or is_number(cell))]
     if not all(found.add(rows[k][0], cells[k]) for k in given):
         return
     try:
@@ -119,7 +118,11 @@ def _plain_numbers(found: Numbers, cells: list[str], rows: list[Row]) -> None:
         advice = "write it without a thousands separator, or with another number of decimals"
         raise ValueError(re.sub(r"pass decimal=.*", advice, str(error))) from None
     for k, value in zip(given, values, strict=True):
-        if _number(cells[k]) != value:
+        if unit and unit.si == "s":
+            cells[k] = f"{value:.15g}{unit.text}"
+        elif unit:
+            cells[k] = f"{value * unit.size:.15g}{SUFFIXES.get(unit.si, '')}"
+        elif _number(cells[k]) != value:
             cells[k] = repr(value).removesuffix(".0")
 
 
@@ -128,12 +131,3 @@ def _number(cell: str) -> float:
         return float(cell or 0)
     except ValueError:
         return math.nan
-
-
-def _ends_with_total(columns: list[list[str]]) -> bool:
-    """Whether the last row is labelled as the total, and is the sum of the others in some column."""
-    labels = (re.sub(r"(?i)^grand |:$", "", cells[-1]) for cells in columns)
-    if len(columns[0]) < 3 or not any(map(TOTAL.fullmatch, labels)):
-        return False
-    sums = ((_number(cells[-1]), sum(map(_number, cells[:-1]))) for cells in columns if cells[-1])
-    return any(math.isclose(last, total, rel_tol=0.01) for last, total in sums)

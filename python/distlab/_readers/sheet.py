@@ -1,7 +1,7 @@
 """A whole table of measurements, from a file, a data frame, a dict of lists, a list of dicts or an array.
 
-The cells stay as they were given. Rows that hold no measurement (a total, a repeated header, a remark) are
-left out and named. A row of units below the header becomes a part of the titles.
+The cells stay as they were given. The rows that `sieve` leaves out are named, and a row of units becomes a
+part of the titles. A file is read by `tables.TableReader`.
 """
 
 from __future__ import annotations
@@ -23,10 +23,9 @@ from distlab._readers import amounts, header, tables
 from distlab._readers.decimals import is_number
 from distlab._readers.header import EmptyError, filled
 from distlab._readers.lines import first_lines, spaced_rows
+from distlab._readers.sieve import Sieve
 
 CHARACTERS_MAX = 2**26
-SUMMARY = re.compile(rf"({tables.TOTAL.pattern}|\b(average|avg|mean|aggregated|overall)\b)", re.IGNORECASE)
-RULE = re.compile(r"[-=:+\s]*")  # the line below the header of a table in Markdown
 KINDS = "the path of a CSV file, a DataFrame, a dict of lists, a list of dicts or a structured array"
 
 
@@ -71,7 +70,6 @@ def read(source: Any, known: Callable[[str], bool]) -> Sheet:
         sheet = _of_object(source, "data")
     if not sheet.lines:
         raise EmptyError(f"{sheet.name}: there are no rows")
-    _drop_summaries(sheet)
     used = [
         k for k, title in enumerate(sheet.titles) if title or not all(map(amounts.is_blank, sheet.columns[k]))
     ]
@@ -90,8 +88,9 @@ def _of_object(source: Any, name: str) -> Sheet:
         pairs = [(title, source.get_column(title).to_numpy()) for title in source.columns]
     elif isinstance(source, np.ndarray) and source.dtype.names:
         flat = source.reshape(-1)
-        pairs = [(title, np.ma.filled(flat[title].astype(object), None) if np.ma.isMA(flat) else flat[title])
-                 for title in source.dtype.names]  # fmt: skip
+        pairs = [(title, flat[title]) for title in source.dtype.names]
+        if np.ma.isMA(flat):
+            pairs = [(title, np.ma.filled(cells.astype(object), None)) for title, cells in pairs]
     elif isinstance(source, Mapping):
         pairs = list(source.items())
     elif isinstance(source, (list, tuple)) and all(isinstance(row, Mapping) for row in source):
@@ -107,7 +106,7 @@ def _of_object(source: Any, name: str) -> Sheet:
                 f"{name}: {short(title)} has {len(cells)} values, but "
                 f"{short(titles_[0])} has {len(columns[0])}"
             )
-    return Sheet(name, titles_, columns, list(range(len(columns[0]) if columns else 0)))
+    return _sifted(Sheet(name, titles_, columns, list(range(len(columns[0]) if columns else 0))))
 
 
 def _cells(values: Any) -> Sequence[Any] | np.ndarray:
@@ -135,37 +134,35 @@ def _of_json(text: str, name: str) -> Sheet:
     return sheet
 
 
-class _Reader(tables.TableReader):
-    """Takes a row of one cell, which may be a remark below the table."""
-
-    def _check(self, line: int, row: list[str], width: int) -> None:
-        if len(self.row) > 1 or not _is_remark(row):
-            super()._check(line, row, width)
-
-
-def _is_remark(row: list[str]) -> bool:
-    return filled(row) == 1 and not any(cell.strip()[:1].isdigit() for cell in row)
-
-
 def _of_text(text: str, name: str, known: Callable[[str], bool]) -> Sheet:
-    reader = _Reader(io.StringIO(text), name, _anchor(text, name, known), None, wide=True)
-    titles = [unescaped(title) for title in reader.header.cells]
-    rows: list[list[str]] = []
-    sheet = Sheet(name, titles, [], [], reader.kind)
-    for line, _ in reader.cells(None):
-        row = [unescaped(cell.strip()) for cell in reader.latest[: len(titles)]]
-        row += [""] * (len(titles) - len(row))
-        if all(map(RULE.fullmatch, row)):
-            continue
-        if not rows and all(amounts.is_unit(cell) for cell in row if cell):
-            sheet.titles = [f"{t} ({c.strip('()[]')})" if c else t for t, c in zip(titles, row, strict=True)]
-        elif row == titles or _is_remark(row):
-            sheet.left_out.setdefault("the header again" if row == titles else "a remark", []).append(line)
-        else:
-            rows.append(row)
-            sheet.lines.append(line)
-    sheet.columns = [[row[k] for row in rows] for k in range(len(titles))]
+    table = tables.TableReader(io.StringIO(text), name, _anchor(text, name, known), None, wide=True)
+    rows = list(table.texts())
+    titles = _with_units(list(map(unescaped, table.header.cells)), table.sieve)
+    sheet = Sheet(name, titles, [], [line for line, _ in rows], table.kind, table.sieve.left_out)
+    sheet.columns = [[row[k] for _, row in rows] for k in range(len(titles))]
+    table.sieve.report_unsure()
     return sheet
+
+
+def _sifted(sheet: Sheet) -> Sheet:
+    """A table in memory without the rows that are no data. Only texts can show that."""
+    if all(isinstance(cells, np.ndarray) for cells in sheet.columns):
+        return sheet
+    sieve = Sieve(sheet.name, sheet.titles)
+    rows = (["" if amounts.is_blank(c) else str(c) for c in row] for row in zip(*sheet.columns, strict=True))
+    given = {k: row for k, row in enumerate(rows) if any(row)}
+    kept = {k for k, _ in sieve.data(given.items())}
+    sheet.drop(sorted(given.keys() - kept), "no data")
+    sheet.titles, sheet.left_out = _with_units(sheet.titles, sieve), sieve.left_out
+    sieve.report_unsure(sheet.noun)
+    return sheet
+
+
+def _with_units(titles: list[str], sieve: Sieve) -> list[str]:
+    return [
+        f"{title} ({sieve.units[k].text})" if k in sieve.units and not amounts.split(title)[1] else title
+        for k, title in enumerate(titles)
+    ]
 
 
 def _anchor(text: str, name: str, known: Callable[[str], bool]) -> str:
@@ -173,7 +170,7 @@ def _anchor(text: str, name: str, known: Callable[[str], bool]) -> str:
     head = first_lines(iter(io.StringIO(text)))
     rows = []
     for separator in header.SEPARATORS:
-        wide = [row for _, row in header._rows(head, separator) if filled(row) > 1]
+        wide = [row for _, row in header.rows_of(head, separator) if filled(row) > 1]
         rows += wide[:1] + [row for row in wide[1:] if not any(map(is_number, row))]
     rows += [[cell.strip('"') for cell in row] for row in spaced_rows(head)[:1]]
     found = [
@@ -192,21 +189,3 @@ def _anchor(text: str, name: str, known: Callable[[str], bool]) -> str:
             f"{name}: expected a table whose header names its columns, such as rate,p50_ms,p99_ms"
         )
     return next(filter(None, titles))
-
-
-def _drop_summaries(sheet: Sheet) -> None:
-    """Leave out the rows that are labelled as the total or the average of the others."""
-    rows: set[int] = set()
-    for cells in sheet.columns:
-        if isinstance(cells, np.ndarray):
-            continue
-        found = [k for k, c in enumerate(cells) if isinstance(c, str) and len(c) < 20 and SUMMARY.search(c)]
-        if (
-            found
-            and len(found) < len(cells)
-            and found[0] == len(cells) - len(found)
-            or 2 * len(found) < len(cells)
-            and amounts.has_numbers(cells)
-        ):
-            rows.update(found)
-    sheet.drop(sorted(rows), "a total or an average")

@@ -1,9 +1,10 @@
-"""Columns of numbers in tables that people, spreadsheets and load generators save as text.
+"""The reader of tables that people, spreadsheets and load generators save as text.
 
-The module `header` finds separator and header. Titles and comments above it are skipped, and so are rows and
-cells without content. A row that does not fit its header is an error with its line, because every cell after
-the misfit belongs to another column. A last row that is labelled as the total, and is the sum of the others,
-is left out.
+`header` finds separator and header, and `sieve` tells data from totals, units and remarks. A row that does
+not fit its header is an error with its line, because every cell after the misfit belongs to another column.
+
+The views of `TableReader` are `numbers` (one column of a file of any length), `sheet` (all measurements),
+`records` (a table for a parameter) and `logs` (requests).
 """
 
 from __future__ import annotations
@@ -11,22 +12,34 @@ from __future__ import annotations
 import csv
 import math
 import os
-import re
 from collections.abc import Iterable, Iterator, Mapping
+from functools import cached_property
 from itertools import chain
+from typing import NamedTuple
 
 import numpy as np
 
 from distlab._base.checks import short, warn
 from distlab._base.files import LEGACY, open_text
 from distlab._base.spreadsheets import unescaped
-from distlab._readers import header
+from distlab._readers import header, sieve
+from distlab._readers.amounts import Unit
 from distlab._readers.decimals import Numbers, is_number
-from distlab._readers.header import EmptyError, filled, trimmed_width
+from distlab._readers.header import EmptyError, Header, Row, filled
 from distlab._readers.lines import COMMENT, first_lines, spaced_rows, with_tabs, without_titles
+from distlab._readers.sieve import Sieve
 
 FIELD_MAX = 2**26  # characters of one cell: load generators write whole replies into one
-TOTAL = re.compile(r"\b(totaa?l[es]?|sum(me|m?a)?|somme|gesamt\w*|ergebnis|итого|合[计計])\b", re.IGNORECASE)
+
+
+class NumberColumn(NamedTuple):
+    """The numbers of one column as they were written. The caller reports what the sieve has left out."""
+
+    values: np.ndarray
+    name: str  # of the source
+    skipped: int  # cells without a number
+    unit: Unit | None  # from a row of units
+    sieve: Sieve
 
 
 def numbers(
@@ -40,8 +53,8 @@ def numbers(
     skip: bool = False,
     positive: bool = False,
     wide: bool = False,
-) -> tuple[np.ndarray, str, int]:
-    """(the numbers of one column, name of the source, number of cells without one).
+) -> NumberColumn:
+    """The numbers of one column.
 
     `where` selects rows by the text of other columns. Cells that are not numbers are an error with their
     line, unless they are blank or `skip` is set. `positive`: every row needs a number above 0. `wide`: the
@@ -51,10 +64,10 @@ def numbers(
         name = os.path.basename(path) or "text"
         table = TableReader(stream, name, column, delimiter, wide=wide)
         found = Numbers(name, column, decimal, delimiter is None and table.delimiter == ";")
-        skipped, last = 0, (0, "")
+        skipped, last = 0, 0
         for line, text in table.cells(where):
             if found.add(line, text):
-                last = line, table.row[0]
+                last = line
                 if positive and found.values[-1] <= 0:
                     raise ValueError(f"{name}: line {line}: {text} must be above 0 (column {column})")
                 if len(found.values) > most:
@@ -69,7 +82,17 @@ def numbers(
                 )
     if not found.values and not skip:
         raise EmptyError(f"{name}: column {column} is empty")
-    return _without_total(found.done(), name, *last), name, skipped
+    values = found.done()
+    _check_last(values, name, last)
+    return NumberColumn(values, name, skipped, table.unit, table.sieve)
+
+
+def has_unit(source: object, column: str | int) -> bool:
+    """Whether a row of units gives one to this column."""
+    with open_text(source, LEGACY) as (stream, path):
+        table = TableReader(stream, os.path.basename(path) or "text", column, None)
+        next(table.rows(), None)
+    return table.unit is not None
 
 
 def preview(source: object, column: str | None) -> tuple[str, str, list[str], list[list[str]]]:
@@ -90,6 +113,9 @@ def preview(source: object, column: str | None) -> tuple[str, str, list[str], li
                 rows.append([cell.strip() for cell in row])
     except csv.Error as error:
         raise ValueError(f"{name}: line {table.reader.line_num}: {error}") from None
+    rows[1:] = [row for row in rows[1:] if not sieve.is_rule(row)]
+    if len(rows) > 2 and sieve.units_of(rows[1]):
+        del rows[1]
     if column is None and len(rows) > 2 and not any(map(is_number, rows[1])):  # a title of several cells
         rows = rows[1:]
     named = column is not None or not any(map(is_number, rows[0]))
@@ -120,100 +146,136 @@ def _needs_spaces(head: list[str], rows: list[list[str]], column: str | int, wid
     return numbers > 1 and is_number(rows[-1][0]) and not all(is_number(" ".join(row)) for row in rows[1:])
 
 
-def _without_total(values: np.ndarray, name: str, line: int, row: str) -> np.ndarray:
-    """Spreadsheets add up before they round, so a labelled total may be a little off."""
+def _check_last(values: np.ndarray, name: str, line: int) -> None:
+    """A total without a label cannot be told from a measurement."""
     with np.errstate(over="ignore", invalid="ignore"):
         parts, total = np.count_nonzero(values[:-1]), values[:-1].sum()
-    if parts >= 2 and TOTAL.search(row) and math.isclose(values[-1], total, rel_tol=0.01):
-        return values[:-1]
     if parts >= 5 and math.isclose(values[-1], total):
         warn(f"{name}: line {line}: {total:g} is the sum of the values above it; if it is a total, remove it")
-    return values
 
 
 class TableReader:
     """The rows of a table below its header."""
 
     ragged = False  # whether a row may have more or fewer cells than the header
+    named_rows = 0  # see Sieve
+    dialect: type[csv.Dialect] = csv.excel
 
     def __init__(
         self, stream: Iterable[str], name: str, column: str | int, delimiter: str | None, wide: bool = False
     ) -> None:
         csv.field_size_limit(max(csv.field_size_limit(), FIELD_MAX))
-        self.name, self.column = name, column
+        self.name, self.column, self.wide = name, column, wide
         lines = iter(stream)
         head = first_lines(lines)
         rows = spaced_rows(head) if delimiter is None else []
-        spaced = bool(rows) and _needs_spaces(head, rows, column, wide)
+        spaced = bool(rows) and self._is_spaced(head, rows)
         if spaced:
             head, lines, delimiter = list(with_tabs(without_titles(head, rows[0]))), with_tabs(lines), "\t"
-        self.header = header.find(head, column, name, delimiter)
+        self.header = self._find_header(head, delimiter)
         self.delimiter = self.header.separator
         self.kind = kind_of(" " if spaced else self.delimiter)
-        self.row: list[str] = []  # the lines of the latest row
-        self.latest: list[str] = []  # its cells
-        self.reader = csv.reader(_kept(chain(head, lines), self.row), delimiter=self.delimiter)
+        self._lines: list[str] = []  # of the latest row
+        above = self.header.line - 1
+        lines = chain(["\n"] * above, head[above:], lines)
+        self.reader = csv.reader(_kept(lines, self._lines), self.dialect, delimiter=self.delimiter)
+
+    @cached_property
+    def sieve(self) -> Sieve:
+        """Has the units once a row has been read, and the lines that were left out in the end."""
+        titles = self.header.cells if self.header.named else [""] * len(self.header.cells)
+        return Sieve(self.name, titles, self.named_rows)
+
+    @property
+    def unit(self) -> Unit | None:
+        """What a row of units says about the column."""
+        return self.sieve.units.get(self.header.place(self.column, self.name))
+
+    def rows(self) -> Iterator[Row]:
+        """The rows of data, each as wide as the header, with their cells as they were written."""
+        return self.sieve.data(self._split(), self._fitted)
+
+    def texts(self) -> Iterator[Row]:
+        """The same with the text of each cell."""
+        return ((line, [unescaped(cell.strip()) for cell in row]) for line, row in self.rows())
 
     def cells(self, where: Mapping[str, object] | None) -> Iterator[tuple[int, str]]:
         """(line, text) of the column in the chosen rows."""
         place = self.header.place(self.column, self.name)
+        seen: dict[str, set[str]] = {key: set() for key in where or {}}
         wanted = [
-            (self.header.place(str(key), f"{self.name}: where"), _texts(value))
+            (self.header.place(str(key), f"{self.name}: where"), texts_of(value), seen[key])
             for key, value in (where or {}).items()
         ]
-        seen: list[set[str]] = [set() for _ in wanted]
-        width, end, some = len(self.header.cells), 0, not wanted
-        start = self.header.line + self.header.named
-        while True:
-            line = end + 1
-            self.row.clear()
-            try:
-                row = next(self.reader, None)
-            except csv.Error as error:
-                raise ValueError(f"{self.name}: line {line}: {error}") from None
-            if row is None:
-                break
-            end = self.reader.line_num
-            if line < start or not row:
-                continue
-            if len(self.row) > 1 or len(row) != width:
-                if not filled(row) or (len(self.row) == 1 and COMMENT.match(row[0])):
-                    continue
-                self._check(line, row, width)
-            for (at, texts), others in zip(wanted, seen, strict=True):
-                text = unescaped(row[at].strip()) if at < len(row) else ""
+        self.sieve.names.update(text for _, texts, _ in wanted for text in texts)
+        some = not wanted
+        for line, row in self.rows():
+            for at, texts, others in wanted:
+                text = unescaped(row[at].strip())
                 if text not in texts:
                     if len(others) < 8:
                         others.add(text)
                     break
             else:
-                some, self.latest = True, row
-                text = row[place].strip() if place < len(row) else ""
-                if text or filled(row):
-                    yield line, text
+                some = True
+                yield line, row[place].strip()
         if not some:
-            pairs = zip(where or {}, seen, strict=True)
-            told = "; ".join(f"{key} is {', '.join(sorted(map(short, o)))}" for key, o in pairs if o)
+            told = "; ".join(f"{key} is {', '.join(sorted(map(short, o)))}" for key, o in seen.items() if o)
             raise ValueError(f"{self.name}: no row has {dict(where or {})}: {told or 'there are no rows'}")
 
-    def _check(self, line: int, row: list[str], width: int) -> None:
-        """Reject a row that does not fit the header, and one that a stray quotation mark has joined."""
-        if len(self.row) > 1:
-            try:
-                list(csv.reader(self.row, delimiter=self.delimiter, strict=True))
-            except csv.Error:
-                raise ValueError(
-                    f"{self.name}: line {line}: a quotation mark opens a cell and does not close it"
-                ) from None
-        cells, top = self.header.cells, self.header.line
-        needed = len(cells) if cells[-1] else trimmed_width(cells)
-        if not self.ragged and (trimmed_width(row) > width or len(row) < needed):
-            head = f"the header in line {top}" if self.header.named else f"line {top}"
-            more = "; write a number with a decimal comma in quotes, or separate columns with semicolons"
+    def _is_spaced(self, head: list[str], rows: list[list[str]]) -> bool:
+        return _needs_spaces(head, rows, self.column, self.wide)
+
+    def _find_header(self, head: list[str], delimiter: str | None) -> Header:
+        return header.find(head, self.column, self.name, delimiter)
+
+    def _is_comment(self, line: int, row: list[str]) -> bool:
+        """Whether a row that begins with "#" is a comment: "#12" may be an id."""
+        return len(row) != len(self.header.cells) or self._lines[0].startswith("# ")
+
+    def _split(self) -> Iterator[Row]:
+        """The rows below the header that are neither empty nor comments."""
+        lines, end = self._lines, 0
+        start = self.header.line + self.header.named
+        try:
+            for row in self.reader:
+                line = end + 1
+                end += len(lines)
+                if line >= start and row and (row[0].strip() or "".join(row).strip()):
+                    if end > line:
+                        self._check_quotes(line)
+                    if "#" in row[0] and COMMENT.match(row[0]) and self._is_comment(line, row):
+                        self.sieve.leave(line, sieve.COMMENT)
+                    else:
+                        yield line, row
+                lines.clear()
+        except csv.Error as error:
+            raise ValueError(f"{self.name}: line {end + 1}: {error}") from None
+
+    def _check_quotes(self, line: int) -> None:
+        """Reject lines that a stray quotation mark has joined."""
+        try:
+            list(csv.reader(self._lines, self.dialect, delimiter=self.delimiter, strict=True))
+        except csv.Error:
             raise ValueError(
-                f"{self.name}: line {line}: the row has {len(row)} cell{'s' * (len(row) > 1)}, "
-                f"but {head} has {width}" + (more if self.delimiter == "," and len(row) > width else "")
+                f"{self.name}: line {line}: a quotation mark opens a cell and does not close it"
+            ) from None
+
+    def _fitted(self, row: Row) -> Row:
+        """Reject a row that does not fit the header."""
+        (line, cells), width = row, len(self.header.cells)
+        if len(cells) == width:
+            return row
+        if not self.ragged and (filled(cells[width:]) or any(self.header.cells[len(cells) :])):
+            top = (
+                f"the header in line {self.header.line}" if self.header.named else f"line {self.header.line}"
             )
+            noun = "cell" if len(cells) == 1 else "cells"
+            text = f"{self.name}: line {line}: the row has {len(cells)} {noun}, but {top} has {width}"
+            if self.delimiter == "," and len(cells) > width:
+                text += "; write a number with a decimal comma in quotes, or separate columns with semicolons"
+            raise ValueError(text)
+        return line, sieve.padded(cells, width)
 
 
 def _kept(lines: Iterable[str], row: list[str]) -> Iterator[str]:
@@ -222,7 +284,7 @@ def _kept(lines: Iterable[str], row: list[str]) -> Iterator[str]:
         yield line
 
 
-def _texts(value: object) -> set[str]:
+def texts_of(value: object) -> set[str]:
     """The texts that a value of `where` stands for."""
     several = value if isinstance(value, (list, tuple, set, frozenset)) else [value]
     return {

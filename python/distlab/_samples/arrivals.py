@@ -116,8 +116,7 @@ def _of_log(
         pairs = ((line, [*text.split(None, 1), ""][:2]) for line, text in log.texts())
         log.as_rows("output of uniq -c", ["count", "time"], pairs)
     elif len(titles) == 1 and not where and count is None:
-        cells = list(log.texts())[top + 1 :]
-        log.as_rows("table", titles, ((line, [text.strip('"')]) for line, text in cells))
+        log.as_column(titles[0], top)
     elif names or (titles and not any(map(timestamps.CLOCK.search, titles))):
         first = not given and titles[0].casefold() in log_fields.TIMES and _has_whole_times(log, top)
         ragged = first and not set(map(str.casefold, titles)) & set(log_fields.COUNTS)
@@ -228,7 +227,7 @@ def _of_lines(log: Log, unit: str | None) -> Found:
     times = log_fields.times_of(cells, log.name, unit, lambda line: log.leave(line, "without a time"))
     if "number" in taken and not epochs and log.mostly(lambda text: not LEADING.fullmatch(text.strip())):
         _check_order(times, log.name, "the numbers with which the lines begin")
-        more = "; if the comma is a decimal sign, write a point" * log.mostly(TWO_NUMBERS.fullmatch)
+        more = "; if the comma is a decimal sign, write a point" if log.mostly(TWO_NUMBERS.fullmatch) else ""
         warn(f"{log.name}: {taken} is read as its time; name the column to confirm it{more}")
     return times, None, {"time": taken}
 
@@ -273,8 +272,14 @@ def _of_memory(
 def _of_array(log: Log, source: Any, unit: str | None) -> Times:
     array = np.asarray(source.to_numpy() if hasattr(source, "to_numpy") else source)
     if array.dtype.kind == "O" and array.ndim == 1:
-        array = np.array([np.datetime64(t.replace(tzinfo=None) - (t.utcoffset() or t - t))
-                          if hasattr(t, "utcoffset") else t for t in array.tolist()])  # fmt: skip
+        array = np.array(
+            [
+                np.datetime64(t.replace(tzinfo=None) - (t.utcoffset() or t - t))
+                if hasattr(t, "utcoffset")
+                else t
+                for t in array.tolist()
+            ]
+        )
     if array.ndim != 1 or array.dtype.kind not in "fiuMmU":
         raise TypeError(
             f"arrivals: the times must be a path or an array of numbers or dates, not {short(source)}"
@@ -298,7 +303,7 @@ def _spread(times: Times, counts: np.ndarray | None, name: str) -> np.ndarray:
     ns = np.sort(rows if counts is None else np.repeat(rows, counts))
     if (np.diff(ns) > 0).all():
         return np.asarray(ns - ns[0])
-    ticks = [(60 * NS, "whole minutes")] * times.minutes + list(TICKS)
+    ticks = [(60 * NS, "whole minutes"), *TICKS] if times.minutes else list(TICKS)
     if counts is not None:
         step = int(np.gcd.reduce(rows))
         ticks.insert(0, (step, f"intervals of {step / NS:g} s"))

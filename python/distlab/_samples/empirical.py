@@ -23,7 +23,7 @@ from distlab._inputs.distribution import (
     _numbers,
     _shifted,
 )
-from distlab._readers import tables
+from distlab._readers import amounts, tables
 from distlab._samples import measured
 
 if TYPE_CHECKING:
@@ -109,7 +109,7 @@ class Empirical:
         """Read samples from a column of a CSV file with one value in each row.
 
         Blank cells are skipped. Lines above the row of names are skipped, too. A row with more or fewer cells
-        than the row of names is an error.
+        than the row of names is an error. Totals, averages and repeated headers are left out with a warning.
 
         Parameters
         ----------
@@ -120,6 +120,7 @@ class Empirical:
             have no row of names.
         unit : str or None
             Unit of the numbers in the file, such as "ms", "us", "s" or "KiB". None: plain numbers.
+            A row of units below the names takes precedence.
         tail : "last", "pareto(alpha)" or "refuse"
             Assumption about values above the largest sample; see :class:`Empirical`.
         delimiter : str, optional
@@ -142,9 +143,14 @@ class Empirical:
             raise ValueError(f"delimiter must be one character, not {short(delimiter)}")
         if where is not None and not isinstance(where, Mapping):
             raise TypeError(f"where must be a dict such as {{'metric': 'latency'}}, not {short(where)}")
-        values, name, blanks = tables.numbers(
+        values, name, blanks, written, sieve = tables.numbers(
             path, column, where=where, delimiter=delimiter, decimal=decimal, most=limit
         )
+        sieve.report()
+        if written:
+            amounts.check_stated(name, written, unit)
+            unit, factor = written.text, written.size
+            si = written.si if written.si in ("s", "byte") else None
         chosen = "".join(f", {key}={value}" for key, value in (where or {}).items())
         notes: tuple[str, ...] = (f"numbers read as {unit}",) if unit is not None else ()
         notes += (f"{blanks} blank cell{'s' if blanks > 1 else ''} skipped",) if blanks else ()

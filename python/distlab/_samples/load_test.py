@@ -32,7 +32,6 @@ REPEAT = re.compile(r"\b(run|rep|repetition|trial|round|date|day)\b")
 INDEX = re.compile(r"|#|index|id|row|run|no|nr|unnamed 0")
 
 
-
 def read(source: Any, columns: object, where: Mapping[str, object] | None) -> tuple[Array, Array, str]:
     """(nodes, throughput, a line that says what was read)."""
     if not isinstance(columns, (tuple, list)) or len(columns) != 2:
@@ -54,11 +53,16 @@ def read(source: Any, columns: object, where: Mapping[str, object] | None) -> tu
     chosen = _chosen(name, titles, numeric, columns)
     if not where:
         _check_series(name, titles, numeric, rows)
-    first, second = (
-        tables.numbers(source, column, where=where, most=ROWS_MAX, positive=True, wide=True)[0]
+    nodes, throughput = (
+        tables.numbers(source, column, where=where, most=ROWS_MAX, positive=True, wide=True)
         for column in (_by_name(one, titles) for one in chosen)
     )
-    return first, second, _told(f"{name}: {kind}", titles, chosen, len(first))
+    nodes.sieve.report()
+    told = _told(f"{name}: {kind}", titles, chosen, len(nodes.values))
+    for role, found in zip(ROLES, (nodes, throughput), strict=True):
+        if found.unit:
+            told += f"; {role} in {found.unit.text}"
+    return nodes.values, throughput.values, told
 
 
 def _check_series(name: str, titles: list[str], numeric: list[bool], rows: list[list[str]]) -> None:
@@ -93,7 +97,7 @@ def _chosen(name: str, titles: list[str], numeric: list[bool], given: Sequence[A
     free = [k for k in range(len(titles)) if numeric[k] and k not in taken]
     doubtful = False
     if chosen[1] is None:  # first, because "node throughput" is a throughput
-        pattern = THROUGHPUT + "|x" * ("n" in words)  # Gunther's N and X
+        pattern = f"{THROUGHPUT}|x" if "n" in words else THROUGHPUT  # Gunther's N and X
         if found := _named(words, free, pattern):
             chosen[1], doubtful = found[0], len(found) > 1
             free = [k for k in free if k not in found]

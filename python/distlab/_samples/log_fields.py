@@ -12,6 +12,7 @@ from itertools import pairwise
 
 from distlab._base.checks import short, warn
 from distlab._base.doubts import doubt
+from distlab._readers import amounts
 from distlab._readers.decimals import is_number
 from distlab._readers.logs import UNIT, Column, Log
 from distlab._samples import timestamps
@@ -110,7 +111,10 @@ def _unnamed(log: Log, named: list[int]) -> list[int]:
 
 
 def unit_of(log: Log, places: list[int], unit: str | None) -> str | None:
-    """The unit that was given, or the one in the name of a column of numbers, as in "time (ms)"."""
+    """The unit of a column of numbers: from a row of units, as given, or from a name such as "time (ms)"."""
+    if places and (written := log.unit(places[0], "s", "time")) and _mostly(log, places[0], is_number):
+        amounts.check_stated(log.name, written, unit)
+        return written.text.replace("µ", "u")
     found = UNIT.search(log.names[places[0]].lower()) if places and unit is None else None
     return found[1] if found and found[1] != "bytes" and _mostly(log, places[0], is_number) else unit
 
@@ -142,6 +146,16 @@ def times_of(cells: Sequence[Cell], name: str, unit: str | None, skip: Callable[
 
 def count_place(log: Log, column: Column, at_time: list[int]) -> int | None:
     """The field that says how many requests a row stands for. False as the column means none."""
+    place = _count_place(log, column, at_time)
+    if place is not None and place in log.units:
+        doubt(
+            f"{log.name}: {log.names[place]!r} is in {log.units[place].text}, but is read as the number of "
+            "requests that a row stands for; convert it, or turn count off"
+        )
+    return place
+
+
+def _count_place(log: Log, column: Column, at_time: list[int]) -> int | None:
     if column is not None:
         return None if column is False else log.place(column)
     of_server = log.kind == "JSON lines" and log.places(URLS)  # Traefik numbers its requests in RequestCount

@@ -185,8 +185,15 @@ def _collect(log: Log, columns: dict[str, Column], where: Where, unit: str | Non
     at_size = next(iter(log.places(SIZES)), None) if columns["size"] is None else log.place(columns["size"])
     at_count = log_fields.count_place(log, columns["count"], at_time)
     log_fields.check_metrics(log, (*(where or ()), *maker.parts))
+    size_unit = None if at_size is None else log.unit(at_size, "byte", "size")
+    scale = size_unit.size if size_unit else 1.0
     numbers: dict[str, int] = {}
-    keys, counts, sizes, total = array("q"), array("q"), Numbers(name, "size", ".", False), 0
+    keys, counts, sizes, total = (
+        array("q"),
+        array("q"),
+        Numbers(name, "size", "." if scale == 1 else None, False),
+        0,
+    )
     stamps: list[timestamps.Cell] = []  # logs repeat their timestamps, so each run of them is read once
     runs = array("q")
     for line, row in log.selected(where, (*maker.used, *at_time, at_size, at_count)):
@@ -206,7 +213,7 @@ def _collect(log: Log, columns: dict[str, Column], where: Where, unit: str | Non
                 stamps.append((line, text))
             runs.append(len(stamps) - 1)
         if at_size is not None:
-            _add_size(sizes, line, row[at_size], name)
+            _add_size(sizes, line, row[at_size], name, whole=scale == 1)
     if not total:
         raise log.nothing("requests")
     _check_repeats(log, len(numbers), len(keys), at_count is not None and not at_time)
@@ -214,7 +221,7 @@ def _collect(log: Log, columns: dict[str, Column], where: Where, unit: str | Non
     taken = {"key": maker.report()} if log.kind.startswith("table") or len(log.names) > 1 else {}
     said = plural(total, "request") + (f" in {plural(len(keys), 'row')}" if at_count is not None else "")
     if at_size is not None and any(sizes.values):
-        found["size"], taken["size"] = sizes.done(), log.names[at_size]
+        found["size"], taken["size"] = np.round(sizes.done() * scale), log.names[at_size]
     if at_time:
         times = log_fields.times_of(stamps, name, log_fields.unit_of(log, at_time, unit), None)
         if columns["time"] is None and not times.start and is_number(stamps[0][1]):
@@ -230,10 +237,10 @@ def _collect(log: Log, columns: dict[str, Column], where: Where, unit: str | Non
     return LogTable(found, total, name, log.report(taken, said))
 
 
-def _add_size(sizes: Numbers, line: int, size: str, name: str) -> None:
+def _add_size(sizes: Numbers, line: int, size: str, name: str, whole: bool) -> None:
     read = sizes.add(line, "0" if size.strip() in "-" else size)
     # 1,024 becomes 1024 in the end, but 1.024 may also be kilobytes.
-    if not read or sizes.values[-1] < 0 or (sizes.values[-1] % 1 and "," not in size):
+    if not read or sizes.values[-1] < 0 or (whole and sizes.values[-1] % 1 and "," not in size):
         raise ValueError(f"{name}: line {line}: expected a size in whole bytes, got {short(size)}")
 
 

@@ -75,13 +75,14 @@ def _parts(name: str, text: str) -> tuple[str, str | int | None, str | None]:
 
 
 def _distribution(name: str, path: str, column: str | int | None, unit: str | None) -> Distribution:
+    from distlab._readers.tables import has_unit
     from distlab._samples.empirical import empirical
 
     if column is None:
         raise Mistake(f"{name}=@{path}: name the column, for example {name}=@{path}:elapsed:ms")
     ending = str(column).rstrip(")]").replace("(", "_").replace("[", "_").rpartition("_")[2].strip()
     unit = unit or (ending if ending in units._TIME else None)
-    if unit is None:
+    if unit is None and not has_unit(path, column):
         raise Mistake(
             f"{name}=@{path}:{column}: say the unit of the column, for example {name}=@{path}:{column}:ms"
         )

@@ -12,7 +12,7 @@ from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import JsonObject
 from distlab._inputs.distribution import Distribution
-from distlab._readers import tables
+from distlab._readers import amounts, tables
 from distlab.lesson import _page, _sources
 
 SAMPLES_MAX = 2_000_000
@@ -67,7 +67,13 @@ def default_samples(example: Distribution | None = None) -> np.ndarray:
 def read_samples(path: str | Path, column: str | int | None, unit: str) -> tuple[np.ndarray, int]:
     """One column of a CSV file in SI units, and how many rows were no positive number."""
     factor = _core.quantity(f"1{unit}", "s")
-    found, name, skipped = tables.numbers(path, 0 if column is None else column, most=SAMPLES_MAX, skip=True)
+    found, name, skipped, written, sieve = tables.numbers(
+        path, 0 if column is None else column, most=SAMPLES_MAX, skip=True
+    )
+    sieve.report()
+    if written:
+        amounts.check_stated(name, written, unit)
+        factor = written.size
     kept = found[found > 0]
     if kept.size < 2:
         raise ValueError(

@@ -12,7 +12,7 @@ from distlab._readers.tables import numbers
 
 
 def column(text: str, name: str | int = "ms", **options: object) -> list[float]:
-    found, _, _ = numbers(text, name, most=100_000, **options)  # type: ignore[arg-type]
+    found, *_ = numbers(text, name, most=100_000, **options)  # type: ignore[arg-type]
     return found.tolist()
 
 
@@ -122,6 +122,6 @@ def test_long_cells_and_long_files_take_little_memory() -> None:
     assert column(f'ms,reply\n5,"{"x" * 300_000}"\n7,\n') == [5, 7]
     data = b"id,ms\n" + b"123456,5.25\n" * 50_000
     tracemalloc.start()
-    found, _, _ = numbers(io.BytesIO(data), "ms", most=100_000)
+    found, *_ = numbers(io.BytesIO(data), "ms", most=100_000)
     assert found.size == 50_000 and tracemalloc.get_traced_memory()[1] < 4e6
     tracemalloc.stop()

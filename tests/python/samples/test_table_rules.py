@@ -1,0 +1,177 @@
+"""What people add to a table means the same to every reader, and no row is left out in silence."""
+
+import pickle
+import re
+import warnings
+
+import pytest
+
+import distlab as dl
+from distlab._readers import sieve, tables
+from distlab._studies.fit import reading
+from distlab._studies.space.space import Space
+from distlab.cli import main
+
+SPACE = Space("queueing.station", {"service": ("1ms", "50ms")}, {})
+HEADER, UNITS = "clients,key,throughput,p99", ",,req/s,ms"
+ROWS = ["1,a,100,10", "2,b,190,12", "4,a,340,15", "8,c,560,20", "16,a,760,33", "32,b,800,60"]
+
+
+def fit(path):
+    found, _ = reading.read(SPACE, path, unit="ms")
+    warnings.warn(" ".join(found.notes), stacklevel=1)
+    return found.value[found.column == "latency_p99"]
+
+
+READERS = {  # each gives one value for each row
+    "fit": fit,
+    "from_csv": lambda path: dl.empirical.from_csv(path, "p99", unit="ms").samples,
+    "fit_scalability": lambda path: dl.fit_scalability(path).throughput,
+    "table": lambda path: dl.table(path).columns["clients"],
+    "arrivals": lambda path: dl.arrivals(path, "p99", unit="ms")["arrival_times"].columns["time"],
+    "requests": lambda path: dl.read_requests(path, time="p99", unit="ms").columns["time"],
+}
+ADDITIONS = {  # the rows below the header, and the lines that are left out
+    "total": ([*ROWS, "Total,,2750,150"], "line 8"),
+    "average": ([*ROWS, "Average,,458.3,25"], "line 8"),
+    "total among texts": ([*ROWS, "63,Grand Total:,2750,150"], "line 8"),
+    "average among texts": ([*ROWS, ",Average,458.3,25"], "line 8"),
+    "short total": ([*ROWS, "Summe,2750"], "line 8"),
+    "total on top": (["Total,,2750,150", *ROWS], "line 2"),
+    "subtotal": ([*ROWS[:2], "Subtotal,,290,22", *ROWS[2:]], "line 4"),
+    "statistics": ([*ROWS, ",Mean,458.3,25", ",Max,800,60"], r"lines 8\D+9"),
+    "header again": ([*ROWS[:3], HEADER, *ROWS[3:]], "line 5"),
+    "two files": ([UNITS, *ROWS[:3], ",Total,630,37", "\ufeff" + HEADER, UNITS, *ROWS[3:]], "line 6"),
+    "remark": ([*ROWS, "made with our script"], "line 8"),
+    "remark of a spreadsheet": ([*ROWS, "made with our script,,,"], "line 8"),
+    "fence": ([*ROWS, "```"], "line 8"),
+    "units": ([UNITS, *ROWS], ""),
+    "units in brackets": (["[-],,[1/s],[ms]", *ROWS], ""),
+    "rule": (["---,---,---,---", *ROWS], ""),
+}
+
+
+@pytest.fixture
+def read(tmp_path):
+    def result_and_warnings(reader, rows, header=HEADER, separator=","):
+        path = tmp_path / "t.csv"
+        path.write_text("\n".join([header, *rows, ""]).replace(",", separator), encoding="utf-8")
+        with warnings.catch_warnings(record=True) as seen:
+            warnings.simplefilter("always")
+            found = reader(path)
+        return list(found), " ".join(str(one.message) for one in seen)
+
+    return result_and_warnings
+
+
+@pytest.mark.parametrize("reader", READERS)
+@pytest.mark.parametrize("addition", ADDITIONS)
+def test_an_addition_changes_nothing_and_is_named(read, reader, addition):
+    rows, lines = ADDITIONS[addition]
+    clean, _ = read(READERS[reader], ROWS)
+    for separator in ",;":
+        found, said = read(READERS[reader], rows, separator=separator)
+        assert found == clean and len(found) == len(ROWS)
+        assert re.search(lines, said)
+
+
+@pytest.mark.parametrize("reader", READERS)
+@pytest.mark.parametrize(
+    "keys",
+    [
+        "a,b,c,d,e,max",
+        "a,total,b,c,d,e",
+        "a,total,b,total,c,total",
+        "mean,mean,mean,mean,mean,mean",
+        "a,b,c,d,e,/cart/total",
+        "a,b,c,d,e,above average",
+    ],
+)
+def test_data_that_resemble_a_summary_are_kept(read, reader, keys):
+    rows = [re.sub("[abc]", key, row) for key, row in zip(keys.split(","), ROWS, strict=True)]
+    found, said = read(READERS[reader], rows)
+    assert found == read(READERS[reader], ROWS)[0] and "summary" not in said
+
+
+@pytest.mark.parametrize("reader", ["fit", "from_csv", "arrivals", "requests"])
+def test_a_row_of_units_takes_precedence(read, reader):
+    found, said = read(READERS[reader], [",,,us", *ROWS])
+    assert [1000 * value for value in found] == pytest.approx(read(READERS[reader], ROWS)[0])
+    assert "not as ms" in said or "the argument unit" in said
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_units_that_change_are_refused(read, reader):
+    with pytest.raises(ValueError, match="line 7: the units differ"):
+        read(READERS[reader], [UNITS, *ROWS[:3], HEADER, ",,req/s,s", *ROWS[3:]])
+
+
+def test_a_title_may_repeat_its_unit_but_not_contradict_it(read):
+    assert read(fit, [UNITS, *ROWS], HEADER + " (ms)")[0] == read(fit, ROWS)[0]
+    with pytest.raises(ValueError, match="line 2: the unit ms contradicts the title 'p99_us'"):
+        read(fit, [UNITS, *ROWS], HEADER + "_us")
+
+
+def test_units_of_all_kinds(read):
+    table = dl.table("name;timeout;rate;size;share\n;ms;req/min;KiB;%\na;1,5;120;2;50\nb;2s;;1;1\n")
+    assert [cells[0] for cells in table.columns.values()] == ["a", "1.5ms", "2/s", "2048B", "0.5"]
+    assert table.columns["timeout"][1] == "2s"
+    assert list(dl.read_requests("key,size\n,KiB\na,1.5\na,2\n").columns["size"]) == [1536, 2048]
+    assert dl.arrivals("time\nms\n0\n100\n200\n")["arrival_rate"] == pytest.approx(10)
+    assert "throughput in req/s" in read(lambda p: [dl.fit_scalability(p).source], [UNITS, *ROWS])[0][0]
+    for reader in ("from_csv", "arrivals", "requests"):
+        with pytest.raises(ValueError, match="MB, .* cannot be"):
+            read(READERS[reader], [",,,MB", *ROWS])
+
+
+def test_the_command_line_takes_the_unit_from_the_file(tmp_path, capsys):
+    (path := tmp_path / "t.csv").write_text("\n".join([HEADER, UNITS, *ROWS]))
+    assert main(["run", "queueing.station", "jobs=50", f"service=@{path}:p99"]) == 0
+    assert "numbers read as ms" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("rows", "is_unsure"),
+    [
+        ("web,db|total,4 db,,4 total,,8", False),
+        ("web,db,2 db,,4 max,,4", False),
+        ("s,d, d,, h,,4", False),
+        ("web,,4 db,,4 total,web,8", True),
+        ("web,db,4 db,,4 total,,3", True),
+        ("web,db,4 db,,4 mean,,4", True),
+        ("web,db,4 db,,4 total,,", True),
+        ("1,,4 2,,4 total,,3", True),
+    ],
+)
+def test_a_service_may_have_any_name(read, rows, is_unsure):
+    names, said = read(lambda path: dl.table(path).columns["name"], rows.split(), "name,calls,workers")
+    assert names == [row.partition(",")[0] for row in rows.split()]
+    assert ("is read as data" in said) == is_unsure
+
+
+def test_a_label_that_is_asked_for_is_data():
+    found = tables.numbers("phase,ms\ndns,1\ntls,2\ntotal,3\n", "ms", where={"phase": "total"}, most=9)
+    assert found.values.tolist() == [3]
+
+
+def test_a_table_in_memory_is_fitted_by_the_same_rules(read):
+    rows = [dict(zip(HEADER.split(","), r.split(","), strict=True)) for r in (UNITS, *ROWS, "Total,,1,1")]
+    found, said = read(lambda _: fit(rows), [])
+    assert found == read(fit, ROWS)[0] and "row 7 (a total" in said
+
+
+@pytest.mark.parametrize("count", range(sieve.BLOCK - 2, sieve.BLOCK + 2))
+def test_the_ends_of_blocks_do_not_matter(count):
+    for end, more in (("Total,9\nMax,1\n", 0), ("total,9\na,1\ntotal,9\n", 3)):
+        assert tables.numbers("key,ms\n" + "a,1\n" * count + end, "ms", most=999).values.size == count + more
+
+
+def test_a_pickled_log_finds_its_class():
+    assert pickle.loads(b"cdistlab._samples.logs\nLogTable\n.") is type(dl.read_requests(["a", "a"]))
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_a_row_can_be_turned_into_a_comment(read, reader):
+    found, said = read(READERS[reader], [*ROWS[:3], "# 5,a,400,17", *ROWS[3:]])
+    assert found == read(READERS[reader], ROWS)[0]
+    assert ("line 5" in said) == (reader not in ("arrivals", "requests"))  # a log counts its comments
