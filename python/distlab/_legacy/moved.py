@@ -137,6 +137,9 @@ HOMES = {
     "_plots.harm": ["_outputs.main_columns"],
     "_engine.show": ["_stage.show"],
     "_histories.simulated": ["_outputs.history"],
+    "_samples.amounts": ["_readers.amounts"],
+    "_samples.sheet": ["_readers.sheet"],
+    "_samples.logs": ["_readers.logs", "_samples.log_table"],
 }
 
 RENAMED = {

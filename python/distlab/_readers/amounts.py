@@ -11,9 +11,9 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from distlab._base import units
-from distlab._base.checks import short
+from distlab._base.checks import short, warn
+from distlab._readers import durations
 from distlab._readers.decimals import Numbers, is_number
-from distlab._samples import percentiles
 
 BLANK = re.compile(r"[-–—?]*|n/?a|n\.a\.|#n/a|<na>|nan|nat|null|none|#div/0!", re.IGNORECASE)
 ROWS_SEEN = 1000  # for the decimal sign
@@ -68,6 +68,15 @@ def is_unit(text: str) -> bool:
     return unit_of(text) is not None
 
 
+def check_stated(where: str, written: Unit, stated: str | None) -> None:
+    """The unit in a table applies. An argument that names another one gets a warning, or an error."""
+    given = unit_of(stated) if stated else None
+    if given and given.si != written.si:
+        raise ValueError(f"{where}: the row of units says {written.text}, which cannot be read as {stated}")
+    if given and given.size != written.size:
+        warn(f"{where}: the numbers are read as {written.text}, as the row of units says, not as {stated}")
+
+
 def split(title: str) -> tuple[str, Unit | None]:
     """A title without its unit, and the unit: "p99 (ms)", "p99_ms", "p99 in ms", "error %", "% errors"."""
     title = unicodedata.normalize("NFKC", title)
@@ -109,8 +118,8 @@ def _parts(text: str) -> tuple[str, Unit | None] | None:
     found = CELL.fullmatch(text) if len(text) < 60 else None
     if found and is_number(found[1].strip()) and (unit := unit_of(found[2])):
         return found[1].strip(), unit
-    if re.fullmatch(percentiles.TIME, text) and not text.endswith("m"):  # 1m2.5s
-        return f"{percentiles.seconds(text):.9e}", unit_of("s")
+    if re.fullmatch(durations.TIME, text) and not text.endswith("m"):  # 1m2.5s
+        return f"{durations.seconds(text):.9e}", unit_of("s")
     return None
 
 
@@ -132,9 +141,13 @@ class Amounts(NamedTuple):
 
 
 def of_cells(
-    cells: Sequence[Any] | np.ndarray, lines: Sequence[int], title: str, where: tuple[str, str],
-    decimal: str | None, semicolons: bool = False,
-) -> Amounts:  # fmt: skip
+    cells: Sequence[Any] | np.ndarray,
+    lines: Sequence[int],
+    title: str,
+    where: tuple[str, str],
+    decimal: str | None,
+    semicolons: bool = False,
+) -> Amounts:
     """Read a column. where: the name of the table, and what `lines` count."""
     if isinstance(cells, np.ndarray) and cells.dtype.kind in "iuf" and not np.isinf(cells).any():
         return Amounts(cells.astype(float), {})
