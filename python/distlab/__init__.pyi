@@ -321,7 +321,7 @@ def fit_scalability(
     *,
     columns: Any = ...,
     where: Mapping[str, Any] | None = None,
-    scatter: Any = "constant",
+    scatter: Any = "unknown",
     confidence: float = 0.95,
 ) -> Any: ...
 def gamma(

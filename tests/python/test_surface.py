@@ -20,7 +20,8 @@ shell = InteractiveShell.instance()
 shell.run_cell("import distlab as dl")
 with provisionalcompleter():
     for text in ("dl.", "x = (dl.s"):
-        print(*[text[: one.start] + one.text for one in shell.Completer.completions(text, len(text))], sep="|")
+        found = shell.Completer.completions(text, len(text))
+        print(*[text[: one.start] + one.text for one in found], sep="|")
 """
 
 

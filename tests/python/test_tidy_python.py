@@ -1,5 +1,5 @@
 """The packages of `python/distlab` have one order. A module imports only from packages before its own, also
-inside functions. Annotations may name any class, and a thin method such as `Sweep.plot` may call what draws."""
+inside functions. Annotations may name any class, and thin methods (`Sweep.plot`) may call what draws."""
 
 import ast
 import re
@@ -32,7 +32,7 @@ def draws(node):
 
 
 def executed(node, in_class=False):
-    """The nodes of a tree, except what only type checkers see and the imports by which a thin method draws."""
+    """The nodes of a tree, except what only type checkers see and the imports by which thin methods draw."""
     yield node
     children = list(ast.iter_child_nodes(node))
     if isinstance(node, ast.If) and isinstance(node.test, ast.Name) and node.test.id == "TYPE_CHECKING":

@@ -172,3 +172,11 @@ def test_a_kafka_producer_that_falls_behind_without_a_failure(rate, failure, lat
     )
     assert any("not settled" in note for note in w.warnings) == late
     assert ("longer runs may break it" in w.reasons[0].text) == late
+
+
+def test_a_campaign_says_that_its_runs_are_too_short_to_tell():
+    subject = "queueing.station(capacity=1000, jobs=200)"
+    with pytest.warns(dl.SettlingWarning, match="holds only for runs of this length"):
+        dl.run(
+            "lab.fault_campaign", subject=subject, fault="arrival_rate=120", metric="latency_mean", bound=9
+        )

@@ -97,6 +97,7 @@ typedef struct progress {
     dlab_interval excess; /* the tested value minus its limit, at the last look */
     bool about_runs;      /* the verdict is about the runs that were made, not about an interval */
     bool unsettled;       /* the interval would hold, but the treated runs have not settled */
+    bool lasting;         /* the last treated run had no timed event */
     dlab_trends trends;   /* of the treated runs */
     dlab_level level;
     dlab_rng leaks;
@@ -121,7 +122,7 @@ static int run_treated(progress *g, uint64_t key, dlab_setup_result *result)
 {
     const dlab_campaign_saved saved = dlab_campaign_trends_begin(&g->trends, g->ctx);
     const int code = run_setup_once(g->x, true, key, result, g->ctx);
-    dlab_campaign_trends_end(saved, g->ctx);
+    g->lasting = dlab_campaign_trends_end(saved, g->ctx);
     return code;
 }
 
@@ -444,8 +445,11 @@ static int conduct(progress *g)
         if (aborts && x->finding.violating_runs == 0) x->finding.verdict = DLAB_FINDING_ABORTED;
         if (aborts || x->finding.verdict == DLAB_FINDING_REFUTED || (x->peeks && x->significant)) break;
     }
-    if (x->finding.verdict == DLAB_FINDING_HOLDS && !g->about_runs)
+    if (x->finding.verdict == DLAB_FINDING_HOLDS && !g->about_runs) {
         g->unsettled = dlab_campaign_is_unsettled(&g->trends, x->fault, ctx);
+        if (g->lasting && !g->unsettled)
+            dlab_campaign_warn_of_short_runs(g->treated.group.last_count, x->fault, ctx);
+    }
     if (ctx->err.code != DLAB_OK) return ctx->err.code;
     if (g->unsettled) x->finding.verdict = DLAB_FINDING_INCONCLUSIVE;
     sum_up(g, &x->finding);

@@ -67,6 +67,7 @@ int dlab_campaign_group_add(dlab_campaign_group *g, const dlab_tested_metric *me
             parts = (dlab_ratio){ value * (double)h.count, (double)h.count };
         if (g->kind == DLAB_COLUMN_RATIO) memcpy(&parts, row + metric->field.offset, sizeof parts);
     }
+    g->last_count = (double)h.count;
     g->met_upset = g->met_upset || !dlab_runs_miss_an_upset(s->model, &s->metrics, result->metrics, 1,
                                                             s->ready.row, &s->ready.pool);
     if (dlab_rows_push(&g->num, g->arena.memory, err, parts.num) ||

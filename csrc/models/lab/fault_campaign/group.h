@@ -14,6 +14,7 @@ typedef struct dlab_campaign_group {
     /* private */
     const dlab_setup *setup;
     const dlab_tested_metric *metric;
+    double last_count; /* of the values in the last run, if the metric is a histogram */
     bool met_upset;
     DLAB_TYPED_ROWS(double) num, den, influence;
     DLAB_TYPED_ROWS(dlab_histogram) histograms; /* this and the rest: only of a quantile */

@@ -14,13 +14,15 @@ dlab_campaign_saved dlab_campaign_trends_begin(dlab_trends *group, dlab_ctx *ctx
     return saved;
 }
 
-void dlab_campaign_trends_end(dlab_campaign_saved saved, dlab_ctx *ctx)
+bool dlab_campaign_trends_end(dlab_campaign_saved saved, dlab_ctx *ctx)
 {
     dlab_account *account = ctx->account;
-    if (account == NULL) return;
-    if (account->disturbed) account->trends->runs.count = saved.count;
+    if (account == NULL) return false;
+    const bool lasting = !account->disturbed;
+    if (!lasting) account->trends->runs.count = saved.count;
     account->trends = saved.outer;
     account->disturbed |= saved.disturbed;
+    return lasting;
 }
 
 bool dlab_campaign_is_unsettled(dlab_trends *group, const char *fault, dlab_ctx *ctx)
@@ -39,4 +41,14 @@ bool dlab_campaign_is_unsettled(dlab_trends *group, const char *fault, dlab_ctx 
     }
     dlab_buffer_free(&found, &group->memory);
     return any;
+}
+
+void dlab_campaign_warn_of_short_runs(double values, const char *fault, dlab_ctx *ctx)
+{
+    if (values < 10 || values >= 4 * DLAB_HISTOGRAM_FIRST_MARK) return;
+    dlab_happened(
+        ctx, "settling", 1,
+        "the experiment with %.60s holds only for runs of this length: %.0f values are too few to test "
+        "whether they have settled; make the runs of the subject longer",
+        *fault != '\0' ? fault : "no fault", values);
 }

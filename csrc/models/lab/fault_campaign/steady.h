@@ -13,10 +13,14 @@ typedef struct dlab_campaign_saved {
 /* Let the next run of the subject note its trends in those of its group. */
 dlab_campaign_saved dlab_campaign_trends_begin(dlab_trends *group, dlab_ctx *ctx);
 
-/* Restore the account after that run. A run with a timed event is about a transient, and leaves no trends. */
-void dlab_campaign_trends_end(dlab_campaign_saved saved, dlab_ctx *ctx);
+/* Restore the account after that run. A run with a timed event is about a transient, and leaves no trends:
+ * that gives false. */
+bool dlab_campaign_trends_end(dlab_campaign_saved saved, dlab_ctx *ctx);
 
 /* Whether the group has not settled, of which the call then warns. An error is left in the context. */
 bool dlab_campaign_is_unsettled(dlab_trends *group, const char *fault, dlab_ctx *ctx);
+
+/* Warn if runs with this many values each are too short for that test. Single values are no queue. */
+void dlab_campaign_warn_of_short_runs(double values, const char *fault, dlab_ctx *ctx);
 
 #endif
