@@ -10,7 +10,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import codes, dotted, units
 from distlab._base.aliases import Array, Duration
-from distlab._base.checks import Named, check_budget, check_trace, suggestion, text_table, unknown, warn
+from distlab._base.checks import Named, check_budget, check_trace, suggestion, unknown, warn
 from distlab._base.vocabulary import METRICS
 from distlab._inputs import params as _params
 from distlab._outputs import block as _block
@@ -18,6 +18,7 @@ from distlab._outputs import theory as _theory
 from distlab._outputs.job import Job, check_token
 from distlab._outputs.layout import Stored
 from distlab._outputs.merged import quantiles
+from distlab._outputs.metrics import Metrics
 
 if TYPE_CHECKING:
     from distlab._core import Token
@@ -27,37 +28,6 @@ if TYPE_CHECKING:
     from distlab._stage.source import ModelRun
 
 ALONE = np.array([0]), np.array([0, 1])  # (index, offsets) of a group with one row
-
-
-class Metrics(dict):
-    """A dict of the result's columns (float, SI units). Columns are also attributes."""
-
-    def __init__(self, model, values):
-        super().__init__(values)
-        self._model = model
-
-    def __getitem__(self, name):
-        """A code warns of its truth test. The dict itself holds plain floats, which any library can write."""
-        value = super().__getitem__(name)
-        plain = name not in self._model.columns or type(value) is not float
-        return value if plain else codes.marked(value, self._model.column(name))
-
-    def get(self, name, default=None):
-        return self[name] if name in self else default  # noqa: SIM401
-
-    def __getattr__(self, name):
-        if name.startswith("_") or name not in self:
-            raise AttributeError(name)
-        return self[name]
-
-    def __missing__(self, name):
-        raise unknown(f"{self._model.name}: column", name, list(self), METRICS)
-
-    def __reduce__(self):
-        return Metrics, (self._model, dict(self))
-
-    def __repr__(self):
-        return text_table((n, units.value_text(v, self._model.column(n))) for n, v in self.items())
 
 
 class OneRow(Stored):

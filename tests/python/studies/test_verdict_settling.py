@@ -178,5 +178,10 @@ def test_a_campaign_says_that_its_runs_are_too_short_to_tell():
     subject = "queueing.station(capacity=1000, jobs=200)"
     with pytest.warns(dl.SettlingWarning, match="holds only for runs of this length"):
         dl.run(
-            "lab.fault_campaign", subject=subject, fault="arrival_rate=120", metric="latency_mean", bound=9
+            "lab.fault_campaign",
+            subject=subject,
+            fault="arrival_rate=120",
+            metric="latency_mean",
+            bound=9,
+            worse="higher",
         )
