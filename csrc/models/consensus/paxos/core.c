@@ -13,29 +13,32 @@ const dlab_trace_schema dlab_paxos_schema = { .messages = DLAB_LABELS(DLAB_PAXOS
 
 static uint32_t role(const dlab_core *core, uint32_t node)
 {
-    const dlab_paxos_group *c = core->config;
-    return node < c->p.proposers       ? DLAB_PAXOS_PROPOSER
-           : node < c->clients.servers ? DLAB_PAXOS_ACCEPTOR
-                                       : DLAB_PAXOS_CLIENT;
+    const dlab_paxos_group *group = core->config;
+    return node < group->params.proposers  ? DLAB_PAXOS_PROPOSER
+           : node < group->clients.servers ? DLAB_PAXOS_ACCEPTOR
+                                           : DLAB_PAXOS_CLIENT;
 }
 
-static void step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in, dlab_outputs *out)
+static void take_step(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
+                      dlab_outputs *out)
 {
-    const step_context t = { core->config, node, in, out };
+    const step_context step = { core->config, node, in, out };
     if (in->kind == DLAB_ON_MESSAGE && in->message->corrupt) return; /* every message carries a checksum */
-    if (t.c->p.protocol == DLAB_PAXOS_MULTI) dlab_paxos_log_step(t.c, node, state, in, out);
-    else if (t.c->p.protocol == DLAB_PAXOS_CAS) dlab_paxos_register_step(t.c, node, state, in, out);
-    else if (role(core, node) == DLAB_PAXOS_PROPOSER) dlab_paxos_proposer_step(&t, state);
-    else dlab_paxos_acceptor_step(&t, state);
+    if (step.group->params.protocol == DLAB_PAXOS_MULTI)
+        dlab_paxos_log_step(step.group, node, state, in, out);
+    else if (step.group->params.protocol == DLAB_PAXOS_CAS)
+        dlab_paxos_register_step(step.group, node, state, in, out);
+    else if (role(core, node) == DLAB_PAXOS_PROPOSER) dlab_paxos_proposer_step(&step, state);
+    else dlab_paxos_acceptor_step(&step, state);
 }
 
 static uint32_t lane_of_log(const dlab_core *core, uint32_t node, const void *state, uint32_t *ballot)
 {
-    const dlab_paxos_group *c = core->config;
-    const paxos_live *v = (const paxos_live *)(const void *)((const unsigned char *)state + c->durable);
+    const dlab_paxos_group *group = core->config;
+    const paxos_live *v = (const paxos_live *)(const void *)((const unsigned char *)state + group->durable);
     if (role(core, node) == DLAB_PAXOS_CLIENT)
         return DLAB_PAXOS_STATE_THINKING + dlab_client_lane(state, ballot);
-    if (c->p.protocol == DLAB_PAXOS_CAS) return DLAB_PAXOS_STATE_IDLE;
+    if (group->params.protocol == DLAB_PAXOS_CAS) return DLAB_PAXOS_STATE_IDLE;
     *ballot = ((const paxos_log *)state)->ballot;
     if (role(core, node) == DLAB_PAXOS_ACCEPTOR)
         return *ballot != 0 ? DLAB_PAXOS_STATE_PROMISED : DLAB_PAXOS_STATE_IDLE;
@@ -45,7 +48,7 @@ static uint32_t lane_of_log(const dlab_core *core, uint32_t node, const void *st
 static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, uint32_t *ballot,
                      uint64_t *value)
 {
-    if (((const dlab_paxos_group *)core->config)->p.protocol != DLAB_PAXOS_SINGLE)
+    if (((const dlab_paxos_group *)core->config)->params.protocol != DLAB_PAXOS_SINGLE)
         return lane_of_log(core, node, state, ballot);
     if (role(core, node) == DLAB_PAXOS_PROPOSER) {
         const paxos_proposer *s = state;
@@ -63,12 +66,12 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
 
 static uint32_t leader(const dlab_core *core, const dlab_view *view)
 {
-    const dlab_paxos_group *c = core->config;
+    const dlab_paxos_group *group = core->config;
     uint32_t best = DLAB_NO_NODE, ballot = 0;
-    for (uint32_t i = 0; c->p.protocol == DLAB_PAXOS_MULTI && i < c->p.proposers; i++) {
+    for (uint32_t i = 0; group->params.protocol == DLAB_PAXOS_MULTI && i < group->params.proposers; i++) {
         const paxos_log *log = dlab_view_node(view, i);
         const paxos_live *v =
-            (const paxos_live *)(const void *)((const unsigned char *)(const void *)log + c->durable);
+            (const paxos_live *)(const void *)((const unsigned char *)(const void *)log + group->durable);
         if (!view->running[i] || v->phase != PAXOS_DONE || log->ballot < ballot) continue;
         best = i;
         ballot = log->ballot;
@@ -85,17 +88,17 @@ typedef struct agreement_ghost {
     decree known[];
 } agreement_ghost;
 
-static uint32_t remembered(const dlab_paxos_group *c)
+static uint32_t remembered(const dlab_paxos_group *group)
 {
-    return c->p.protocol == DLAB_PAXOS_MULTI ? 4 * c->window : 1;
+    return group->params.protocol == DLAB_PAXOS_MULTI ? 4 * group->window : 1;
 }
 
 static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dlab_output *o)
 {
-    const dlab_paxos_group *c = core->config;
-    const uint64_t index = c->p.protocol == DLAB_PAXOS_SINGLE ? 1 : paxos_applied_index(&o->message);
+    const dlab_paxos_group *group = core->config;
+    const uint64_t index = group->params.protocol == DLAB_PAXOS_SINGLE ? 1 : paxos_applied_index(&o->message);
     agreement_ghost *g = ghost_;
-    decree *known = &g->known[index % remembered(c)];
+    decree *known = &g->known[index % remembered(group)];
     (void)node;
     if (o->kind != DLAB_APPLY) return;
     if (known->index < index) *known = (decree){ index, paxos_value(&o->message) };
@@ -111,45 +114,46 @@ static int check_agreement(const dlab_core *core, const dlab_view *view)
 /* The most outputs of one step; `bytes` receives the most bytes of their bodies. A new leader sends every
  * entry to each acceptor, and again with its first heartbeat. In CASPaxos a step can end one operation and
  * begin the next. */
-static uint32_t most_outputs(const dlab_paxos_group *c, uint32_t *bytes)
+static uint32_t most_outputs(const dlab_paxos_group *group, uint32_t *bytes)
 {
-    const uint32_t acceptors = (uint32_t)c->p.acceptors, servers = c->clients.servers;
-    const uint32_t entries = c->p.protocol == DLAB_PAXOS_MULTI ? c->window * (2 * acceptors + 3) : 0;
+    const uint32_t acceptors = (uint32_t)group->params.acceptors, servers = group->clients.servers;
+    const uint32_t entries =
+        group->params.protocol == DLAB_PAXOS_MULTI ? group->window * (2 * acceptors + 3) : 0;
     *bytes = 16;
-    if (c->p.protocol == DLAB_PAXOS_CAS) *bytes += 2 * servers * c->machine_bytes + 64;
-    if (c->p.protocol == DLAB_PAXOS_MULTI)
-        *bytes +=
-            entries * (uint32_t)sizeof(paxos_entry) + (acceptors + 1) * c->machine_bytes + 2 * c->durable;
-    return 2 * servers + entries + 8 + c->clients.clients;
+    if (group->params.protocol == DLAB_PAXOS_CAS) *bytes += 2 * servers * group->machine_bytes + 64;
+    if (group->params.protocol == DLAB_PAXOS_MULTI)
+        *bytes += entries * (uint32_t)sizeof(paxos_entry) + (acceptors + 1) * group->machine_bytes +
+                  2 * group->durable;
+    return 2 * servers + entries + 8 + group->clients.clients;
 }
 
-dlab_core dlab_paxos_core(const dlab_paxos_group *c)
+dlab_core dlab_paxos_core(const dlab_paxos_group *group)
 {
-    const int32_t protocol = c->p.protocol;
+    const int32_t protocol = group->params.protocol;
     uint32_t bytes;
-    const uint32_t outputs = most_outputs(c, &bytes);
+    const uint32_t outputs = most_outputs(group, &bytes);
     return (dlab_core){ .name = "paxos",
-                        .config = c,
-                        .nodes = c->clients.servers + c->clients.clients,
+                        .config = group,
+                        .nodes = group->clients.servers + group->clients.clients,
                         .timers = protocol == DLAB_PAXOS_SINGLE ? DLAB_PAXOS_TIMER_HEARTBEAT
                                                                 : DLAB_PAXOS_TIMER_COUNT,
-                        .state_bytes = c->state_bytes,
-                        .durable = c->durable,
-                        .ghost_bytes = sizeof(agreement_ghost) + remembered(c) * sizeof(decree),
+                        .state_bytes = group->state_bytes,
+                        .durable = group->durable,
+                        .ghost_bytes = sizeof(agreement_ghost) + remembered(group) * sizeof(decree),
                         .outputs_max = outputs,
                         .bytes_max = bytes,
                         .body_max = protocol == DLAB_PAXOS_SINGLE  ? sizeof(uint32_t)
-                                    : protocol == DLAB_PAXOS_MULTI ? c->durable
-                                                                   : c->machine_bytes,
+                                    : protocol == DLAB_PAXOS_MULTI ? group->durable
+                                                                   : group->machine_bytes,
                         .schema = &dlab_paxos_schema,
-                        .step = step,
+                        .step = take_step,
                         .observe = observe,
                         .check = check_agreement,
                         .role = role,
                         .lane = lane,
                         .leader = leader,
-                        .first_small = c->clients.servers,
-                        .small_bytes = c->clients.clients > 0 ? dlab_client_bytes(&c->clients) : 0,
+                        .first_small = group->clients.servers,
+                        .small_bytes = group->clients.clients > 0 ? dlab_client_bytes(&group->clients) : 0,
                         .show = dlab_paxos_show,
                         .describe = dlab_paxos_describe };
 }

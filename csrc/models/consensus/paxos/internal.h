@@ -24,35 +24,35 @@ enum { PAXOS_DURABLE = offsetof(paxos_proposer, phase) };
 _Static_assert(sizeof(paxos_acceptor) <= PAXOS_DURABLE, "an acceptor fits into what disks keep");
 
 typedef struct step_context {
-    const dlab_paxos_group *c;
+    const dlab_paxos_group *group;
     uint32_t node;
     const dlab_input *in;
     dlab_outputs *out;
 } step_context;
 
 /* An acceptor's bit in a set of acceptors. */
-static inline uint32_t paxos_bit(const dlab_paxos_group *c, uint32_t node)
+static inline uint32_t paxos_bit(const dlab_paxos_group *group, uint32_t node)
 {
-    return UINT32_C(1) << (node - (uint32_t)c->p.proposers);
+    return UINT32_C(1) << (node - (uint32_t)group->params.proposers);
 }
 
 /* The number of votes after which a proposer regards its value as chosen. */
-static inline int64_t paxos_needed(const dlab_paxos_group *c)
+static inline int64_t paxos_needed(const dlab_paxos_group *group)
 {
-    return c->p.phase2_quorum - (c->bug == DLAB_PAXOS_QUORUM_TOO_SMALL);
+    return group->params.phase2_quorum - (group->bug == DLAB_PAXOS_QUORUM_TOO_SMALL);
 }
 
 /* How long a proposer backs off, ns. */
-static inline int64_t paxos_wait(const dlab_paxos_group *c, dlab_rng *rng)
+static inline int64_t paxos_wait(const dlab_paxos_group *group, dlab_rng *rng)
 {
-    return c->backoff != NULL ? dlab_sample_wait(c->backoff, rng) : 1;
+    return group->backoff != NULL ? dlab_sample_wait(group->backoff, rng) : 1;
 }
 
 /* A proposer's next ballot: above `most`, and distinct from those of all other proposers. */
-uint32_t dlab_paxos_next_ballot(const dlab_paxos_group *c, uint32_t node, uint32_t most);
+uint32_t dlab_paxos_next_ballot(const dlab_paxos_group *group, uint32_t node, uint32_t most);
 
-void dlab_paxos_proposer_step(const step_context *t, paxos_proposer *s);
-void dlab_paxos_acceptor_step(const step_context *t, paxos_acceptor *s);
+void dlab_paxos_proposer_step(const step_context *step, paxos_proposer *s);
+void dlab_paxos_acceptor_step(const step_context *step, paxos_acceptor *s);
 
 /* The hooks of a scene, and the letter by which it calls a proposer's value. */
 void dlab_paxos_show(const dlab_core *core, const dlab_shown *node);

@@ -37,7 +37,7 @@ typedef struct paxos_live {
 
 /* One step of one node. */
 typedef struct log_step_context {
-    const dlab_paxos_group *c;
+    const dlab_paxos_group *group;
     uint32_t node;
     paxos_log *log;
     unsigned char *machine; /* registers, then sessions */
@@ -57,23 +57,26 @@ typedef struct log_command {
 } log_command;
 enum { LOG_OK, LOG_FAILED, LOG_NOT_LEADER };
 
-static inline paxos_entry *log_at(const log_step_context *t, uint32_t index)
+static inline paxos_entry *log_at(const log_step_context *step, uint32_t index)
 {
-    return &t->ring[index % t->c->window];
+    return &step->ring[index % step->group->window];
 }
 /* The sequence number of a client's last command that this leader has proposed. They follow paxos_live. */
-static inline uint32_t *log_proposed(const log_step_context *t, uint32_t client)
+static inline uint32_t *log_proposed(const log_step_context *step, uint32_t client)
 {
-    return (uint32_t *)(void *)(t->live + 1) + (client - t->c->clients.servers);
+    return (uint32_t *)(void *)(step->live + 1) + (client - step->group->clients.servers);
 }
-static inline uint32_t log_bit(const log_step_context *t) { return paxos_bit(t->c, t->in->message->from); }
+static inline uint32_t log_bit(const log_step_context *step)
+{
+    return paxos_bit(step->group, step->in->message->from);
+}
 
-void dlab_paxos_log_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
+void dlab_paxos_log_step(const dlab_paxos_group *group, uint32_t node, void *state, const dlab_input *in,
                          dlab_outputs *out);
-void dlab_paxos_log_acceptor_step(const log_step_context *t);
-void dlab_paxos_log_proposer_step(const log_step_context *t);
-void dlab_paxos_log_client_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
-                                dlab_outputs *out);
+void dlab_paxos_log_acceptor_step(const log_step_context *step);
+void dlab_paxos_log_proposer_step(const log_step_context *step);
+void dlab_paxos_log_client_step(const dlab_paxos_group *group, uint32_t node, void *state,
+                                const dlab_input *in, dlab_outputs *out);
 void dlab_paxos_client_send(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out);
 
 /* CASPaxos: an acceptor's state of one register. `done` holds each client's last operation as sequence * 2 +
@@ -84,15 +87,15 @@ typedef struct paxos_cell {
     uint32_t done[];
 } paxos_cell;
 
-void dlab_paxos_register_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
+void dlab_paxos_register_step(const dlab_paxos_group *group, uint32_t node, void *state, const dlab_input *in,
                               dlab_outputs *out);
-void dlab_paxos_register_lay_out(dlab_paxos_group *c);
+void dlab_paxos_register_lay_out(dlab_paxos_group *group);
 
 /* Execute the next entry on the registers and answer its client. */
-void dlab_paxos_log_execute(const log_step_context *t, const paxos_entry *e);
-bool dlab_paxos_log_is_executed(const log_step_context *t, uint32_t client, uint32_t sequence);
-void dlab_paxos_log_answer(const log_step_context *t, uint32_t client, uint32_t sequence, unsigned status,
+void dlab_paxos_log_execute(const log_step_context *step, const paxos_entry *e);
+bool dlab_paxos_log_is_executed(const log_step_context *step, uint32_t client, uint32_t sequence);
+void dlab_paxos_log_answer(const log_step_context *step, uint32_t client, uint32_t sequence, unsigned status,
                            uint64_t value);
-uint64_t dlab_paxos_log_read(const log_step_context *t, uint32_t key);
+uint64_t dlab_paxos_log_read(const log_step_context *step, uint32_t key);
 
 #endif

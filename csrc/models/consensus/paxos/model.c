@@ -105,7 +105,7 @@ enum { CAS_KEYS_MAX = 10000, CAS_CLIENTS_MAX = 1000 };
 
 static bool has_long_snapshots(const dlab_paxos_group *group)
 {
-    return group->p.protocol == DLAB_PAXOS_MULTI && group->durable > DLAB_BODY_MAX;
+    return group->params.protocol == DLAB_PAXOS_MULTI && group->durable > DLAB_BODY_MAX;
 }
 
 static dlab_paxos_group group_of(const params *p)
@@ -120,7 +120,7 @@ static dlab_paxos_group group_of(const params *p)
         [BUG_FORGET_NEXT_PROMISE] = DLAB_PAXOS_FORGETS_NEXT,
     };
     const uint32_t servers = (uint32_t)(p->paxos.proposers + p->paxos.acceptors);
-    dlab_paxos_group group = { .p = dlab_paxos_with_quorums(&p->paxos),
+    dlab_paxos_group group = { .params = dlab_paxos_with_quorums(&p->paxos),
                                .bug = planted[p->bug],
                                .clients = dlab_retrying_client_rules_of(&p->clients, servers),
                                .window = WINDOW_MIN };

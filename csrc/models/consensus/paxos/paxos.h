@@ -165,7 +165,7 @@ typedef enum dlab_paxos_bug {
 
 /* The nodes of one run and their rules; read-only meanwhile. */
 typedef struct dlab_paxos_group {
-    dlab_paxos_params p;
+    dlab_paxos_params params;
     dlab_paxos_bug bug;
     const dlab_sampler *backoff; /* NULL in a search, where the length of a wait does not matter */
     dlab_client_rules clients;
@@ -174,11 +174,11 @@ typedef struct dlab_paxos_group {
     /* From dlab_paxos_lay_out: the registers of a log, and where things lie in a node's block. */
     uint32_t machine_bytes, ring_offset, durable, state_bytes;
 } dlab_paxos_group;
-void dlab_paxos_lay_out(dlab_paxos_group *c);
+void dlab_paxos_lay_out(dlab_paxos_group *group);
 
 extern const dlab_trace_schema dlab_paxos_schema;
 
 /* The core of this group, which is laid out and must outlive the run. */
-dlab_core dlab_paxos_core(const dlab_paxos_group *c);
+dlab_core dlab_paxos_core(const dlab_paxos_group *group);
 
 #endif

@@ -6,50 +6,51 @@ static bool is_running(const paxos_proposer *s)
     return s->phase == PAXOS_PREPARING || s->phase == PAXOS_PROPOSING;
 }
 
-static void save(const step_context *t) { dlab_persist(t->out, 0, PAXOS_DURABLE, false, 0); }
+static void save(const step_context *step) { dlab_persist(step->out, 0, PAXOS_DURABLE, false, 0); }
 
-static void ask_acceptors(const step_context *t, paxos_proposer *s, unsigned kind, uint64_t value)
+static void ask_acceptors(const step_context *step, paxos_proposer *s, unsigned kind, uint64_t value)
 {
-    const uint32_t proposers = (uint32_t)t->c->p.proposers;
-    const int64_t timeout = dlab_ns(t->c->p.timeout);
+    const uint32_t proposers = (uint32_t)step->group->params.proposers;
+    const int64_t timeout = dlab_ns(step->group->params.timeout);
     s->heard = 0;
-    for (uint32_t i = 0; i < t->c->p.acceptors; i++)
-        dlab_send(t->out, proposers + i, kind, s->ballot, value, NULL, 0);
-    dlab_set_timer(t->out, DLAB_PAXOS_TIMER_BALLOT, timeout, timeout);
+    for (uint32_t i = 0; i < step->group->params.acceptors; i++)
+        dlab_send(step->out, proposers + i, kind, s->ballot, value, NULL, 0);
+    dlab_set_timer(step->out, DLAB_PAXOS_TIMER_BALLOT, timeout, timeout);
 }
 
-uint32_t dlab_paxos_next_ballot(const dlab_paxos_group *c, uint32_t node, uint32_t most)
+uint32_t dlab_paxos_next_ballot(const dlab_paxos_group *group, uint32_t node, uint32_t most)
 {
-    const uint32_t n = (uint32_t)c->p.proposers, own = most - most % n + node + 1;
-    if (c->bug == DLAB_PAXOS_REUSES_BALLOT) return most + 1;
+    const uint32_t n = (uint32_t)group->params.proposers, own = most - most % n + node + 1;
+    if (group->bug == DLAB_PAXOS_REUSES_BALLOT) return most + 1;
     return own > most ? own : own + n;
 }
 
-static void proposer_begin(const step_context *t, paxos_proposer *s)
+static void proposer_begin(const step_context *step, paxos_proposer *s)
 {
-    s->ballot = dlab_paxos_next_ballot(t->c, t->node, s->seen > s->ballot ? s->seen : s->ballot);
+    s->ballot = dlab_paxos_next_ballot(step->group, step->node, s->seen > s->ballot ? s->seen : s->ballot);
     s->phase = PAXOS_PREPARING;
     s->voted = 0;
     s->value = 0;
-    save(t);
-    dlab_remark(t->out, DLAB_PAXOS_NOTE_BALLOT, s->ballot, 0);
-    ask_acceptors(t, s, DLAB_PAXOS_PREPARE, 0);
-    for (uint32_t i = 0; t->c->p.retry == DLAB_PAXOS_RETRY_EAGER && i < t->c->p.proposers; i++)
-        if (i != t->node) dlab_send(t->out, i, DLAB_PAXOS_PREPARE, s->ballot, 0, NULL, 0);
+    save(step);
+    dlab_remark(step->out, DLAB_PAXOS_NOTE_BALLOT, s->ballot, 0);
+    ask_acceptors(step, s, DLAB_PAXOS_PREPARE, 0);
+    for (uint32_t i = 0;
+         step->group->params.retry == DLAB_PAXOS_RETRY_EAGER && i < step->group->params.proposers; i++)
+        if (i != step->node) dlab_send(step->out, i, DLAB_PAXOS_PREPARE, s->ballot, 0, NULL, 0);
 }
 
 /* Wait after learning of a higher ballot. If this ballot is in phase 2, its votes still count during the
  * wait. */
-static void back_off(const step_context *t, paxos_proposer *s)
+static void back_off(const step_context *step, paxos_proposer *s)
 {
-    const int64_t wait = paxos_wait(t->c, t->in->rng);
+    const int64_t wait = paxos_wait(step->group, step->in->rng);
     if (s->phase != PAXOS_PROPOSING) {
         s->heard = 0;
         s->value = 0;
     }
     s->voted = 0;
     s->phase = PAXOS_WAITING;
-    dlab_set_timer(t->out, DLAB_PAXOS_TIMER_BALLOT, wait, wait);
+    dlab_set_timer(step->out, DLAB_PAXOS_TIMER_BALLOT, wait, wait);
 }
 
 static void hear_of(paxos_proposer *s, uint32_t ballot)
@@ -60,10 +61,10 @@ static void hear_of(paxos_proposer *s, uint32_t ballot)
 /* "If the proposer receives a response to its prepare requests ... from a majority of acceptors, then it
  * sends an accept request ... with a value v, where v is the value of the highest-numbered proposal among the
  * responses, or is any value if the responses reported no proposals" (section 2.2). */
-static void proposer_take_promise(const step_context *t, paxos_proposer *s, uint32_t bit, uint32_t voted,
+static void proposer_take_promise(const step_context *step, paxos_proposer *s, uint32_t bit, uint32_t voted,
                                   uint64_t value)
 {
-    const dlab_paxos_bug bug = t->c->bug;
+    const dlab_paxos_bug bug = step->group->bug;
     const bool counts = bug == DLAB_PAXOS_ADOPTS_FIRST ? s->voted == 0 : bug != DLAB_PAXOS_ADOPTS_OWN;
     if (s->phase != PAXOS_PREPARING) return;
     if (voted > s->voted && counts) {
@@ -71,58 +72,58 @@ static void proposer_take_promise(const step_context *t, paxos_proposer *s, uint
         s->value = value;
     }
     s->heard |= bit;
-    if (__builtin_popcount(s->heard) < t->c->p.phase1_quorum) return;
+    if (__builtin_popcount(s->heard) < step->group->params.phase1_quorum) return;
     s->phase = PAXOS_PROPOSING;
     if (s->voted == 0) s->value = s->own;
-    ask_acceptors(t, s, DLAB_PAXOS_ACCEPT, s->value);
+    ask_acceptors(step, s, DLAB_PAXOS_ACCEPT, s->value);
 }
 
-static void proposer_take_accepted(const step_context *t, paxos_proposer *s, uint32_t bit)
+static void proposer_take_accepted(const step_context *step, paxos_proposer *s, uint32_t bit)
 {
-    const int64_t needed = paxos_needed(t->c);
+    const int64_t needed = paxos_needed(step->group);
     if (s->phase != PAXOS_PROPOSING && (s->phase != PAXOS_WAITING || s->value == 0)) return;
     s->heard |= bit;
     if (__builtin_popcount(s->heard) < needed) return;
     s->phase = PAXOS_DONE;
     s->heard = s->voted = 0;
-    dlab_cancel_timer(t->out, DLAB_PAXOS_TIMER_BALLOT);
-    dlab_apply(t->out, DLAB_PAXOS_CHOSEN, s->ballot, s->value);
+    dlab_cancel_timer(step->out, DLAB_PAXOS_TIMER_BALLOT);
+    dlab_apply(step->out, DLAB_PAXOS_CHOSEN, s->ballot, s->value);
 }
 
-static void proposer_take_message(const step_context *t, paxos_proposer *s, const dlab_message *m)
+static void proposer_take_message(const step_context *step, paxos_proposer *s, const dlab_message *m)
 {
     if (m->kind == DLAB_PAXOS_PREPARE) { /* of another proposer */
         hear_of(s, paxos_ballot(m));
-        if (is_running(s) && paxos_ballot(m) > s->ballot) back_off(t, s);
+        if (is_running(s) && paxos_ballot(m) > s->ballot) back_off(step, s);
         return;
     }
-    const uint32_t bit = paxos_bit(t->c, m->from);
+    const uint32_t bit = paxos_bit(step->group, m->from);
     if (paxos_ballot(m) != s->ballot) return;
     if (m->kind == DLAB_PAXOS_PROMISE) {
-        proposer_take_promise(t, s, bit, 0, 0);
+        proposer_take_promise(step, s, bit, 0, 0);
     } else if (m->kind == DLAB_PAXOS_REPORT) {
         uint32_t voted;
         memcpy(&voted, m->body, sizeof voted);
-        proposer_take_promise(t, s, bit, voted, paxos_value(m));
+        proposer_take_promise(step, s, bit, voted, paxos_value(m));
     } else if (m->kind == DLAB_PAXOS_ACCEPTED) {
-        proposer_take_accepted(t, s, bit);
+        proposer_take_accepted(step, s, bit);
     } else if (is_running(s)) {
         hear_of(s, paxos_promised(m));
-        back_off(t, s);
+        back_off(step, s);
     }
 }
 
-void dlab_paxos_proposer_step(const step_context *t, paxos_proposer *s)
+void dlab_paxos_proposer_step(const step_context *step, paxos_proposer *s)
 {
-    const dlab_input *in = t->in;
+    const dlab_input *in = step->in;
     if (in->kind == DLAB_ON_MESSAGE) {
-        proposer_take_message(t, s, in->message);
+        proposer_take_message(step, s, in->message);
     } else if (in->kind == DLAB_ON_TIMER) {
-        proposer_begin(t, s);
+        proposer_begin(step, s);
     } else if (in->kind == DLAB_ON_REQUEST && s->own == 0) {
         s->own = paxos_value(in->message);
-        proposer_begin(t, s);
+        proposer_begin(step, s);
     } else if (in->kind == DLAB_ON_START && s->own != 0) { /* after a crash */
-        back_off(t, s);
+        back_off(step, s);
     }
 }

@@ -37,72 +37,74 @@ typedef struct register_lead { /* a proposer's state of one register, with one_r
 } register_lead;
 
 typedef struct register_context {
-    const dlab_paxos_group *c;
+    const dlab_paxos_group *group;
     uint32_t node;
     unsigned char *state;
     const dlab_input *in;
     dlab_outputs *out;
 } register_context;
 
-static uint32_t content_bytes(const dlab_paxos_group *c)
+static uint32_t content_bytes(const dlab_paxos_group *group)
 {
-    return (uint32_t)(sizeof(uint64_t) + c->clients.clients * sizeof(uint32_t) + 7) & ~7u;
+    return (uint32_t)(sizeof(uint64_t) + group->clients.clients * sizeof(uint32_t) + 7) & ~7u;
 }
-static uint32_t attempt_bytes(const dlab_paxos_group *c)
+static uint32_t attempt_bytes(const dlab_paxos_group *group)
 {
-    return (uint32_t)offsetof(attempt, value) + content_bytes(c);
+    return (uint32_t)offsetof(attempt, value) + content_bytes(group);
 }
 
 /* A proposer's two ballots: the last one that it has used, which is on disk, and the highest that it
  * knows. */
-static uint32_t *ballots(const register_context *t) { return (uint32_t *)(void *)t->state; }
-static attempt *attempt_of(const register_context *t, uint32_t client)
+static uint32_t *ballots(const register_context *step) { return (uint32_t *)(void *)step->state; }
+static attempt *attempt_of(const register_context *step, uint32_t client)
 {
-    return (attempt *)(void *)(t->state + t->c->durable + client * attempt_bytes(t->c));
+    return (attempt *)(void *)(step->state + step->group->durable + client * attempt_bytes(step->group));
 }
 
-static uint32_t lead_bytes(const dlab_paxos_group *c)
+static uint32_t lead_bytes(const dlab_paxos_group *group)
 {
-    return c->p.one_round_trip ? (uint32_t)offsetof(register_lead, value) + content_bytes(c) : 0;
+    return group->params.one_round_trip ? (uint32_t)offsetof(register_lead, value) + content_bytes(group) : 0;
 }
-static register_lead *lead_of(const register_context *t, uint32_t key)
+static register_lead *lead_of(const register_context *step, uint32_t key)
 {
-    const uint32_t attempts = t->c->clients.clients * attempt_bytes(t->c);
-    return (register_lead *)(void *)(t->state + t->c->durable + attempts + key * lead_bytes(t->c));
+    const uint32_t attempts = step->group->clients.clients * attempt_bytes(step->group);
+    return (register_lead *)(void *)(step->state + step->group->durable + attempts +
+                                     key * lead_bytes(step->group));
 }
 
 /* Send a message about a register, with the register's content unless `content` is NULL. */
-static void send(const register_context *t, uint32_t to, unsigned kind, uint32_t ballot, uint64_t b,
+static void send(const register_context *step, uint32_t to, unsigned kind, uint32_t ballot, uint64_t b,
                  const register_body *head, const uint64_t *content)
 {
-    const uint32_t bytes = content != NULL ? content_bytes(t->c) : 0;
-    dlab_message *m = dlab_send(t->out, to, kind, ballot, b, head, offsetof(register_body, value));
-    if (bytes > t->out->bytes_max - t->out->bytes_used) {
-        t->out->overflow = true;
+    const uint32_t bytes = content != NULL ? content_bytes(step->group) : 0;
+    dlab_message *m = dlab_send(step->out, to, kind, ballot, b, head, offsetof(register_body, value));
+    if (bytes > step->out->bytes_max - step->out->bytes_used) {
+        step->out->overflow = true;
         return;
     }
-    if (bytes > 0) memcpy(t->out->bytes + t->out->bytes_used, content, bytes);
-    t->out->bytes_used += bytes;
+    if (bytes > 0) memcpy(step->out->bytes + step->out->bytes_used, content, bytes);
+    step->out->bytes_used += bytes;
     m->length += bytes;
     m->wire += bytes;
 }
 
 /* --- Acceptors */
 
-static void take_request(const register_context *t, const dlab_message *m)
+static void take_request(const register_context *step, const dlab_message *m)
 {
-    const uint32_t bytes = content_bytes(t->c), size = (uint32_t)offsetof(paxos_cell, value) + bytes;
+    const uint32_t bytes = content_bytes(step->group), size = (uint32_t)offsetof(paxos_cell, value) + bytes;
     const register_body *said = m->body;
-    paxos_cell *own = (paxos_cell *)(void *)(t->state + said->key * size);
+    paxos_cell *own = (paxos_cell *)(void *)(step->state + said->key * size);
     const bool votes = m->kind == DLAB_PAXOS_CHANGE;
-    const uint32_t least = votes && t->c->bug == DLAB_PAXOS_FORGETS_PROMISE ? own->voted : own->promised;
+    const uint32_t least =
+        votes && step->group->bug == DLAB_PAXOS_FORGETS_PROMISE ? own->voted : own->promised;
     const register_body head = { .client = said->client, .key = said->key, .voted = own->voted };
-    if (votes && t->c->p.one_round_trip && paxos_ballot(m) == own->voted) { /* a duplicate */
-        send(t, m->from, DLAB_PAXOS_ACCEPTED, paxos_ballot(m), own->value, &head, NULL);
+    if (votes && step->group->params.one_round_trip && paxos_ballot(m) == own->voted) { /* a duplicate */
+        send(step, m->from, DLAB_PAXOS_ACCEPTED, paxos_ballot(m), own->value, &head, NULL);
         return;
     }
     if (paxos_ballot(m) < least) {
-        send(t, m->from, DLAB_PAXOS_REFUSED, paxos_ballot(m), own->promised, &head, NULL);
+        send(step, m->from, DLAB_PAXOS_REFUSED, paxos_ballot(m), own->promised, &head, NULL);
         return;
     }
     if (paxos_ballot(m) > own->promised) own->promised = paxos_ballot(m);
@@ -110,50 +112,51 @@ static void take_request(const register_context *t, const dlab_message *m)
         own->voted = paxos_ballot(m);
         memcpy(&own->value, &said->value, bytes);
         /* In an accept, `voted` holds the next ballot for which it requests a promise; 0: none. */
-        if (said->voted > own->promised && t->c->bug != DLAB_PAXOS_FORGETS_NEXT) own->promised = said->voted;
+        if (said->voted > own->promised && step->group->bug != DLAB_PAXOS_FORGETS_NEXT)
+            own->promised = said->voted;
     }
-    dlab_persist(t->out, said->key * size, size, false, 0);
-    if (votes) send(t, m->from, DLAB_PAXOS_ACCEPTED, paxos_ballot(m), own->value, &head, NULL);
-    else send(t, m->from, DLAB_PAXOS_CONTENT, paxos_ballot(m), own->value, &head, &own->value);
+    dlab_persist(step->out, said->key * size, size, false, 0);
+    if (votes) send(step, m->from, DLAB_PAXOS_ACCEPTED, paxos_ballot(m), own->value, &head, NULL);
+    else send(step, m->from, DLAB_PAXOS_CONTENT, paxos_ballot(m), own->value, &head, &own->value);
 }
 
 /* --- Proposers */
 
-static uint32_t new_ballot(const register_context *t)
+static uint32_t new_ballot(const register_context *step)
 {
-    uint32_t *known = ballots(t);
-    known[0] = dlab_paxos_next_ballot(t->c, t->node, known[1] > known[0] ? known[1] : known[0]);
-    dlab_persist(t->out, 0, sizeof *known, false, 0);
+    uint32_t *known = ballots(step);
+    known[0] = dlab_paxos_next_ballot(step->group, step->node, known[1] > known[0] ? known[1] : known[0]);
+    dlab_persist(step->out, 0, sizeof *known, false, 0);
     return known[0];
 }
 
 /* With one_round_trip, reserve the next ballot, for which this accept requests a promise. Otherwise return
  * 0. */
-static uint32_t next_of(const register_context *t, const attempt *s)
+static uint32_t next_of(const register_context *step, const attempt *s)
 {
-    if (!t->c->p.one_round_trip) return 0;
-    register_lead *l = lead_of(t, s->key);
+    if (!step->group->params.one_round_trip) return 0;
+    register_lead *l = lead_of(step, s->key);
     l->ballot = s->ballot;
-    l->next = new_ballot(t);
+    l->next = new_ballot(step);
     l->heard = 0;
-    memcpy(&l->value, &s->value, content_bytes(t->c));
+    memcpy(&l->value, &s->value, content_bytes(step->group));
     return l->next;
 }
 
-static void ask(const register_context *t, uint32_t client, unsigned kind)
+static void ask(const register_context *step, uint32_t client, unsigned kind)
 {
-    attempt *s = attempt_of(t, client);
-    const int64_t timeout = dlab_ns(t->c->p.timeout);
-    const uint32_t proposers = (uint32_t)t->c->p.proposers;
+    attempt *s = attempt_of(step, client);
+    const int64_t timeout = dlab_ns(step->group->params.timeout);
+    const uint32_t proposers = (uint32_t)step->group->params.proposers;
     const bool prepares = kind == DLAB_PAXOS_PREPARE;
-    const bool tells = prepares && t->c->p.retry == DLAB_PAXOS_RETRY_EAGER;
+    const bool tells = prepares && step->group->params.retry == DLAB_PAXOS_RETRY_EAGER;
     const register_body head = { .client = (uint16_t)client,
                                  .key = s->key,
-                                 .voted = prepares ? 0 : next_of(t, s) };
+                                 .voted = prepares ? 0 : next_of(step, s) };
     s->heard = 0;
-    for (uint32_t i = tells ? 0 : proposers; i < t->c->clients.servers; i++)
-        if (i != t->node) send(t, i, kind, s->ballot, s->value, &head, prepares ? NULL : &s->value);
-    dlab_set_timer_for(t->out, DLAB_PAXOS_TIMER_BALLOT, client + 1, timeout, timeout);
+    for (uint32_t i = tells ? 0 : proposers; i < step->group->clients.servers; i++)
+        if (i != step->node) send(step, i, kind, s->ballot, s->value, &head, prepares ? NULL : &s->value);
+    dlab_set_timer_for(step->out, DLAB_PAXOS_TIMER_BALLOT, client + 1, timeout, timeout);
 }
 
 /* Apply the operation to the register's content, unless it has been applied before. */
@@ -168,168 +171,171 @@ static void change(attempt *s, uint32_t client)
 
 /* Start the operation in phase 2 if a quorum promised the next ballot with its last vote. Returns false
  * otherwise. */
-static bool skips_prepare(const register_context *t, uint32_t client)
+static bool skips_prepare(const register_context *step, uint32_t client)
 {
-    attempt *s = attempt_of(t, client);
-    if (!t->c->p.one_round_trip) return false;
-    const register_lead *l = lead_of(t, s->key);
-    if (__builtin_popcount(l->heard) < t->c->p.phase1_quorum) return false;
-    dlab_remark(t->out, DLAB_PAXOS_NOTE_BALLOT, l->next, 0);
+    attempt *s = attempt_of(step, client);
+    if (!step->group->params.one_round_trip) return false;
+    const register_lead *l = lead_of(step, s->key);
+    if (__builtin_popcount(l->heard) < step->group->params.phase1_quorum) return false;
+    dlab_remark(step->out, DLAB_PAXOS_NOTE_BALLOT, l->next, 0);
     s->ballot = l->next;
     s->phase = PAXOS_PROPOSING;
     s->voted = l->ballot;
-    memcpy(&s->value, &l->value, content_bytes(t->c));
+    memcpy(&s->value, &l->value, content_bytes(step->group));
     change(s, client);
-    ask(t, client, DLAB_PAXOS_CHANGE);
+    ask(step, client, DLAB_PAXOS_CHANGE);
     return true;
 }
 
-static void register_begin(const register_context *t, uint32_t client)
+static void register_begin(const register_context *step, uint32_t client)
 {
-    attempt *s = attempt_of(t, client);
-    if (skips_prepare(t, client)) return;
-    s->ballot = new_ballot(t);
-    dlab_remark(t->out, DLAB_PAXOS_NOTE_BALLOT, s->ballot, 0);
+    attempt *s = attempt_of(step, client);
+    if (skips_prepare(step, client)) return;
+    s->ballot = new_ballot(step);
+    dlab_remark(step->out, DLAB_PAXOS_NOTE_BALLOT, s->ballot, 0);
     s->phase = PAXOS_PREPARING;
     s->voted = 0;
-    memset(&s->value, 0, content_bytes(t->c));
-    ask(t, client, DLAB_PAXOS_PREPARE);
+    memset(&s->value, 0, content_bytes(step->group));
+    ask(step, client, DLAB_PAXOS_PREPARE);
 }
 
 /* End a client's operation, and begin the next one that waits for the same register. */
-static void leave(const register_context *t, uint32_t client)
+static void leave(const register_context *step, uint32_t client)
 {
-    attempt *s = attempt_of(t, client);
-    const uint32_t clients = t->c->clients.clients;
+    attempt *s = attempt_of(step, client);
+    const uint32_t clients = step->group->clients.clients;
     const bool worked = s->phase != IDLE && s->phase != IN_LINE;
     s->phase = IDLE;
     if (!worked) return;
-    dlab_cancel_timer_for(t->out, DLAB_PAXOS_TIMER_BALLOT, client + 1);
+    dlab_cancel_timer_for(step->out, DLAB_PAXOS_TIMER_BALLOT, client + 1);
     for (uint32_t i = 1; i < clients; i++) {
         const uint32_t next = (client + i) % clients;
-        if (attempt_of(t, next)->phase != IN_LINE || attempt_of(t, next)->key != s->key) continue;
-        register_begin(t, next);
+        if (attempt_of(step, next)->phase != IN_LINE || attempt_of(step, next)->key != s->key) continue;
+        register_begin(step, next);
         return;
     }
 }
 
-static void register_take_command(const register_context *t, const dlab_message *m)
+static void register_take_command(const register_context *step, const dlab_message *m)
 {
     const log_command *body = m->body;
-    const uint32_t client = body->client - t->c->clients.servers;
-    attempt *s = attempt_of(t, client);
+    const uint32_t client = body->client - step->group->clients.servers;
+    attempt *s = attempt_of(step, client);
     if (paxos_sequence(m) < s->sequence || (paxos_sequence(m) == s->sequence && s->phase != IDLE)) return;
-    leave(t, client); /* the client has abandoned its previous operation */
+    leave(step, client); /* the client has abandoned its previous operation */
     s->argument = paxos_value(m);
     s->sequence = paxos_sequence(m);
     s->key = body->key;
     s->kind = body->kind;
     s->phase = IN_LINE;
-    for (uint32_t i = 0; i < t->c->clients.clients; i++) {
-        const attempt *other = attempt_of(t, i);
+    for (uint32_t i = 0; i < step->group->clients.clients; i++) {
+        const attempt *other = attempt_of(step, i);
         if (other->phase != IDLE && other->phase != IN_LINE && other->key == s->key) return;
     }
-    register_begin(t, client);
+    register_begin(step, client);
 }
 
-static void register_back_off(const register_context *t, uint32_t client)
+static void register_back_off(const register_context *step, uint32_t client)
 {
-    const int64_t wait = paxos_wait(t->c, t->in->rng);
-    attempt_of(t, client)->phase = PAXOS_WAITING;
-    dlab_set_timer_for(t->out, DLAB_PAXOS_TIMER_BALLOT, client + 1, wait, wait);
+    const int64_t wait = paxos_wait(step->group, step->in->rng);
+    attempt_of(step, client)->phase = PAXOS_WAITING;
+    dlab_set_timer_for(step->out, DLAB_PAXOS_TIMER_BALLOT, client + 1, wait, wait);
 }
 
-static void take_content(const register_context *t, uint32_t client, const dlab_message *m)
+static void take_content(const register_context *step, uint32_t client, const dlab_message *m)
 {
-    const dlab_paxos_bug bug = t->c->bug;
+    const dlab_paxos_bug bug = step->group->bug;
     const register_body *said = m->body;
-    attempt *s = attempt_of(t, client);
+    attempt *s = attempt_of(step, client);
     const bool counts = bug == DLAB_PAXOS_ADOPTS_FIRST ? s->voted == 0 : bug != DLAB_PAXOS_ADOPTS_OWN;
     if (said->voted > s->voted && counts) {
         s->voted = said->voted;
-        memcpy(&s->value, &said->value, content_bytes(t->c));
+        memcpy(&s->value, &said->value, content_bytes(step->group));
     }
-    s->heard |= paxos_bit(t->c, m->from);
-    if (__builtin_popcount(s->heard) < t->c->p.phase1_quorum) return;
+    s->heard |= paxos_bit(step->group, m->from);
+    if (__builtin_popcount(s->heard) < step->group->params.phase1_quorum) return;
     s->phase = PAXOS_PROPOSING;
     change(s, client);
-    ask(t, client, DLAB_PAXOS_CHANGE);
+    ask(step, client, DLAB_PAXOS_CHANGE);
 }
 
-static void register_take_accepted(const register_context *t, uint32_t client, const dlab_message *m)
+static void register_take_accepted(const register_context *step, uint32_t client, const dlab_message *m)
 {
-    const int64_t needed = paxos_needed(t->c);
-    attempt *s = attempt_of(t, client);
-    s->heard |= paxos_bit(t->c, m->from);
+    const int64_t needed = paxos_needed(step->group);
+    attempt *s = attempt_of(step, client);
+    s->heard |= paxos_bit(step->group, m->from);
     if (__builtin_popcount(s->heard) < needed) return;
     const bool failed = s->kind == DLAB_CLIENT_CAS && (s->done[client] & 1) != 0;
     const log_command body = { .status = failed ? LOG_FAILED : LOG_OK };
     const uint64_t value = s->kind == DLAB_CLIENT_READ || failed ? s->value : paxos_written(s->argument);
-    dlab_send(t->out, t->c->clients.servers + client, DLAB_PAXOS_RESULT, s->sequence, value, &body,
+    dlab_send(step->out, step->group->clients.servers + client, DLAB_PAXOS_RESULT, s->sequence, value, &body,
               sizeof body);
-    leave(t, client);
+    leave(step, client);
 }
 
 /* Track the promises for the next ballot. An acceptance is such a promise; a refusal cancels them all. */
-static void take_next(const register_context *t, uint32_t key, const dlab_message *m)
+static void take_next(const register_context *step, uint32_t key, const dlab_message *m)
 {
-    register_lead *l = lead_of(t, key);
+    register_lead *l = lead_of(step, key);
     if (paxos_ballot(m) != l->ballot) return;
-    if (m->kind == DLAB_PAXOS_ACCEPTED) l->heard |= paxos_bit(t->c, m->from);
+    if (m->kind == DLAB_PAXOS_ACCEPTED) l->heard |= paxos_bit(step->group, m->from);
     if (m->kind == DLAB_PAXOS_REFUSED) l->ballot = l->heard = 0;
 }
 
 /* Another proposer has started a ballot on this register. */
-static void hear_rival(const register_context *t, const dlab_message *m)
+static void hear_rival(const register_context *step, const dlab_message *m)
 {
     const register_body *said = m->body;
-    if (paxos_ballot(m) > ballots(t)[1]) ballots(t)[1] = paxos_ballot(m);
-    for (uint32_t i = 0; i < t->c->clients.clients; i++) {
-        const attempt *s = attempt_of(t, i);
+    if (paxos_ballot(m) > ballots(step)[1]) ballots(step)[1] = paxos_ballot(m);
+    for (uint32_t i = 0; i < step->group->clients.clients; i++) {
+        const attempt *s = attempt_of(step, i);
         if (s->phase == PAXOS_PREPARING && s->key == said->key && paxos_ballot(m) > s->ballot)
-            register_back_off(t, i);
+            register_back_off(step, i);
     }
 }
 
-static void register_take_message(const register_context *t, const dlab_message *m)
+static void register_take_message(const register_context *step, const dlab_message *m)
 {
     if (m->kind == DLAB_PAXOS_COMMAND) {
-        register_take_command(t, m);
+        register_take_command(step, m);
         return;
     }
     if (m->kind == DLAB_PAXOS_PREPARE) {
-        hear_rival(t, m);
+        hear_rival(step, m);
         return;
     }
     const register_body *said = m->body;
     const uint32_t client = said->client;
-    const attempt *s = attempt_of(t, client);
-    if (t->c->p.one_round_trip) take_next(t, said->key, m);
+    const attempt *s = attempt_of(step, client);
+    if (step->group->params.one_round_trip) take_next(step, said->key, m);
     if (paxos_ballot(m) != s->ballot) return;
-    if (m->kind == DLAB_PAXOS_CONTENT && s->phase == PAXOS_PREPARING) take_content(t, client, m);
+    if (m->kind == DLAB_PAXOS_CONTENT && s->phase == PAXOS_PREPARING) take_content(step, client, m);
     else if (m->kind == DLAB_PAXOS_ACCEPTED && s->phase == PAXOS_PROPOSING)
-        register_take_accepted(t, client, m);
+        register_take_accepted(step, client, m);
     else if (m->kind == DLAB_PAXOS_REFUSED && (s->phase == PAXOS_PREPARING || s->phase == PAXOS_PROPOSING)) {
-        if (paxos_promised(m) > ballots(t)[1]) ballots(t)[1] = paxos_promised(m);
-        register_back_off(t, client);
+        if (paxos_promised(m) > ballots(step)[1]) ballots(step)[1] = paxos_promised(m);
+        register_back_off(step, client);
     }
 }
 
-void dlab_paxos_register_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
+void dlab_paxos_register_step(const dlab_paxos_group *group, uint32_t node, void *state, const dlab_input *in,
                               dlab_outputs *out)
 {
-    const register_context t = { c, node, state, in, out };
-    if (node >= c->clients.servers) dlab_paxos_log_client_step(c, node, state, in, out);
-    else if (node >= c->p.proposers && in->kind == DLAB_ON_MESSAGE) take_request(&t, in->message);
-    else if (in->kind == DLAB_ON_MESSAGE) register_take_message(&t, in->message);
-    else if (in->kind == DLAB_ON_TIMER) register_begin(&t, (uint32_t)in->ticket - 1);
+    const register_context step = { group, node, state, in, out };
+    if (node >= group->clients.servers) dlab_paxos_log_client_step(group, node, state, in, out);
+    else if (node >= group->params.proposers && in->kind == DLAB_ON_MESSAGE) take_request(&step, in->message);
+    else if (in->kind == DLAB_ON_MESSAGE) register_take_message(&step, in->message);
+    else if (in->kind == DLAB_ON_TIMER) register_begin(&step, (uint32_t)in->ticket - 1);
 }
 
-void dlab_paxos_register_lay_out(dlab_paxos_group *c)
+void dlab_paxos_register_lay_out(dlab_paxos_group *group)
 {
-    const uint32_t bytes = c->clients.keys * ((uint32_t)offsetof(paxos_cell, value) + content_bytes(c));
-    c->clients.reads_anywhere = c->clients.writes_anywhere = true;
-    c->durable = bytes;
-    c->machine_bytes = (uint32_t)offsetof(register_body, value) + content_bytes(c); /* the largest body */
-    c->state_bytes = c->durable + c->clients.clients * attempt_bytes(c) + c->clients.keys * lead_bytes(c);
+    const uint32_t bytes =
+        group->clients.keys * ((uint32_t)offsetof(paxos_cell, value) + content_bytes(group));
+    group->clients.reads_anywhere = group->clients.writes_anywhere = true;
+    group->durable = bytes;
+    group->machine_bytes =
+        (uint32_t)offsetof(register_body, value) + content_bytes(group); /* the largest body */
+    group->state_bytes = group->durable + group->clients.clients * attempt_bytes(group) +
+                         group->clients.keys * lead_bytes(group);
 }

@@ -10,9 +10,9 @@ static int64_t start_of(const dlab_paxos_driver *d, uint32_t node) { return dlab
 int dlab_paxos_driver_begin(void *arg, dlab_world *w)
 {
     dlab_paxos_driver *d = arg;
-    const bool single = d->group->p.protocol == DLAB_PAXOS_SINGLE;
-    d->m->undecided = single ? d->group->p.proposers : 0;
-    for (uint32_t i = 0; single && i < d->group->p.proposers; i++)
+    const bool single = d->group->params.protocol == DLAB_PAXOS_SINGLE;
+    d->m->undecided = single ? d->group->params.proposers : 0;
+    for (uint32_t i = 0; single && i < d->group->params.proposers; i++)
         if (dlab_world_request(w, i, start_of(d, i), i + 1, DLAB_PAXOS_PROPOSE, 0, i + 1))
             return w->ctx->err.code;
     return DLAB_OK;
@@ -40,7 +40,8 @@ static dlab_paxos_tally *tally_of(dlab_paxos_driver *d, dlab_ctx *ctx, uint32_t 
 static void count_ballot(dlab_paxos_driver *d, dlab_world *w, uint32_t ballot)
 {
     d->m->ballots++;
-    dlab_paxos_tally *tally = d->group->p.protocol == DLAB_PAXOS_SINGLE ? tally_of(d, w->ctx, ballot) : NULL;
+    dlab_paxos_tally *tally =
+        d->group->params.protocol == DLAB_PAXOS_SINGLE ? tally_of(d, w->ctx, ballot) : NULL;
     if (tally == NULL) return;
     tally->ordinal = d->m->ballots;
     tally->votes = 0;
@@ -58,13 +59,13 @@ static void count_vote(dlab_paxos_driver *d, dlab_world *w, uint32_t node, uint3
                       TALLIES_MAX);
         return;
     }
-    const uint32_t voter = UINT32_C(1) << (node - (uint32_t)d->group->p.proposers);
+    const uint32_t voter = UINT32_C(1) << (node - (uint32_t)d->group->params.proposers);
     tally->votes |= voter;
-    if (!d->over && d->m->rounds == 0 && __builtin_popcount(tally->votes) >= d->group->p.phase2_quorum)
+    if (!d->over && d->m->rounds == 0 && __builtin_popcount(tally->votes) >= d->group->params.phase2_quorum)
         d->m->rounds = (double)tally->ordinal;
     tally->by_value[value] |= voter;
     const int votes = __builtin_popcount(tally->by_value[value]);
-    if (votes < d->group->p.phase2_quorum || d->chosen == value) return;
+    if (votes < d->group->params.phase2_quorum || d->chosen == value) return;
     if (d->chosen != 0) dlab_world_break(w, DLAB_PAXOS_BROKEN_AGREEMENT);
     if (dlab_recording(w->ctx))
         dlab_scene_state(w->ctx->scene, dlab_world_now(w), DLAB_NOBODY, "chosen=%c votes=%d",
@@ -80,7 +81,7 @@ static void report_full_log(dlab_paxos_driver *d, dlab_world *w, uint32_t node)
     const uint64_t ignored = d->ignored[node];
     d->executed_at[node] = now;
     d->ignored[node] = 0;
-    if (ignored == 0 || d->over || now - before > dlab_ns(d->group->p.timeout)) return;
+    if (ignored == 0 || d->over || now - before > dlab_ns(d->group->params.timeout)) return;
     dlab_happened(
         w->ctx, "log_capacity", ignored,
         "the leader ignored a command because its log of %u entries was full: raise log_capacity, or "
@@ -92,7 +93,7 @@ int dlab_paxos_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab
 {
     dlab_paxos_driver *d = arg;
     const uint64_t bit = UINT64_C(1) << (node & 63u);
-    if (o->kind == DLAB_APPLY && o->message.kind == DLAB_PAXOS_APPLIED && node < d->group->p.proposers)
+    if (o->kind == DLAB_APPLY && o->message.kind == DLAB_PAXOS_APPLIED && node < d->group->params.proposers)
         report_full_log(d, w, node);
     if (o->kind == DLAB_NOTE) {
         if (o->message.kind == DLAB_PAXOS_NOTE_VOTE)
@@ -123,7 +124,7 @@ bool dlab_paxos_driver_after(void *arg, dlab_world *w)
 {
     const dlab_paxos_driver *d = arg;
     (void)w;
-    return d->learned + 1 == UINT64_C(1) << d->group->p.proposers;
+    return d->learned + 1 == UINT64_C(1) << d->group->params.proposers;
 }
 
 uint64_t dlab_paxos_driver_done(void *arg, const dlab_world *w)
@@ -138,6 +139,6 @@ void dlab_paxos_driver_measured(void *arg, dlab_world *w, int64_t end)
     (void)end;
     d->over = true;
     d->m->fault_count = (int64_t)w->faults.begun;
-    if (d->group->p.protocol == DLAB_PAXOS_SINGLE) d->m->livelock = (dlab_ratio){ d->m->rounds == 0, 1 };
+    if (d->group->params.protocol == DLAB_PAXOS_SINGLE) d->m->livelock = (dlab_ratio){ d->m->rounds == 0, 1 };
     if (d->m->rounds == 0) d->m->rounds = NAN;
 }

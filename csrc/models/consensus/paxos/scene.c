@@ -37,18 +37,18 @@ static void show_acceptor(const dlab_shown *n)
                             DLAB_ITEM_LEFT);
 }
 
-static void show_log(const dlab_paxos_group *c, const dlab_shown *n)
+static void show_log(const dlab_paxos_group *group, const dlab_shown *n)
 {
     const paxos_log *log = n->state;
-    const paxos_entry *ring = (const void *)((const unsigned char *)n->state + c->ring_offset);
+    const paxos_entry *ring = (const void *)((const unsigned char *)n->state + group->ring_offset);
     const dlab_place slots = DLAB_PLACE("slots", n->node);
     uint32_t last = 0;
-    for (uint32_t i = 0; i < c->window; i++)
+    for (uint32_t i = 0; i < group->window; i++)
         if (ring[i].index > last) last = ring[i].index;
     dlab_scene_state(n->scene, n->time, n->node, "promised=%u", log->ballot);
     dlab_scene_remove_range(n->scene, n->time, slots, (int64_t)last + 1, INT64_MAX, DLAB_ITEM_LOST);
     for (uint32_t i = last > CELLS_SHOWN ? last - CELLS_SHOWN + 1 : 1; i <= last; i++) {
-        const paxos_entry *e = &ring[i % c->window];
+        const paxos_entry *e = &ring[i % group->window];
         if (e->index == i)
             dlab_scene_put(n->scene, n->time, slots, i, "%s ballot=%u", e->kind != 0 ? "entry" : "no-op",
                            e->ballot);
@@ -56,13 +56,13 @@ static void show_log(const dlab_paxos_group *c, const dlab_shown *n)
     dlab_scene_prune(n->scene, n->time, slots, DLAB_ITEM_LEFT);
 }
 
-static void show_registers(const dlab_paxos_group *c, const dlab_shown *n)
+static void show_registers(const dlab_paxos_group *group, const dlab_shown *n)
 {
     const dlab_place registers = DLAB_PLACE("registers", n->node);
     uint32_t promised = 0;
-    for (uint32_t key = 0; key < c->clients.keys; key++) {
+    for (uint32_t key = 0; key < group->clients.keys; key++) {
         const paxos_cell *cell =
-            (const void *)((const unsigned char *)n->state + key * (c->durable / c->clients.keys));
+            (const void *)((const unsigned char *)n->state + key * (group->durable / group->clients.keys));
         if (cell->promised > promised) promised = cell->promised;
         if (key < CELLS_SHOWN && cell->voted != 0)
             dlab_scene_put(n->scene, n->time, registers, key, "register writer=%u write=%u",
@@ -75,22 +75,23 @@ static void show_registers(const dlab_paxos_group *c, const dlab_shown *n)
 
 void dlab_paxos_show(const dlab_core *core, const dlab_shown *node)
 {
-    const dlab_paxos_group *c = core->config;
-    if (node->node >= c->clients.servers) return;
-    if (node->node < c->p.proposers) {
-        if (c->p.protocol == DLAB_PAXOS_SINGLE) show_proposer(node);
-    } else if (c->p.protocol == DLAB_PAXOS_SINGLE) {
+    const dlab_paxos_group *group = core->config;
+    if (node->node >= group->clients.servers) return;
+    if (node->node < group->params.proposers) {
+        if (group->params.protocol == DLAB_PAXOS_SINGLE) show_proposer(node);
+    } else if (group->params.protocol == DLAB_PAXOS_SINGLE) {
         show_acceptor(node);
-    } else if (c->p.protocol == DLAB_PAXOS_MULTI) {
-        show_log(c, node);
+    } else if (group->params.protocol == DLAB_PAXOS_MULTI) {
+        show_log(group, node);
     } else {
-        show_registers(c, node);
+        show_registers(group, node);
     }
 }
 
 void dlab_paxos_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size)
 {
-    const dlab_paxos_group *c = core->config;
-    if (c->p.protocol == DLAB_PAXOS_SINGLE && m->kind >= DLAB_PAXOS_REPORT && m->kind <= DLAB_PAXOS_ACCEPTED)
+    const dlab_paxos_group *group = core->config;
+    if (group->params.protocol == DLAB_PAXOS_SINGLE && m->kind >= DLAB_PAXOS_REPORT &&
+        m->kind <= DLAB_PAXOS_ACCEPTED)
         (void)snprintf(text, size, " letter=%c", dlab_paxos_symbol(paxos_value(m)));
 }

@@ -19,8 +19,8 @@ static void detail(const dlab_core *core, const dlab_message *message, const voi
 /* A coarse hash of a node that guides the search: its value, with its phase or the ballot of its vote. */
 static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 {
-    const dlab_paxos_group *c = core->config;
-    if (node < c->p.proposers) {
+    const dlab_paxos_group *group = core->config;
+    if (node < group->params.proposers) {
         const paxos_proposer *s = state;
         return (uint64_t)s->phase << 32 | (uint32_t)s->value;
     }
@@ -32,22 +32,22 @@ static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
  * answer. */
 static uint64_t outline_of_clients(const dlab_core *core, uint32_t node, const void *state)
 {
-    const dlab_paxos_group *c = core->config;
-    if (node >= c->clients.servers) {
+    const dlab_paxos_group *group = core->config;
+    if (node >= group->clients.servers) {
         const dlab_client *client = state;
         return (uint64_t)client->sequence << 40 | (uint64_t)client->waiting << 32 | (uint32_t)client->answer;
     }
-    if (c->p.protocol == DLAB_PAXOS_CAS) /* an acceptor's disk */
-        return node < c->p.proposers ? 0 : dlab_fingerprint56(0, state, c->durable);
+    if (group->params.protocol == DLAB_PAXOS_CAS) /* an acceptor's disk */
+        return node < group->params.proposers ? 0 : dlab_fingerprint56(0, state, group->durable);
     const paxos_log *log = state;
-    const paxos_live *v = (const paxos_live *)(const void *)((const unsigned char *)state + c->durable);
+    const paxos_live *v = (const paxos_live *)(const void *)((const unsigned char *)state + group->durable);
     return (uint64_t)log->ballot << 40 | (uint64_t)v->phase << 32 | log->applied;
 }
 
 /* Renumber the acceptors for symmetry reduction. Only a proposer's set `heard` names them. */
 static void rename_node(const dlab_core *core, uint32_t node, void *state, const uint16_t *to)
 {
-    const uint32_t proposers = (uint32_t)((const dlab_paxos_group *)core->config)->p.proposers;
+    const uint32_t proposers = (uint32_t)((const dlab_paxos_group *)core->config)->params.proposers;
     paxos_proposer *s = state;
     uint32_t heard = 0;
     if (node >= proposers) return;
@@ -74,22 +74,22 @@ static void rename_ghost(const dlab_core *core, void *ghost, const uint16_t *to)
 /* Move stored times into the past. Only the leases of Multi-Paxos store any. */
 static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
 {
-    const dlab_paxos_group *c = core->config;
-    if (c->p.protocol != DLAB_PAXOS_MULTI || node >= c->clients.servers) return;
-    paxos_live *v = (paxos_live *)(void *)((unsigned char *)state + c->durable);
+    const dlab_paxos_group *group = core->config;
+    if (group->params.protocol != DLAB_PAXOS_MULTI || node >= group->clients.servers) return;
+    paxos_live *v = (paxos_live *)(void *)((unsigned char *)state + group->durable);
     v->asked = dlab_older(v->asked, ns);
     v->until = dlab_older(v->until, ns);
 }
 
 static void open_single(dlab_paxos_search_target *s)
 {
-    const uint32_t proposers = (uint32_t)s->group.p.proposers;
+    const uint32_t proposers = (uint32_t)s->group.params.proposers;
     for (uint32_t i = 0; i < proposers; i++) s->requests[i] = paxos_propose_request(i, i + 1);
     s->target.request_count = proposers;
     s->target.requests_text = "Each operation asks any proposer to propose a value of its own.";
     s->target.detail = detail;
     s->target.outline = outline;
-    s->target.stale_stays_stale = s->group.p.retry == DLAB_PAXOS_RETRY_NACK;
+    s->target.stale_stays_stale = s->group.params.retry == DLAB_PAXOS_RETRY_NACK;
     s->target.alike = proposers;
     s->target.rename_node = rename_node;
     s->target.rename_message = rename_message;
@@ -99,17 +99,17 @@ static void open_single(dlab_paxos_search_target *s)
 /* Each client reads and writes at each proposer. */
 static void open_clients(dlab_paxos_search_target *s)
 {
-    const dlab_paxos_group *c = &s->group;
-    s->target.clients = &c->clients;
+    const dlab_paxos_group *group = &s->group;
+    s->target.clients = &group->clients;
     s->target.requests_text =
         "Each operation is a read or a write of one key, by any client at any proposer.";
     s->target.outline = outline_of_clients;
     s->target.linearizable = DLAB_PAXOS_BROKEN_LINEARIZABLE;
-    for (uint32_t client = 0; client < c->clients.clients; client++)
-        for (uint32_t proposer = 0; proposer < c->p.proposers; proposer++)
+    for (uint32_t client = 0; client < group->clients.clients; client++)
+        for (uint32_t proposer = 0; proposer < group->params.proposers; proposer++)
             for (uint32_t kind = 0; kind < 2 && s->target.request_count < DLAB_CLUSTER_REQUESTS_MAX; kind++)
-                s->requests[s->target.request_count++] =
-                    paxos_client_request(c->clients.servers + client, DLAB_PAXOS_ASK_READ + kind, proposer);
+                s->requests[s->target.request_count++] = paxos_client_request(
+                    group->clients.servers + client, DLAB_PAXOS_ASK_READ + kind, proposer);
 }
 
 void dlab_paxos_search_target_open(dlab_paxos_search_target *s, const dlab_paxos_group *like)
@@ -124,6 +124,6 @@ void dlab_paxos_search_target_open(dlab_paxos_search_target *s, const dlab_paxos
                                 .linearizable = -1,
                                 .requests = s->requests,
                                 .age = age };
-    if (like->p.protocol == DLAB_PAXOS_SINGLE) open_single(s);
+    if (like->params.protocol == DLAB_PAXOS_SINGLE) open_single(s);
     else open_clients(s);
 }

@@ -3,62 +3,63 @@
 
 /* --- Registers and sessions */
 
-static uint64_t *registers(const log_step_context *t) { return (uint64_t *)(void *)t->machine; }
+static uint64_t *registers(const log_step_context *step) { return (uint64_t *)(void *)step->machine; }
 
-uint64_t dlab_paxos_log_read(const log_step_context *t, uint32_t key) { return registers(t)[key]; }
+uint64_t dlab_paxos_log_read(const log_step_context *step, uint32_t key) { return registers(step)[key]; }
 
-void dlab_paxos_log_answer(const log_step_context *t, uint32_t client, uint32_t sequence, unsigned status,
+void dlab_paxos_log_answer(const log_step_context *step, uint32_t client, uint32_t sequence, unsigned status,
                            uint64_t value)
 {
-    const log_command body = { .status = (uint8_t)status, .key = (uint16_t)t->live->leader };
-    dlab_send(t->out, client, DLAB_PAXOS_RESULT, sequence, value, &body, sizeof body);
+    const log_command body = { .status = (uint8_t)status, .key = (uint16_t)step->live->leader };
+    dlab_send(step->out, client, DLAB_PAXOS_RESULT, sequence, value, &body, sizeof body);
 }
 
-static paxos_session *session_of(const log_step_context *t, uint32_t client)
+static paxos_session *session_of(const log_step_context *step, uint32_t client)
 {
-    const dlab_client_rules *rules = &t->c->clients;
-    return (paxos_session *)(void *)(t->machine + rules->keys * sizeof(uint64_t)) + (client - rules->servers);
+    const dlab_client_rules *rules = &step->group->clients;
+    return (paxos_session *)(void *)(step->machine + rules->keys * sizeof(uint64_t)) +
+           (client - rules->servers);
 }
 
-bool dlab_paxos_log_is_executed(const log_step_context *t, uint32_t client, uint32_t sequence)
+bool dlab_paxos_log_is_executed(const log_step_context *step, uint32_t client, uint32_t sequence)
 {
-    return sequence <= session_of(t, client)->sequence;
+    return sequence <= session_of(step, client)->sequence;
 }
 
 /* A command that is in the log twice is executed once. */
-void dlab_paxos_log_execute(const log_step_context *t, const paxos_entry *e)
+void dlab_paxos_log_execute(const log_step_context *step, const paxos_entry *e)
 {
     if (e->kind == 0) return;
-    paxos_session *s = session_of(t, e->client);
-    uint64_t *value = &registers(t)[PAXOS_KEY(e)];
+    paxos_session *s = session_of(step, e->client);
+    uint64_t *value = &registers(step)[PAXOS_KEY(e)];
     if (e->sequence > s->sequence) {
         const bool fails = e->kind == DLAB_CLIENT_CAS && *value != paxos_expected(e->value);
         if (e->kind != DLAB_CLIENT_READ && !fails) *value = paxos_written(e->value);
         *s = (paxos_session){ .value = *value, .sequence = e->sequence, .failed = fails };
     }
     if (e->sequence == s->sequence)
-        dlab_paxos_log_answer(t, e->client, e->sequence, s->failed != 0 ? LOG_FAILED : LOG_OK, s->value);
+        dlab_paxos_log_answer(step, e->client, e->sequence, s->failed != 0 ? LOG_FAILED : LOG_OK, s->value);
 }
 
 /* --- Clients */
 
 void dlab_paxos_client_send(const void *protocol, uint32_t node, const dlab_client *s, dlab_outputs *out)
 {
-    const dlab_paxos_group *c = protocol;
+    const dlab_paxos_group *group = protocol;
     const log_command body = { .client = (uint16_t)node,
                                .key = (uint16_t)s->key,
                                .kind = (uint16_t)s->kind,
                                .key_high = (uint8_t)(s->key >> 16) };
-    dlab_send(out, s->server % (uint32_t)c->p.proposers, DLAB_PAXOS_COMMAND, s->sequence, s->value, &body,
-              sizeof body);
+    dlab_send(out, s->server % (uint32_t)group->params.proposers, DLAB_PAXOS_COMMAND, s->sequence, s->value,
+              &body, sizeof body);
 }
 
-void dlab_paxos_log_client_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
-                                dlab_outputs *out)
+void dlab_paxos_log_client_step(const dlab_paxos_group *group, uint32_t node, void *state,
+                                const dlab_input *in, dlab_outputs *out)
 {
     const dlab_message *m = in->message;
     if (in->kind != DLAB_ON_MESSAGE) {
-        dlab_client_step(&c->clients, c, node, state, in, out);
+        dlab_client_step(&group->clients, group, node, state, in, out);
         return;
     }
     const log_command *body = m->body;
@@ -67,55 +68,55 @@ void dlab_paxos_log_client_step(const dlab_paxos_group *c, uint32_t node, void *
                                             .from = m->from,
                                             .failed = body->status == LOG_FAILED,
                                             .value = paxos_value(m) };
-        dlab_client_reply(&c->clients, state, &result, out);
+        dlab_client_reply(&group->clients, state, &result, out);
     } else if (body->key != 0) {
-        dlab_client_redirect(&c->clients, c, node, state, paxos_sequence(m), body->key - 1u, out);
+        dlab_client_redirect(&group->clients, group, node, state, paxos_sequence(m), body->key - 1u, out);
     } /* else the timer asks another proposer */
 }
 
 /* --- Dispatch and layout */
 
-void dlab_paxos_log_step(const dlab_paxos_group *c, uint32_t node, void *state, const dlab_input *in,
+void dlab_paxos_log_step(const dlab_paxos_group *group, uint32_t node, void *state, const dlab_input *in,
                          dlab_outputs *out)
 {
     unsigned char *bytes = state;
-    const log_step_context t = { .c = c,
-                                 .node = node,
-                                 .log = state,
-                                 .machine = bytes + sizeof(paxos_log),
-                                 .ring = (paxos_entry *)(void *)(bytes + c->ring_offset),
-                                 .live = (paxos_live *)(void *)(bytes + c->durable),
-                                 .in = in,
-                                 .out = out };
-    if (node >= c->clients.servers) dlab_paxos_log_client_step(c, node, state, in, out);
-    else if (node >= c->p.proposers) dlab_paxos_log_acceptor_step(&t);
-    else dlab_paxos_log_proposer_step(&t);
+    const log_step_context step = { .group = group,
+                                    .node = node,
+                                    .log = state,
+                                    .machine = bytes + sizeof(paxos_log),
+                                    .ring = (paxos_entry *)(void *)(bytes + group->ring_offset),
+                                    .live = (paxos_live *)(void *)(bytes + group->durable),
+                                    .in = in,
+                                    .out = out };
+    if (node >= group->clients.servers) dlab_paxos_log_client_step(group, node, state, in, out);
+    else if (node >= group->params.proposers) dlab_paxos_log_acceptor_step(&step);
+    else dlab_paxos_log_proposer_step(&step);
 }
 
-void dlab_paxos_lay_out(dlab_paxos_group *c)
+void dlab_paxos_lay_out(dlab_paxos_group *group)
 {
-    dlab_client_rules *r = &c->clients;
-    r->servers = (uint32_t)(c->p.proposers + c->p.acceptors);
+    dlab_client_rules *r = &group->clients;
+    r->servers = (uint32_t)(group->params.proposers + group->params.acceptors);
     r->timers = DLAB_PAXOS_TIMER_THINK;
     r->notes = DLAB_PAXOS_NOTE_INVOKE;
     r->requests = DLAB_PAXOS_ASK_READ;
     r->send = dlab_paxos_client_send;
-    if (c->p.protocol == DLAB_PAXOS_SINGLE) {
+    if (group->params.protocol == DLAB_PAXOS_SINGLE) {
         r->clients = 0;
-        c->durable = PAXOS_DURABLE;
-        c->state_bytes = sizeof(paxos_proposer);
+        group->durable = PAXOS_DURABLE;
+        group->state_bytes = sizeof(paxos_proposer);
         return;
     }
     const size_t client = (dlab_client_bytes(r) + 7) & ~(size_t)7;
-    if (c->p.protocol == DLAB_PAXOS_CAS) {
-        dlab_paxos_register_lay_out(c);
-        if (client > c->state_bytes) c->state_bytes = (uint32_t)client;
+    if (group->params.protocol == DLAB_PAXOS_CAS) {
+        dlab_paxos_register_lay_out(group);
+        if (client > group->state_bytes) group->state_bytes = (uint32_t)client;
         return;
     }
-    c->machine_bytes = (uint32_t)(r->keys * sizeof(uint64_t) + r->clients * sizeof(paxos_session));
-    c->ring_offset = (uint32_t)sizeof(paxos_log) + c->machine_bytes;
-    c->durable = c->ring_offset + c->window * (uint32_t)sizeof(paxos_entry);
-    c->state_bytes =
-        c->durable + (uint32_t)sizeof(paxos_live) + (r->clients + 1) / 2 * 2 * (uint32_t)sizeof(uint32_t);
-    if (client > c->state_bytes) c->state_bytes = (uint32_t)client;
+    group->machine_bytes = (uint32_t)(r->keys * sizeof(uint64_t) + r->clients * sizeof(paxos_session));
+    group->ring_offset = (uint32_t)sizeof(paxos_log) + group->machine_bytes;
+    group->durable = group->ring_offset + group->window * (uint32_t)sizeof(paxos_entry);
+    group->state_bytes =
+        group->durable + (uint32_t)sizeof(paxos_live) + (r->clients + 1) / 2 * 2 * (uint32_t)sizeof(uint32_t);
+    if (client > group->state_bytes) group->state_bytes = (uint32_t)client;
 }

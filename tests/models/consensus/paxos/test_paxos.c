@@ -77,9 +77,11 @@ static dlab_paxos_search_target target; /* it must not be moved */
 
 static uint64_t explore_core(bool drops_stale, bool symmetry, bool notes)
 {
-    const dlab_paxos_group group = {
-        .p = { .proposers = 2, .acceptors = ACCEPTORS, .phase1_quorum = 2, .phase2_quorum = 2, .timeout = 1 }
-    };
+    const dlab_paxos_group group = { .params = { .proposers = 2,
+                                                 .acceptors = ACCEPTORS,
+                                                 .phase1_quorum = 2,
+                                                 .phase2_quorum = 2,
+                                                 .timeout = 1 } };
     const dlab_scope scope = { .operations = 2, .in_flight = 16 };
     dlab_cluster *cluster;
     dlab_error err = { .code = DLAB_OK };
