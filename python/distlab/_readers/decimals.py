@@ -13,7 +13,7 @@ from array import array
 
 import numpy as np
 
-from distlab._base.checks import short
+from distlab._base.checks import short, warn
 
 SPACES = re.compile(r"(?<=\d)[\s'’](?=\d{3}(?!\d))")
 THREE = re.compile(r"[+-]?[1-9]\d{0,2}[.,]\d{3}")
@@ -82,6 +82,13 @@ class Numbers:
                 raise ValueError(
                     f"{self.name}: line {line}: {text!r} can be {float(text.replace(',', '.')):g} or "
                     f'{re.sub("[.,]", "", text)}: pass decimal="," or decimal="."'
+                )
+            if self.semicolons and "." in self.first:
+                line, text = self.first["."]
+                warn(
+                    f"{self.name}: line {line}: {text!r} is read as {float(text):g}, not as "
+                    f"{text.replace('.', '')}; if the points in column {self.column} separate thousands, "
+                    "remove them"
                 )
         groups = self.unsure["." if decimal == "," else ","]
         if len(groups):

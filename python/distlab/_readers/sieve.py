@@ -7,6 +7,9 @@ their lines are kept for the user. A summary has a label such as "Total" or "Ave
 - or in a column of texts, at the end of the table, if no row above has used that text. Where rows have names,
   as services and keys do, its numbers must also be the sums or means of those above.
 
+A label that can as well be a name or a setting, such as "average load" or "max", needs numbers that agree.
+What looks like a summary and is read as data gets a warning.
+
 Rows pass in blocks, so that a long file takes little memory and most rows need no closer look.
 """
 
@@ -26,6 +29,7 @@ BLOCK = 256  # rows; the first block shows which columns have numbers
 SUMMARIES_MAX = 12  # at the end of a table
 LABEL_MAX = 30  # characters
 NAMES_MAX = 1000  # labels that are remembered as data
+COMPARED = 10_000  # measurements that are kept in memory to be compared with a summary
 SHOWN = 3  # numbers of lines in a warning
 
 TOTAL = r"(?:sub-?)?totaa?l[es]?|sum(?:me|m?a)?|somme|gesamt\w*|ergebnis|итого|合[计計]|aggregated|overall"
@@ -41,12 +45,14 @@ LABEL = re.compile(
     r"[*)\]:.]*(?!\S)",
     re.IGNORECASE,
 )
+SUBTOTAL = re.compile(r"sub-?total", re.IGNORECASE)
+EXTREME = re.compile(r"\W*(?:(?P<min>min)|max)(?:imum)?\W*", re.IGNORECASE)
 DATED = re.compile(r"\[?([A-Za-z]{3},? +){0,2}(\d+ +)*\d+([-/:]\w|\.\d+\.\d)")
-PROSE = re.compile(r"\W*[^\W\d]+:? +[^\W\d]")
+PROSE = re.compile(r"\W*[^\W\d]+:? +[^\W\d]|\(\d+ rows?\)")
 RULING = "-=:+ \t\ufeff"  # of the line below a header in Markdown, and around a repeated title
 FENCE = "```"  # ends a table that was copied from Markdown
 NO_UNIT = ("count", "#")
-NAMING = ("name", "key")  # titles of columns in which numbers are names, too
+NAMING = ("name", "key", "obj_id", "object_id")  # titles of columns in which numbers are names, too
 
 SUMMARY, HEADER, REMARK = "a total or an average", "the header again", "a remark"
 COMMENT, RULE = "a comment", "nothing but dashes"
@@ -69,7 +75,8 @@ class Sieve:
         self._sample: list[Row] = []
         self._numeric: dict[int, bool] = {}
         self._held: list[tuple[Row, int]] = []  # rows that may end the table, and where their labels are
-        self._above: list[Row] = []  # the data since the latest header, if rows have names
+        self._above: list[Row] = []  # the data since the latest header
+        self._above_max = named_rows or COMPARED
         self._count = 0  # of the data since the latest header
         self._is_first_part = True
 
@@ -123,7 +130,7 @@ class Sieve:
 
     def _taken(self, row: Row) -> Row:
         self._count += 1
-        if self._count <= self.named_rows:
+        if self._count <= self._above_max:
             self._above.append(row)
         return row
 
@@ -144,20 +151,34 @@ class Sieve:
                 self.leave(line, RULE)
         elif not self._count and self._are_units(cells):
             self._take_units(line, cells)
-        elif place is not None and self._replaces_number(cells, place):
+        elif place is not None and self._is_summary_anywhere(cells, place):
             self.leave(line, SUMMARY)
         elif self._is_remark(cells, is_short):
             self.leave(line, REMARK)
         elif place is not None and self._count and len(self._held) < SUMMARIES_MAX:
             self._held.append((row, place))
         else:
-            for held, _ in self._held:
+            for held, at in self._held:
+                self._check_inner(held, at)
                 self._remember(held[1])
                 yield self._taken(held)
             self._held = []
+            if place is not None:
+                self._check_inner(row, place)
             if has_labels:
                 self._remember(cells)
             yield self._taken(row)
+
+    def _check_inner(self, row: Row, place: int) -> None:
+        """Note a labelled row before the end of the table that may be a summary."""
+        line, cells = row
+        label = cells[place].strip()
+        is_usual_name = label in self.names or (_kind(label) == "statistic" and not self._is_numeric(place))
+        if is_usual_name or any(map(DATED.match, cells)):
+            return
+        has_few_labels = len(self.names) < SUMMARIES_MAX  # bounds the number of comparisons
+        if _is_heading(label) or SUBTOTAL.search(label) or (has_few_labels and self._any_adds_up(cells)):
+            self.unsure.append((line, label))
 
     def _remember(self, cells: list[str]) -> None:
         """Labels in data are names, also in a list such as the services "db|total" that another one calls."""
@@ -222,8 +243,41 @@ class Sieve:
                 return place
         return None
 
-    def _replaces_number(self, cells: list[str], place: int) -> bool:
-        return self._is_numeric(place) and (not self.named_rows or self._leads(cells, place))
+    def _is_summary_anywhere(self, cells: list[str], place: int) -> bool:
+        """Whether a labelled row is a summary even if data follow it."""
+        if not self._is_numeric(place):
+            return not self.named_rows and SUBTOTAL.search(cells[place]) is not None
+        if EXTREME.fullmatch(cells[place]):  # "max" is also a rate without a limit
+            is_plain = self._count > BLOCK and _is_heading(cells[place])
+            return self._leads(cells, place) and (is_plain or self._has_extremes(cells, place))
+        return not self.named_rows or self._leads(cells, place)
+
+    def _column(self, place: int) -> list[str]:
+        return [row[place].strip() for _, row in self._above if place < len(row)]
+
+    def _has_extremes(self, cells: list[str], place: int) -> bool:
+        """Whether the label is "Min" or "Max", and each number is that of its column.
+
+        Once a row has failed, its label is remembered as a name, so few rows are compared.
+        """
+        label = EXTREME.fullmatch(cells[place].strip())
+        if label is None or self._count < 2:
+            return False
+        extreme = min if label["min"] else max
+        places = [k for k, cell in enumerate(cells) if k > place and not amounts.is_blank(cell)]
+        columns = (_numbers([*self._column(k), cells[k].strip()])[0] for k in places)
+        return all(len(c) > 1 and math.isclose(c[-1], extreme(c[:-1]), rel_tol=0.001) for c in columns)
+
+    def _any_adds_up(self, cells: list[str]) -> bool:
+        """Whether some cell is the sum or the mean of its column."""
+        found = (_summarises(c.strip(), self._column(k)) for k, c in enumerate(cells) if _is_value(c.strip()))
+        return 2 <= self._count <= self._above_max and any(kind in ("total", "mean") for kind in found)
+
+    def _ends_measurements(self, cells: list[str], label: str) -> bool:
+        """Whether a last row is a summary: "average load" and "sum" can be the names of tests."""
+        if _is_heading(label) or label == "total" or self._count > self._above_max:
+            return True
+        return all(filled(cells) < filled(row) for _, row in self._above) or self._any_adds_up(cells)
 
     def _ended(self) -> Iterator[Row]:
         """The data among the labelled rows at the end of the table."""
@@ -236,14 +290,18 @@ class Sieve:
             if is_series or label in self.names:
                 is_summary = False
             elif kind == "statistic":
-                is_summary = below_summary
+                is_in_block = len(held) > 1 and not self.named_rows
+                is_summary = below_summary or (is_in_block and self._has_extremes(cells, place))
+            elif self.named_rows:
+                is_summary = below_summary or self._adds_up(cells, place, kind)
             else:
-                is_summary = not self.named_rows or below_summary or self._adds_up(cells, place, kind)
+                is_summary = below_summary or self._ends_measurements(cells, label)
             if is_summary:
                 below_summary = True
                 self.leave(line, SUMMARY)
                 continue
-            is_usual_name = label in self.names or (kind == "statistic" and len(held) == 1)
+            is_step = kind == "statistic" and len(held) == 1 and not self._is_numeric(place)
+            is_usual_name = label in self.names or is_step
             if not is_usual_name and not any(map(DATED.match, cells)):
                 self.unsure.append((line, label))
             self._remember(cells)
@@ -258,7 +316,7 @@ class Sieve:
             is_index = any(self.titles) and not title
             if k == place or is_index or amounts.is_blank(cell) or cell.strip().casefold() == "all":
                 continue
-            found = _summarises(cell.strip(), [row[k].strip() for _, row in self._above if k < len(row)])
+            found = _summarises(cell.strip(), self._column(k))
             if found is None:
                 return False
             kinds.add(found)
@@ -307,25 +365,36 @@ def _kind(label: str) -> str | None:
     return found.lastgroup if found else None
 
 
+def _is_heading(label: str) -> bool:
+    """Whether a label stands alone and has a capital letter, as spreadsheets write it."""
+    return LABEL.fullmatch(label) is not None and not label.islower()
+
+
+def _numbers(cells: list[str]) -> tuple[list[float], list[float]]:
+    """The filled cells in SI units, and the sizes of their units; none if one of them is not a number."""
+    cells = [cell for cell in cells if not amounts.is_blank(cell)]
+    try:
+        found = amounts.of_cells(cells, range(len(cells)), "", ("", ""), amounts.decimal_sign([cells]) or ".")
+    except ValueError:
+        return [], []
+    sizes = [found.units[k].size if k in found.units else 1.0 for k in range(len(cells))]
+    return (found.numbers * sizes).tolist(), sizes
+
+
 def _is_value(cell: str) -> bool:
     return amounts.has_numbers([cell]) or DATED.match(cell) is not None
 
 
 def _summarises(cell: str, above: list[str]) -> str | None:
     """Whether a cell is the "total" or the "mean" of those above it, or the "same" as all of them."""
-    cells = [*(text for text in above if not amounts.is_blank(text)), cell]
-    try:
-        found = amounts.of_cells(cells, range(len(cells)), "", ("", ""), amounts.decimal_sign([cells]) or ".")
-    except ValueError:
+    numbers, sizes = _numbers([*above, cell])
+    if len(numbers) < 2:
         return None
-    sizes = [found.units[k].size if k in found.units else 1.0 for k in range(len(cells))]
-    *values, last = (number * size for number, size in zip(found.numbers.tolist(), sizes, strict=True))
-    if not values:
-        return None
+    *values, last = numbers
     if set(values) == {last}:
         return "same"
     if math.isclose(last, sum(values), rel_tol=0.01):  # spreadsheets add up before they round
         return "total"
     decimals = re.search(r"[.,](\d+)\D*$", cell)
-    rounding = 10.0 ** -len(decimals[1]) if decimals else min(0.5, 0.01 * abs(found.numbers[-1]))
+    rounding = 10.0 ** -len(decimals[1]) if decimals else min(0.5, 0.01 * abs(last / sizes[-1]))
     return "mean" if math.isclose(last, sum(values) / len(values), abs_tol=rounding * sizes[-1]) else None

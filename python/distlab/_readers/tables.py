@@ -176,6 +176,7 @@ class TableReader:
         self.delimiter = self.header.separator
         self.kind = kind_of(" " if spaced else self.delimiter)
         self._lines: list[str] = []  # of the latest row
+        self._has_hash_ids = all(line[0] == "#" for line in head[self.header.line :] if line.strip())
         above = self.header.line - 1
         lines = chain(["\n"] * above, head[above:], lines)
         self.reader = csv.reader(_kept(lines, self._lines), self.dialect, delimiter=self.delimiter)
@@ -230,8 +231,9 @@ class TableReader:
         return header.find(head, self.column, self.name, delimiter)
 
     def _is_comment(self, line: int, row: list[str]) -> bool:
-        """Whether a row that begins with "#" is a comment: "#12" may be an id."""
-        return len(row) != len(self.header.cells) or self._lines[0].startswith("# ")
+        """Whether a row that begins with "#" is a comment: "#12" may be an id, and "# 12" if all are so."""
+        is_turned_off = self._lines[0].startswith("# ") and not self._has_hash_ids
+        return is_turned_off or len(row) != len(self.header.cells)
 
     def _split(self) -> Iterator[Row]:
         """The rows below the header that are neither empty nor comments."""

@@ -24,6 +24,7 @@ HOUR, DAY = 3600 * NS, 86_400 * NS
 YEARS = range(1900, 2150)  # 64 bits of nanoseconds hold their differences
 EPOCHS = ((1e17, 1), (1e14, 10**3), (1e11, 10**6))  # from this size on: nanoseconds of one unit
 WINDOWS = ((1.1e17, 1.5e17), (6.2e17, 6.6e17))  # FILETIME and the ticks of .NET count 100 ns
+SERIALS = (40_000, 50_032)  # the days from 2009 to 2036, as spreadsheets count them
 MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 ZONES = {  # hours east of Greenwich; they matter where a log changes its zone
     "Z": 0, "UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "BST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3,
@@ -129,8 +130,9 @@ def of_numbers(numbers: np.ndarray, name: str, unit: str | None) -> Times:
         ns = np.rint((numbers - low) * scale).astype(np.int64)
     else:
         ns = (numbers.astype(np.int64) - numbers.astype(np.int64).min()) * round(scale)
-    if unit is None and 40_000 < low < 50_000 and 0 < high - low < 32 and numbers.dtype.kind == "f":
-        doubt(f'{name}: the times are read as seconds; if they are dates of a spreadsheet, give the unit "d"')
+    if unit is None and SERIALS[0] <= low < high < SERIALS[1]:
+        tell = doubt if high - low < 32 and numbers.dtype.kind == "f" else warn  # or seconds since midnight
+        tell(f'{name}: the times are read as seconds; if they are dates of a spreadsheet, give the unit "d"')
     return Times(ns, _text(int(low * scale)) + " UTC" if 1e18 <= low * scale < 3e18 else "")
 
 

@@ -175,3 +175,51 @@ def test_a_row_can_be_turned_into_a_comment(read, reader):
     found, said = read(READERS[reader], [*ROWS[:3], "# 5,a,400,17", *ROWS[3:]])
     assert found == read(READERS[reader], ROWS)[0]
     assert ("line 5" in said) == (reader not in ("arrivals", "requests"))  # a log counts its comments
+
+
+def with_first_column(title, cells):
+    """(rows, header) of the table with one more column."""
+    return [f"{cell},{row}" for cell, row in zip(cells.split(","), ROWS, strict=True)], f"{title},{HEADER}"
+
+
+@pytest.mark.parametrize("reader", READERS)
+@pytest.mark.parametrize(
+    "cells",
+    [
+        "a,b,c,d,e,average load",
+        "a,b,c,d,e,Order Total",
+        "a,b,c,d,sum,avg",
+        "1,2,3,4,5,max",
+        "min,2,Max,4,5,6",
+    ],
+)
+def test_a_name_or_setting_is_data_if_its_numbers_summarise_nothing(read, reader, cells):
+    assert read(READERS[reader], *with_first_column("case", cells))[0] == read(READERS[reader], ROWS)[0]
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_extremes_are_left_out(read, reader):
+    assert read(READERS[reader], [*ROWS, "min,,100,10", "Max,,800,60"])[0] == read(READERS[reader], ROWS)[0]
+
+
+@pytest.mark.parametrize("reader", READERS)
+@pytest.mark.parametrize("row", ["7,Subtotal,630,37", "7,Total,630,37", "7,total,630,37", "2,Mean,210,12.3"])
+def test_a_summary_in_the_middle_is_named(read, reader, row):
+    assert "line 5" in read(READERS[reader], [*ROWS[:3], row, *ROWS[3:]])[1]
+
+
+@pytest.mark.parametrize("reader", ["fit", "from_csv", "fit_scalability", "table"])
+def test_points_that_may_separate_thousands_get_a_warning(read, reader):
+    rows = [f"{k},a,{k}.040,{k}.040" for k in range(1, 7)]
+    assert "'1.040' is read as 1.04, not as 1040" in read(READERS[reader], rows, separator=";")[1]
+    assert "1040" not in read(READERS[reader], rows)[1]
+
+
+@pytest.mark.parametrize("last", ["46030", "46400.25"])
+def test_whole_days_and_long_periods_of_a_spreadsheet_get_a_warning(last):
+    with pytest.warns(dl.DistlabWarning, match="dates of a spreadsheet"):
+        dl.read_requests(f"time,key\n46023,a\n{last},a\n")
+
+
+def test_rows_that_all_begin_with_a_hash_are_data():
+    assert tables.numbers("run,ms\n# 1,5\n# 2,6\n", "ms", most=9).values.tolist() == [5, 6]
