@@ -220,8 +220,10 @@ def pieces(text: str, separator: str) -> list[str]:
     return [*parts, text[start:].strip()]
 
 
-def check_seed(seed: object) -> int:
+def check_seed(seed: object, checkpoint: object = None) -> int:
     """Check the root seed. None takes a random seed from the operating system; the result records it."""
+    if seed is None and checkpoint is not None:
+        raise ValueError("checkpoint needs a fixed seed, because seed=None uses another seed in each call")
     if seed is None:
         return int.from_bytes(os.urandom(6), "little")
     return integer("seed", seed, 0, SEED_MAX)

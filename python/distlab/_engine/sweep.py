@@ -94,15 +94,13 @@ def sweep(model, /, *axes, reps=None, seed=1, crn=True, threads=None, confidence
     model = state["plan"].model.for_rows(state["plan"].rows)
     reps = (1 if model.exact else REPS) if reps is None else integer("reps", reps, 1, REPS_MAX)
     rule = _Rule(model, precision, integer("reps_max", reps_max, 1, REPS_MAX))
-    state |= {"seed": check_seed(seed), "crn": boolean("crn", crn)}
+    state |= {"seed": check_seed(seed, checkpoint), "crn": boolean("crn", crn)}
     state["confidence"] = real("confidence", confidence, 0, 1, closed=False)
     job = Job(model, None, None, None, _block.parse_keep(model, keep), check_budget(budget))
     job.threads = 0 if threads is None else integer("threads", threads, 1, 256)
     job.mask = one_of("errors", errors, ("raise", "mask")) == "mask"
     job.keep_max, job.token, job.seed = size("keep_max", keep_max), check_token(token), state["seed"]
     job.executor = None if executor is None else _executor().check_executor(executor, job.threads)
-    if checkpoint is not None and seed is None:
-        raise ValueError("checkpoint needs a fixed seed, because seed=None uses another seed in each call")
     return _with_workers(job, state, _limited("reps", reps), rule, Progress(progress), checkpoint, fixed)
 
 

@@ -1,31 +1,23 @@
-"""The runs of `solve`: sweeps along one parameter, with one executor, one progress bar and one checkpoint.
-
-As in the other studies, the checkpoint is a directory with an ordinary checkpoint for each sweep.
-"""
+"""The runs of `solve`: sweeps along one parameter, and what they have shown."""
 
 from __future__ import annotations
 
-import contextlib
-import hashlib
 import math
-import os
 import warnings
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import dotted, notices, units
 from distlab._base.aliases import Array
+from distlab._base.checks import integer
 from distlab._base.descriptors import Field
-from distlab._engine import executor as executors
-from distlab._engine.progress import Progress
-from distlab._engine.sweep import sweep
+from distlab._engine.sweep import REPS_MAX
 from distlab._inputs.provenance import params_hash
-from distlab._inputs.setup import names_own_model
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
-from distlab._studies.space.runner import _folder
+from distlab._studies.space.runner import Sweeps
 
 if TYPE_CHECKING:
     from distlab._inputs.design import Plan
@@ -39,10 +31,14 @@ FAILED = "failed share"  # the key of that share among the columns of a curve
 
 
 class Line:
-    """A model as a function of one parameter. `call` has the options of ``dl.sweep``.
+    """A model as a function of one parameter.
+
+    `params` are the other parameters, `plan` is their plan, and `options` are those of `Sweeps`.
 
     Attributes
     ----------
+    sweeps : Sweeps
+        It must be open while the line is run.
     reps : int
         The repetitions of the next sweep.
     seen : dict
@@ -50,44 +46,40 @@ class Line:
     """
 
     def __init__(
-        self, model: Model, field: Field, columns: Sequence[str], params: dict[str, Any], call: dict[str, Any]
+        self,
+        model: Model,
+        field: Field,
+        columns: Sequence[str],
+        params: dict[str, Any],
+        plan: Plan,
+        reps: int | None,
+        **options: Any,
     ) -> None:
-        self.model, self.field, self.params, self.call = model, field, params, dict(call)
+        self.model, self.field, self.params = model, field, params
+        self.sweeps = Sweeps(model, plan.pool, **options)
         self.columns, self.whole = list(dict.fromkeys(columns)), field.type == "int"
         self.latency = next((name for name in self.columns if failures.left_out(model, name)), None)
-        reps, folder = self.call.pop("reps"), self.call.pop("checkpoint")
-        self.reps: int = 1 if model.exact else reps or REPS
+        self.reps: int = 1 if model.exact else integer("reps", reps or REPS, 1, REPS_MAX)
         self.seen: dict[float, dict[str, tuple[float, ...]]] = {}
         self._endless: set[tuple[float, str]] = set()  # where the true value of a column is infinite
-        self._folder = None if folder is None else _folder(folder)
-        self._bar, self._hash = Progress(self.call.pop("progress")), ""
-
-    @contextlib.contextmanager
-    def running(self, plan: Plan) -> Iterator[None]:
-        """Keep the progress bar and the workers open. plan: that of the parameters which do not vary."""
-        with self._bar, contextlib.ExitStack() as stack:
-            if self._folder is not None:
-                self._hash = params_hash(plan.model, plan.rows.reshape(-1), plan.pool)
-            if isinstance(self.call["executor"], str) and self.call["executor"] == "processes":
-                own, threads = names_own_model(self.model, plan.pool), self.call.pop("threads")
-                self.call["executor"] = stack.enter_context(executors.workers("processes", threads or 0, own))
-            yield
-        self._bar.finish()
+        self._plan, self._given_seed = plan, options["seed"]
 
     def sweep(self, values: Sequence[float] | Array) -> Sweep:
         """The model at these values. That one end is overloaded is known here, and not worth a warning."""
         values = np.asarray(values)
-        if isinstance(self.reps, int):
-            self._bar.ahead(len(values) * self.reps)
         with warnings.catch_warnings(), notices.collected("unsettled"):
             warnings.simplefilter("ignore")
-            result: Sweep = sweep(
-                self.model, reps=self.reps, keep=dotted.outputs(self.model, self.columns),
-                progress=self._bar.block() or False, checkpoint=self._file(values), **self.call,
-                **self.params, **{self.field.name: values},
-            )  # fmt: skip
+            result = self.sweeps.sweep(
+                self.model,
+                len(values) * self.reps,
+                lambda: self._key(values),
+                reps=self.reps,
+                seed=self.sweeps.seed,
+                keep=dotted.outputs(self.model, self.columns),
+                **self.params,
+                **{self.field.name: values},
+            )
             self._note(values, result)
-        self._bar.block_done(len(values) * self.reps)
         return result
 
     def _note(self, values: Array, result: Sweep) -> None:
@@ -102,14 +94,11 @@ class Line:
         for k, value in enumerate(values.tolist()):
             self.seen[value] = {name: tuple(rows[k].tolist()) for name, rows in found.items()}
 
-    def _file(self, values: Array) -> str | None:
-        if self._folder is None:
-            return None
-        os.makedirs(self._folder, exist_ok=True)
-        outputs = dotted.outputs(self.model, self.columns)
-        about = (self.model.name, self._hash, self.field.name, self.reps, self.call["seed"], outputs)
-        digest = hashlib.sha256(repr((about, values.tolist())).encode("utf-8", "surrogateescape"))
-        return os.path.join(self._folder, f"{digest.hexdigest()[:20]}.sqlite")
+    def _key(self, values: Array) -> bytes:
+        plan, outputs = self._plan, dotted.outputs(self.model, self.columns)
+        fixed = params_hash(plan.model, plan.rows.reshape(-1), plan.pool)
+        about = (self.model.name, fixed, self.field.name, self.reps, self._given_seed, outputs)
+        return repr((about, values.tolist())).encode("utf-8", "surrogateescape")
 
     def grid(self, start: float, end: float) -> list[float]:
         """Values from start to end, in this order, on the scale of the parameter."""

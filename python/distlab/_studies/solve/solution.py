@@ -181,13 +181,13 @@ def solve(
             named.locate(model, goal.column, plan.rows, plan.pool)
     sign, level = _target(model, name, target, bool(wanted))
     low, high = _bounds(model, field, between)
-    call = {"reps": reps, "seed": seed, "threads": threads, "executor": executor, "token": token}
+    call = {"seed": seed, "threads": threads, "executor": executor, "token": token}
     call |= {"checkpoint": checkpoint, "progress": progress}
-    line = Line(model, field, [name, *(goal.column for goal in wanted)], params, call)
-    with line.running(plan):
+    line = Line(model, field, [name, *(goal.column for goal in wanted)], params, plan, reps, **call)
+    with line.sweeps:
         value, answer = _search(line, name, sign, level, wanted, (low, high))
         interval = span.around(line, answer) if answer else (value, value)
-    one = run(model, seed=1 if model.exact else seed, **params, **{vary: value})
+    one = run(model, seed=1 if model.exact else line.sweeps.seed, **params, **{vary: value})
     found = Solution(model, vary, name, level, value, one, answer.pair if answer else None)
     found.sign, found.goals, found.curves = sign, tuple(wanted), line.curves()
     found.interval = interval

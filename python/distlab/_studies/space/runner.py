@@ -16,7 +16,6 @@ from typing import Any, Self
 
 import numpy as np
 
-from distlab import _core
 from distlab._base import dotted, notices
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, check_seed, integer, real, warn
@@ -26,6 +25,7 @@ from distlab._engine.checkpoint_file import check_path
 from distlab._engine.progress import Progress
 from distlab._engine.sweep import sweep
 from distlab._inputs import design
+from distlab._inputs.model import Model
 from distlab._inputs.provenance import params_hash
 from distlab._inputs.setup import names_own_model
 from distlab._outputs.job import check_token
@@ -38,7 +38,76 @@ from distlab._studies.whatif import steady
 EXTRA = "studies"  # the extra that installs SciPy
 
 
-class Runner:
+class Sweeps:
+    """Sweeps that share their workers, progress bar and checkpoint. Context manager.
+
+    The options are those of ``dl.sweep``. `model` and `pool`, that of a plan, tell what the workers must load.
+    """
+
+    def __init__(
+        self,
+        model: Model,
+        pool: Any,
+        *,
+        seed: int | None = 1,
+        threads: int | None = None,
+        executor: object = None,
+        checkpoint: str | os.PathLike[str] | None = None,
+        progress: bool | Callable[[int, int], object] | None = None,
+        token: object = None,
+        budget: object = None,
+    ) -> None:
+        self.seed = check_seed(seed, checkpoint)
+        self._threads = None if threads is None else integer("threads", threads, 1, 256)
+        self._executor = executors.check_executor(executor, self._threads)
+        self._folder = None if checkpoint is None else _folder(checkpoint)
+        self._token, self._budget = check_token(token), budget
+        self._bar, self._stack = Progress(progress), contextlib.ExitStack()
+        self._model, self._pool = model, pool
+        self._written = False  # whether the workers run the user's Python code
+
+    def __enter__(self) -> Self:
+        with contextlib.ExitStack() as stack:
+            stack.enter_context(self._bar)
+            if self._executor == "processes":
+                own = names_own_model(self._model, self._pool)
+                workers = executors.workers("processes", self._threads or 0, own, self._written)
+                self._executor, self._threads = stack.enter_context(workers), None
+            self._stack = stack.pop_all()
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        self._stack.__exit__(kind, error, trace)
+        if kind is None:
+            self._bar.finish()
+
+    def sweep(self, model: Any, runs: int, key: Callable[[], bytes], /, **arguments: Any) -> Sweep:
+        """One ``dl.sweep`` of at most `runs` runs.
+
+        The hash of `key()` names its checkpoint, so a key that changes loses the checkpoints of users.
+        """
+        checkpoint = None
+        if self._folder is not None:
+            os.makedirs(self._folder, exist_ok=True)
+            checkpoint = os.path.join(self._folder, f"{hashlib.sha256(key()).hexdigest()[:20]}.sqlite")
+        self._bar.ahead(runs)
+        result: Sweep = sweep(
+            model,
+            threads=self._threads,
+            executor=self._executor,
+            progress=self._bar.block() or False,
+            token=self._token,
+            budget=self._budget,
+            checkpoint=checkpoint,
+            **arguments,
+        )
+        self._bar.block_done(result.points * result.reps)
+        return result
+
+
+class Runner(Sweeps):
     """Runs points of a space. Context manager; the options are those of ``dl.sweep``.
 
     A run that the model refuses, or that exhausts its budget, is NaN. One warning at the end counts them.
@@ -51,23 +120,10 @@ class Runner:
         For the bytes of each point that has not settled in some sweep, the sentence about that.
     """
 
-    def __init__(
-        self, space: Space, *, seed: int | None = 1, confidence: float = 0.95, threads: int | None = None,
-        executor: object = None, checkpoint: str | os.PathLike[str] | None = None,
-        progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
-        budget: object = None,
-    ) -> None:  # fmt: skip
-        if checkpoint is not None and seed is None:
-            raise ValueError(
-                "checkpoint needs a fixed seed, because seed=None uses another seed in each call"
-            )
-        self.space, self.seed, self.runs = space, check_seed(seed), 0
+    def __init__(self, space: Space, *, confidence: float = 0.95, **options: Any) -> None:
+        super().__init__(space.model, space.plan.pool, **options)
+        self.space, self.runs, self._written = space, 0, space.is_cluster
         self.confidence = real("confidence", confidence, 0, 1, closed=False)
-        self._threads = None if threads is None else integer("threads", threads, 1, 256)
-        self._executor = executors.check_executor(executor, self._threads)
-        self._folder = None if checkpoint is None else _folder(checkpoint)
-        self._token, self._budget = check_token(token), budget
-        self._bar, self._stack = Progress(progress), contextlib.ExitStack()
         self._failed, self._first_failure = 0, ""
         self._left_out: set[notices.Said] = set()  # what an earlier sweep has warned of
         self.unsettled: dict[bytes, str] = {}
@@ -79,24 +135,16 @@ class Runner:
         self._call = params_hash(plan.model, plan.rows.reshape(-1), plan.pool), check_budget(self._budget)
 
     def __enter__(self) -> Self:
-        self._stack.enter_context(self._bar)
         space = self.space
         if space.is_cluster:  # it runs in processes by default, if its code can be sent to them
             *_, self._executor = space.runnable._swept((), space.corners, space.fixed, None, self._executor)
-        if self._executor == "processes":
-            own = names_own_model(space.model, space.plan.pool)
-            workers = executors.workers("processes", self._threads or 0, own, space.is_cluster)
-            self._executor, self._threads = self._stack.enter_context(workers), None
-        return self
+        return super().__enter__()
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        self._stack.__exit__(kind, error, trace)
-        if kind is not None:
-            return
-        self._bar.finish()
-        if self._failed:
+        super().__exit__(kind, error, trace)
+        if kind is None and self._failed:
             warn(
                 f"{self.space.model.name}: {self._failed} of {self.runs} runs ended with an error and have "
                 f"no results; the first: {self._first_failure}"
@@ -120,9 +168,16 @@ class Runner:
         steady.examine(result, self._threads, self._token, self._budget)
 
     def run(
-        self, points: Array, *, reps: int = 1, stream: int = 0, crn: bool = True, columns: Iterable[str] = (),
-        also: Mapping[str, Sequence[Any] | Array] | None = None, keep: Mapping[str, Any] | None = None,
-    ) -> Sweep:  # fmt: skip
+        self,
+        points: Array,
+        *,
+        reps: int = 1,
+        stream: int = 0,
+        crn: bool = True,
+        columns: Iterable[str] = (),
+        also: Mapping[str, Sequence[Any] | Array] | None = None,
+        keep: Mapping[str, Any] | None = None,
+    ) -> Sweep:
         """A sweep of these points. Its `reps` can be smaller: in fast mode, and for an exact model.
 
         With `crn` the random numbers of a run depend on stream and repetition, otherwise also on the place of
@@ -133,23 +188,28 @@ class Runner:
         space, seed = self.space, self.seed_of(stream)
         kept = dict.fromkeys(dotted.outputs(space.model, columns)) | dict(keep or {})
         reps = 1 if space.model.exact else reps
-        self._bar.ahead(len(points) * reps)
         with (
             notices.collected(*notices.WITHOUT_EFFECT) as remarks,
             notices.collected("left_out") as touched,
             notices.collected("unsettled"),
             unused.of_preset(space.of_preset),
         ):
-            result: Sweep = sweep(
-                space.runnable, design=space.design(points, also), reps=reps, seed=seed, crn=crn,
-                confidence=self.confidence, errors="mask", keep=kept or None, threads=self._threads,
-                executor=self._executor, progress=self._bar.block() or False, token=self._token,
-                budget=self._budget, checkpoint=self._file(points, seed, crn, also, kept), **space.fixed,
-            )  # fmt: skip
+            result = self.sweep(
+                space.runnable,
+                len(points) * reps,
+                lambda: self._key(points, seed, crn, also, kept),
+                design=space.design(points, also),
+                reps=reps,
+                seed=seed,
+                crn=crn,
+                confidence=self.confidence,
+                errors="mask",
+                keep=kept or None,
+                **space.fixed,
+            )
         describe(result, space, points)
         self.unsettled |= {points[k].tobytes(): text for k, text in cautions.unsettled(result).items()}
         rows = result.points * result.reps
-        self._bar.block_done(rows)
         if result._failed and not self._failed:
             self._first_failure = result._failed[0][3]
         if not self.runs:
@@ -174,16 +234,11 @@ class Runner:
         model = plan.model.for_rows(plan.rows, plan.pool)
         return [cautions.of_row(model, row, plan.pool) for row in plan.rows.reshape(-1, 1)]
 
-    def _file(self, points: Array, *more: object) -> str | None:
-        """The checkpoint of one sweep."""
-        if self._folder is None:
-            return None
-        os.makedirs(self._folder, exist_ok=True)
+    def _key(self, points: Array, *more: object) -> bytes:
         with np.printoptions(threshold=2**62, floatmode="unique"):
             about = (self.space.model.name, self._call, self.space.names, list(map(str, self.space.factors)))
-            digest = hashlib.sha256(repr((about, more)).encode("utf-8", "surrogateescape"))
-        digest.update(np.ascontiguousarray(points, float).tobytes())
-        return os.path.join(self._folder, f"{digest.hexdigest()[:20]}.sqlite")
+            text = repr((about, more))
+        return text.encode("utf-8", "surrogateescape") + np.ascontiguousarray(points, float).tobytes()
 
 
 def _folder(checkpoint: object) -> str:

@@ -72,9 +72,7 @@ def sample(
     """
     if "design" in params:
         raise TypeError("sample makes its own design from vary; dl.sweep takes design=")
-    if checkpoint is not None and seed is None:
-        raise ValueError("checkpoint needs a fixed seed, because seed=None uses another seed in each call")
-    sampler, seed = one_of("sampler", sampler, SAMPLERS), check_seed(seed)
+    sampler, seed = one_of("sampler", sampler, SAMPLERS), check_seed(seed, checkpoint)
     space = Space(model, vary, params, axes=True)
     count = _count(points, sampler)
     drawn = space.numbers(positions(sampler, count, len(space), np.random.default_rng([seed, 0, 1])))
