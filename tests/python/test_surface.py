@@ -12,6 +12,7 @@ from distlab import cli
 
 TEXT = re.sub(r"\n +", " ", (Path(__file__).parent / "surface.txt").read_text())
 PINNED = {line.partition(":")[0]: line.partition(":")[2].split() for line in TEXT.splitlines()}
+COMMANDS = sorted([*cli.COMMANDS, "whatif --kafka"])
 COMPLETE = """
 from IPython.core.completer import provisionalcompleter
 from IPython.core.interactiveshell import InteractiveShell
@@ -31,14 +32,12 @@ def test_names(name):
 
 
 def test_commands():
-    assert [f"distlab {name}" for name in sorted(cli.COMMANDS)] == [
-        n for n in PINNED if n.startswith("distlab")
-    ]
+    assert [f"distlab {name}" for name in COMMANDS] == [n for n in PINNED if n.startswith("distlab")]
 
 
-@pytest.mark.parametrize("command", cli.COMMANDS)
+@pytest.mark.parametrize("command", COMMANDS)
 def test_flags(command, capsys):
-    assert cli.main([command, "--help"]) == 0
+    assert cli.main([*command.split(), "--help"]) == 0
     heads = re.findall(r"^  (-\S.*?)(?:  |$)", capsys.readouterr().out, re.MULTILINE)
     assert sorted(set(re.findall(r"--[\w-]+", " ".join(heads))) - {"--help"}) == PINNED[f"distlab {command}"]
 

@@ -111,94 +111,74 @@ def _dispatch(argv: list[str]) -> int:
     if command in ("-V", "--version"):
         print(_core.VERSION)
         return EXIT_DONE
-    if command in ("run", "sweep"):
-        from distlab.cli import run
-
-        return run.command(command, rest)
-    if command == "show":
-        from distlab.cli import show
-
-        return show.command(rest)
-    if command == "solve":
-        from distlab.cli import solve
-
-        return solve.command(rest)
-    if command == "whatif":
-        from distlab.cli import whatif, whatif_kafka
-
-        return whatif_kafka.command(rest) if "--kafka" in rest else whatif.command(rest)
-    if command == "gate":
-        from distlab.cli import gate
-
-        return gate.command(rest)
-    if command == "fit-scalability":
-        from distlab.cli import fit_scalability
-
-        return fit_scalability.command(rest)
-    if command == "miss-ratios":
-        from distlab.cli import miss_ratios
-
-        return miss_ratios.command(rest)
-    if command == "replay":
-        from distlab.cli import replay
-
-        return replay.command(rest)
-    if command == "check":
-        from distlab.cli import check
-
-        return check.command(rest)
-    if command == "check-schemas":
-        from distlab.cli import check_schemas
-
-        return check_schemas.command(rest)
-    if command == "search-schedules":
-        from distlab.cli import search_schedules
-
-        return search_schedules.command(rest)
-    if command not in COMMANDS:
-        raise Mistake(
-            f"unknown command {command!r}{_near(command, COMMANDS)}; there are {', '.join(COMMANDS)}"
-        )
-    return _plain_command(command)(rest)
+    return _command(command, rest)(rest)
 
 
-def _plain_command(command: str) -> Callable[[list[str]], int]:
-    return {
-        "find": _find,
-        "list": _list,
-        "describe": _describe,
-        "config": _config,
-        "doctor": _doctor,
-        "drill": _drill,
-        "export": _export,
-        "notebooks": _notebooks,
-        "guesses": _guesses,
-        "grade": _grade,
-        "sensitivity": _sensitivity,
-        "optimise": _optimise,
-        "fit": _fit,
-        "maelstrom": _maelstrom,
-        "new-model": _new_model,
-        "playground": _playground,
-    }[command]
-
-
-def _sensitivity(argv: list[str]) -> int:
-    from distlab.cli import sensitivity
-
-    return sensitivity.command(argv)
-
-
-def _optimise(argv: list[str]) -> int:
-    from distlab.cli import optimise
-
-    return optimise.command(argv)
-
-
-def _fit(argv: list[str]) -> int:
-    from distlab.cli import fit
-
-    return fit.command(argv)
+def _command(name: str, argv: list[str]) -> Callable[[list[str]], int]:
+    """The function of a command. Only its own module is imported, which keeps the start fast."""
+    command: Callable[[list[str]], int]
+    match name:
+        case "find":
+            from distlab.cli.find import command
+        case "list":
+            command = _list
+        case "describe":
+            command = _describe
+        case "run":
+            from distlab.cli.run import run_command as command
+        case "sweep":
+            from distlab.cli.run import sweep_command as command
+        case "show":
+            from distlab.cli.show import command
+        case "solve":
+            from distlab.cli.solve import command
+        case "sensitivity":
+            from distlab.cli.sensitivity import command
+        case "optimise":
+            from distlab.cli.optimise import command
+        case "fit":
+            from distlab.cli.fit import command
+        case "whatif" if "--kafka" in argv:
+            from distlab.cli.whatif_kafka import command
+        case "whatif":
+            from distlab.cli.whatif import command
+        case "gate":
+            from distlab.cli.gate import command
+        case "fit-scalability":
+            from distlab.cli.fit_scalability import command
+        case "miss-ratios":
+            from distlab.cli.miss_ratios import command
+        case "replay":
+            from distlab.cli.replay import command
+        case "check":
+            from distlab.cli.check import command
+        case "check-schemas":
+            from distlab.cli.check_schemas import command
+        case "search-schedules":
+            from distlab.cli.search_schedules import command
+        case "maelstrom":
+            from distlab.cli.maelstrom import command
+        case "drill":
+            from distlab.cli.drill import command
+        case "export":
+            from distlab.cli.export import command
+        case "config":
+            command = _config
+        case "doctor":
+            command = _doctor
+        case "notebooks":
+            from distlab.cli.lessons import notebooks as command
+        case "playground":
+            command = _playground
+        case "guesses":
+            from distlab.cli.lessons import guesses as command
+        case "grade":
+            from distlab.cli.grade import command
+        case "new-model":
+            from distlab.cli.new_model import command
+        case _:
+            raise Mistake(f"unknown command {name!r}{_near(name, COMMANDS)}; there are {', '.join(COMMANDS)}")
+    return command
 
 
 def _overview() -> None:
@@ -220,12 +200,6 @@ def _model_argument(text: str) -> Model:
     from distlab._inputs import model as _model
 
     return _model.find(text)
-
-
-def _find(argv: list[str]) -> int:
-    from distlab.cli import find
-
-    return find.command(argv)
 
 
 def _list(argv: list[str]) -> int:
@@ -328,48 +302,6 @@ def _doctor(argv: list[str]) -> int:
     lines, healthy = doctor.report()
     print("\n".join(lines))
     return EXIT_DONE if healthy else EXIT_BROKEN
-
-
-def _drill(argv: list[str]) -> int:
-    from distlab.cli import drill
-
-    return drill.command(argv)
-
-
-def _maelstrom(argv: list[str]) -> int:
-    from distlab.cli import maelstrom
-
-    return maelstrom.command(argv)
-
-
-def _new_model(argv: list[str]) -> int:
-    from distlab.cli import new_model
-
-    return new_model.command(argv)
-
-
-def _export(argv: list[str]) -> int:
-    from distlab.cli import export
-
-    return export.command(argv)
-
-
-def _notebooks(argv: list[str]) -> int:
-    from distlab.cli import lessons
-
-    return lessons.notebooks(argv)
-
-
-def _guesses(argv: list[str]) -> int:
-    from distlab.cli import lessons
-
-    return lessons.guesses(argv)
-
-
-def _grade(argv: list[str]) -> int:
-    from distlab.cli import grade
-
-    return grade.command(argv)
 
 
 def _playground(argv: list[str]) -> int:

@@ -61,11 +61,7 @@ class Rows:
 
 def command(argv: list[str]) -> int:
     """Write one file."""
-    parser = _parser()
-    args, strange = parser.parse_known_intermixed_args(argv)
-    if strange:
-        known = [s for a in parser._actions for s in a.option_strings]
-        raise Mistake(f"export does not know {strange[0]}{_near(strange[0].partition('=')[0], known)}")
+    args = _parser().read(argv, "export")
     if len(args.what) < 2:
         raise Mistake(f"export needs a result and the file to write, {EXAMPLE}")
     if args.trace and args.table is not None:

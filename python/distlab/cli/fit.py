@@ -14,9 +14,9 @@ import numpy as np
 
 from distlab._base.checks import pieces
 from distlab._inputs import design, recipe
-from distlab.cli import study
-from distlab.cli.run import _integer, _name, _real
+from distlab.cli import options, study
 from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, PROG, Mistake, write_json, write_rows
+from distlab.cli.values import _name
 
 if TYPE_CHECKING:
     from distlab._samples.scalability import Estimate
@@ -71,7 +71,7 @@ def command(argv: list[str]) -> int:
     asked = {_name(name): pieces(text, ",") for name, text in _pairs("--predict", args.predict)}
     limits = _pairs("--load-at", args.load_at)
     _check_questions(call, asked, limits)
-    more: dict[str, Any] = {} if args.reps is None else {"reps": _integer("reps", args.reps)}
+    more: dict[str, Any] = {} if args.reps is None else {"reps": options.integer("reps", args.reps)}
     try:
         result = fit(
             call.model, sys.stdin.buffer if source == "-" else source, vary=call.vary, columns=columns,
@@ -151,7 +151,7 @@ def _predicted(result: Fit) -> list[str] | None:
 
 def _load_at(result: Fit, column: str, text: str) -> Estimate:
     if text.endswith("x"):
-        return result.load_at(column, times=_real("load-at", text[:-1]))
+        return result.load_at(column, times=options.real("load-at", text[:-1]))
     return result.load_at(column, text)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from typing import Any
 
-from distlab.cli import run
+from distlab.cli import options
 from distlab.cli.terminal import EXIT_DONE, FORMATS, PROG, Mistake, Parser, write_json, write_rows
 
 
@@ -19,10 +19,10 @@ def command(argv: list[str]) -> int:
     columns = [None if text is None else _column(text) for text in (args.nodes, args.throughput)]
     call: dict[str, Any] = {"columns": columns, "scatter": args.scatter}
     if args.confidence is not None:
-        call["confidence"] = run._real("confidence", args.confidence)
+        call["confidence"] = options.real("confidence", args.confidence)
     if args.where:
         call["where"] = dict(_pair(text) for text in args.where)
-    at = [run._real("forecast", text) for text in args.forecast.split(",")] if args.forecast else []
+    at = [options.real("forecast", text) for text in args.forecast.split(",")] if args.forecast else []
     fit = fit_scalability(args.file, **call)
     rows = [[name, *getattr(fit, name)] for name in ANSWERS]
     rows += [[f"throughput at {n:g}", *fit.forecast(n)] for n in at]

@@ -12,7 +12,7 @@ from typing import Any
 
 from distlab._base.checks import text_table
 from distlab._base.files import check_folder
-from distlab.cli import run
+from distlab.cli import options
 from distlab.cli.terminal import FORMATS, PROG, Mistake, Parser, write_json, write_rows
 from distlab.cli.whatif import _check_page, _variants
 
@@ -93,7 +93,7 @@ def _call(args: argparse.Namespace) -> dict[str, Any]:
     call["progress"] = args.progress or None
     for name in ("reps", "seed", "threads", "confidence"):
         if (text := getattr(args, name)) is not None:
-            call[name] = (run._real if name == "confidence" else run._integer)(name, text)
+            call[name] = (options.real if name == "confidence" else options.integer)(name, text)
     for name in ("only", "skip"):
         if (text := getattr(args, name)) is not None:
             call[name] = [line.strip() for line in text.split(",")]

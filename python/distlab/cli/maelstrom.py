@@ -43,10 +43,7 @@ def command(argv: list[str]) -> int:
     """Run the test and print the verdict. Exit code 0: valid, 1: not valid, 3: unknown."""
     argv, arguments = (argv[: argv.index("--")], argv[argv.index("--") + 1 :]) if "--" in argv else (argv, [])
     parser, argv = _parser(), [_with_hyphens(word) for word in argv]
-    args, strange = parser.parse_known_intermixed_args(argv[1:] if argv[:1] == ["test"] else argv)
-    if strange:
-        known = [s for a in parser._actions for s in a.option_strings]
-        raise Mistake(f"maelstrom has no option {strange[0]}{_near(strange[0].partition('=')[0], known)}")
+    args = parser.read(argv[1:] if argv[:1] == ["test"] else argv, "maelstrom")
     if args.bin is None:
         raise Mistake(f"maelstrom needs --bin, for example: {EXAMPLE}")
     if args.workload not in _names():

@@ -6,7 +6,7 @@ import sys
 from typing import Any
 
 from distlab._base.files import check_folder
-from distlab.cli import run
+from distlab.cli import options
 from distlab.cli.fit_scalability import _column, _pair
 from distlab.cli.terminal import EXIT_DONE, FORMATS, PROG, Mistake, Parser, write_rows
 
@@ -26,7 +26,7 @@ def command(argv: list[str]) -> int:
         call["capacities"] = study._capacities(
             args.capacities.split(","), "memory" if args.bytes else "capacity"
         )
-    target = None if args.hit_ratio is None else run._real("hit-ratio", args.hit_ratio)
+    target = None if args.hit_ratio is None else options.real("hit-ratio", args.hit_ratio)
     if target is not None and (args.ttl or args.format != "table"):
         raise Mistake("--hit-ratio cannot be combined with --ttl or --format")
     if args.plot:

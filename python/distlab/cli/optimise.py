@@ -8,8 +8,7 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from distlab.cli import study
-from distlab.cli.run import _given, _integer
+from distlab.cli import options, study
 from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, EXIT_UNKNOWN, PROG, Mistake, write_json, write_rows
 from distlab.cli.values import without_preset
 
@@ -51,7 +50,7 @@ def command(argv: list[str]) -> int:
         raise Mistake(f"optimise needs --cost, for example: {PROG} optimise {COMMAND.example}")
     from distlab._studies.optimise.study import optimise
 
-    runs = None if args.runs_max is None else _integer("runs-max", args.runs_max)
+    runs = None if args.runs_max is None else options.integer("runs-max", args.runs_max)
     result: Any = optimise(
         call.model, vary=call.vary, cost=args.cost, goals=args.goal, against=args.against, runs_max=runs,
         **call.keywords,
@@ -81,7 +80,7 @@ def _print(result: Any, args: argparse.Namespace, lines: list[str]) -> None:
 
 def run_line(call: study.Call, settings: Mapping[str, Any]) -> str:
     """The `distlab run` command of an answer. Parameters that do not vary are written as they were given."""
-    given = without_preset(_given(call.model, call.args)[1], call.vary, call.args)
+    given = without_preset(options.given_texts(call.model, call.args)[1], call.vary, call.args)
     for name, value in settings.items():
         of_it = any(varied.startswith(f"{name}.") for varied in call.vary) and isinstance(value, str)
         if name not in given or of_it:  # of_it: an argument of this distribution varies

@@ -21,7 +21,7 @@ from distlab._engine.run import run_recipe
 from distlab._inputs import recipe
 from distlab._outputs import bits
 from distlab._outputs.run import Run
-from distlab.cli import from_file
+from distlab.cli import from_file, options
 from distlab.cli import run as _cli_run
 from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, EXIT_UNKNOWN, PROG, Mistake, Parser
 
@@ -117,7 +117,7 @@ def _file(path: str, args: argparse.Namespace) -> int:
 
 def _place(sweep: Sweep, args: argparse.Namespace) -> tuple[int, int]:
     numbers = [
-        _cli_run._integer(name, getattr(args, name)) if getattr(args, name) is not None else 0
+        options.integer(name, getattr(args, name)) if getattr(args, name) is not None else 0
         for name in ("point", "rep")
     ]
     p = grid.find_point(sweep.dims, sweep.coords, sweep.shape, numbers[0])

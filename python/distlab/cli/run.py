@@ -3,33 +3,23 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
 import math
-import os
 import sys
 from collections.abc import Mapping
-from pathlib import Path
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from distlab._base import codes, dotted, omitted
 from distlab._base import units as _units
 from distlab._base.checks import pieces
-from distlab._base.descriptors import sections
 from distlab._base.late import public
-from distlab._base.vocabulary import PARAMETERS, caution, synonym
-from distlab._inputs import design, milliseconds, phrase, presets
-from distlab._inputs import model as _model
-from distlab._inputs.design import find_with
-from distlab._inputs.recipe import value_of, with_texts
-from distlab._inputs.table import Table
+from distlab._inputs import design
 from distlab._outputs import named
 from distlab._outputs.component_run import violations
-from distlab._outputs.save import OTHERS, check_extras
-from distlab.cli import from_file
+from distlab.cli import from_file, options
 from distlab.cli.sweep_table import _print_sweep
 from distlab.cli.terminal import (
     EXIT_DONE,
-    FORMATS,
     PROG,
     Mistake,
     Parser,
@@ -37,7 +27,7 @@ from distlab.cli.terminal import (
     write_json,
     write_rows,
 )
-from distlab.cli.values import VARY_HELP, _name, _sweep_value, varied, without_preset
+from distlab.cli.values import VARY_HELP, _sweep_value, varied, without_preset
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -45,56 +35,18 @@ if TYPE_CHECKING:
     from distlab._outputs.run import Run
 
 COLUMNS_SHOWN = 6
-SHORTHANDS = ("threads", "processes")
-PICTURES = (".png", ".svg", ".pdf")
 
 
 def command(name: str, argv: list[str]) -> int:
     """Parse the options of `run` or `sweep` and do it."""
-    if not argv:
-        raise Mistake(f"{name} needs a model, for example: {PROG} {name} queueing.station")
-    if argv[0] in ("-h", "--help"):
-        _parser(name, None).print_help()
-        return EXIT_DONE
-    if argv[0].startswith("-"):
-        raise Mistake(f"{name} needs the model first, for example: {PROG} {name} queueing.station {argv[0]}")
-    model = _model.find(argv[0])
-    parser = _parser(name, model)
-    args, unknown = parser.parse_known_intermixed_args(_with_pairs(argv[1:]))
-    if unknown:
-        known = [s for a in parser._actions for s in a.option_strings]
-        word = unknown[0].partition("=")[0]
-        own, meaning = synonym(word.lstrip("-"), model.fields.names, PARAMETERS) or ("", "")
-        hint = f", did you mean {_flag(own)!r}?" + (f" It is {meaning}." if meaning else "")
-        raise Mistake(f"{name} {model.name} has no option {word}{hint if own else _near(word, known)}")
-    model, given = _given(model, args, several=name == "sweep")
-    _check_files(args)
+    model, args = options.parse(name, f"{PROG} {name} queueing.station", partial(_parser, name), argv)
+    model, given = options.given_texts(model, args, several=name == "sweep")
+    options.check_files(args)
     return (_run if name == "run" else _sweep)(model, given, args)
 
 
-def _check_files(args: argparse.Namespace) -> None:
-    """What cannot be written is refused before anything runs."""
-    for option in ("save", "plot"):
-        text = getattr(args, option, None)
-        if text is None:
-            continue
-        path = Path(text)
-        folder = path.parent
-        if option == "plot" and path.suffix.lower() not in PICTURES:
-            raise Mistake(f"--plot {text}: the file must end in {', '.join(PICTURES)}")
-        if option == "save" and path.suffix.lower() in OTHERS:
-            raise Mistake(
-                f"--save {text}: it writes a NumPy archive (.npz); --format csv or json prints those, "
-                f"`{PROG} export` makes other formats from the archive"
-            )
-        if path.is_dir() or not path.name:
-            raise Mistake(f"--{option} {text}: this is a directory, not a file")
-        if not folder.is_dir():
-            raise Mistake(f"--{option} {text}: there is no directory {folder}")
-        if not os.access(path if path.exists() and option == "plot" else folder, os.W_OK):
-            raise Mistake(f"--{option} {text}: it cannot be written")
-        if option == "plot":
-            check_extras(path.suffix.lower())
+run_command = partial(command, "run")
+sweep_command = partial(command, "sweep")
 
 
 def _parser(name: str, model: Model | None) -> Parser:
@@ -114,10 +66,10 @@ def _parser(name: str, model: Model | None) -> Parser:
     )
     call = parser.add_argument_group("the call")
     call.add_argument("--seed", default="1", metavar="N", help="root of all randomness (default 1)")
-    call.add_argument("--format", choices=FORMATS, default="table", help="how to print (default table)")
+    options.add(call, "format")
     call.add_argument("--plot", metavar="FILE.png", help="draw the result (png, svg or pdf)")
     call.add_argument("--columns", metavar="A,B", help="columns to print (default: the main ones)")
-    preset_option(call, model)
+    options.add_preset(call, model)
     if name == "sweep":
         _sweep_options(call)
     elif model is None or model.outputs:
@@ -128,16 +80,8 @@ def _parser(name: str, model: Model | None) -> Parser:
         else:
             call.add_argument("--table", choices=tables, help=text)
     if model:
-        _model_options(parser, model, name)
+        options.add_parameters(parser, model, name)
     return parser
-
-
-def preset_option(call: argparse._ArgumentGroup, model: Model | None) -> None:
-    """Add --preset, unless the model has none."""
-    if model is None or model.name in presets.BY_MODEL:
-        text = "start from a well-known incident, or from the defaults of a real product"
-        names = presets.BY_MODEL[model.name] if model else None
-        call.add_argument("--preset", choices=names, metavar=None if model else "NAME", help=text)
 
 
 def _sweep_options(call: argparse._ArgumentGroup) -> None:
@@ -150,88 +94,14 @@ def _sweep_options(call: argparse._ArgumentGroup) -> None:
         action=argparse.BooleanOptionalAction,
         help="common random numbers at all points (default, except with --vary)",
     )
-    call.add_argument("--threads", default=None, metavar="N", help="threads (default: every core)")
-    call.add_argument("--confidence", default=None, metavar="P", help="level of intervals (default 0.95)")
+    options.add(call, "threads", "confidence")
     call.add_argument("--save", metavar="FILE.npz", help="save the result; dl.load reads it")
-    call.add_argument("--executor", choices=SHORTHANDS, default=None, help="who runs the rows")
+    options.add(call, "executor")
     call.add_argument("--checkpoint", metavar="FILE", help="keep finished rows; the same command goes on")
-    call.add_argument("--progress", action="store_true", help="show a progress bar")
+    options.add(call, "progress")
     call.add_argument("--x", metavar="NAME", help="parameter along the x axis of --plot")
     call.add_argument("--y", metavar="A,B", help="columns of --plot")
     call.add_argument("--hue", metavar="NAME", help="parameter told apart by colour in --plot")
-
-
-def _model_options(parser: Parser, model: Model, name: str) -> None:
-    for heading, fields in sections(model.fields, model.essentials):
-        group = parser.add_argument_group(heading or "parameters")
-        for field in fields:
-            unit = f" [{_units.field_unit(field)}]" if _units.field_unit(field) else ""
-            default = _units.value_text(field.default, field)
-            text = f"{field.doc}{unit} (default {default}){caution('parameter', field.name)}"
-            text += f" Applies if {field.applies}." if field.applies else ""
-            shape = "{" + ",".join(field.choices) + "}" if field.type == "choice" else "VALUE"
-            shape = "ROWS" if field.type == "table" else shape
-            shape += "[,...]" if name == "sweep" and shape != "ROWS" else ""
-            with contextlib.suppress(argparse.ArgumentError):  # the flag is taken; name=value still sets it
-                group.add_argument(
-                    _flag(field.name), dest=f"param {field.name}", metavar=shape, help=text.replace("%", "%%")
-                )
-
-
-def _flag(name: str) -> str:
-    return "--" + name.replace("_", "-")
-
-
-def _with_pairs(argv: list[str]) -> list[str]:
-    """The arguments, with flags such as --db.workers 2 as pairs: the parser cannot know their names."""
-    out, words = [], iter(argv)
-    for word in words:
-        name, equals, value = word.partition("=")
-        is_cell = name.startswith("--") and "." in name
-        out.append(f"{name[2:]}={value if equals else next(words, '')}" if is_cell else word)
-    return out
-
-
-def _given(model: Model, args: argparse.Namespace, several: bool = False) -> tuple[Model, dict[str, str]]:
-    """The model with its components, and the parameters as texts, from flags, pairs and a preset."""
-    given = {k[6:]: v for k, v in vars(args).items() if k.startswith("param ") and v is not None}
-    for pair in args.pairs:
-        name, equals, value = pair.partition("=")
-        name = _name(name)
-        if not equals:
-            raise Mistake(f"{pair!r} is not name=value{_near(name, model.fields.names)}")
-        if name in given:
-            raise Mistake(f"{name} is given twice")
-        given[name] = value.strip()
-    preset = presets.preset(args.preset) if getattr(args, "preset", None) else {}
-    preset = find_with(model, preset)[1]
-    given = {name: _text(model, name, value) for name, value in preset.items() if name not in given} | given
-    model = with_texts(model, given, several=several)
-    for name in given:
-        model.field(name)
-    return model, given
-
-
-def _text(model: Model, name: str, value: object) -> str:
-    """A value of a preset as text. Seconds get their unit, so that they do not look like milliseconds."""
-    field = model.fields.get(name)
-    if isinstance(value, Table):
-        return phrase.unwrapped(phrase.written(value))
-    return f"{value}s" if field and milliseconds.looks_like(field, value) else str(value)
-
-
-def _integer(name: str, text: str) -> int:
-    try:
-        return int(text)
-    except ValueError:
-        raise Mistake(f"--{name} takes an integer, not {text!r}") from None
-
-
-def _real(name: str, text: str) -> float:
-    try:
-        return float(text)
-    except ValueError:
-        raise Mistake(f"--{name} takes a number, not {text!r}") from None
 
 
 def _wanted(model: Model, args: argparse.Namespace, default: list[str]) -> list[str]:
@@ -243,9 +113,7 @@ def _run(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
     for n, text in given.items():
         if model.field(n).type in ("double", "int", "bool") and len(pieces(text, ",")) > 1:
             raise Mistake(f"{n}={text} has several values: use `{PROG} sweep {model.name} {n}={text}`")
-    given, from_files = from_file.taken(model, given)
-    values = from_files | {n: value_of(model, n, text) for n, text in given.items()}
-    call: dict[str, Any] = {**values, "seed": _integer("seed", args.seed)}
+    call = options.parameters(model, given) | options.numbers(args, "seed")
     if getattr(args, "table", None):
         return _print_table(model, call, args)
     names = _wanted(model, args, [c.name for c in model.columns])
@@ -334,13 +202,8 @@ def _sweep_call(args: argparse.Namespace) -> dict[str, Any]:
     for name in ("points", "sampler"):
         if getattr(args, name) is not None and not args.vary:
             raise Mistake(f"--{name} needs settings to sample, for example: --vary NAME=LOW:HIGH")
-    call: dict[str, Any] = {"seed": _integer("seed", args.seed)}
-    for name in ("reps", "threads", "confidence", "points"):
-        if getattr(args, name) is not None:
-            call[name] = (_real if name == "confidence" else _integer)(name, getattr(args, name))
-    if args.progress:
-        call["progress"] = True
-    for name in ("executor", "checkpoint", "crn", "sampler"):
+    call = options.of_runs(args, "reps", "confidence", "points")
+    for name in ("checkpoint", "crn", "sampler"):  # the sweep refuses an empty name of a checkpoint
         if getattr(args, name) is not None:
             call[name] = getattr(args, name)
     return call

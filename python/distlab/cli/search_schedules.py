@@ -7,7 +7,7 @@ from typing import Any
 from distlab._base.checks import short
 from distlab._inputs.recipe import value_of
 from distlab._studies.search.schedules import model_of, search_schedules, settings_of_a_search, targets
-from distlab.cli.run import _integer
+from distlab.cli import options
 from distlab.cli.terminal import (
     EXIT_BROKEN,
     EXIT_DONE,
@@ -16,7 +16,6 @@ from distlab.cli.terminal import (
     PROG,
     Mistake,
     Parser,
-    _near,
     write_json,
 )
 
@@ -30,20 +29,14 @@ JSON = (
 
 def command(argv: list[str]) -> int:
     """Parse the options, search, and print the answer. Exit code 0: holds, 1: broken, 3: unknown."""
-    parser = _parser()
-    args, strange = parser.parse_known_intermixed_args(argv)
-    if strange:
-        known = [s for a in parser._actions for s in a.option_strings]
-        raise Mistake(
-            f"search-schedules has no option {strange[0]}{_near(strange[0].partition('=')[0], known)}"
-        )
+    args = _parser().read(argv, "search-schedules")
     if args.target is None:
         raise Mistake(f"search-schedules needs a target: {', '.join(targets())}; for example: {EXAMPLE}")
     given = _given(args.target, args.pairs)
     for name in OPTIONS:  # --seed 3 and seed=3 are the same
         value = getattr(args, name) or given.pop(name, None)
         if value is not None:
-            given[name] = _integer(name, value) if name in ("seed", "threads") else value
+            given[name] = options.integer(name, value) if name in ("seed", "threads") else value
     found = search_schedules(args.target, **given)
     if args.format == "json":
         about: dict[str, object] = {"target": found.target, "strategy": found.strategy, "scope": found.scope}

@@ -6,8 +6,7 @@ import argparse
 import sys
 from typing import TYPE_CHECKING, Any
 
-from distlab.cli import study
-from distlab.cli.run import _integer
+from distlab.cli import options, study
 from distlab.cli.terminal import EXIT_DONE, write_json, write_rows
 
 if TYPE_CHECKING:
@@ -43,7 +42,7 @@ def command(argv: list[str]) -> int:
     model, vary, keywords, args = study.parse(COMMAND, argv)
     from distlab._studies.sensitivity.study import sensitivity
 
-    points = None if args.points is None else _integer("points", args.points)
+    points = None if args.points is None else options.integer("points", args.points)
     result = sensitivity(
         model, vary=vary, column=args.column, goals=args.goal, points=points, scale=args.scale, **keywords
     )

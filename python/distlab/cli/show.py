@@ -10,12 +10,10 @@ from pathlib import Path
 from distlab._base import files
 from distlab._base.checks import pieces
 from distlab._engine.run import run
-from distlab._inputs.model import Model, find
-from distlab._inputs.recipe import value_of
+from distlab._inputs.model import Model
 from distlab._stage.page import why_no_core
 from distlab._stage.show import show
-from distlab.cli import from_file
-from distlab.cli import run as _cli_run
+from distlab.cli import options
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser
 
 
@@ -36,7 +34,7 @@ def _parser(model: Model | None) -> Parser:
         "--defaults", action="store_true", help="start from the model's defaults, not its example"
     )
     if model:
-        _cli_run._model_options(parser, model, "show")
+        options.add_parameters(parser, model, "show")
     return parser
 
 
@@ -48,21 +46,13 @@ def _has_screen() -> bool:
 
 def command(argv: list[str]) -> int:
     """Write the scene of a model."""
-    if argv[:1] in (["-h"], ["--help"]):
-        _parser(None).print_help()
-        return EXIT_DONE
-    if not argv or argv[0].startswith("-"):
-        raise Mistake(f"show needs the model first, for example: {PROG} show consensus.raft")
-    model = find(argv[0])
-    args = _parser(model).parse_intermixed_args(_cli_run._with_pairs(argv[1:]))
+    model, args = options.parse("show", f"{PROG} show consensus.raft", _parser, argv)
     out = args.out or f"{model.name}.html"
     if not out.lower().endswith((".html", ".svg")):
         raise Mistake(f"--out {out}: expected a name that ends in .html or .svg")
     files.check_folder(out)
-    model, given = _cli_run._given(model, args)
-    given, values = from_file.taken(model, given)
-    values |= {name: value_of(model, name, text) for name, text in given.items()}
-    values |= {} if args.seed is None else {"seed": _cli_run._integer("seed", args.seed)}
+    model, given = options.given_texts(model, args)
+    values = options.parameters(model, given) | options.numbers(args, "seed")
     ends = None if args.window is None else pieces(args.window, ",")
     if ends is not None and len(ends) != 2:
         raise Mistake(f"--window {args.window}: expected BEGIN,END, such as 0,3s")

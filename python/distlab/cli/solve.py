@@ -3,26 +3,14 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from distlab import _core
-from distlab._inputs import model as _model
-from distlab._inputs.recipe import value_of
 from distlab._studies.solve import report
 from distlab._studies.solve.solution import solve
-from distlab.cli import from_file
-from distlab.cli.run import (
-    SHORTHANDS,
-    _check_files,
-    _given,
-    _integer,
-    _model_options,
-    _name,
-    _with_pairs,
-    preset_option,
-)
-from distlab.cli.terminal import EXIT_DONE, FORMATS, PROG, Mistake, Parser, _near, write_json
-from distlab.cli.values import without_preset
+from distlab.cli import options
+from distlab.cli.terminal import EXIT_DONE, FORMATS, PROG, Mistake, Parser, write_json
+from distlab.cli.values import _name, without_preset
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -35,29 +23,13 @@ GOAL_HELP = 'a further condition, such as "success_ratio >= 99%%"; repeat it for
 
 def command(argv: list[str]) -> int:
     """Parse the options and print the answer."""
-    if not argv or argv[0].startswith("-"):
-        if argv and argv[0] in ("-h", "--help"):
-            _parser(None).print_help()
-            return EXIT_DONE
-        raise Mistake(f"solve needs a model first, for example: {EXAMPLE}")
-    model = _model.find(argv[0])
-    parser = _parser(model)
-    args, strange = parser.parse_known_intermixed_args(_with_pairs(argv[1:]))
-    if strange:
-        known = [s for a in parser._actions for s in a.option_strings]
-        raise Mistake(f"solve has no option {strange[0]}{_near(strange[0].partition('=')[0], known)}")
+    model, args = options.parse("solve", EXAMPLE, _parser, argv)
     vary, (low, high) = _span(args.vary)
     column, target = _target(args.target)
-    model, given = _given(model, args)
-    _check_files(args)
-    texts, values = from_file.taken(model, without_preset(given, {vary: (low, high)}, args))
-    values |= {name: value_of(model, name, text) for name, text in texts.items()}
-    call: dict[str, Any] = {
-        name: _integer(name, getattr(args, name))
-        for name in ("reps", "seed", "threads")
-        if getattr(args, name)
-    }
-    call |= {name: value for name in ("executor", "checkpoint", "progress") if (value := vars(args)[name])}
+    model, given = options.given_texts(model, args)
+    options.check_files(args)
+    values = options.parameters(model, without_preset(given, {vary: (low, high)}, args))
+    call = options.of_runs(args, "reps")
     found = solve(
         model, vary=vary, between=(low, high), column=column, target=target, goals=args.goal, **call, **values
     )
@@ -94,19 +66,12 @@ def _parser(model: Model | None) -> Parser:
     call.add_argument("--vary", metavar="NAME=LOW:HIGH", help="parameter to find, and where to look")
     call.add_argument("--target", metavar="COLUMN=VALUE", help=TARGET_HELP)
     call.add_argument("--goal", action="append", metavar="GOAL", help=GOAL_HELP)
-    preset_option(call, model)
+    options.add_preset(call, model)
     call.add_argument("--reps", metavar="N", help="repetitions to begin with (default 10)")
-    call.add_argument("--seed", metavar="N", help="root of all randomness (default 1)")
-    call.add_argument("--threads", metavar="N", help="threads (default: every core)")
-    call.add_argument("--executor", choices=SHORTHANDS, help="who runs the rows")
-    call.add_argument(
-        "--checkpoint", metavar="DIRECTORY", help="keep finished runs; the same command goes on"
-    )
-    call.add_argument("--progress", action="store_true", help="show a progress bar")
-    call.add_argument("--plot", metavar="FILE.png", help="draw the answer (png, svg or pdf)")
+    options.add(call, "seed", "threads", "executor", "checkpoint", "progress", "plot")
     call.add_argument("--format", choices=FORMATS[::2], default="table", help="how to print (default table)")
     if model:
-        _model_options(parser, model, "run")
+        options.add_parameters(parser, model, "run")
     return parser
 
 

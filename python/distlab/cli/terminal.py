@@ -6,7 +6,7 @@ import argparse
 import codecs
 import math
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, NoReturn
 
 from distlab import _core
@@ -45,6 +45,18 @@ class Parser(argparse.ArgumentParser):
                 self._told.add(flag)
                 _complain(f"warning: {flag} is given more than once; only the last one counts", 0)
         return super().parse_known_args(args, namespace)
+
+    def read(
+        self, argv: Sequence[str], command: str, hint: Callable[[str], str] | None = None
+    ) -> argparse.Namespace:
+        """Parse flags and other words in any order. An unknown flag gets its `hint`, or the nearest flag."""
+        args, unknown = self.parse_known_intermixed_args(argv)
+        if not unknown:
+            return args
+        word = unknown[0].partition("=")[0]
+        known = [flag for action in self._actions for flag in action.option_strings]
+        advice = hint(word) if hint else ""
+        raise Mistake(f"{command} has no option {word}{advice or _near(word, known)}")
 
 
 def _plain(error: UnicodeError) -> tuple[str, int]:

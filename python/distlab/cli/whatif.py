@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import pieces
-from distlab.cli import run
+from distlab.cli import options
 from distlab.cli.terminal import FORMATS, PROG, Mistake, Parser, write_json, write_rows
 
 if TYPE_CHECKING:
@@ -56,16 +56,8 @@ def tell_times(reasons: Iterable[Reason]) -> None:
 
 def common_arguments(args: argparse.Namespace) -> dict[str, Any]:
     """The arguments of the Python call that come from `add_common_options`."""
-    call: dict[str, Any] = {"asserts": args.asserts, "progress": args.progress or None}
-    for name, read in (
-        ("reps", run._integer),
-        ("seed", run._integer),
-        ("threads", run._integer),
-        ("confidence", run._real),
-    ):
-        if getattr(args, name) is not None:
-            call[name] = read(name, getattr(args, name))
-    return call
+    call = options.numbers(args, "reps", "seed", "threads", "confidence")
+    return call | {"asserts": args.asserts, "progress": args.progress or None}
 
 
 def _parser() -> Parser:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING
 
-from distlab.cli import run, whatif
+from distlab.cli import options, whatif
 from distlab.cli.terminal import PROG, Parser, write_json, write_rows
 
 if TYPE_CHECKING:
@@ -27,7 +27,7 @@ def command(argv: list[str]) -> int:
         else:
             files.append(text)
     counts = ("brokers", "consumers", "producers")
-    for names, read in (counts, run._integer), (("arrival_rate", "record_size"), run._real):
+    for names, read in (counts, options.integer), (("arrival_rate", "record_size"), options.real):
         call |= {name: read(name, getattr(args, name)) for name in names if getattr(args, name) is not None}
     result = whatif_kafka(
         *files,

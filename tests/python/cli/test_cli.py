@@ -361,7 +361,16 @@ def test_pairs_may_stand_after_options(inside):
     assert code == 2 and "--sreed" in err and "--seed" in err
 
 
-@pytest.mark.parametrize("command", ["run", "sweep"])
+OF_A_MODEL = ["run", "sweep", "show", "solve", "sensitivity", "optimise"]
+
+
+@pytest.mark.parametrize("command", OF_A_MODEL)
+def test_a_flag_of_another_model_is_translated(inside, command):
+    code, _, err = inside(command, STATION, "--workers=3")
+    assert code == 2 and f"{command} {STATION} has no option --workers, did you mean '--servers'?" in err
+
+
+@pytest.mark.parametrize("command", OF_A_MODEL)
 def test_a_model_is_needed(inside, command):
     code, out, err = inside(command)
     assert code == 2 and out == "" and "needs a model" in err and err.count("\n") == 1

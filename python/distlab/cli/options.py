@@ -1,0 +1,202 @@
+"""How a command opens: its model, the parameters of that model, and the options of the runs."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import os
+from collections.abc import Callable
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from distlab._base import units as _units
+from distlab._base.descriptors import sections
+from distlab._base.vocabulary import PARAMETERS, caution, synonym
+from distlab._inputs import milliseconds, phrase, presets
+from distlab._inputs import model as _model
+from distlab._inputs.design import find_with
+from distlab._inputs.recipe import value_of, with_texts
+from distlab._inputs.table import Table
+from distlab._outputs.save import OTHERS, check_extras
+from distlab.cli import from_file
+from distlab.cli.terminal import (
+    FORMATS,
+    PROG,
+    Mistake,
+    Parser,
+    _near,
+)
+from distlab.cli.values import _name
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
+
+SHORTHANDS = ("threads", "processes")
+PICTURES = (".png", ".svg", ".pdf")
+SHARED: dict[str, dict[str, Any]] = {
+    "seed": {"metavar": "N", "help": "root of all randomness (default 1)"},
+    "confidence": {"metavar": "P", "help": "level of intervals (default 0.95)"},
+    "threads": {"metavar": "N", "help": "threads (default: every core)"},
+    "executor": {"choices": SHORTHANDS, "help": "who runs the rows"},
+    "checkpoint": {"metavar": "DIRECTORY", "help": "keep finished runs; the same command goes on"},
+    "progress": {"action": "store_true", "help": "show a progress bar"},
+    "format": {"choices": FORMATS, "default": "table", "help": "how to print (default table)"},
+    "plot": {"metavar": "FILE.png", "help": "draw the answer (png, svg or pdf)"},
+}
+
+
+def parse(
+    command: str, example: str, parser_of: Callable[[Model | None], Parser], argv: list[str]
+) -> tuple[Model, argparse.Namespace]:
+    """Read the words after a command, of which the first is a model. --help prints and exits."""
+    if not argv:
+        raise Mistake(f"{command} needs a model, for example: {example}")
+    if argv[0] in ("-h", "--help"):
+        parser_of(None).parse_args(argv[:1])
+    if argv[0].startswith("-"):
+        raise Mistake(f"{command} needs the model first, for example: {example}")
+    model = _model.find(argv[0])
+    words = _with_pairs(argv[1:])
+    return model, parser_of(model).read(words, f"{command} {model.name}", lambda flag: _synonym(model, flag))
+
+
+def _synonym(model: Model, flag: str) -> str:
+    """The hint at the model's own name for a parameter, or nothing."""
+    own, meaning = synonym(flag.lstrip("-"), model.fields.names, PARAMETERS) or ("", "")
+    if not own:
+        return ""
+    return f", did you mean {_flag(own)!r}?" + (f" It is {meaning}." if meaning else "")
+
+
+def add(group: argparse._ArgumentGroup, *names: str) -> None:
+    """Add options of `SHARED`."""
+    for name in names:
+        group.add_argument(f"--{name}", **SHARED[name])
+
+
+def numbers(args: argparse.Namespace, *names: str) -> dict[str, Any]:
+    """Those of these options that are given: the confidence as a real number, the others as integers."""
+    texts = {name: text for name in names if (text := getattr(args, name)) is not None}
+    return {name: (real if name == "confidence" else integer)(name, text) for name, text in texts.items()}
+
+
+def of_runs(args: argparse.Namespace, *more: str) -> dict[str, Any]:
+    """The given options of the runs as keywords of ``dl.sweep``, with `more` that are numbers."""
+    found = numbers(args, "seed", "threads", *more)
+    return found | {
+        name: value for name in ("executor", "checkpoint", "progress") if (value := vars(args)[name])
+    }
+
+
+def parameters(model: Model, given: dict[str, str]) -> dict[str, Any]:
+    """The value of each parameter, from its text or from the file that the text names."""
+    texts, from_files = from_file.taken(model, given)
+    return from_files | {name: value_of(model, name, text) for name, text in texts.items()}
+
+
+def check_files(args: argparse.Namespace) -> None:
+    """What cannot be written is refused before anything runs."""
+    for option in ("save", "plot"):
+        text = getattr(args, option, None)
+        if text is None:
+            continue
+        path = Path(text)
+        folder = path.parent
+        if option == "plot" and path.suffix.lower() not in PICTURES:
+            raise Mistake(f"--plot {text}: the file must end in {', '.join(PICTURES)}")
+        if option == "save" and path.suffix.lower() in OTHERS:
+            raise Mistake(
+                f"--save {text}: it writes a NumPy archive (.npz); --format csv or json prints those, "
+                f"`{PROG} export` makes other formats from the archive"
+            )
+        if path.is_dir() or not path.name:
+            raise Mistake(f"--{option} {text}: this is a directory, not a file")
+        if not folder.is_dir():
+            raise Mistake(f"--{option} {text}: there is no directory {folder}")
+        if not os.access(path if path.exists() and option == "plot" else folder, os.W_OK):
+            raise Mistake(f"--{option} {text}: it cannot be written")
+        if option == "plot":
+            check_extras(path.suffix.lower())
+
+
+def add_preset(call: argparse._ArgumentGroup, model: Model | None) -> None:
+    """Add --preset, unless the model has none."""
+    if model is None or model.name in presets.BY_MODEL:
+        text = "start from a well-known incident, or from the defaults of a real product"
+        names = presets.BY_MODEL[model.name] if model else None
+        call.add_argument("--preset", choices=names, metavar=None if model else "NAME", help=text)
+
+
+def add_parameters(parser: Parser, model: Model, name: str) -> None:
+    for heading, fields in sections(model.fields, model.essentials):
+        group = parser.add_argument_group(heading or "parameters")
+        for field in fields:
+            unit = f" [{_units.field_unit(field)}]" if _units.field_unit(field) else ""
+            default = _units.value_text(field.default, field)
+            text = f"{field.doc}{unit} (default {default}){caution('parameter', field.name)}"
+            text += f" Applies if {field.applies}." if field.applies else ""
+            shape = "{" + ",".join(field.choices) + "}" if field.type == "choice" else "VALUE"
+            shape = "ROWS" if field.type == "table" else shape
+            shape += "[,...]" if name == "sweep" and shape != "ROWS" else ""
+            with contextlib.suppress(argparse.ArgumentError):  # the flag is taken; name=value still sets it
+                group.add_argument(
+                    _flag(field.name), dest=f"param {field.name}", metavar=shape, help=text.replace("%", "%%")
+                )
+
+
+def _flag(name: str) -> str:
+    return "--" + name.replace("_", "-")
+
+
+def _with_pairs(argv: list[str]) -> list[str]:
+    """The arguments, with flags such as --db.workers 2 as pairs: the parser cannot know their names."""
+    out, words = [], iter(argv)
+    for word in words:
+        name, equals, value = word.partition("=")
+        is_cell = name.startswith("--") and "." in name
+        out.append(f"{name[2:]}={value if equals else next(words, '')}" if is_cell else word)
+    return out
+
+
+def given_texts(
+    model: Model, args: argparse.Namespace, several: bool = False
+) -> tuple[Model, dict[str, str]]:
+    """The model with its components, and the parameters as texts, from flags, pairs and a preset."""
+    given = {k[6:]: v for k, v in vars(args).items() if k.startswith("param ") and v is not None}
+    for pair in args.pairs:
+        name, equals, value = pair.partition("=")
+        name = _name(name)
+        if not equals:
+            raise Mistake(f"{pair!r} is not name=value{_near(name, model.fields.names)}")
+        if name in given:
+            raise Mistake(f"{name} is given twice")
+        given[name] = value.strip()
+    preset = presets.preset(args.preset) if getattr(args, "preset", None) else {}
+    preset = find_with(model, preset)[1]
+    given = {name: _text(model, name, value) for name, value in preset.items() if name not in given} | given
+    model = with_texts(model, given, several=several)
+    for name in given:
+        model.field(name)
+    return model, given
+
+
+def _text(model: Model, name: str, value: object) -> str:
+    """A value of a preset as text. Seconds get their unit, so that they do not look like milliseconds."""
+    field = model.fields.get(name)
+    if isinstance(value, Table):
+        return phrase.unwrapped(phrase.written(value))
+    return f"{value}s" if field and milliseconds.looks_like(field, value) else str(value)
+
+
+def integer(name: str, text: str) -> int:
+    try:
+        return int(text)
+    except ValueError:
+        raise Mistake(f"--{name} takes an integer, not {text!r}") from None
+
+
+def real(name: str, text: str) -> float:
+    try:
+        return float(text)
+    except ValueError:
+        raise Mistake(f"--{name} takes a number, not {text!r}") from None
