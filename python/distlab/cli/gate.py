@@ -91,9 +91,7 @@ def _parser() -> Parser:
 def _call(args: argparse.Namespace) -> dict[str, Any]:
     call: dict[str, Any] = {"fail_on": args.fail_on, "designs": args.design or None, "bounds": {}}
     call["progress"] = args.progress or None
-    for name in ("reps", "seed", "threads", "confidence"):
-        if (text := getattr(args, name)) is not None:
-            call[name] = (options.real if name == "confidence" else options.integer)(name, text)
+    call |= options.numbers(args, "reps", "seed", "threads", "confidence")
     for name in ("only", "skip"):
         if (text := getattr(args, name)) is not None:
             call[name] = [line.strip() for line in text.split(",")]
