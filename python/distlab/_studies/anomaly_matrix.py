@@ -10,7 +10,7 @@ from distlab._base.checks import one_of, short
 from distlab._engine.run import run
 from distlab._inputs import presets
 from distlab._inputs.model import models
-from distlab._markup.markup import block, escape, table
+from distlab._markup.report import Report, Table
 from distlab._outputs.run import Run
 
 # For each anomaly: the metric that counts it, and scripts that provoke it. The columns are those of
@@ -83,19 +83,20 @@ class AnomalyMatrix:
         """The cells in the form that ``lesson.outcomes`` draws."""
         return {level: {name: [cell] for name, cell in row.items()} for level, row in self.cells.items()}
 
-    def _rows(self) -> list[list[str]]:
+    def _report(self) -> Report:
         rows = [
             [str(level), *row.values(), self.versions.get(level, "")] for level, row in self.cells.items()
         ]
-        return [row if self.versions else row[:-1] for row in (["level", *_CASES, "version"], *rows)]
+        head, *rows = (row if self.versions else row[:-1] for row in (["level", *_CASES, "version"], *rows))
+        report = Report()
+        report.table(Table(head, rows))
+        return report
 
     def __repr__(self) -> str:
-        widths = [max(map(len, column)) for column in zip(*self._rows(), strict=True)]
-        return "\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in self._rows())
+        return self._report().text()
 
     def _repr_html_(self) -> str:
-        head, *rows = ([escape(cell) for cell in row] for row in self._rows())
-        return block(table(head, rows))
+        return self._report().html()
 
 
 def anomaly_matrix(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import pickle
+import warnings
 from pathlib import Path
 from typing import Any
 
@@ -94,6 +95,23 @@ def test_a_cancelled_search_goes_on_from_its_checkpoint(tmp_path: Path) -> None:
     assert str(found) == str(dl.solve("queueing.station", **asked | {"checkpoint": None}))
     other = dl.solve("queueing.station", **asked | {"arrival_rate": 2000})
     assert other.value > found.value
+
+
+def test_a_random_seed_is_drawn_once_and_takes_no_checkpoint(tmp_path: Path) -> None:
+    asked = {"vary": "servers", "between": (1, 4), "column": "utilisation", "target": 0.15, "seed": None}
+    asked |= {"arrival_rate": 20, "service": "10ms", "jobs": 2000, "threads": 1}
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")  # a rare seed seems not to settle
+        found = dl.solve("queueing.station", **asked)
+    assert found.value == 2 and found.run.seed == found.sweep.seed
+    with pytest.raises(ValueError, match="checkpoint needs a fixed seed"):
+        dl.solve("queueing.station", **asked, checkpoint=tmp_path / "kept")
+    assert not (tmp_path / "kept").exists()
+
+
+def test_text_and_html_give_the_verdict_of_a_goal() -> None:
+    found = dl.solve(ANALYTIC, **RATE, goals="utilisation < 0.7")
+    assert " holds" in str(found) and " holds" in found._repr_html_()
 
 
 def test_the_command_takes_goals(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:

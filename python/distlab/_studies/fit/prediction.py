@@ -11,9 +11,9 @@ import numpy as np
 
 from distlab._base import notices, units
 from distlab._base.aliases import Array
-from distlab._base.checks import need, text_table, unknown, warn
+from distlab._base.checks import need, unknown, warn
 from distlab._base.descriptors import Column, Field
-from distlab._markup import markup
+from distlab._markup.report import Report, Table
 from distlab._samples.scalability import Estimate
 from distlab._studies.fit import conditions, scale, verdict
 from distlab._studies.fit.observations import Observations
@@ -220,25 +220,23 @@ class Prediction(Mapping[str, Estimate]):
         frame: DataFrame = need("pandas", "notebooks").DataFrame(self.conditions | table)
         return frame
 
-    def _table(self) -> tuple[list[str], list[list[str]]]:
+    def _report(self) -> Report:
         cells = [
             [units.value_text(v, self._fields[n]) for v in values] for n, values in self.conditions.items()
         ]
         for name, three in self._values.items():
             cells.append([with_range(one, self._columns[name]) for one in three.T.tolist()])
-        return [*self.conditions, *self._values], [list(row) for row in zip(*cells, strict=True)]
-
-    def _sentences(self) -> list[str]:
-        return [f"In brackets: {units.number(100 * self.confidence)} % intervals.", *self.notes]
+        report = Report()
+        report.table(Table([*self.conditions, *self._values], list(zip(*cells, strict=True))))
+        report.gap()
+        report.notes(f"In brackets: {units.number(100 * self.confidence)} % intervals.", *self.notes)
+        return report
 
     def __repr__(self) -> str:
-        head, rows = self._table()
-        return "\n".join([text_table(rows, head, width=10_000), "", *self._sentences()])
+        return self._report().text()
 
     def _repr_html_(self) -> str:
-        head, rows = self._table()
-        table = markup.table(list(map(markup.escape, head)), ([*map(markup.escape, row)] for row in rows))
-        return markup.block(table, markup.quiet(markup.escape(" ".join(self._sentences()))))
+        return self._report().html()
 
 
 def with_range(three: list[float], about: Mapping[str, Any]) -> str:

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import math
+import textwrap
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import units
-from distlab._base.checks import one_of, text_table
+from distlab._base.checks import one_of
 from distlab._markup import markup
+from distlab._markup.report import Report, Table
 from distlab._studies.fit import conditions, verdict
 from distlab._studies.fit.noise import ASSUMED
 from distlab._studies.fit.observations import LENGTHS
@@ -23,7 +25,7 @@ if TYPE_CHECKING:
     from distlab._studies.fit.prediction import Prediction
     from distlab._studies.fit.result import Fit
 
-Table = tuple[list[str], list[list[str]]]  # head and rows
+Cells = tuple[list[str], list[list[str]]]  # head and rows
 UNRELIABLE = "The model does not fit the data, so the truth may lie far outside the interval."
 FEW = 3  # degrees of freedom below which the intervals are mostly ignorance of the noise
 
@@ -187,7 +189,7 @@ def _remark(fit: Fit, k: int) -> str:
     return "not determined" if name in fit.undetermined else "at the edge" if name in fit.at_edge else ""
 
 
-def settings_table(fit: Fit) -> Table:
+def settings_table(fit: Fit) -> Cells:
     """The fitted settings."""
     unknown = fit._open()
     rows = [
@@ -201,7 +203,7 @@ def settings_table(fit: Fit) -> Table:
     return [*head, "remark"], [[*row, remark] for row, remark in zip(rows, remarks, strict=True)]
 
 
-def errors_table(fit: Fit) -> Table:
+def errors_table(fit: Fit) -> Cells:
     """The errors of each column; a kind of error that no column has is left out."""
     titles = {"fitted": "mean error", "held_out": "when held out", "highest": "at the highest load, held out"}
     kinds = [kind for kind in titles if any(not math.isnan(getattr(e, kind)) for e in fit.errors.values())]
@@ -212,23 +214,15 @@ def errors_table(fit: Fit) -> Table:
     return ["column", *(titles[kind] for kind in kinds)], rows
 
 
-def text(fit: Fit) -> str:
-    """A fit for a terminal."""
-    import textwrap
-
-    tables = [text_table(rows, head, width=120) for head, rows in (settings_table(fit), errors_table(fit))]
-    sentences = "\n".join(textwrap.fill(note, 100, break_on_hyphens=False) for note in fit.notes)
-    return "\n\n".join(filter(None, [heading(fit), *tables, sentences]))
-
-
-def html(fit: Fit) -> str:
-    """A fit for a notebook."""
-    tables = [
-        markup.table(head, ([markup.code(row[0]), *map(markup.escape, row[1:])] for row in rows))
-        for head, rows in (settings_table(fit), errors_table(fit))
-    ]
-    sentences = (f"<p>{markup.escape(note)}</p>" for note in fit.notes)
-    return markup.block(f"<p><b>{markup.escape(heading(fit))}</b></p>", *tables, *sentences)
+def of(fit: Fit) -> Report:
+    """The settings, the errors, and what limits the fit."""
+    report = Report(heading(fit), textwrap.TextWrapper(100, break_on_hyphens=False).fill)
+    for head, rows in (settings_table(fit), errors_table(fit)):
+        report.gap()
+        report.table(Table(head, rows, [markup.code], width=120))
+    report.gap()
+    report.paragraphs(*fit.notes)
+    return report
 
 
 def records(fit: Fit, per: str) -> list[dict[str, Any]]:

@@ -223,7 +223,7 @@ class Fit:
 
     def summary(self) -> str:
         """Return the fitted settings, the errors and the notes as text."""
-        return report.text(self)
+        return report.of(self).text()
 
     __str__ = summary
 
@@ -235,4 +235,4 @@ class Fit:
         return (text if len(text) < 99 else text[:98] + "…") + ">"
 
     def _repr_html_(self) -> str:
-        return report.html(self)
+        return report.of(self).html()

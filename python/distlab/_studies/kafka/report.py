@@ -12,10 +12,12 @@ import numpy as np
 
 from distlab._base import intervals, units
 from distlab._base.aliases import Array, FilePath
-from distlab._base.checks import need, one_of, text_table
+from distlab._base.checks import need, one_of
 from distlab._base.descriptors import Column
 from distlab._base.files import write_text
-from distlab._markup.markup import block, escape
+from distlab._markup import reading
+from distlab._markup.markup import escape
+from distlab._markup.report import Report, Table
 from distlab._real.measurements import Measurements, of_system
 from distlab._real.products.kafka.settings import OVERRIDDEN_BY, VERSION
 from distlab._studies.whatif import assertion, page, rule
@@ -320,27 +322,24 @@ class KafkaWhatIf(Judged):
             terms["*"] = f"differs from your settings with {100 * self.confidence:g} % confidence"
         yield Section("Legend", [("term", "meaning"), *terms.items()])
 
+    def _report(self, timed: bool = True) -> Report:
+        report = Report(self.head(), textwrap.TextWrapper(108, subsequent_indent="  ").fill)
+        for title, rows, paragraphs in self._sections(timed):
+            report.section(title)
+            if rows:
+                report.table(Table(rows[0], rows[1:], width=400))
+            report.paragraphs(*paragraphs)
+        return report
+
     def summary(self, timed: bool = True) -> str:
         """The report as text. timed: with the time that would decide an undecided assert."""
-        parts = [self.head()]
-        for title, rows, paragraphs in self._sections(timed):
-            lines = [textwrap.fill(text, 108, subsequent_indent="  ") for text in paragraphs]
-            body = "\n".join(filter(None, (text_table(rows, width=400), *lines)))
-            parts.append(f"{title}\n" + textwrap.indent(body, "  "))
-        return "\n\n".join(parts)
-
-    def _markup(self) -> list[str]:
-        parts = [f"<p class=quiet>{escape(self.head())}</p>"]
-        for title, rows, paragraphs in self._sections():
-            cells = [[escape(cell) for cell in row] for row in rows]
-            parts.append(f"<h2>{escape(title)}</h2>" + (page.grid(cells[0], cells[1:]) if cells else ""))
-            parts += [f"<p>{escape(text)}</p>" for text in paragraphs]
-        return parts
+        return self._report(timed).text()
 
     def html(self) -> str:
         """The report as a page that works offline."""
         title = "What do these Kafka settings lose?"
-        return page.document(title, [f"<h1>{title}</h1>", *self._markup()])
+        top = [f"<h1>{title}</h1>", f"<p class=quiet>{escape(self.head())}</p>"]
+        return page.document(title, top + self._report().body(reading.scrolling))
 
     def save(self, path: FilePath) -> str:
         """Write the page to a file; returns the path."""
@@ -350,7 +349,7 @@ class KafkaWhatIf(Judged):
         return self.summary()
 
     def _repr_html_(self) -> str:
-        return block(*self._markup())
+        return self._report().html()
 
 
 def _count(value: float) -> str:

@@ -124,14 +124,14 @@ class ParetoFront:
         return front_report.picture(self, ax)
 
     def __str__(self) -> str:
-        return front_report.text(self)
+        return front_report.of(self).text()
 
     def __repr__(self) -> str:
         count = f"{len(self)} point{'s' * (len(self) != 1)}"
         return f"<distlab Pareto front of {self.model.name}: {count} in {self.runs} runs>"
 
     def _repr_html_(self) -> str:
-        return front_report.html(self)
+        return front_report.of(self).html()
 
 
 def pareto_front(

@@ -10,8 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from distlab._base import intervals, units
-from distlab._base.checks import text_table
-from distlab._markup import markup
+from distlab._markup.report import Report, Table, numeric
 from distlab._studies.optimise.front_search import thinned
 from distlab._studies.space import failures
 
@@ -75,8 +74,8 @@ def _head(about: Mapping[str, Any]) -> str:
     return units.with_unit(about["name"], units.field_unit(about))
 
 
-def _table(front: ParetoFront) -> tuple[list[str], list[list[str]]]:
-    """Heading and rows; the nearest setting if there are no points."""
+def _table(front: ParetoFront) -> Table:
+    """The points and their ties; the nearest setting if there are no points."""
     numbered = list(_numbered(front)) or [(0, False, check) for check in filter(None, [front.nearest])]
     checks, names = [check for *_, check in numbered], [one.name for one in front.factors]
     columns = [["index" * front.found, *(f"{TIE * tie}{k}" if front.found else "" for k, tie, _ in numbered)]]
@@ -93,7 +92,8 @@ def _table(front: ParetoFront) -> tuple[list[str], list[list[str]]]:
     if not all(check.holds for check in checks):
         columns.append(["goals", *map(_verdict, checks)])
     head, *rows = map(list, zip(*columns, strict=True))
-    return head, rows
+    ties = [k for k, (_, tie, _) in enumerate(numbered) if tie]
+    return Table(head, rows, [numeric] * len(head), shorten=True, faint=ties)
 
 
 def _title(front: ParetoFront) -> str:
@@ -158,31 +158,16 @@ def _remarks(front: ParetoFront) -> list[str]:
     return [*filter(None, said), *front.notes]
 
 
-def text(front: ParetoFront) -> str:
+def of(front: ParetoFront) -> Report:
     """A table and a few sentences."""
-    head, rows = _table(front)
-    ending = [line for one in (_how(front), *_remarks(front)) for line in textwrap.wrap(one, WIDTH)]
-    return "\n".join([_title(front), *_question(front), "", text_table(rows, head, 10**6), "", *ending])
-
-
-def html(front: ParetoFront) -> str:
-    """The same as a block for a notebook."""
-    head, rows = _table(front)
-
-    def build(count: int) -> str:
-        cells = [[markup.Number(markup.escape(cell, 40)) for cell in row] for row in rows[:count]]
-        faint = ["q" if row[0].startswith(TIE) else "" for row in rows]
-        table = markup.page_table([markup.Number(markup.escape(cell)) for cell in head], cells, faint)
-        more = f"and {len(rows) - count} more rows; " if len(rows) > count else ""
-        return markup.block(
-            f"<p><b>{markup.escape(_title(front))}</b></p>",
-            *(markup.quiet(markup.escape(line, 300)) for line in _question(front)),
-            f'<div style="overflow-x:auto">{table}</div>',
-            *(markup.quiet(markup.escape(line)) for line in (_how(front), *_remarks(front))),
-            markup.quiet(f"{more}<code>[0].settings</code> <code>.frame()</code> <code>.plot()</code>"),
-        )
-
-    return markup.fit(build, [len(rows), 24, 16, 10, 5, 2])
+    report = Report(_title(front), textwrap.TextWrapper(WIDTH).fill)
+    report.notes(*_question(front), fill=False)
+    report.gap()
+    report.table(_table(front))
+    report.gap()
+    report.notes(_how(front), *_remarks(front))
+    report.footer("`[0].settings` `.frame()` `.plot()`")
+    return report
 
 
 def _label(measure: Measure) -> str:

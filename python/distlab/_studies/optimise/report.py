@@ -12,8 +12,7 @@ import numpy as np
 
 from distlab._base import intervals, units
 from distlab._base.aliases import Array, Axes
-from distlab._base.checks import text_table
-from distlab._markup import markup
+from distlab._markup.report import Report, Table
 from distlab._outputs import limits
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
@@ -26,7 +25,6 @@ if TYPE_CHECKING:
     from distlab._studies.space.goals import Goal
 
 WIDTH = 110  # of a sentence in text
-Table = tuple[list[str], list[list[str]]]
 
 
 def _shown(best: Optimum) -> Check:
@@ -235,7 +233,7 @@ def _settings(best: Optimum) -> Table:
             failed = check and _latency(best) and failures.phrase(best.model, _latency(best), check.failed)
             row.append(_effect(best, check) + f"; {failed}" * bool(failed))
         rows.append(row + [""] * (len(head) - len(row)))
-    return head, rows
+    return Table(head, rows, shorten=True)
 
 
 def _results(best: Optimum) -> Table:
@@ -246,7 +244,9 @@ def _results(best: Optimum) -> Table:
     ]
     watched = {goal.column for goal in best.goals}
     rows += [[name, _value(v, column(name)), ""] for name, v in check.results.items() if name not in watched]
-    return ["goal" if best.goals else "column", "result", "verdict" if best.goals else ""], rows
+    return Table(
+        ["goal", "result", "verdict"] if best.goals else ["column", "result", ""], rows, shorten=True
+    )
 
 
 def _question(best: Optimum) -> str:
@@ -256,33 +256,19 @@ def _question(best: Optimum) -> str:
     return f"The nearest{missed} costs {_cost(best, best.nearest)}; cost = {best.formula}"
 
 
-def text(best: Optimum) -> str:
+def of(best: Optimum) -> Report:
     """Two tables and a few sentences."""
-    tables = [text_table(rows, head, 10**6) for head, rows in (_settings(best), _results(best)) if rows]
-    ending = [line for one in (*notes(best), _how(best)) for line in textwrap.wrap(one, WIDTH)]
-    return "\n\n".join(
-        [f"{title(best)}\n{textwrap.fill(_question(best), WIDTH)}", *tables, "\n".join(ending)]
-    )
-
-
-def html(best: Optimum) -> str:
-    """The same as a block for a notebook."""
-
-    def build(count: int) -> str:
-        tables = [
-            markup.table(head, ([markup.escape(cell, 200) for cell in row] for row in rows[:count]))
-            + markup.quiet(f"and {len(rows) - count} more" * (len(rows) > count))
-            for head, rows in (_settings(best), _results(best))
-        ]
-        return markup.block(
-            f"<p><b>{markup.escape(title(best))}</b></p>",
-            markup.quiet(markup.escape(_question(best), 400)),
-            f'<div style="overflow-x:auto">{"".join(tables)}</div>',
-            *(f"<p>{markup.escape(note, 400)}</p>" for note in notes(best)),
-            markup.quiet(f"{_how(best)} · <code>.frame()</code> <code>.plot()</code>"),
-        )
-
-    return markup.fit(build, [500, 30, 20, 10, 5])
+    report = Report(title(best), textwrap.TextWrapper(WIDTH).fill)
+    report.notes(_question(best))
+    for table in (_settings(best), _results(best)):
+        if table.rows:
+            report.gap()
+            report.table(table)
+    report.gap()
+    report.paragraphs(*notes(best))
+    report.notes(_how(best))
+    report.footer("`.frame()` `.plot()`")
+    return report
 
 
 def settings_record(best: Optimum, point: Array) -> dict[str, Any]:

@@ -150,13 +150,13 @@ class Optimum:
         return self.found
 
     def __str__(self) -> str:
-        return report.text(self)
+        return report.of(self).text()
 
     def __repr__(self) -> str:
         return f"<Optimum {report.title(self)}>"
 
     def _repr_html_(self) -> str:
-        return report.html(self)
+        return report.of(self).html()
 
 
 def optimum(decision: Decision) -> Optimum:

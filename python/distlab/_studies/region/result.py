@@ -12,8 +12,8 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Array, Axes
-from distlab._base.checks import need, text_table, unknown
-from distlab._markup import markup
+from distlab._base.checks import need, unknown
+from distlab._markup.report import Report, Table, numeric, plain
 from distlab._outputs import varied
 from distlab._outputs.results import Sweep
 from distlab._outputs.varied import Setting
@@ -266,26 +266,21 @@ class FailureRegion:
         boxes = f"{len(self.boxes)} box{'es' if len(self.boxes) != 1 else ''}"
         return f"<distlab failure region of {self.model}: {self.failing} of {self.points} points, {boxes}>"
 
+    def _report(self) -> Report:
+        fill = textwrap.TextWrapper(WIDTH).fill
+        report = Report(fill(f"{self.model}: {self._headline()}"), fill)
+        rows = [(box, text.replace("; ", "\nand "), *map(str, shares)) for box, text, *shares in self._rows()]
+        if rows:
+            head = ("box", "where", "density", "coverage")
+            report.table(Table(head, rows, (plain, plain, numeric, numeric), width=10 * WIDTH))
+        report.notes(*self._remarks())
+        return report
+
     def __str__(self) -> str:
-        rows = []
-        for number, text, density, coverage in self._rows():
-            first, *others = text.split("; ")
-            rows.append((number, first, str(density), str(coverage)))
-            rows += [("", f"and {other}", "", "") for other in others]
-        table = [text_table(rows, ("box", "where", "density", "coverage"), 10 * WIDTH)] if rows else []
-        head = textwrap.fill(f"{self.model}: {self._headline()}", WIDTH)
-        return "\n".join([head, *table, *(textwrap.fill(text, WIDTH) for text in self._remarks())])
+        return self._report().text()
 
     def _repr_html_(self) -> str:
-        rows = [
-            (number, "<br>and ".join(map(markup.escape, text.split("; "))), *map(markup.Number, shares))
-            for number, text, *shares in self._rows()
-        ]
-        return markup.block(
-            f"<p><b>{markup.escape(self.model)}</b> · {markup.escape(self._headline())}</p>",
-            markup.table(("box", "where", markup.Number("density"), markup.Number("coverage")), rows),
-            *(markup.quiet(markup.escape(text)) for text in self._remarks()),
-        )
+        return self._report().html()
 
 
 def _described(settings: Sequence[Setting], limits: prim.Limits) -> tuple[str, dict[str, Any]]:

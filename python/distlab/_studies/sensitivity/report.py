@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Axes
-from distlab._base.checks import text_table
 from distlab._markup import markup
+from distlab._markup.report import Report, Table, plain
 from distlab._studies.sensitivity import length, scales
 from distlab._studies.space import failures
 
@@ -71,14 +71,15 @@ def _range(one: Factor) -> str:
     return f"{one.levels} choices" if one.choices and len(text) > RANGE_WIDTH else text
 
 
-def _rows(result: Sensitivity) -> tuple[list[str], list[list[str]]]:
+def _table(result: Sensitivity) -> Table:
     rows, ranges = [], {one.name: _range(one) for one in result._study.factors}
     for name, one in result.effects.items():
         ranks = "-".join(map(str, dict.fromkeys(one.ranks)))
         rows.append([ranks, name, *map(_cell, one[:3]), one.direction, ranges[name]])
-    if result.noise is not None:
-        rows.append(["", "(noise)", _cell(result.noise), "", "", "", ""])
-    return ["rank", "setting", "total", "main", "interaction", "more of it", "range"], rows
+    noise = [] if result.noise is None else [["", "(noise)", _cell(result.noise), "", "", "", ""]]
+    head = ["rank", "setting", "total", "main", "interaction", "more of it", "range"]
+    styles = (plain, markup.code, _html_cell, _html_cell, _html_cell)
+    return Table(head, rows, styles, width=2 * WIDTH, shorten=True, foot=noise)
 
 
 def findings(result: Sensitivity) -> list[str]:
@@ -214,42 +215,22 @@ def _size(result: Sensitivity) -> str:
     return f"{units.number(result.runs, 9)} runs{jobs}, points={result.points}, seed {result.seed}"
 
 
-def text(result: Sensitivity) -> str:
-    """Everything, for a terminal."""
-
-    def lines(sentences: Sequence[str]) -> str:
-        tied = (one.replace(" %", "\0%") for one in sentences)  # no line begins with the sign
-        return "\n".join(textwrap.fill(one, WIDTH, break_on_hyphens=False) for one in tied).replace("\0", " ")
-
-    parts = [heading(result)]
+def of(result: Sensitivity) -> Report:
+    """The ranking, what it shows, and how it was made."""
+    report = Report(f"{heading(result)} ({_caption(result)})" if result.effects else heading(result), _fill)
     if result.effects:
-        head, rows = _rows(result)
-        parts = [f"{heading(result)} ({_caption(result)})", text_table(rows, head, 2 * WIDTH)]
-    parts += [lines(findings(result)), lines([LEGEND] * bool(result.effects) + conditions(result))]
-    return "\n\n".join(parts + ([] if result.region is None else [str(result.region)]))
+        report.gap()
+        report.table(_table(result))
+    report.gap()
+    report.paragraphs(*findings(result))
+    report.gap()
+    report.notes(LEGEND if result.effects else "", *conditions(result))
+    return report
 
 
-def html(result: Sensitivity) -> str:
-    """Everything, for a notebook."""
-    head, rows = _rows(result)
-    count = len(result.effects)
-
-    def build(shown: int) -> str:
-        kept = rows[: min(shown, count)] + rows[count:]
-        cells = [
-            [row[0], markup.code(row[1]), *map(_html_cell, row[2:5]), *map(markup.escape, row[5:])]
-            for row in kept
-        ]
-        more = [f"{count - shown} more settings are in frame()."] * (count > shown)
-        about = [*more, *[f"{_caption(result)}. {LEGEND}"] * bool(count), *conditions(result)]
-        return markup.block(
-            f"<p><b>{markup.escape(heading(result))}</b></p>",
-            markup.table(head, cells),
-            *(f"<p>{markup.escape(sentence)}</p>" for sentence in findings(result)),
-            markup.quiet(markup.escape(" ".join(about))),
-        )
-
-    return markup.fit(build, (30, 20, 10)) + ("" if result.region is None else result.region._repr_html_())
+def _fill(sentence: str) -> str:
+    tied = sentence.replace(" %", "\0%")  # no line begins with the sign
+    return textwrap.fill(tied, WIDTH, break_on_hyphens=False).replace("\0", " ")
 
 
 def _html_cell(cell: str) -> str:

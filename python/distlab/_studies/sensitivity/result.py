@@ -176,7 +176,7 @@ class Sensitivity:
 
     def summary(self) -> str:
         """The ranking, its notes and the region where the goals fail, as text."""
-        return report.text(self)
+        return report.of(self).text() + ("" if self.region is None else f"\n\n{self.region}")
 
     def plot(self, ax: Axes | None = None) -> Picture | Any:
         """Draw the effects as bars, beside those on the failed requests (needs the notebooks extra).
@@ -192,4 +192,4 @@ class Sensitivity:
         return f"<distlab sensitivity of {self.column}: {first or 'constant'}>"
 
     def _repr_html_(self) -> str:
-        return report.html(self)
+        return report.of(self).html() + ("" if self.region is None else self.region._repr_html_())

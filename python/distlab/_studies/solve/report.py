@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._base import units
 from distlab._markup import markup
+from distlab._markup.report import Report, Style, Table, numeric, plain
 from distlab._studies.solve.line import FAILED
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
@@ -110,47 +111,38 @@ def remark(found: Solution) -> str:
     return failures.sentence(found.model, found.latency, found.failed_share) if found.latency else ""
 
 
-def text(found: Solution) -> str:
-    """The answer with what the neighbour would give, a line for each goal, and the failed requests."""
+def of(found: Solution) -> Report:
+    """The answer with what the neighbour would give, each goal, and the failed requests."""
     other = _neighbour(found)
 
-    def said(column: str, alone: str) -> str:
-        before, at = _both(found, column) if other else ("", alone)
-        return f"{column} is {at}" + (f" ({before} with {other})" if other else "")
+    def values(column: str, alone: str) -> list[str]:
+        return _both(found, column)[::-1] if other else [alone]
 
-    lines = [f"{answer(found)}: {said(found.column, _reached(found))}"]
-    for one in findings(found):
+    def said(column: str, cells: list[str]) -> str:
+        return f"{column} is {cells[0]}" + (f" ({cells[1]} with {other})" if other else "")
+
+    def wanted(column: str, sign: str, limit: float) -> str:
+        return f"{sign} {units.value_text(limit, found.model.column(column))}"
+
+    cells = values(found.column, _reached(found))
+    report = Report(f"{answer(found)}: {said(found.column, cells)}")
+    rows = [[found.column, wanted(found.column, found.sign or "reaches", found.target), *cells]]
+    sentences = []
+    for goal, one in zip(found.goals, findings(found), strict=True):
+        cells = values(one.column, _measured(found, *one[1:5]))
         verdict = "is undecided" if one.verdict == "undecided" else one.verdict
-        lines.append(f"{one.goal} {verdict}: {said(one.column, _measured(found, *one[1:5]))}")
-    return "\n".join(filter(None, [*lines, *found.notes, remark(found)]))
-
-
-def html(found: Solution) -> str:
-    """The same as a block for a notebook."""
-    other, about = _neighbour(found), found.model.column(found.column)
-    target = f"{found.sign or 'reaches'} {units.value_text(found.target, about)}"
-    asked = [(found.column, target, _reached(found))]
-    asked += [
-        (one.column, f"{goal.sign} {units.value_text(goal.limit, found.model.column(goal.column))}",
-         _measured(found, *one[1:5]))
-        for goal, one in zip(found.goals, findings(found), strict=True)
-    ]  # fmt: skip
-    rows = [
-        [markup.code(column), markup.escape(wanted)]
-        + [markup.Number(markup.escape(cell)) for cell in (_both(found, column)[::-1] if other else [alone])]
-        for column, wanted, alone in asked
-    ]
-    heads = [setting(found), *([f"{found.vary} = {other}"] if other else [])]
+        rows.append([one.column, f"{wanted(one.column, goal.sign, goal.limit)} {verdict}", *cells])
+        sentences.append(f"{one.goal} {verdict}: {said(one.column, cells)}")
+    settings = [setting(found), f"{found.vary} = {other}"] if other else [setting(found)]
+    styles: list[Style] = [markup.code, plain, *(numeric for _ in settings)]
+    report.table(Table(["column", "wanted", *settings], rows, styles), sentences)
+    report.paragraphs(*found.notes)
+    report.paragraphs(remark(found), bold=True)
     how = "exact"
     if found.sweep is not None:
         how = f"{found.sweep.reps} repetitions, {100 * found.sweep.confidence:g} % intervals"
-    return markup.block(
-        f"<p><b>{markup.escape(answer(found))}</b></p>",
-        markup.table(["column", "wanted", *(markup.Number(markup.escape(head)) for head in heads)], rows),
-        *(f"<p>{markup.escape(note, 400)}</p>" for note in found.notes),
-        f"<p><b>{markup.escape(remark(found))}</b></p>" if remark(found) else "",
-        markup.quiet(markup.escape(f"{found.model.name}, {how}")),
-    )
+    report.footer(f"{found.model.name}, {how}")
+    return report
 
 
 def picture(found: Solution, ax: Axes | None) -> Picture | Axes:

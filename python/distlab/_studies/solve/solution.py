@@ -113,7 +113,7 @@ class Solution:
         return float(self.value)
 
     def __str__(self) -> str:
-        return report.text(self)
+        return report.of(self).text()
 
     def __repr__(self) -> str:
         reached = units.value_text(self.reached, self.model.column(self.column), 4 if self.model.exact else 3)
@@ -123,7 +123,7 @@ class Solution:
         return f"<distlab solution of {self.model.name}: {text}>"[:REPR_MAX]
 
     def _repr_html_(self) -> str:
-        return report.html(self)
+        return report.of(self).html()
 
 
 def solve(

@@ -47,7 +47,7 @@ class Sweeps:
     def __init__(
         self,
         model: Model,
-        pool: Any,
+        pool: Sequence[Array],
         *,
         seed: int | None = 1,
         threads: int | None = None,

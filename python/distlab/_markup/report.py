@@ -1,0 +1,130 @@
+"""A report that is put together once, and prints as text and as HTML.
+
+Unlike in `markup`, arguments are plain text: the report escapes them.
+"""
+
+from __future__ import annotations
+
+import itertools
+import sys
+import textwrap
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass
+
+from distlab._base.checks import text_table
+from distlab._markup import markup
+
+Style = Callable[[str], str]  # makes the HTML of a cell from its text
+ALL = sys.maxsize
+ROWS_SHOWN = (ALL, 30, 24, 20, 16, 10, 5, 2)  # tried in turn, until a block is small enough for a notebook
+
+
+def plain(text: str) -> str:
+    """The style of an ordinary cell."""
+    return markup.escape(text).replace("\n", "<br>")
+
+
+def numeric(text: str) -> str:
+    """The style of a right-aligned cell."""
+    return markup.Number(plain(text))
+
+
+def _scrolling(table: str) -> str:
+    return f'<div style="overflow-x:auto">{table}</div>'
+
+
+@dataclass
+class Table:
+    """Rows of text under a head. A cell can have several lines."""
+
+    head: Sequence[str]
+    rows: Sequence[Sequence[str]]
+    styles: Sequence[Style] = ()  # of the first columns; the others are plain
+    width: int = ALL  # at which a line of text is cut
+    shorten: bool = False  # whether a notebook may show only the first rows
+    foot: Sequence[Sequence[str]] = ()  # last rows that it always shows
+    faint: Collection[int] = ()  # the numbers of rows that matter less
+
+    def text(self) -> str:
+        """Aligned columns."""
+        lines: list[Sequence[str]] = []
+        for row in (*self.rows, *self.foot):
+            lines += itertools.zip_longest(*(cell.split("\n") for cell in row), fillvalue="")
+        return text_table(lines, self.head, self.width)
+
+    def html(self, most: int) -> str:
+        """A table element, with at most this many rows if it may be shortened."""
+        styles = [*self.styles, *(plain for _ in self.head[len(self.styles) :])]
+        named = zip(styles, self.head, strict=True)
+        head = [numeric(name) if style is numeric else plain(name) for style, name in named]
+        shown = self.rows[:most] if self.shorten else self.rows
+        rows = [
+            [style(cell) for style, cell in zip(styles, row, strict=True)] for row in (*shown, *self.foot)
+        ]
+        table = markup.page_table(head, rows, ["q" if k in self.faint else "" for k in range(len(rows))])
+        if hidden := len(self.rows) - len(shown):
+            table += markup.quiet(f"and {hidden} more; <code>print()</code> shows all rows")
+        return table
+
+
+class Report:
+    """A title, then paragraphs, tables and notes in the order in which they are added.
+
+    `fill` breaks a paragraph or a note into lines of text. Empty ones are left out.
+    """
+
+    def __init__(self, title: str = "", fill: Callable[[str], str] = str) -> None:
+        self.title, self._fill, self._indent = title, fill, ""
+        self._groups: list[list[str]] = [[title] if title else []]  # of text, with blank lines between them
+        self._elements: list[str | Table] = []  # of HTML
+
+    def _add(self, text: str, element: str | Table) -> None:
+        if text:
+            self._groups[-1].append(textwrap.indent(text, self._indent))
+        self._elements.append(element)
+
+    def gap(self) -> None:
+        """Leave a blank line in the text, if anything follows."""
+        self._groups.append([])
+
+    def section(self, title: str) -> None:
+        """Add a heading. The text indents what follows it."""
+        self._groups.append([title])
+        self._elements.append(f"<h2>{markup.escape(title)}</h2>")
+        self._indent = "  "
+
+    def paragraphs(self, *texts: str, bold: bool = False) -> None:
+        """Add a paragraph for each text."""
+        for text in filter(None, texts):
+            self._add(self._fill(text), _bold(text) if bold else f"<p>{markup.escape(text)}</p>")
+
+    def notes(self, *texts: str, fill: bool = True) -> None:
+        """Add paragraphs that are less prominent. With fill=False each stays on one line."""
+        for text in filter(None, texts):
+            self._add(self._fill(text) if fill else text, markup.quiet(markup.escape(text)))
+
+    def table(self, table: Table, sentences: Sequence[str] | None = None) -> None:
+        """Add a table. If `sentences` say the same, the text has them in its place."""
+        self._add(table.text() if sentences is None else "\n".join(sentences), table)
+
+    def footer(self, text: str) -> None:
+        """Add a line that only a notebook shows. Words between backquotes become code."""
+        self._add("", markup.quiet(markup.prose(text)))
+
+    def text(self) -> str:
+        """The report for a terminal."""
+        return "\n\n".join("\n".join(group) for group in self._groups if group)
+
+    def body(self, frame: Callable[[str], str], rows: int = ALL) -> list[str]:
+        """The HTML below the title, as for a page. `frame` puts a table into an element that scrolls."""
+        return [frame(one.html(rows)) if isinstance(one, Table) else one for one in self._elements]
+
+    def html(self) -> str:
+        """The report as a block for a notebook."""
+        return markup.fit(
+            lambda rows: markup.block(_bold(self.title), *self.body(_scrolling, rows)), ROWS_SHOWN
+        )
+
+
+def _bold(text: str) -> str:
+    return f"<p><b>{markup.escape(text)}</b></p>" if text else ""
