@@ -113,7 +113,7 @@ class Report:
 
     def text(self) -> str:
         """The report for a terminal."""
-        return "\n\n".join("\n".join(group) for group in self._groups if group)
+        return "\n\n".join("\n".join(group) for group in self._groups).rstrip("\n")
 
     def body(self, frame: Callable[[str], str], rows: int = ALL) -> list[str]:
         """The HTML below the title, as for a page. `frame` puts a table into an element that scrolls."""

@@ -7,7 +7,6 @@ from distlab._markup.report import Report, Table, numeric
 def test_both_forms_have_every_part_and_html_escapes_it() -> None:
     report = Report("<0>")
     report.paragraphs("<1>", "")
-    report.gap()
     report.section("<2>")
     report.table(Table(["<3>", "<4>"], [["<5>", "<6>\n<7>"]], [numeric]))
     report.notes("<8>")
