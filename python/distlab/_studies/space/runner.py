@@ -41,7 +41,7 @@ EXTRA = "studies"  # the extra that installs SciPy
 class Sweeps:
     """Sweeps that share their workers, progress bar and checkpoint. Context manager.
 
-    The options are those of ``dl.sweep``. `model` and `pool`, that of a plan, tell what the workers must load.
+    The options are those of ``dl.sweep``. `model` and the `pool` of its plan tell what workers must load.
     """
 
     def __init__(
