@@ -12,7 +12,7 @@ from typing import Any
 
 from distlab._base.checks import text_table
 from distlab._base.files import check_folder
-from distlab.cli import run
+from distlab.cli import options
 from distlab.cli.terminal import FORMATS, PROG, Mistake, Parser, write_json, write_rows
 from distlab.cli.whatif import _check_page, _variants
 
@@ -91,9 +91,7 @@ def _parser() -> Parser:
 def _call(args: argparse.Namespace) -> dict[str, Any]:
     call: dict[str, Any] = {"fail_on": args.fail_on, "designs": args.design or None, "bounds": {}}
     call["progress"] = args.progress or None
-    for name in ("reps", "seed", "threads", "confidence"):
-        if (text := getattr(args, name)) is not None:
-            call[name] = (run._real if name == "confidence" else run._integer)(name, text)
+    call |= options.numbers(args, "reps", "seed", "threads", "confidence")
     for name in ("only", "skip"):
         if (text := getattr(args, name)) is not None:
             call[name] = [line.strip() for line in text.split(",")]
