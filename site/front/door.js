@@ -32,11 +32,7 @@ export async function openDoor(css, anchors) {
   if (anchors.includes(location.hash.slice(1))) return location.replace(`manual.html${location.hash}`);
   const { player } = await openStage(css);
   const { session } = player;
-  const withClick = session.withClick.bind(session);
-  session.withClick = (click, time) => {
-    const changes = withClick(click, time);
-    return { ...changes, window: [changes.window[0], Math.max(changes.window[1], time + AFTERMATH)] };
-  };
+  session.aftermath = AFTERMATH;
   player.onChange = () => {
     const broken = player.root.classList.toggle("broken", session.changes.clicks.length > 0);
     if (!broken) setTimeout(() => begin(player, 0)); // after "Start over", which rewinds and stops

@@ -39,22 +39,6 @@ function tellOfCore(player, ready) {
 }
 
 /**
- * A second click on a server repairs it. Nobody means that by a double click, or by clicking again because
- * the first click has had no answer yet.
- * @param {Player} player
- */
-function dropRepeatedClicks(player) {
-  let waiting = "";
-  const drop = (/** @type {MouseEvent} */ event) => {
-    const { value } = /** @type {HTMLButtonElement} */ (event.target);
-    if (event.detail > 1 || value === waiting) return event.stopPropagation();
-    waiting = value;
-    setTimeout(() => player.clicked.finally(() => (waiting = "")));
-  };
-  player.$(".targets").addEventListener("click", drop, { capture: true });
-}
-
-/**
  * @param {string} css
  * @returns {Promise<{player: Player, core: Promise<string>}>}
  */
@@ -68,7 +52,6 @@ export async function openStage(css) {
   const simulate = async (set, window, open) => (await simulator)(set, window, open);
   const player = await mount(find(".scene"), payload, css, { simulate });
   tellOfCore(player, simulate({}, payload.window)); // compiles the core before the first click
-  dropRepeatedClicks(player);
   return { player, core };
 }
 

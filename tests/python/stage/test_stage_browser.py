@@ -181,6 +181,18 @@ def test_quick_clicks_all_count_and_the_keys_work_the_time_after_the_mouse(drive
 
 
 @needs_core
+def test_a_double_or_impatient_click_does_not_repair_the_node(driver, raft, tmp_path):
+    page = Page(driver, raft.to_html(tmp_path / "a.html"))
+    clicks = """for (const detail of arguments[0])
+      player.$('.targets [value="0"]').dispatchEvent(new MouseEvent("click", { detail, bubbles: true }));
+    return player.clicked.then(() => session.changes.clicks.map(({ harm }) => harm));"""
+    page("transport.seek(0.6)")
+    assert page(clicks, [1, 1]) == ["crash"]
+    assert page(clicks, [2]) == ["crash"]
+    assert page(clicks, [1]) == ["crash", "repair"]
+
+
+@needs_core
 def test_the_time_in_which_a_run_takes_no_faults_is_marked(driver, tmp_path):
     run = dl.run(RAFT, nodes=3, duration=1, heal_time=2, client_rate=5)
     page = Page(driver, run.show().to_html(tmp_path / "a.html"))

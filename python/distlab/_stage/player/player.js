@@ -60,6 +60,7 @@ export class Player {
   firstEnd = undefined;
   asked = 0;
   clicked = Promise.resolve();
+  unanswered = ""; // the target of the latest click, until it is answered
   touched = false; // the reader has used the player
   /** @type {(() => void) | undefined} called when the session has changed */
   onChange = undefined;
@@ -127,7 +128,10 @@ export class Player {
       this.arrange();
     });
     for (const selector of [".targets", ".named"])
-      on(selector, "click", ({ value }) => value && this.click(value.split(" ").map(Number)));
+      this.$(selector).addEventListener("click", ({ target, detail }) => {
+        const { value } = /** @type {HTMLButtonElement} */ (target);
+        if (value) this.click(value.split(" ").map(Number), detail > 1);
+      });
     for (const selector of [".tabs", ".openers"])
       on(selector, "click", (target) => {
         const button = target.closest("button");
@@ -258,10 +262,22 @@ export class Player {
     return this.clicked;
   }
 
-  /** @param {number[]} numbers */
-  click(numbers) {
-    const { open } = this.session.changes;
-    return this.inTurn(async () => (open === this.session.changes.open ? this.apply(numbers) : undefined));
+  /**
+   * A second click on a node repairs it. Nobody means that by a double click, or by clicking again because
+   * the first click has had no answer yet.
+   * @param {number[]} numbers
+   */
+  click(numbers, isDouble = false) {
+    const [{ open }, target] = [this.session.changes, numbers.join()];
+    if (isDouble || target === this.unanswered) return this.clicked;
+    this.unanswered = target;
+    return this.inTurn(async () => {
+      try {
+        if (open === this.session.changes.open) await this.apply(numbers);
+      } finally {
+        if (this.unanswered === target) this.unanswered = "";
+      }
+    });
   }
 
   /**

@@ -86,6 +86,7 @@ export class Session {
   /** @type {Map<string, Scene>} of the whole run and of its components, with the latest changes */
   scenes = new Map();
   scenesOf = "";
+  aftermath = 0; // simulated seconds that are shown after a click, even if the window must grow for them
 
   /**
    * @param {Payload} payload
@@ -189,6 +190,7 @@ export class Session {
    * The changes with one more click, just after a time. Clicks that came later are dropped.
    * @param {Omit<Click, "time">} click
    * @param {number} time
+   * @returns {Changes}
    */
   withClick(click, time) {
     const digits = Math.min(9, Math.max(0, Math.ceil(4.5 - Math.log10(this.scene.end - this.scene.begin))));
@@ -197,7 +199,9 @@ export class Session {
       ...this.changes.clicks.filter((earlier) => earlier.time <= time + 1e-9),
       { ...click, inside: this.changes.open || undefined, time: after },
     ];
-    return { ...this.changes, clicks };
+    const [begin, end] = this.changes.window;
+    const until = this.aftermath > 0 ? Math.max(end, time + this.aftermath) : end;
+    return { ...this.changes, clicks, window: [begin, until] };
   }
 
   /** The line of Python that shows the same scene; empty if there is none. */
