@@ -1,56 +1,27 @@
 /* The player as an anywidget, whose kernel simulates. widget.py is the other side. */
 
+import { askKernel } from "./kernel.js";
 import { mount } from "./mount.js";
 import { readRecording } from "./recording.js";
 
+/** @import {WidgetModel} from "./kernel.js" */
 /** @import {Simulator} from "./session.js" */
 /** @import {Plain} from "./types.js" */
-/** @typedef {{id: string, error?: string, result: Record<string, Plain>}} Reply */
-/** @typedef {(reply: Reply, buffers: DataView<ArrayBuffer>[]) => void} Listener */
-/**
- * The part of anywidget's model that is used here.
- * @typedef {object} WidgetModel
- * @property {(name: string) => string} get
- * @property {(message: object) => void} send
- * @property {(event: string, listener: Listener) => void} on
- * @property {(event: string, listener: Listener) => void} off
- */
+/** @typedef {WidgetModel<{result: Record<string, Plain>}>} SceneModel */
 
 const PATIENCE = 60_000; // ms
 
-/** @type {(model: WidgetModel) => Simulator} */
-const kernelSimulator = (model) => (set, window, open = "") =>
-  new Promise((resolve, reject) => {
-    const id = Math.random().toString(36);
-    const late = setTimeout(() => {
-      model.off("msg:custom", listener);
-      reject(new Error("The kernel has not answered. If it is not busy, run the cell again."));
-    }, PATIENCE);
-    /** @type {Listener} */
-    const listener = (reply, [view]) => {
-      if (reply.id !== id) return;
-      clearTimeout(late);
-      model.off("msg:custom", listener);
-      if (reply.error) reject(new Error(reply.error));
-      else
-        resolve({
-          recording: readRecording(view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength)),
-          result: reply.result,
-        });
-    };
-    model.on("msg:custom", listener);
-    try {
-      model.send({ id, set, window, open });
-    } catch {
-      clearTimeout(late);
-      model.off("msg:custom", listener);
-      reject(new Error("The kernel no longer has this scene. Run the cell again."));
-    }
-  });
+/** @type {(model: SceneModel) => Simulator} */
+const kernelSimulator = (model) => async (set, window, open = "") => {
+  const how = { patience: PATIENCE, source: "cell" };
+  const [{ result }, [view]] = await askKernel(model, { set, window, open }, how);
+  const bytes = view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength);
+  return { recording: readRecording(bytes), result };
+};
 
 /** @param {string} css */
 export const widgetOf = (css) => ({
-  /** @param {{model: WidgetModel, el: HTMLElement}} view */
+  /** @param {{model: SceneModel, el: HTMLElement}} view */
   async render({ model, el }) {
     const host = el.appendChild(Object.assign(document.createElement("div"), { className: "distlab-scene" }));
     const simulate = kernelSimulator(model);

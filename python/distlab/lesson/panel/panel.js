@@ -1,11 +1,13 @@
 /* The panels of a lesson: a guess, its result, a task, a verdict. In a notebook the kernel answers them; on a
  * page they answer themselves. _panel.py is the other side. */
 
+import { askKernel } from "../../_stage/player/kernel.js";
 import { followTheme } from "../../_stage/player/mount.js";
 import { enliven, setStatus } from "./fields.js";
 import { askGuess, lockGuess, showGuess } from "./guess.js";
 import { askTask, showVerdict, storedGrader } from "./task.js";
 
+/** @import {WidgetModel} from "../../_stage/player/kernel.js" */
 /** @import {Answer} from "./fields.js" */
 /** @import {Result} from "./guess.js" */
 /** @import {Judged, Shown} from "./task.js" */
@@ -22,14 +24,7 @@ import { askTask, showVerdict, storedGrader } from "./task.js";
  * The class of the line that records an answer, and what to say if the cell does not show it.
  * @typedef {{mark: string, lost: string}} Receipt
  */
-/** @typedef {(reply: Judged & {id?: string, error?: string, recorded?: Receipt}) => void} OnReply */
-/**
- * @typedef {object} PanelModel
- * @property {(name: string) => string} get
- * @property {(message: object) => void} send
- * @property {(event: string, listener: OnReply) => void} on
- * @property {(event: string, listener: OnReply) => void} off
- */
+/** @typedef {WidgetModel<Judged & {recorded?: Receipt}>} PanelModel */
 
 const KERNEL_PATIENCE = 120_000; // ms
 const DRAWING = 2000; // ms that a notebook may need to draw an output
@@ -114,23 +109,16 @@ function warnUnlessShown(host, { mark, lost }) {
 }
 
 /** @type {(model: PanelModel, host: HTMLElement) => (answer: Answer) => Promise<Judged>} */
-const askKernel = (model, host) => (answer) =>
-  new Promise((resolve, reject) => {
-    const id = Math.random().toString(36);
-    /** @type {OnReply} */
-    const listener = (reply) => {
-      if (reply.id !== id) return;
-      model.off("msg:custom", listener);
-      host.dataset.awaits = reply.recorded?.mark ?? "";
-      if (reply.recorded) setTimeout(warnUnlessShown, DRAWING, host, reply.recorded);
-      if (reply.error) reject(new Error(reply.error));
-      else resolve(reply);
-    };
-    const silent = new Error("The kernel has not answered. If it is not busy, run the lesson again.");
-    setTimeout(() => reject(silent), KERNEL_PATIENCE);
-    model.on("msg:custom", listener);
-    model.send({ id, answer });
-  });
+const kernelGrader = (model, host) => async (answer) => {
+  /** @type {(reply: Judged & {recorded?: Receipt}) => void} */
+  const onReply = ({ recorded }) => {
+    host.dataset.awaits = recorded?.mark ?? "";
+    if (recorded) setTimeout(warnUnlessShown, DRAWING, host, recorded);
+  };
+  const how = { patience: KERNEL_PATIENCE, source: "lesson", onReply };
+  const [judged] = await askKernel(model, { answer }, how);
+  return judged;
+};
 
 /** @param {Styles} styles */
 export const panelWidget = (styles) => ({
@@ -141,7 +129,7 @@ export const panelWidget = (styles) => ({
     const facts = read();
     const root = openPanel(host, model.get("html"), facts, styles);
     const form = root.querySelector("form");
-    if (facts.task) askTask(root, facts.task, askKernel(model, host), styles.player);
+    if (facts.task) askTask(root, facts.task, kernelGrader(model, host), styles.player);
     const tellOpened = (/** @type {Event} */ { target }) => {
       if (target instanceof Element && target.matches(".worked > details[open]"))
         model.send({ id: "", answer: { "worked solution": ["opened"] } });
@@ -152,7 +140,7 @@ export const panelWidget = (styles) => ({
       const { answer } = read();
       if (answer) lockGuess(form, answer);
     };
-    askGuess(form, askKernel(model, host));
+    askGuess(form, kernelGrader(model, host));
     model.on("change:facts", lock);
     lock();
   },

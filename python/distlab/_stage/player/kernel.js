@@ -1,0 +1,52 @@
+/* A request from a widget to its kernel. */
+
+/**
+ * The part of anywidget's model that is used here.
+ * @template Reply
+ * @typedef {object} WidgetModel
+ * @property {(name: string) => string} get
+ * @property {(message: object) => void} send
+ * @property {(event: string, listener: Listener<Reply>) => void} on
+ * @property {(event: string, listener: Listener<Reply>) => void} off
+ */
+/**
+ * @template Reply
+ * @typedef {(reply: Reply & {id?: string, error?: string}, buffers: Buffers) => void} Listener
+ */
+/** @typedef {DataView<ArrayBuffer>[]} Buffers */
+
+/**
+ * Send a request and wait `patience` ms for its reply. `source` is what the reader should run again if none
+ * comes. `onReply` also sees a reply that is late or has an error.
+ * @template Reply
+ * @param {WidgetModel<Reply>} model
+ * @param {object} request
+ * @param {{patience: number, source: string, onReply?: (reply: Reply) => void}} how
+ * @returns {Promise<[Reply, Buffers]>}
+ */
+export function askKernel(model, request, { patience, source, onReply }) {
+  return new Promise((resolve, reject) => {
+    const id = Math.random().toString(36);
+    const silent = `The kernel has not answered. If it is not busy, run the ${source} again.`;
+    const late = setTimeout(() => reject(new Error(silent)), patience);
+    const stopWaiting = () => {
+      clearTimeout(late);
+      model.off("msg:custom", listener);
+    };
+    /** @type {Listener<Reply>} */
+    const listener = (reply, buffers) => {
+      if (reply.id !== id) return;
+      stopWaiting();
+      onReply?.(reply);
+      if (reply.error) reject(new Error(reply.error));
+      else resolve([reply, buffers]);
+    };
+    model.on("msg:custom", listener);
+    try {
+      model.send({ id, ...request });
+    } catch {
+      stopWaiting();
+      reject(new Error(`The kernel no longer has this output. Run the ${source} again.`));
+    }
+  });
+}
