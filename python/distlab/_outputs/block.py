@@ -10,6 +10,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import dotted
 from distlab._base.checks import integer, short, unknown
+from distlab._base.ratios import quotients  # noqa: F401  (used as block.quotients)
 from distlab._inputs.model import Model
 from distlab._outputs import account
 
@@ -307,11 +308,6 @@ def value_columns(output):
     """The columns of a series that can be resampled: all but time and histograms. Ratios come last."""
     plain = [c for c in output.columns if c.name != "time" and c.type in ("double", "int", "bool", "choice")]
     return plain + [c for c in output.columns if c.type == "ratio"]
-
-
-def quotients(ratios: np.ndarray) -> np.ndarray:
-    """The values of a column of ratios; NaN where the denominator is 0."""
-    return np.asarray(ratios["num"] / np.where(ratios["den"] == 0, np.nan, ratios["den"]))
 
 
 def resample(model, block, name, times):

@@ -137,8 +137,7 @@ def as_metrics(model: Model, metrics: Iterable[Field], rows: Array, places: Arra
     for metric in metrics:
         mine = rows["name"] == metric.name.encode()
         goal, at, ratios = out[metric.name], places[mine], rows["value"][mine]
-        with np.errstate(invalid="ignore", divide="ignore"):
-            values = ratios["num"] / ratios["den"]
+        values = block.quotients(ratios)
         if metric.type == "estimate":  # the table has only its mean
             goal["mean"][at], goal["se"][at], goal["n"][at] = values, np.nan, ~np.isnan(values)
         else:

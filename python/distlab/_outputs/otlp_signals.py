@@ -18,6 +18,7 @@ from distlab import _core
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
+from distlab._base.ratios import quotients
 from distlab._outputs import span_names
 
 if TYPE_CHECKING:
@@ -217,8 +218,7 @@ def _metric(
         totals = ({"asInt": str(round(total))} for total in np.cumsum(values["num"]).tolist())
         return head, "sum", cumulative | {"isMonotonic": True}, totals
     if column.type == "ratio":
-        with np.errstate(invalid="ignore", divide="ignore"):
-            values = values["num"] / values["den"]
+        values = quotients(values)
     return head, "gauge", {}, ({"asDouble": float(v)} if math.isfinite(v) else None for v in values.tolist())
 
 

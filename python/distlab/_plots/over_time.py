@@ -10,6 +10,7 @@ import numpy as np
 from distlab._base import style, units
 from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
+from distlab._base.ratios import quotients
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
@@ -51,8 +52,7 @@ def grid_of(run: Run, column: str | None = None) -> Grid:
 def _grid(rows: np.ndarray, field: Field, key: Field) -> Grid:
     values = rows[field.name]
     if field.type == "ratio":
-        with np.errstate(invalid="ignore", divide="ignore"):
-            values = values["num"] / values["den"]
+        values = quotients(values)
     times, at = np.unique(rows["time"], return_inverse=True)
     keys, which = np.unique(rows[key.name], return_inverse=True)
     grid = np.full((keys.size, times.size), np.nan)
