@@ -60,9 +60,14 @@ def colours() -> str:
     )
 
 
+def compact(path: Path) -> str:
+    """A style sheet or script without its comments and indentation."""
+    return re.sub(r"/\*.*?\*/\n?|^ +", "", path.read_text(encoding="utf-8"), flags=re.DOTALL | re.MULTILINE)
+
+
 def style() -> str:
     """The colours, the bar, and the base of a page whose body has the class `dl-page`."""
-    return colours() + re.sub(r"/\*.*?\*/\n", "", (HERE / "look.css").read_text(encoding="utf-8"))
+    return colours() + compact(HERE / "look.css")
 
 
 def bar(links: Mapping[str, str] | None = None, home: str = "", here: str = "") -> str:

@@ -2,18 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 
 from distlab._markup import look
+from distlab._markup.look import compact
 
 HERE = Path(__file__).parent
 NAME_ONLY = '<header class="dl-bar"><b class="dl-home">distlab</b></header>'
-
-
-def compact(path: Path) -> str:
-    """A style sheet or script without its comments and indentation."""
-    return re.sub(r"/\*.*?\*/\n?|^ +", "", path.read_text(encoding="utf-8"), flags=re.DOTALL | re.MULTILINE)
 
 
 def style() -> str:

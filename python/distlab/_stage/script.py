@@ -9,6 +9,7 @@ from graphlib import TopologicalSorter
 from pathlib import Path
 
 from distlab._base.aliases import JsonObject
+from distlab._markup.look import compact
 from distlab._stage.recording import Recording
 
 FOLDER = Path(__file__).parent / "player"
@@ -38,8 +39,7 @@ def bundle(entry: str, folder: Path = FOLDER) -> str:
 
 def style(name: str, folder: Path = FOLDER) -> str:
     """A style sheet without comments."""
-    text = (folder / f"{name}.css").read_text(encoding="utf-8")
-    return re.sub(r"/\*.*?\*/\n?|^ +", "", text, flags=re.DOTALL | re.MULTILINE)
+    return compact(folder / f"{name}.css")
 
 
 class Stills:
