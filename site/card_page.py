@@ -137,7 +137,7 @@ def _panel(card: Card, task: JsonObject) -> str:
     )
 
 
-def write(folder: Path, card: Card, lesson: tuple[str, str], following: Card) -> None:
+def write(folder: Path, card: Card, scene: Scene, lesson: tuple[str, str], following: Card) -> None:
     """Write scenarios/NAME.html. lesson: the address of its lesson in the site, and the title."""
     written, task = card.written, _task(card, card.figures())
     sweep = task["sweep"]
@@ -154,7 +154,7 @@ def write(folder: Path, card: Card, lesson: tuple[str, str], following: Card) ->
         f'<p class="lead">{escape(written["intro"])}</p></header>'
         f"{scene_place(written['question'])}{_panel(card, task)}{tiles(onward, 'onward')}</main>"
         f'<script type="application/json" id="task">{page.embedded(task)}</script>'
-        + stage(card.scene(), folder, "../", ".controls { display: none; }", "card.openCard")
+        + stage(scene, folder, "../", ".controls { display: none; }", "card.openCard")
     )
     css = script.style("choice") + parts.style("live") + script.style("front", SCRIPTS)
     text = look.document(f"{written['question']} · distlab", css, body)

@@ -60,9 +60,8 @@ def cluster() -> Scene:
     return Scene(model_run(model, example["seed"], given), design, None, example)
 
 
-def _still(card: Card) -> str:
+def _still(card: Card, scene: Scene) -> str:
     """The picture of a card. It takes its colours from the page, and so follows the theme."""
-    scene = card.scene()
     drawn = json.loads(scene._stills.call("cover", scene._time_of(card.written["scene"]["still"]), "scene"))
     bare = re.sub(r"<title>.*?</style>", "", drawn, flags=re.DOTALL)
     return f'<div class="still" aria-hidden="true">{bare}</div>'
@@ -107,11 +106,10 @@ def write(folder: Path, anchors: Sequence[str] = ()) -> None:
         address = f"{contents.page_of(lesson)}.html"
         if not (folder / address).is_file():  # a site with only some lessons
             address = "lessons/index.html"
-        card_page.write(folder, card, (address, lesson["title"]), following)
-        about = escape(written["intro"])
-        shown.append(
-            tile(f"scenarios/{card.name}.html", written["question"], written["topic"], about, _still(card))
-        )
+        scene = card.scene()
+        card_page.write(folder, card, scene, (address, lesson["title"]), following)
+        about, still = escape(written["intro"]), _still(card, scene)
+        shown.append(tile(f"scenarios/{card.name}.html", written["question"], written["topic"], about, still))
     tools = [tile(address, title.format(models=len(dl.models())), "", text) for address, title, text in TOOLS]
     body = (
         f"{look.site_bar('')}<main><h1>{card_page.headline(TITLE)}</h1>"
