@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 import numpy as np
@@ -35,12 +35,17 @@ class Case:
         """The grades without any move."""
         return self.attempt(())
 
-    def _probe(self, seen: Screens) -> np.ndarray:
-        """Run the runbook's probes one after another from the alert on, whatever the limit on moves."""
-        moves, time = [], self.briefing.paged
-        for action, target in self.runbook.probes(seen):
+    def in_a_row(self, steps: Iterable[tuple[str, str]], time: float) -> tuple[Move, ...]:
+        """These steps one after another from this time on."""
+        moves: list[Move] = []
+        for action, target in steps:
             moves.append(Move(time, action, target, time + self.briefing.actions[action].takes))
             time = moves[-1].done
+        return tuple(moves)
+
+    def _probe(self, seen: Screens) -> np.ndarray:
+        """Run the runbook's probes one after another from the alert on, whatever the limit on moves."""
+        moves = self.in_a_row(self.runbook.probes(seen), self.briefing.paged)
         self.runs += 1
         log = self.incident._replace(actions=max(len(moves), 1)).replay(moves, keep=SEEN).telemetry().log
         return log[log["level"] == "probe"]
@@ -55,15 +60,15 @@ class Case:
 
     def moves(self, plan: Plan, delay: float = 0) -> tuple[Move, ...]:
         """The moves of a plan that begins `delay` after the page. Steps without a target are left out."""
-        moves, time = [], self.briefing.paged + delay
+        steps = []
         for step in plan:
             action = self.briefing.actions.get(step.action)
             targets = action.targets if action else ()
             target = self._target(step.aim, targets)
-            if action and time < self.briefing.duration and (target in targets or not targets):
-                moves.append(Move(time, step.action, target, time + action.takes))
-                time += action.takes
-        return tuple(moves)
+            if action and (target in targets or not targets):
+                steps.append((step.action, target))
+        moves = self.in_a_row(steps, self.briefing.paged + delay)
+        return tuple(move for move in moves if move.time < self.briefing.duration)
 
     def attempt(self, plan: Plan, delay: float = 0) -> Grades:
         """The grades of a plan that begins `delay` after the page.

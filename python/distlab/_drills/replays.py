@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import NamedTuple
 
 from distlab._drills.incident import SEEN, Incident
@@ -89,14 +88,6 @@ class Replays:
         """The runbook's candidate plans for the true cause as (action, target), the usual one first."""
         plans = self.case.runbook.entries[self.truth.cause].plans
         return [[(move.action, move.target) for move in self.case.moves(plan)] for plan in plans]
-
-    def in_a_row(self, steps: Sequence[tuple[str, str]], time: float) -> Moves:
-        """These steps one after another from this time on."""
-        moves: list[Move] = []
-        for action, target in steps:
-            moves.append(Move(time, action, target, time + self.briefing.actions[action].takes))
-            time = moves[-1].done
-        return tuple(moves)
 
     def scene(self, moves: Moves, later: Moves = ()) -> Scene:
         """The last of these moves, with the telemetry that follows it."""

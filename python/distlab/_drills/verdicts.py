@@ -331,7 +331,7 @@ class MoveAnalysis:
         lost = self.change.lost if self._loses else for_good
         made = {move[1:3] for move in self.earlier}
         steps = [step for step in self._remedies[0] if step not in made]
-        remedy = self.replays((*self.earlier, *self.replays.in_a_row(steps, self.move.time)))
+        remedy = self.replays((*self.earlier, *self.replays.case.in_a_row(steps, self.move.time)))
         avoidable = min(total, self.replays(self.so_far).lost) - remedy.lost
         safer = remedy.mitigated and avoidable > 0 and self.step not in steps
         if lost <= 0 and safer and self._helps and self.replays.ends(self.so_far) and not self._settled:
@@ -362,7 +362,7 @@ class MoveAnalysis:
         for plan in self._remedies:
             missing = [step for step in plan if step not in made]
             for count in range(1, len(missing) + 1) if self.step in plan else ():
-                whole = (*self.so_far, *self.replays.in_a_row(missing[:count], self.move.done))
+                whole = (*self.so_far, *self.replays.case.in_a_row(missing[:count], self.move.done))
                 if self.replays.ends(whole) and self.replays.change(whole, self.move).sign < 0:
                     rest = " and ".join(f"`{move}`" for move in whole[-count:])
                     return f"followed by {rest}, it would have ended the outage at {self._end(whole)}"

@@ -74,7 +74,7 @@ def random_play(playbook: str, rng: random.Random) -> tuple[Replays, Moves]:
     moves: Moves = ()
     for step in steps:
         time = (moves[-1].done if moves else briefing.paged) + briefing.interval * rng.choice([0, 0, 1, 4])
-        moves += replays.in_a_row([step], time) if time < briefing.duration else ()
+        moves += replays.case.in_a_row([step], time) if time < briefing.duration else ()
     return replays, moves
 
 
@@ -115,7 +115,7 @@ def test_every_order_of_two_remedies_that_share_a_move() -> None:
     incidents = (Incident("retry_storm", 1, rep, 1, 0.05, 5) for rep in range(50))
     replays = Replays(next(one for one in incidents if one.replay(()).truth.cause == "slow_release"))
     for steps in permutations({step: None for plan in replays.remedies() for step in plan}):
-        moves = replays.in_a_row(steps, replays.briefing.paged)
+        moves = replays.case.in_a_row(steps, replays.briefing.paged)
         assert replays.ends(moves) and list(contradictions(replays, moves)) == []
 
 

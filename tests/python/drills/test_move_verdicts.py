@@ -33,7 +33,7 @@ def judged(playbook, cause, *steps, delay=0):
     """The verdicts on steps such as "restart db"; @ is the place of the fault."""
     replays = replays_of(playbook, cause)
     steps = [step.replace("@", replays.truth.place).partition(" ")[::2] for step in steps]
-    moves = replays.in_a_row(steps, replays.briefing.paged + delay)
+    moves = replays.case.in_a_row(steps, replays.briefing.paged + delay)
     return [verdicts.MoveAnalysis(replays, moves, move).verdict() for move in moves]
 
 
@@ -156,14 +156,14 @@ def test_a_server_that_a_move_starts_was_not_running_before():
 
 def test_idle_moves_cost_a_few_replays_each():
     replays = Replays(replays_of("partition", "isolated_node").case.incident)
-    moves = replays.in_a_row([("reset_port", "n1")] * 20, replays.briefing.paged)
+    moves = replays.case.in_a_row([("reset_port", "n1")] * 20, replays.briefing.paged)
     assert {verdicts.MoveAnalysis(replays, moves, move).verdict().good for move in moves} == {False}
     assert len(replays._grades) < 7 * len(moves)
 
 
 def test_a_change_that_a_moment_reverses_is_chance():
     replays = replays_of("cascade", "more_users")
-    (move,) = moves = replays.in_a_row([("restart", "db")], replays.briefing.paged)
+    (move,) = moves = replays.case.in_a_row([("restart", "db")], replays.briefing.paged)
     base = replays(())
     assert replays.change(moves, move).sign == 1
     lucky = Replays(replays.case.incident)
