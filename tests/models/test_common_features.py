@@ -3,7 +3,7 @@
 If one of them makes no sense for a model, the table [without] of its conditions.toml says why.
 """
 
-import tomllib
+import sys
 import warnings
 from pathlib import Path
 
@@ -12,13 +12,12 @@ import pytest
 
 import distlab as dl
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "properties"))
+
+from conditions import hints_of
+
 ALL = [name for name in dl.models().names if name != "lab.probe"]
 SIMULATED = [name for name in ALL if not dl.models()[name].exact and not name.startswith(("check.", "lab."))]
-
-
-def hints_of(name):
-    path = Path(__file__).parent.joinpath(*name.split("."), "conditions.toml")
-    return tomllib.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
 
 
 def run(name, **more):

@@ -62,10 +62,15 @@ def call(model: dl.Model, setting: Setting) -> str:
     return f'dl.run("{model.name}"{"".join(f", {k}={v!r}" for k, v in setting.items())})'
 
 
+def hints_of(name: str) -> dict[str, Any]:
+    """The conditions.toml of a model; empty if it has none."""
+    path = MODELS.joinpath(*name.split("."), "conditions.toml")
+    return tomllib.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
+
+
 class Walk:
     def __init__(self, model: dl.Model, seed: int) -> None:
-        path = MODELS.joinpath(*model.name.split("."), "conditions.toml")
-        hints = tomllib.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
+        hints = hints_of(model.name)
         self.model, self.seed, self.quick = model, seed, hints.get("quick", {})
         self.settings = [self.quick | setting for setting in hints.get("setting", [])]
         self.values: dict[str, list[Any]] = hints.get("values", {})
