@@ -9,6 +9,7 @@ from typing import NamedTuple
 OUTCOMES = ("invoke", "ok", "fail", "info")
 NIL, INT, BOOL, TEXT, LIST = range(5)  # kinds of values, as the core numbers them
 OTHER_VALUES = r"nil|null|None|true|false|True|False|[+-]?\.?\d[\w.+-]*"  # what text is not, without quotes
+ASKING = ("read", "get", "dequeue", "pop", "contains")  # functions for which nil is an answer
 NEVER = 2**63 - 1  # the time of an answer that never came
 
 
@@ -54,7 +55,7 @@ def describe(op: Operation) -> str:
     if op.outcome == "ok" and op.result is not None and not same:
         return f"{words} = {value_text(op.result)}"
     if op.outcome == "ok" and op.argument is None and op.result is None:
-        return f"{words} = nil" if op.f in ("read", "get", "dequeue", "pop") else f"{words}: ok"
+        return f"{words} = nil" if op.f in ASKING else f"{words}: ok"
     return f"{words}: {'no answer' if op.outcome == 'info' else op.outcome}"
 
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab._histories.operation import Operation, describe, value_text
+from distlab._histories.operation import ASKING, Operation, describe, value_text
 
 if TYPE_CHECKING:
     from distlab._histories.sessions import Guarantee
@@ -123,9 +123,9 @@ def _at(place: float, rows: np.ndarray, by: str, compact: Callable[[float], floa
 def label(op: Operation) -> str:
     """The text in a bar: the function and its value."""
     value = op.argument
-    if op.outcome == "ok" and op.result is not None and op.result != op.argument:
+    if op.outcome == "ok" and op.result is not None:
         value = op.result
-    asks = value is None and op.f in ("read", "get", "dequeue", "pop", "contains")
+    asks = value is None and op.f in ASKING
     text = op.f if value is None and not asks else f"{op.f} {value_text(value, 18)}"
     text = f"{op.f} ?" if asks and op.outcome != "ok" else text
     return text if op.key is None else f"{text} @{value_text(op.key, 10)}"

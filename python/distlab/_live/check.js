@@ -15,26 +15,33 @@ const OPTIONS = [
   "nil_unknown",
 ];
 const ASKING = new Set(["read", "get", "dequeue", "pop", "contains"]);
+const OTHER_VALUES = /^(nil|null|None|[tT]rue|[fF]alse|[+-]?\.?\d[\w.+-]*)$/;
 const EXAMPLE = `{"process": 0, "type": "invoke", "f": "write", "value": 1}
 {"process": 0, "type": "ok", "f": "write", "value": 1}
 {"process": 1, "type": "invoke", "f": "read"}
 {"process": 1, "type": "ok", "f": "read", "value": null}`;
 
+/** A value as Python shows it: a word has no quotes, unless it could be taken for another value. */
+const valueText = (text) =>
+  text.replace(/"((?:[^"\\]|\\.)*)"/g, (quoted, word) =>
+    /^[:'\p{L}\p{N}_./+-]+$/u.test(word) && !OTHER_VALUES.test(word) ? word : quoted,
+  );
+
 /** The text of an operation in its bar. */
 function labelOfOperation({ f, argument, result, key, outcome }) {
   const value = outcome === "ok" && result !== undefined ? result : argument;
   const asked = value === undefined && ASKING.has(f) ? (outcome === "ok" ? " nil" : " ?") : "";
-  const text = value === undefined ? f + asked : `${f} ${value}`;
-  return key === undefined ? text : `${text} @${key}`;
+  const text = value === undefined ? f + asked : `${f} ${valueText(value)}`;
+  return key === undefined ? text : `${text} @${valueText(key)}`;
 }
 
 /** "process 3 write 7 (key 1): ok" */
 function describe(op) {
   const { process, f, argument, result, key, outcome } = op;
-  const asks = `process ${process} ${f}${argument === undefined ? "" : ` ${argument}`}`;
-  const where = key === undefined ? "" : ` (key ${key})`;
+  const asks = `process ${process} ${f}${argument === undefined ? "" : ` ${valueText(argument)}`}`;
+  const where = key === undefined ? "" : ` (key ${valueText(key)})`;
   if (outcome === "ok" && result !== undefined && result !== argument)
-    return `${asks}${where} = ${result}`;
+    return `${asks}${where} = ${valueText(result)}`;
   if (outcome === "ok" && argument === undefined && ASKING.has(f)) return `${asks}${where} = nil`;
   return `${asks}${where}: ${outcome === "info" ? "no answer" : outcome}`;
 }
@@ -60,7 +67,7 @@ function lanesOf(shown, place, end) {
   return { bars, lanes: [...lanes.values()] };
 }
 
-/** The earliest moment at which each operation can take effect, in a legal order. */
+/** The earliest moment at which each operation can take effect, in a legal order that keeps real time. */
 function momentsOf({ verdict, order, shown, objects }, place) {
   const moments = new Map();
   if (verdict !== "yes") return moments;
@@ -77,7 +84,7 @@ function momentsOf({ verdict, order, shown, objects }, place) {
 }
 
 /** The operations as bars in the order of events. */
-function timeline(answer, room) {
+function timeline(answer, room, criterion) {
   const { shown, witness, stuck } = answer;
   const events = [...new Set(shown.flatMap((op) => [op.called, op.returned ?? op.called]))].sort(
     (a, b) => a - b,
@@ -85,7 +92,7 @@ function timeline(answer, room) {
   const places = new Map(events.map((event, k) => [event, k]));
   const place = (event) => places.get(event);
   const { bars, lanes } = lanesOf(shown, place, events.length + 1);
-  const moments = momentsOf(answer, place);
+  const moments = criterion === "sequential" ? new Map() : momentsOf(answer, place);
   const red = new Set([...(answer.verdict === "no" ? witness : []), stuck]);
   const step = stepOf(events.length, room);
   const width = BAR.left + step * (events.length + 1);
@@ -225,11 +232,18 @@ class Checker {
     try {
       const { verdict } = await this.core.ask("check", "check", request);
       this.show(verdict, options);
+      this.tellOfDamage(linesLeftOut(new TextDecoder().decode(body), options.format));
     } catch (error) {
       if (error instanceof Replaced) return;
       this.place.innerHTML = `<h2>This cannot be checked</h2><p>${safely(error.message)}</p>`;
     }
     this.place.dataset.ready = String(Number(this.place.dataset.ready ?? 0) + 1);
+  }
+
+  tellOfDamage(lines) {
+    if (lines.length === 0) return;
+    if (this.seen.verdict === "yes") this.place.innerHTML = '<h2 class="unknown">Unknown</h2>';
+    this.place.querySelector("h2").insertAdjacentHTML("afterend", leftOutHtml(lines));
   }
 
   show(answer, options) {
@@ -241,14 +255,14 @@ class Checker {
       return;
     }
     const [heading, ...lines] = verdictWords(answer, options);
-    const room = this.form.elements.text.offsetWidth;
+    const picture = timeline(answer, this.form.elements.text.offsetWidth, options.criterion);
     const operations = answer.shown.filter((op) => answer.witness.includes(op.index));
     const listed =
       answer.verdict === "no" ? operations.map((op) => `<li>${safely(describe(op))}</li>`) : [];
     this.place.innerHTML =
       `<h2 class="${answer.verdict}">${safely(heading)}</h2>` +
       lines.map((line) => `<p>${safely(line)}</p>`).join("") +
-      (answer.operations ? `<div class="scroll" tabindex="0">${timeline(answer, room)}</div>` : "") +
+      (answer.operations ? `<div class="scroll" tabindex="0">${picture}</div>` : "") +
       (listed.length ? `<ol>${listed.join("")}</ol>` : "") +
       '<p class="dl-quiet">Blue: ok. Grey: failed. Orange: no known outcome, it may take effect at any ' +
       "later time. Vertical line: a moment at which an operation can take effect.</p>";

@@ -9,7 +9,7 @@ const WRITE_SKEW = `{:process 0, :type :invoke, :f :txn, :value [[:r :x nil] [:w
 
 /** "T3: [[r x 1] [w y 2]]" */
 function transactionText({ index, outcome, f, argument, result }) {
-  const steps = (result ?? argument ?? "").replace(/\["(r|w|append|insert|select)" /g, "[$1 ");
+  const steps = valueText(result ?? argument ?? "");
   const text = `T${index}${ENDS[outcome]}: ${f === "txn" ? "" : `${f} `}${steps}`;
   return text.length <= CYCLE.letters ? text : `${text.slice(0, CYCLE.letters - 1)}…`;
 }
@@ -18,12 +18,13 @@ function transactionText({ index, outcome, f, argument, result }) {
 function dependencyArrow({ kind, key }, k, last) {
   const [x, y] = [CYCLE.left + 20, CYCLE.row * k + 2 + CYCLE.box];
   const colour = kind.endsWith("rw") ? "var(--red)" : "var(--ink)";
+  const label = key === undefined ? kind : `${kind} on key ${valueText(key)}`;
   const path = last
     ? `M${x} ${y}v28H12V16H${CYCLE.left - 1}m-8 -5l8 5l-8 5`
     : `M${x} ${y}v${CYCLE.row - CYCLE.box - 1}m-5 -8l5 8l5 -8`;
   return (
     `<path d="${path}" fill="none" stroke="${colour}" stroke-width="2"/>` +
-    `<text x="${x + 14}" y="${y + 21}">${safely(key === undefined ? kind : `${kind} on key ${key}`)}</text>`
+    `<text x="${x + 14}" y="${y + 21}">${safely(label)}</text>`
   );
 }
 
@@ -47,7 +48,10 @@ function cyclePicture({ name, shown, edges, length }) {
 }
 
 function caseHtml(one) {
-  if (one.edges.length === 0) return `${cyclePicture(one)}<p>${safely(one.text)}</p>`;
+  if (one.edges.length === 0) {
+    const shown = [...one.shown].sort((a, b) => a.index - b.index);
+    return `${cyclePicture({ ...one, shown })}<p>${safely(one.text)}</p>`;
+  }
   const reasons = one.edges.map(({ text }) => `<li>${safely(text)}</li>`);
   const open = " The history leaves the order of some writes open. This is one order; all others fail too.";
   return (

@@ -10,7 +10,7 @@ from pathlib import Path
 from distlab._base import curriculum
 from distlab._base.aliases import JsonObject
 from distlab._find.index import WORDS
-from distlab._find.words import COMMON
+from distlab._find.words import COMMON, ENDINGS, SPELLINGS, WHOLE
 from distlab._inputs.model import Model
 from distlab._stage import design
 
@@ -60,12 +60,13 @@ def opening(model: Model) -> dict[str, str]:
 
 
 def vocabulary() -> JsonObject:
-    """The synonyms of `dl.find`, as pairs of what is asked and what it also finds, and the words it skips."""
+    """The synonyms of `dl.find`, as pairs of what is asked and what it also finds, and its word rules."""
     pairs = []
     for line in _read(WORDS)["synonyms"]:
         asked, arrow, meant = line.partition("->")
         pairs.append([_phrases(asked), _phrases(meant if arrow else asked)])
-    return {"synonyms": pairs, "common": sorted(COMMON)}
+    stemming = {"spellings": SPELLINGS, "endings": ENDINGS, "whole": sorted(WHOLE)}
+    return {"synonyms": pairs, "common": sorted(COMMON), **stemming}
 
 
 def links(model: Model, folder: Path, site: str) -> JsonObject:

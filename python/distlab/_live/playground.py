@@ -16,9 +16,10 @@ from distlab._pages import cores
 
 PLAYGROUND = (
     "numbers", "core", "chart", "results", "entry", "controls", "link", "trace", "run", "views", "goals",
-    "task", "preview", "view_previews", "topology", "search", "gallery", "stage", "playground",
+    "task", "preview", "view_previews", "topology", "stage", "playground",
 )  # fmt: skip
-CHECKER = ("numbers", "core", "isolation", "check")
+GALLERY = ("search", "gallery")  # a page with one model has no list of models
+CHECKER = ("numbers", "core", "damaged", "isolation", "check")
 OWN_PAGES = {"Models": "index.html", "Check a history": "check.html"}
 MISSING = "this build has no core for pages: run `make page-core` in a checkout and install it again"
 
@@ -66,7 +67,7 @@ def page(
         "playground.html",
         DIAGRAM=frame("/*data*/").replace("</script>", "<\\/script>"),
         MODELS=data.replace("<", "\\u003c"),
-        SCRIPTS=_scripts(PLAYGROUND, begin, core, names),
+        SCRIPTS=_scripts(PLAYGROUND + GALLERY if len(models) > 1 else PLAYGROUND, begin, core, names),
     )
     return look.document(title, parts.style("live", "forms", "playground"), (links or look.bar()) + body)
 

@@ -1,19 +1,40 @@
 /* Finding models by a few words, with the synonyms and other names that `dl.find` knows. */
 
 /** @import {Entry} from "./entry.js" */
-/** @typedef {{synonyms: [asked: string[], meant: string[]][], common: string[]}} Vocabulary */
-/** @typedef {{weight: number, text: string}} WeightedText */
+/** @typedef {{spellings: string[][], endings: string[], whole: string[]}} Stemming */
+/** @typedef {{synonyms: [asked: string[], meant: string[]][], common: string[]} & Stemming} Vocabulary */
+/** @typedef {{weight: number, text: string, written: string}} WeightedText `text` has the stems */
 
 const BEGINNING = 0.6; // how much the beginning of a word counts, so that there are results while one types
 const SYNONYM = 0.9;
 const WEAKEST = 0.15; // of the best score; weaker matches are left out
+
+/**
+ * What the forms of a lower-case word have in common; the same as `stem` in _find/words.py.
+ * @type {(given: string, rules: Stemming) => string}
+ */
+function stemOf(given, { spellings, endings, whole }) {
+  if (whole.includes(given) || given.length < 4) return given;
+  if (given.endsWith("s") && whole.includes(given.slice(0, -1))) return given.slice(0, -1);
+  let word = given;
+  for (const [american, british] of spellings)
+    if (word.length > 5 || word === american) word = word.replaceAll(american, british);
+  if (/ie[sd]$/.test(word) && !word.endsWith("encies"))
+    return word.length === 4 ? word.slice(0, -1) : `${word.slice(0, -3)}y`;
+  const ending = endings.find(
+    (one) => word.endsWith(one) && word.length - one.length >= (one.length < 2 ? 3 : 4),
+  );
+  if (!ending || (ending === "s" && word.endsWith("ss"))) return word;
+  return word.slice(0, -ending.length).replace(/([dgmnpt])\1$|e$/, "$1");
+}
 
 export class ModelSearch {
   /**
    * @param {Entry[]} entries
    * @param {Vocabulary} vocabulary
    */
-  constructor(entries, { synonyms, common }) {
+  constructor(entries, { synonyms, common, ...stemming }) {
+    this.stemming = stemming;
     this.entries = entries;
     this.common = new Set(common);
     /** @param {string} phrase */
@@ -29,19 +50,25 @@ export class ModelSearch {
         [0.35, [entry.area, entry.question, entry.doc]],
         [0.2, parameters],
       ];
-      return places.map(([weight, texts]) => ({ weight, text: ` ${texts.map(plain).join(" | ")} ` }));
+      return places.map(([weight, texts]) => ({
+        weight,
+        text: ` ${texts.map(plain).join(" | ")} `,
+        written: ` ${texts.map((text) => this.words(text).join(" ")).join(" | ").replaceAll("iz", "is")}`,
+      }));
     });
   }
 
   /**
-   * The words of a text without the most common ones, and without plurals.
+   * The words of a text in lower case, without the most common ones.
    * @param {string} text
    */
+  words(text) {
+    return (text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? []).filter((one) => !this.common.has(one));
+  }
+
+  /** @param {string} text */
   stems(text) {
-    const words = (text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? []).filter((one) => !this.common.has(one));
-    return words.map((word) =>
-      word.length < 4 ? word : word.replace(/ies$/, "y").replace(/([^s])s$/, "$1").replace(/iz/, "is"),
-    );
+    return this.words(text).map((word) => stemOf(word, this.stemming));
   }
 
   /** @type {(texts: WeightedText[], words: string) => number} 0 unless each of the words occurs. */
@@ -49,9 +76,10 @@ export class ModelSearch {
     /** @param {string} part */
     const best = (part) =>
       Math.max(
-        ...texts.map(({ weight, text }) =>
-          text.includes(` ${part} `) ? weight : text.includes(` ${part}`) ? BEGINNING * weight : 0,
-        ),
+        ...texts.map(({ weight, text, written }) => {
+          if (text.includes(` ${part} `)) return weight;
+          return text.includes(` ${part}`) || written.includes(` ${part}`) ? BEGINNING * weight : 0;
+        }),
       );
     const each = words.split(" ").map(best);
     return each.includes(0) ? 0 : best(words) + Math.min(...each) / 2;

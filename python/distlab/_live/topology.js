@@ -13,7 +13,11 @@
 /** @typedef {Parameter & {spellings: string[], section: string, cell: Cell}} Axis */
 
 /** @type {Record<string, number>} */
-const SECONDS = { ns: 1e-9, us: 1e-6, ms: 1e-3, s: 1, min: 60, h: 3600 };
+const CELL_UNITS = {
+  ns: 1e-9, us: 1e-6, µs: 1e-6, ms: 1e-3, s: 1, min: 60, h: 3600, d: 86400,
+  "/s": 1, "k/s": 1e3, "/ms": 1e3, "/min": 1 / 60, "/h": 1 / 3600, "/d": 1 / 86400, "%": 0.01,
+  B: 1, kB: 1e3, MB: 1e6, GB: 1e9, TB: 1e12, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30,
+};
 
 /**
  * Split a text at the separators outside of parentheses, as the core does.
@@ -149,10 +153,10 @@ export function withCell(topology, { row, key, inModel }, value) {
 }
 
 /**
- * A plain number, or a duration such as "200ms" in seconds; otherwise NaN. Not exact to the last bit.
+ * A number, plain or with a common unit as in "200ms", in SI units; otherwise NaN. The last bit may differ.
  * @param {string} text
  */
 export function numberOfCell(text) {
-  const [, digits, unit] = text.match(/^(.*[\d.])\s*([a-z]*)$/) ?? [];
-  return Number(digits) * (unit ? SECONDS[unit] : 1);
+  const [, digits, unit] = text.match(/^(.*[\d.])\s*(\D*)$/) ?? [];
+  return Number(digits) * (unit ? CELL_UNITS[unit] : 1);
 }

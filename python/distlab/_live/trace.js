@@ -35,10 +35,16 @@ const PAYLOADS = {
 const WITH_PEER = new Set(["send", "deliver", "drop", "duplicate", "fault", "heal"]);
 const RECORDS_MAX = 60000;
 
-/** The rows of dlab_trace_row as objects. */
+/** Round as Python does: a half goes to the even side. */
+const roundToEven = (x) => (Math.abs(x % 1) === 0.5 ? 2 * Math.round(x / 2) : Math.round(x));
+
+/** The rows of dlab_trace_row as objects. Integers that are too large for a number become text. */
 function recordsOf(bytes, count, schema) {
   const view = new DataView(bytes);
-  const whole = (at) => Number(view.getBigInt64(at, true));
+  const whole = (at) => {
+    const value = view.getBigInt64(at, true);
+    return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
+  };
   return Array.from({ length: Math.min(count, RECORDS_MAX) }, (_, i) => {
     const at = 64 * i;
     const [label, node, peer, id, a, b] = [16, 24, 32, 40, 48, 56].map((offset) => whole(at + offset));
@@ -106,14 +112,14 @@ function sendings(records) {
 function diagramOf(records, schema, caption) {
   const stop = records.at(-1)?.time ?? 0;
   const start = records[0]?.time ?? 0;
-  const tick = stop > start ? Math.max(1e-9, 10 ** Math.ceil(Math.log10((stop - start) / 1e7))) : 1e-9;
+  const tick = Number(`1e${Math.max(-9, Math.ceil(Math.log10(Math.max(0, stop - start) / 1e7)))}`);
   const [kinds, places] = kindsOf(records, schema);
   const out = { time: [], kind: [], away: [], node: [], peer: [], a: [], b: [], id: [] };
   const sent = sendings(records);
   let before = 0;
   records.forEach((record, i) => {
     const place = places.get(`${record.type} ${record.label}`);
-    const ticks = Math.round((record.time - start) / tick);
+    const ticks = roundToEven((record.time - start) / tick);
     out.time.push(ticks - before);
     before = ticks;
     out.kind.push(place);
@@ -152,6 +158,6 @@ function column(out, kind, record, i, records, sent, { start, tick }) {
   if (WITH_PEER.has(type) && !derived) out.peer.push(peer);
   if (same) return;
   if (kind[3]) out.a.push(a);
-  if (kind[4]) out.b.push(type === "set" ? Math.round((b * 1e-9 - start) / tick) : b);
+  if (kind[4]) out.b.push(type === "set" ? roundToEven((b * 1e-9 - start) / tick) : b);
   if (kind[5]) out.id.push(id);
 }

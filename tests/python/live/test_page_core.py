@@ -259,6 +259,16 @@ def test_a_history_is_read_as_people_save_it(page, pages):
         assert "20 operations" in browser.find_element("id", "verdict").text
 
 
+def test_a_log_with_a_damaged_line_does_not_pass(page, pages):
+    path = pages / "damaged.log"
+    path.write_text("0 :invoke :write 1\n0 :ok :write 1\n1 :invoke :read nil\n1 :okk :read 2\n")
+    browser = page("check.html")
+    browser.find_element("name", "file").send_keys(str(path))
+    wait(browser, 'return document.getElementById("verdict").dataset.ready')
+    words = browser.find_element("id", "verdict").text
+    assert words.startswith("Unknown") and "first line 4" in words
+
+
 def test_a_broken_history_names_its_line(page):
     browser = page("check.html")
     browser.find_element("name", "text").send_keys('{"process": 0, "type": "invoke", "f": "read"}\n{"process')
