@@ -110,7 +110,7 @@ def _control(control: JsonObject) -> str:
     name = escape(control["name"])
     options = "".join(
         f'<label><input type="radio" name="{name}" value="{escape(label)}"'
-        f"{' checked' * (label == control['usual'])}><span>{escape(label)}</span></label>"
+        f"{' checked' if label == control['usual'] else ''}><span>{escape(label)}</span></label>"
         for label in control["options"]
     )
     inner = f"<span>{name}</span><div>{options}</div>"

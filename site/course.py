@@ -50,7 +50,7 @@ def duration(lessons: list[Lesson]) -> str:
 
 
 def extent(lessons: list[Lesson]) -> str:
-    return f"{len(lessons)} lesson{'s' * (len(lessons) != 1)}, {duration(lessons)}"
+    return f"{len(lessons)} lesson{'s' if len(lessons) != 1 else ''}, {duration(lessons)}"
 
 
 def link(lesson: Lesson, words: str, up: str = "") -> str:

@@ -37,7 +37,8 @@ def write_style(app: Sphinx) -> None:
 
 def fold(caption: str, links: Iterable[str], is_open: bool) -> str:
     return (
-        f'<details{" open" * is_open}><summary><span class="caption-text">{escape(caption)}</span></summary>'
+        f"<details{' open' if is_open else ''}>"
+        f'<summary><span class="caption-text">{escape(caption)}</span></summary>'
         f"<ul>{''.join(f'<li>{link}</li>' for link in links)}</ul></details>"
     )
 
@@ -67,7 +68,7 @@ def sidebar(app: Sphinx, page: str, path_to: Callable[[str], str]) -> str:
 
     def link(name: str, title: str | None = None) -> str:
         words = title or app.env.titles[name].astext().partition(": ")[0]
-        return f'<a href="{path_to(name)}"{" aria-current=page" * (name == page)}>{escape(words)}</a>'
+        return f'<a href="{path_to(name)}"{" aria-current=page" if name == page else ""}>{escape(words)}</a>'
 
     heading, near = neighbours(app, page)
     # The name of a model loses that of its family, which is in the heading.

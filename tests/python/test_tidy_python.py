@@ -131,3 +131,31 @@ def test_private_packages_are_folders():
         if package.startswith("_"):
             body = ast.parse(FILES[f"distlab.{package}"].read_text()).body
             assert len(body) == 1 and isinstance(body[0], ast.Expr), f"{package}/__init__.py"
+
+
+def nodes_of_kind(kind):
+    for module, path in FILES.items():
+        yield from (
+            (module, node) for node in ast.walk(ast.parse(path.read_text())) if isinstance(node, kind)
+        )
+
+
+def test_no_private_name_is_imported_from_another_package():
+    wrong = [
+        f"{module}: {alias.name}"
+        for module, node in nodes_of_kind(ast.ImportFrom)
+        if (node.module or "").startswith("distlab.") and package_of(node.module) != package_of(module)
+        for alias in node.names
+        if alias.name.startswith("_") and f"{node.module}.{alias.name}" not in FILES
+    ]
+    assert wrong == []
+
+
+def test_no_text_or_list_is_multiplied_by_a_condition():
+    wrong = [
+        f"{module}:{node.lineno}"
+        for module, node in nodes_of_kind(ast.BinOp)
+        if isinstance(node.op, ast.Mult) and isinstance(node.left, ast.List | ast.JoinedStr | ast.Constant)
+        if isinstance(node.right, ast.Compare) or ast.unparse(node.right).startswith(("bool(", "not "))
+    ]
+    assert wrong == []

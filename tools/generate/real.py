@@ -108,7 +108,7 @@ def _verdict(row: dl.Measurement, predicted: object) -> str:
 def _first(rows: Sequence[dl.Measurement]) -> str:
     new = [row for row in rows if row.first is not None]
     changed = any(row.first != row.simulated for row in new)
-    head = ["system", "figure", "setting", "predicted", "real", "agrees", *["today"] * changed]
+    head = ["system", "figure", "setting", "predicted", "real", "agrees", *(["today"] if changed else [])]
     lines = [
         [row.title, row.text, row.setting_text(), row.predicted_text(row.first), row.real_text()]
         + [_verdict(row, row.first), row.predicted_text(row.simulated) if row.first != row.simulated else ""]

@@ -91,7 +91,7 @@ def phrase(model: Model, column: str, share: float | Array | None) -> str:
     rule, shares = left_out(model, column), np.asarray(np.nan if share is None else share, float).reshape(-1)
     if rule is None or not (shares > ROUNDING).any():
         return ""
-    return f"{'up to ' * (shares.size > 1)}{percent(float(np.nanmax(shares)))} of the {rule.what}"
+    return f"{'up to ' if shares.size > 1 else ''}{percent(float(np.nanmax(shares)))} of the {rule.what}"
 
 
 def sentence(model: Model, column: str, share: float | Array | None) -> str:

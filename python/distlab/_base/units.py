@@ -11,8 +11,8 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
-_TIME = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "min": 60.0, "h": 3600.0, "d": 86400.0}
-_SIZE = {
+TIME_UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "min": 60.0, "h": 3600.0, "d": 86400.0}
+SIZE_UNITS = {
     "byte": 1.0,
     "B": 1.0,
     "kB": 1e3,
@@ -43,14 +43,14 @@ _SMALL_NUMBERS = 9999.5  # above, thousands are set apart
 
 def _in_si(name: str) -> float | None:
     """The size of one `name` in SI units, or None if the unit is unknown."""
-    for table in (_TIME, _SIZE, _PLAIN):
+    for table in (TIME_UNITS, SIZE_UNITS, _PLAIN):
         if name in table:
             return table[name]
     top, slash, bottom = name.partition("/")
-    if not slash or bottom not in _TIME:
+    if not slash or bottom not in TIME_UNITS:
         return None
     above = 1.0 if top in ("", "1") else _in_si(top)
-    return None if above is None else above / _TIME[bottom]
+    return None if above is None else above / TIME_UNITS[bottom]
 
 
 def factor(unit: str | None, display: str | None) -> float:

@@ -154,11 +154,13 @@ def _look(item: Item, playbook: str) -> list[Line]:
     """What to look for, and where."""
     shown, false_alarms = item.shown, item.false_alarms
     others = f" and {false_alarms.hits} of {false_alarms.drills} with another" if false_alarms.drills else ""
-    seen = f"Seen in {shown.hits} of {shown.drills} incident{'s' * (shown.drills != 1)} with this cause"
+    seen = (
+        f"Seen in {shown.hits} of {shown.drills} incident{'s' if shown.drills != 1 else ''} with this cause"
+    )
     evidence = f"{seen}{others}." if shown.drills else "No test incident had this cause."
     warnings = [
-        *["This sign is often missing"] * (shown.hits < RELIABLE * shown.drills),
-        *["Other causes can look the same"] * (false_alarms.hits > shown.hits / 3),
+        *(["This sign is often missing"] if shown.hits < RELIABLE * shown.drills else []),
+        *(["Other causes can look the same"] if false_alarms.hits > shown.hits / 3 else []),
     ]
     sign = ". ".join([item.sign, *warnings])
     found = f"The place was right in {item.found.hits} of {item.found.drills}." if item.found.drills else ""
@@ -221,7 +223,11 @@ class DrillChecklist:
 
     def _about(self) -> str:
         relative = "normal" in RUNBOOKS[self.playbook].first + "".join(i.sign for i in self.items.values())
-        normal = f"Normal is the mean of the first {_duration(HEALTHY * self._entry['paged'])}. " * relative
+        normal = (
+            f"Normal is the mean of the first {_duration(HEALTHY * self._entry['paged'])}. "
+            if relative
+            else ""
+        )
         return (
             f"Harm is the number of {self._entry['users']}. {normal}Metrics and logs are read at the alert, "
             "and any probes follow it. Moves begin at the alert, with the cause and its place known; "

@@ -67,7 +67,7 @@ class Typed:
         if not name:
             return twin.unnamed("drill")
         action, cause = next(iter(drill.actions.values())), next(iter(drill.causes.values()))
-        moves = [twin.call(f"{name}.act", action.name, *action.targets[:1])] * (drill.moves_left > 0)
+        moves = [twin.call(f"{name}.act", action.name, *action.targets[:1])] if drill.moves_left > 0 else []
         moves.append(twin.call(f"{name}.wait", f"{WAITS[1] * drill.briefing.interval:g}s"))
         end = [twin.call(f"{name}.diagnose", cause.name, *cause.places[:1]), f"{name}.finish()"]
         return twin.to_type(

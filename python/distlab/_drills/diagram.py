@@ -41,7 +41,7 @@ class Call(NamedTuple):
 
 
 def _counted(count: int, noun: str) -> str:
-    return f"{count} {noun}{'s' * (count != 1)}" if count else ""
+    return f"{count} {noun}{'s' if count != 1 else ''}" if count else ""
 
 
 def _first(*states: str) -> JsonObject | str:

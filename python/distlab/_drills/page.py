@@ -70,7 +70,7 @@ def note(body: str, kind: str = "") -> str:
 def status(drill: Drill) -> str:
     """The time and what is left."""
     left = drill.moves_left
-    return f"Time {clock(drill.time)} of {clock(drill.duration)}, {left} move{'s' * (left != 1)} left"
+    return f"Time {clock(drill.time)} of {clock(drill.duration)}, {left} move{'s' if left != 1 else ''} left"
 
 
 def facts(log: np.ndarray) -> list[str]:
@@ -145,7 +145,7 @@ def trace_lines(spans: np.ndarray) -> list[str]:
             bar = " " * int((row["start"] - begin) * scale) + "=" * max(1, int(row["duration"] * scale))
             name = "  " * depth + row["place"]
             lines.append(
-                f"{name:<22} {bar:<31} {amount(row['duration'], 's')}{' failed' * int(row['failed'])}"
+                f"{name:<22} {bar:<31} {amount(row['duration'], 's')}{' failed' if row['failed'] else ''}"
             )
     return lines
 

@@ -86,7 +86,11 @@ def _single_steps(briefing: Briefing, place: str) -> list[Step]:
     steps = []
     for action in briefing.actions.values():
         others = set(action.targets) - {place}
-        aims = [FAULT] + [ELSEWHERE] * bool(others) if place in action.targets else [ANYWHERE] * bool(others)
+        aims = (
+            [FAULT] + ([ELSEWHERE] if others else [])
+            if place in action.targets
+            else ([ANYWHERE] if others else [])
+        )
         steps += [] if action.probe else [Step(action.name, aim) for aim in aims or [""]]
     return steps
 

@@ -268,7 +268,8 @@ def _grade_edition(grades: Grades, name: str, work: Sequence[Submission], begun:
         unknown = set(one.records) - {_record.GUESS, *(column.name for column, _ in steps)}
         twins = [other.learner for other in work if other.digest == one.digest and other is not one]
         said = [f"made with distlab {version}" for version in sorted(versions)]
-        said += ["an older version of the lesson, graded by its own tasks and key"] * lesson.is_old
+        if lesson.is_old:
+            said.append("an older version of the lesson, graded by its own tasks and key")
         said += [f"the installed lesson has no task {task}" for task in sorted(unknown)]
         said += [f"the same file as that of {', '.join(twins)}"] if twins and one.records else []
         said += [] if one.records else ["no recorded answers: not run, or saved without outputs"]
@@ -313,7 +314,7 @@ def grade(grades: Grades, tell: Callable[[str], object] = lambda _: None) -> Non
     try:
         for (name, is_old, _), work in sorted(groups.items()):
             which = " of an older version" if is_old else ""
-            tell(f"grading {name}: {len(work)} notebook{'s' * (len(work) != 1)}{which}")
+            tell(f"grading {name}: {len(work)} notebook{'s' if len(work) != 1 else ''}{which}")
             try:
                 context = contextvars.copy_context()  # the lesson's variables end with it
                 context.run(_grade_edition, grades, name, work, begun)

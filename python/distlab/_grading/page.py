@@ -21,7 +21,7 @@ def _text(value: str) -> str:
 
 
 def _counted(count: int, thing: str) -> str:
-    return f"{count} {thing}{'s' * (count != 1)}"
+    return f"{count} {thing}{'s' if count != 1 else ''}"
 
 
 def _task(grades: Grades, one: Difficulty) -> str:
@@ -74,7 +74,7 @@ def _learners(grades: Grades) -> str:
         ]
         for name, own in notes.items()
     ]
-    return _scrolling("Learners", head + ["Notes"] * any(notes.values()), rows)
+    return _scrolling("Learners", head + (["Notes"] if any(notes.values()) else []), rows)
 
 
 def _left_out(grades: Grades) -> str:

@@ -99,7 +99,7 @@ def words(op: Operation, names: Mapping[int, int]) -> str:
     if value is None:
         return f"{op.f}, no reply" if op.outcome == "info" else f"{op.f}: nothing"
     text = value_text(names.get(value, value) if isinstance(value, int) else value, 10)
-    return f"{op.f} {text}" + ", no reply" * (op.outcome == "info")
+    return f"{op.f} {text}" + (", no reply" if op.outcome == "info" else "")
 
 
 def paint(

@@ -44,7 +44,8 @@ def rows_of(anomaly: Anomaly) -> list[Row]:
     count = len(anomaly.transactions)
     for k, op in enumerate(anomaly.transactions):
         if count > ROWS and ROWS - 2 <= k < count - 1:
-            rows += [Row(f"{count - ROWS + 1} more transactions", "#FFFFFF", " ", False)] * (k == ROWS - 2)
+            if k == ROWS - 2:
+                rows.append(Row(f"{count - ROWS + 1} more transactions", "#FFFFFF", " ", False))
             continue
         text = f"{name_of(history, op.index)}{ENDS[op.outcome]}:  {steps_text(op)}"
         text = text if len(text) <= LETTERS else text[: LETTERS - 1] + "…"

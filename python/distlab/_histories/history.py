@@ -360,11 +360,11 @@ class History:
         array = np.asarray(array)
         if array.ndim != 1 or not array.dtype.names:
             raise TypeError(f"array must be a structured array of one dimension, not {short(array)}")
-        if array.dtype.names == _dtype().names:
+        if array.dtype.names == operation_dtype().names:
             if texts is None:
                 raise TypeError("texts must be given, from the history to which the array belongs")
             if elements is None:
-                elements = np.zeros(0, _dtype()["key"])
+                elements = np.zeros(0, operation_dtype()["key"])
             placed = len(array) > 0 and len(np.unique(array["called"])) == len(array)
             timed = boolean("timed", timed)
             history = cls(_core.history_open(array, elements, list(texts), placed, timed))
@@ -373,7 +373,7 @@ class History:
                 return history
             return cls(_core.history_open(rows, elements, list(texts), True, timed), _tied=most > 1)
         if "expected" in array.dtype.names:
-            operations, elements = of_table(array, _dtype())
+            operations, elements = of_table(array, operation_dtype())
             return cls.from_array(operations, texts=FUNCTIONS, elements=elements)
         if set(kept.STEP_COLUMNS) <= set(array.dtype.names):
             return cls.from_events(kept.events_of_steps(array))
@@ -459,7 +459,7 @@ def _nanoseconds(name: str, time: object) -> int:
     return round(real(name, time, -9e9, 9e9) * 1e9)
 
 
-def _dtype() -> np.dtype:
+def operation_dtype() -> np.dtype:
     empty = _core.history_read(b"", "edn", 0, "strict")
     return _core.history_parts(empty)["operations"].dtype
 

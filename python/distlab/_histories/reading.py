@@ -173,7 +173,7 @@ def what_was_read(history: History) -> list[str]:
 
 def _contents(history: History) -> str:
     rows, functions = history.array, [f"{count} {name}" for name, count in history.functions.items()]
-    functions[FUNCTIONS_SHOWN:] = ["..."] * (len(functions) > FUNCTIONS_SHOWN)
+    functions[FUNCTIONS_SHOWN:] = ["..."] if len(functions) > FUNCTIONS_SHOWN else []
     text = f" ({', '.join(functions)}) of {_count(len(history.processes), 'process', 'es')}"
     if not history.parts["timed"]:
         return f"{text}, without times"

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 SAMPLES_MAX = 100_000_000
 TEXT_MAX = 16384
-_EMPIRICAL = _core.DISTRIBUTION_NAMES.index("empirical")
+EMPIRICAL = _core.DISTRIBUTION_NAMES.index("empirical")
 _MIXTURE = _core.DISTRIBUTION_NAMES.index("mixture")
 _UNITS = ("s", "byte", "1/s", "byte/s", "ppm")
 _SCALES = {  # the places in `p` of the parameters that have the unit of the draws
@@ -98,7 +98,7 @@ class Distribution:
             shift = float(self.record["shift"])
             tail = f" + {shift:g}" if shift else ""
             return f"empirical({self.samples.size} samples, mean {self.mean:.4g}){tail}"
-        if self.parts is not None and (self.parts["distribution"]["kind"] == _EMPIRICAL).any():
+        if self.parts is not None and (self.parts["distribution"]["kind"] == EMPIRICAL).any():
             parts = (f"{row['weight']:g}: {from_row(row['distribution'], self._pool)}" for row in self.parts)
             return f"mixture({', '.join(parts)})"
         return _core.format_distribution(self.record, self._pool)
@@ -116,7 +116,7 @@ class Distribution:
     @property
     def samples(self) -> np.ndarray | None:
         """The sorted samples of an empirical distribution, or None."""
-        return self._rows() if self.record["kind"] == _EMPIRICAL else None
+        return self._rows() if self.record["kind"] == EMPIRICAL else None
 
     def _rows(self) -> np.ndarray:
         first, count = int(self.record["first"]), int(self.record["count"])
@@ -144,13 +144,13 @@ class Distribution:
 
     def quantile(self, p: ArrayLike) -> Any:
         """The p-quantile for 0 <= p <= 1, in the shape of p."""
-        array = _numbers("p", p)
+        array = as_numbers("p", p)
         if not np.all((array >= 0) & (array <= 1)):
             raise ValueError(f"p = {short(p)} is outside 0 to 1")
         return self._map(_core.distribution_quantile, "p", p)
 
     def _map(self, function: Callable[..., FloatArray], name: str, value: object) -> Any:
-        array = _numbers(name, value)
+        array = as_numbers(name, value)
         out = np.asarray(function(self.record, np.ascontiguousarray(array.ravel()), self._pool))
         return out.reshape(array.shape) if array.ndim else float(out.reshape(-1)[0])
 
@@ -205,7 +205,7 @@ class Distribution:
     def __mul__(self, factor: float | Sequence[float] | FloatArray) -> Distribution | list[Distribution]:
         """The distribution with every draw multiplied by a positive factor; a list for several factors."""
         if isinstance(factor, (list, tuple, range)) or np.ndim(factor) == 1:
-            return [self * one for one in _numbers("factor", factor).reshape(-1).tolist()]
+            return [self * one for one in as_numbers("factor", factor).reshape(-1).tolist()]
         if isinstance(factor, bool) or not isinstance(factor, (int, float, np.integer, np.floating)):
             return NotImplemented
         if not 0 < factor < 1e300:
@@ -244,7 +244,7 @@ class Distribution:
             return [self.with_mean(one) for one in mean]
         with naming("mean"):
             number = _core.quantity(mean, self.unit or "s") if isinstance(mean, str) else mean
-        return self * float(factors_for(self, _numbers("mean", number), "mean"))
+        return self * float(factors_for(self, as_numbers("mean", number), "mean"))
 
     def key(self) -> tuple[object, ...]:
         """A hashable value that is equal for equal distributions only."""
@@ -334,18 +334,18 @@ def from_row(record: Array | np.void, pool: Sequence[np.ndarray]) -> Any:
     """The Distribution of a record in a row of parameters, or None (off); pool: the call's tables."""
     if record["kind"] < 0:
         return None
-    if record["kind"] not in (_EMPIRICAL, _MIXTURE):
+    if record["kind"] not in (EMPIRICAL, _MIXTURE):
         return Distribution(record)
     record = own(record)
     first, count = int(record["first"]), int(record["count"])
     rows = pool[int(record["table"])][first : first + count]
     record["table"] = record["first"] = 0
-    if record["kind"] == _EMPIRICAL:
+    if record["kind"] == EMPIRICAL:
         return Distribution(record, (rows,))
     rows, tables = rows.copy(), []
     for part in rows:
         inner = part["distribution"]
-        if inner["kind"] == _EMPIRICAL:
+        if inner["kind"] == EMPIRICAL:
             tables.append(
                 pool[int(inner["table"])][int(inner["first"]) : int(inner["first"]) + int(inner["count"])]
             )
@@ -353,7 +353,7 @@ def from_row(record: Array | np.void, pool: Sequence[np.ndarray]) -> Any:
     return Distribution(record, (rows, *tables))
 
 
-def _numbers(name: str, value: object) -> np.ndarray:
+def as_numbers(name: str, value: object) -> np.ndarray:
     try:
         array = np.asarray(value)
         if array.dtype.kind not in "fiu":

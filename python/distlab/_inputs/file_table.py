@@ -74,7 +74,7 @@ def _check_others(made: FileTable, others: list[str], known: Collection[str]) ->
 
 def _warn_blank(made: FileTable, field: Field, column: Field, rows: list[int]) -> None:
     if rows and column.default is not None:
-        more = f" (and in {len(rows) - 1} more row{'s' * (len(rows) > 2)})" if len(rows) > 1 else ""
+        more = f" (and in {len(rows) - 1} more row{'s' if len(rows) > 2 else ''})" if len(rows) > 1 else ""
         place = f"{field.name}: {made._place(rows[0])}"
         warn(f"{place}: {column.name} is blank{more}, so it is {column.default:g}")
 

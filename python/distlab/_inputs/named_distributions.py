@@ -14,8 +14,8 @@ from distlab._inputs.distribution import (
     Distribution,
     _check_unit,
     _make,
-    _numbers,
     _shifted,
+    as_numbers,
     distribution,
 )
 
@@ -169,7 +169,7 @@ def mixture(*parts: Sequence[Any], shift: float | str = 0, unit: str | None = No
     for row, pair in zip(rows, parts, strict=True):
         if not isinstance(pair, (tuple, list)) or len(pair) != 2:
             raise TypeError(f"mixture takes pairs (weight, distribution), not {short(pair)}")
-        weight = _numbers("weight", pair[0])
+        weight = as_numbers("weight", pair[0])
         if weight.ndim or not 0 < weight < np.inf:
             raise ValueError(f"mixture: weight must be a positive number, not {short(pair[0])}")
         with naming("mixture"):

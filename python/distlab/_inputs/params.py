@@ -70,7 +70,7 @@ class Pool:
             return self.add(value.samples)
         rows = value._rows().copy()
         for part in rows:
-            if part["distribution"]["kind"] == distribution._EMPIRICAL:
+            if part["distribution"]["kind"] == distribution.EMPIRICAL:
                 inner = distribution.from_row(part["distribution"], value._pool)
                 part["distribution"]["table"] = self.add(inner.samples)
                 part["distribution"]["first"] = 0
@@ -287,7 +287,7 @@ def base_row(model: Model, pool: Pool) -> np.ndarray:
     """One row (shape ()) of default values; tables of default distributions are added to the pool."""
     row = model.defaults()
     for field in model._distribution_fields:
-        if row[field.name]["kind"] in (distribution._MIXTURE, distribution._EMPIRICAL):
+        if row[field.name]["kind"] in (distribution._MIXTURE, distribution.EMPIRICAL):
             put(model, row, field, _from_text(model, field, field.default), pool)
     return row
 

@@ -75,10 +75,10 @@ def _incident(name: str) -> Product:
     return Product(name, "", MODEL, None, "", lambda _: {"warmup_fraction": 0} | _PRESETS[name])
 
 
-_ALL = {name: _incident(name) for name in NAMES} | PRODUCTS
+PRESETS = {name: _incident(name) for name in NAMES} | PRODUCTS
 BY_MODEL = {
-    model: tuple(name for name, product in _ALL.items() if product.model == model)
-    for model in dict.fromkeys(product.model for product in _ALL.values())
+    model: tuple(name for name, product in PRESETS.items() if product.model == model)
+    for model in dict.fromkeys(product.model for product in PRESETS.values())
 }
 
 
@@ -103,7 +103,7 @@ class Preset(dict[str, Any]):
     @property
     def measurements(self) -> Measurements:
         """What was measured on the product with this model. Empty if nothing was."""
-        system = _ALL[self.name].system
+        system = PRESETS[self.name].system
         return Measurements(row for row in (of_system(system) if system else ()) if row.model == self.model)
 
     @property
@@ -114,14 +114,14 @@ class Preset(dict[str, Any]):
     @property
     def left_out(self) -> tuple[str, ...]:
         """What the product does and the model does not. A run that touches one of these warns."""
-        return _ALL[self.name].left_out
+        return PRESETS[self.name].left_out
 
     def _unchanged(self) -> set[str]:
         """The parameters that have the values of the product with its default settings."""
-        return _equal(self, _ALL[self.name].parameters({}))
+        return _equal(self, PRESETS[self.name].parameters({}))
 
     def _notes(self) -> list[str]:
-        product = _ALL[self.name]
+        product = PRESETS[self.name]
         measured = f"Measured: {', '.join(self.versions)}." if self.versions else "Not measured."
         head = [f"Preset {self.name} of {self.model}.", *([product.text, measured] if product.title else [])]
         differences = [f"Differs: {text}" for text in self.measurements.differences]
@@ -131,7 +131,7 @@ class Preset(dict[str, Any]):
         return [
             (s.name, "not set" if self.settings[s.name] is None else str(self.settings[s.name]))
             + (", ".join(s.parameters), s.note)
-            for s in _ALL[self.name].settings
+            for s in PRESETS[self.name].settings
         ]
 
     def summary(self) -> str:
@@ -177,7 +177,7 @@ def unpacked(model: str, given: Mapping[str, object]) -> set[str]:
 
 def _preset(name: str, settings: Mapping[str, object], parameters: Mapping[str, object]) -> Preset:
     made = Preset(parameters)
-    made.name, made.model, made.settings = name, _ALL[name].model, dict(settings)
+    made.name, made.model, made.settings = name, PRESETS[name].model, dict(settings)
     return made
 
 
@@ -233,7 +233,7 @@ def preset(name: str, /, *, settings: Mapping[str, object] | None = None, **chan
     >>> dl.run(dl.preset("retry_storm", retry_budget="throttle")).recovered
     1.0
     """
-    product = _ALL[one_of("name", name, _ALL)]
+    product = PRESETS[one_of("name", name, PRESETS)]
     if settings is not None and not isinstance(settings, Mapping):
         raise TypeError(f"settings must be a dict from the product's names to values, not {short(settings)}")
     given: dict[str, Any] = {}

@@ -91,7 +91,10 @@ class FileTable(Table):
     def source(self) -> str:
         """What was read, as one line."""
         name, kind, _ = getattr(self, "_file", ("file", "table", []))
-        return f"{name}: {kind}, {self.count} row{'s' * (self.count > 1)}, columns {', '.join(self.columns)}"
+        return (
+            f"{name}: {kind}, {self.count} row{'s' if self.count > 1 else ''}, "
+            f"columns {', '.join(self.columns)}"
+        )
 
     def __repr__(self) -> str:
         label = f" {self.label!r}" if self.label else ""

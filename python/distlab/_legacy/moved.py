@@ -158,6 +158,8 @@ RENAMED = {
     "_run._summary": "_outputs.summary.of_run",
     "_design._index": "_base.grid.index",
     "_explore_view.live_bundle": "_legacy.functions.live_bundle",
+    "_distribution._numbers": "_inputs.distribution.as_numbers",
+    "_history._dtype": "_histories.history.operation_dtype",
     "_literal._law": "_inputs.literal._distribution",
     "_measured._judge": "_samples.measured._check_source",
     "_measured.html": "_pages.results.source_html",

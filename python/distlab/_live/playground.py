@@ -77,7 +77,8 @@ def checker(core: str | None = None, links: str = "") -> str:
     names = [name for name in _core.specifications() if name != "user"]
     options = "".join(f'<option value="{name}">{name.replace("_", " ")}</option>' for name in names)
     levels = "".join(
-        f'<option value="{name}"{" selected" * (name == "serializable")}>{name.replace("_", " ")}</option>'
+        f'<option value="{name}"{" selected" if name == "serializable" else ""}>'
+        f"{name.replace('_', ' ')}</option>"
         for name, *_ in _core.isolation_levels()
     )
     start = 'new Checker(document.querySelector("form"), openCore());'

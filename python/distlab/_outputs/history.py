@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from distlab._histories.history import History, _dtype
+from distlab._histories.history import History, operation_dtype
 from distlab._histories.paired import paired
 
 if TYPE_CHECKING:
@@ -31,5 +31,5 @@ def of_run(run: Run) -> History:
         raise ValueError(f"the history of {run.model.name} is a table of checked operations: see run.tables")
     if {"step", "transaction"} & set(run.tables[TABLE].dtype.names or ()):
         return History.from_array(run.tables[TABLE])
-    operations, elements = paired(run.tables[TABLE], functions.index("cas"), _dtype())
+    operations, elements = paired(run.tables[TABLE], functions.index("cas"), operation_dtype())
     return History.from_array(operations, texts=functions, elements=elements)

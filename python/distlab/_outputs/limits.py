@@ -62,7 +62,7 @@ def _reason(sweep: Sweep, column: Column, point: int, stats: Mapping[str, Array]
     total = int(counts.sum())
     beyond = math.floor(total * (1 - column.q) + 1e-9)
     if beyond < FEW_VALUES:
-        some = f"only {beyond} of its {units.number(total)} values lie{'s' * (beyond == 1)}"
+        some = f"only {beyond} of its {units.number(total)} values lie{'s' if beyond == 1 else ''}"
         some = some if beyond else f"none of its {units.number(total)} values lies"
         return Reason("values", f"{some} beyond it; raise reps or the length of a run")
     if np.count_nonzero(counts) == 1 and se == 0:
@@ -146,7 +146,7 @@ def heading(sweep: Sweep) -> str:
     """What the numbers of a table are: "20 repetitions, 95 % intervals"."""
     if sweep.model.exact:
         return "exact"
-    return f"{sweep.reps} repetition{'s' * (sweep.reps != 1)}, {100 * sweep.confidence:g} % intervals"
+    return f"{sweep.reps} repetition{'s' if sweep.reps != 1 else ''}, {100 * sweep.confidence:g} % intervals"
 
 
 def _reasons(sweep: Sweep, names: Sequence[str]) -> Iterator[tuple[str, Reason]]:
@@ -169,7 +169,7 @@ def _why_open(sweep: Sweep, names: Sequence[str]) -> list[str]:
     lines = []
     for (first, text), *others in (texts.items() for texts in found.values()):
         also = f" Likewise {_listed([name for name, _ in others])}." if others else ""
-        where = "Where " * (sweep.points > 1)
+        where = "Where " if sweep.points > 1 else ""
         lines.append(f"{where}{first} has no upper limit{',' if where else ':'} {text}.{also}")
     return lines
 

@@ -15,7 +15,7 @@ from distlab import _core
 from distlab._base import codes, dotted, intervals
 from distlab._base.aliases import Array
 from distlab._base.checks import boolean, real, short
-from distlab._inputs.distribution import _numbers
+from distlab._inputs.distribution import as_numbers
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
@@ -117,7 +117,7 @@ def histograms(sweep: Sweep, metric: str) -> tuple[Array, Array, str, Array, Arr
 
 def quantiles(histograms: Any, q: object, shape: tuple[int, ...]) -> Any:
     """Quantiles of merged histograms, shape (*shape, *shape of q); see `histograms`."""
-    array = _numbers("q", q)
+    array = as_numbers("q", q)
     if not np.all((array >= 0) & (array <= 1)):
         raise ValueError(f"q = {short(q)} is outside 0 to 1")
     rows, cells, name, index, offsets, output, model = histograms

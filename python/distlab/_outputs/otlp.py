@@ -85,7 +85,7 @@ def to_otlp(run: Run, path: str | os.PathLike[str], signal: str, start: str | da
         return write_bytes(path, (_protobuf(signal, key, batch) for batch in batches))
     if ending == ".jsonl":
         return write_text(path, (_json({key: batch}) + "\n" for batch in batches))
-    parts = ("," * (k > 0) + _json(batch)[1:-1] for k, batch in enumerate(batches))
+    parts = (("," if k > 0 else "") + _json(batch)[1:-1] for k, batch in enumerate(batches))
     return write_text(path, itertools.chain([f'{{"{key}":['], parts, ["]}\n"]))
 
 

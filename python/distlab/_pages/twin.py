@@ -153,7 +153,7 @@ class _Words(HTMLParser):
             self.unseen += tag not in VOID
             return
         self.is_verbatim |= tag == "pre"
-        self.parts += ["\n"] * (tag in LINES) + ["- "] * (tag == "li")
+        self.parts += (["\n"] if tag in LINES else []) + (["- "] if tag == "li" else [])
         if tag == "img":
             self.parts.append("\n[picture]\n")
 

@@ -71,7 +71,7 @@ def _reach(lines: Sequence[Intervals], others: ArrayLike, from_zero: bool) -> tu
     least, most = float(values.min()), float(values.max())
     short = _finite(*(np.minimum(line.value - line.low, line.high - line.value) for line in lines))
     size = max(abs(least), abs(most)) if from_zero else SKEW_MAX * (most - least)
-    size = max(size, SKEW_MAX * short.max(initial=0), WIDE_REACH * most * (0 < WIDE * least < most))
+    size = max(size, SKEW_MAX * short.max(initial=0), WIDE_REACH * most if 0 < WIDE * least < most else 0)
     return (least - size, most + size) if size > 0 else (-np.inf, np.inf)
 
 

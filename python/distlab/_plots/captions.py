@@ -62,4 +62,8 @@ def _fault(row: np.void, choices: Mapping[str, Any]) -> str:
     who = {"random": "a random node", "each": "each node"}.get(target, target or node)
     when = units.quantity(row["rate"], "1/s") if row["rate"] > 0 else units.quantity(row["time"], "s")
     timed = row["rate"] > 0 or row["time"] >= 0
-    return units.words(choices["kind"][row["kind"]]) + f" {who}" * bool(who) + f" at {when}" * bool(timed)
+    return (
+        units.words(choices["kind"][row["kind"]])
+        + (f" {who}" if who else "")
+        + (f" at {when}" if timed else "")
+    )

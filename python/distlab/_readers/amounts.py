@@ -44,15 +44,15 @@ def unit_of(text: str) -> Unit | None:
     text = " ".join(text.strip("()[] ").removeprefix("in ").split())
     low = text.lower()
     name = next((name for name, more in SPELLED.items() if re.fullmatch(more.replace(" ", "|"), low)), low)
-    if name in units._TIME:
-        return Unit(units.unit_text(name), "s", units._TIME[name])
+    if name in units.TIME_UNITS:
+        return Unit(units.unit_text(name), "s", units.TIME_UNITS[name])
     if name in ("%", "fraction"):
         return Unit(name, "%", 0.01 if name == "%" else 1.0)
     if text in ("k", "K", "M"):
         return Unit(text, "", 1e6 if text == "M" else 1e3)
-    sizes = {size.lower(): size for size in units._SIZE if size != "B"}
+    sizes = {size.lower(): size for size in units.SIZE_UNITS if size != "B"}
     if name in sizes and text[-1] != "b" or text == "B":
-        return Unit(text, "byte", units._SIZE[sizes.get(name, "B")])
+        return Unit(text, "byte", units.SIZE_UNITS[sizes.get(name, "B")])
     if found := RATE.fullmatch(low):
         per = unit_of(found[2] or {"s": "s", "m": "min"}[found[3]])
         return Unit(text, "1/s", (1e3 if found[1] else 1) / per.size) if per and per.si == "s" else None

@@ -74,8 +74,8 @@ def arrivals(
     >>> dl.sweep("queueing.station", servers=[4, 5, 6], service="20ms", **mine)
     >>> dl.run("queueing.station", **mine | {"arrival_rate": 2 * mine["arrival_rate"]})
     """
-    if unit is not None and unit not in units._TIME:
-        raise ValueError(f"unit must be one of {', '.join(units._TIME)}, not {short(unit)}")
+    if unit is not None and unit not in units.TIME_UNITS:
+        raise ValueError(f"unit must be one of {', '.join(units.TIME_UNITS)}, not {short(unit)}")
     if isinstance(source, (str, bytes)) or hasattr(source, "read") or hasattr(source, "__fspath__"):
         with open_log(source, "arrivals", LEGACY) as log:
             times, counts, taken = _of_log(log, column, unit, where, count)

@@ -16,12 +16,12 @@ import numpy as np
 from distlab import _core
 from distlab._base.checks import integer, short, warn
 from distlab._inputs.distribution import (
-    _EMPIRICAL,
+    EMPIRICAL,
     SAMPLES_MAX,
     Distribution,
     _check_unit,
-    _numbers,
     _shifted,
+    as_numbers,
 )
 from distlab._readers import amounts, tables
 from distlab._samples import measured
@@ -73,7 +73,7 @@ class Empirical:
         Notes ----- The samples say nothing about quantiles above 1 - 1/n. With fewer than 1000 samples, p99.9
         is unknown and a DistlabWarning is issued.
         """
-        array = _numbers("samples", samples.to_numpy() if hasattr(samples, "to_numpy") else samples)
+        array = as_numbers("samples", samples.to_numpy() if hasattr(samples, "to_numpy") else samples)
         if array.ndim != 1 or not 1 <= array.size <= SAMPLES_MAX:
             raise ValueError(
                 f"samples must have shape (n,) with n from 1 to {SAMPLES_MAX}, not {array.shape}"
@@ -90,7 +90,7 @@ class Empirical:
                 f"p{100 - 100 / array.size:.4g}; no draw will be larger than {array[-1]:.4g}"
             )
         record = np.zeros((), _core.DISTRIBUTION_DTYPE)
-        record["kind"], record["count"] = _EMPIRICAL, array.size
+        record["kind"], record["count"] = EMPIRICAL, array.size
         made = Distribution(record, (array,), unit=_check_unit(unit))
         return made if isinstance(shift, (int, float)) and shift == 0 else _shifted(made, shift)
 
@@ -191,7 +191,7 @@ class Empirical:
         -------
         Distribution
         """
-        edges, counts = _numbers("edges", edges), _numbers("counts", counts)
+        edges, counts = as_numbers("edges", edges), as_numbers("counts", counts)
         if counts.ndim != 1 or edges.shape != (counts.size + 1,) or not 1 <= counts.size <= BUCKETS_MAX:
             raise ValueError(
                 f"counts must have shape (n,) and edges shape (n + 1,), with n from 1 to {BUCKETS_MAX}, not "

@@ -25,7 +25,7 @@ from numpy.typing import ArrayLike
 from distlab import _core
 from distlab._base import units
 from distlab._base.checks import integer, short, warn
-from distlab._inputs.distribution import _EMPIRICAL, SAMPLES_MAX, Distribution
+from distlab._inputs.distribution import EMPIRICAL, SAMPLES_MAX, Distribution
 from distlab._inputs.named_distributions import mixture, pareto
 from distlab._inputs.source import ENOUGH, OFF_MUCH, Source, pretty, text_of
 
@@ -35,12 +35,12 @@ TAILS = 'tail must be "last", "pareto(alpha)" such as "pareto(1.5)", or "refuse"
 
 def unit_of(name: str | None) -> tuple[str | None, float]:
     """(SI unit, factor) for the unit of the numbers in a file."""
-    for unit, table in (("s", units._TIME), ("byte", units._SIZE)):
+    for unit, table in (("s", units.TIME_UNITS), ("byte", units.SIZE_UNITS)):
         if name in table:
             return unit, table[name]
     if name in (None, "1"):
         return None, 1.0
-    known = [*units._TIME, *units._SIZE]
+    known = [*units.TIME_UNITS, *units.SIZE_UNITS]
     near = _core.nearest(name, known) if isinstance(name, str) else None
     hint = f"; did you mean {near!r}?" if near else ""
     raise ValueError(f"unit must be None or one of {', '.join(known)}, not {short(name)}{hint}")
@@ -151,7 +151,7 @@ def _filled(values: np.ndarray, source: Source, alpha: float | None) -> Distribu
     """A distribution of equally likely values, with a Pareto tail above them if alpha is given."""
     values.setflags(write=False)
     record = np.zeros((), _core.DISTRIBUTION_DTYPE)
-    record["kind"], record["count"] = _EMPIRICAL, values.size
+    record["kind"], record["count"] = EMPIRICAL, values.size
     body = Distribution(record, (values,), unit=source.unit)
     if alpha is None:
         return named(body, source)

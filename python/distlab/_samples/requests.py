@@ -15,7 +15,7 @@ from typing import Any
 import numpy as np
 
 from distlab._base.checks import one_of, short, unknown, warn
-from distlab._base.units import _TIME
+from distlab._base.units import TIME_UNITS
 from distlab._inputs.table import ROWS_MAX, Table
 from distlab._readers.decimals import Numbers, is_number
 from distlab._readers.header import LINES, first_of, is_table
@@ -76,7 +76,7 @@ def read_requests(
         ``source`` says what was read.
     """
     if unit is not None:
-        one_of("unit", unit, _TIME)
+        one_of("unit", unit, TIME_UNITS)
     columns = {"key": key, "time": time, "size": size, "count": count}
     for role, column in columns.items():
         off = column is False and role in ("time", "count")

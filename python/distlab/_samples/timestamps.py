@@ -123,7 +123,7 @@ def of_numbers(numbers: np.ndarray, name: str, unit: str | None) -> Times:
         if any(first < low <= high < last for first, last in WINDOWS):
             scale = 100
     else:
-        scale = units._TIME[unit] * NS
+        scale = units.TIME_UNITS[unit] * NS
     if (high - low) * scale >= 2**62:
         raise ValueError(f"{name}: a time is too large: they run from {low:g} to {high:g}")
     if numbers.dtype.kind == "f":
@@ -204,7 +204,7 @@ def _text(ns: int) -> str:
 def _clock(part: dict[str, str]) -> int | None:
     hour, minute, second = int(part["hour"]), int(part["minute"]), int(part["second"] or 0)
     if part["half"] and hour <= 12:
-        hour = hour % 12 + 12 * (part["half"][0] in "Pp")
+        hour = hour % 12 + (12 if part["half"][0] in "Pp" else 0)
     if hour > 23 or minute > 59 or second > 60:
         return None
     fraction = part["fraction"] if part["second"] else None  # "10:00,200" is followed by a number

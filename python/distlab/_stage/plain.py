@@ -102,6 +102,7 @@ def design(take: Take) -> JsonObject:
         "charts": [
             {"say": "a second", "series": [{"messages": True, "say": "messages sent", "tone": "blue"}]}
         ]
-        * bool(messages),
+        if messages
+        else [],
         "moments": _moments(take, messages),
     }

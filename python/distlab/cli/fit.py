@@ -185,7 +185,9 @@ def _write_table(
     if loads:
         print("", *loads.values(), sep="\n")
     load = result.load or next((name for name in result.settings if name == "rate_curve"), None)
-    print(f"\nThe fitted model{', without the load,' * bool(load)} for run, sweep, sensitivity and optimise:")
+    print(
+        f"\nThe fitted model{', without the load,' if load else ''} for run, sweep, sensitivity and optimise:"
+    )
     print(f"  {PROG} run {shlex.join(words)}")
 
 

@@ -81,7 +81,7 @@ def _distribution(name: str, path: str, column: str | int | None, unit: str | No
     if column is None:
         raise Mistake(f"{name}=@{path}: name the column, for example {name}=@{path}:elapsed:ms")
     ending = str(column).rstrip(")]").replace("(", "_").replace("[", "_").rpartition("_")[2].strip()
-    unit = unit or (ending if ending in units._TIME else None)
+    unit = unit or (ending if ending in units.TIME_UNITS else None)
     if unit is None and not has_unit(path, column):
         raise Mistake(
             f"{name}=@{path}:{column}: say the unit of the column, for example {name}=@{path}:{column}:ms"

@@ -127,7 +127,7 @@ def _report(run: ClusterRun, args: Namespace) -> None:
         for node, log in run.logs.items():
             for line in log.splitlines():
                 print(f"{node} {line}", file=sys.stderr)
-    if kinds := ["send"] * args.log_net_send + ["deliver"] * args.log_net_recv:
+    if kinds := (["send"] if args.log_net_send else []) + (["deliver"] if args.log_net_recv else []):
         print(run.trace.text(kinds=kinds), file=sys.stderr)
     if args.store is not None:
         _store(run, args.store, about)

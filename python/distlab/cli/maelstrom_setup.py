@@ -169,7 +169,7 @@ def partitions(nodes: int, limit: float, interval: float, seed: int) -> list[dic
     rng, rows, at = random.Random(seed), [], 0.0
     sizes: list[int | None] = [size for size in (1, (nodes - 1) // 3, nodes // 2) if size > 0]
     while at < limit:
-        size, lasts = rng.choice(sizes + [None] * (nodes > 2)), rng.uniform(0, 2 * interval)
+        size, lasts = rng.choice(sizes + ([None] if nodes > 2 else [])), rng.uniform(0, 2 * interval)
         members = sorted(rng.sample(range(nodes), size)) if size and nodes <= MEMBERS_MAX else None
         rows.append(fault("partition" if size else "majority_ring", at=at, lasts=lasts, members=members))
         at += lasts + rng.uniform(0, 2 * interval)

@@ -67,7 +67,7 @@ def _parser() -> Parser:
     add = parser.add_argument
     add("file", metavar="FILE", help="a table, JSON lines, the log of a web server or CDN, or one key a line")
     for name in ("key", "time", "size"):
-        off = ", or off" * (name == "time")
+        off = ", or off" if name == "time" else ""
         add(f"--{name}", metavar="COLUMN", help=f"column with the {name}: name, or number from 0{off}")
     add("--count", metavar="COLUMN", help="column with the number of requests in each row, or off")
     add("--header", action="store_true", default=None, help="columns chosen by number have a header")

@@ -57,7 +57,7 @@ def command(argv: list[str]) -> int:
     )  # fmt: skip
     if args.plot:  # before anything is printed: a reader such as `head` can end the output at any line
         result.plot().save(args.plot)
-    answers = list(result) if args.against is not None else [result] * result.found
+    answers = list(result) if args.against is not None else ([result] if result.found else [])
     lines = [run_line(call, answer.settings) for answer in answers]
     if args.format == "json":
         write_json(result.as_dict() | {"run": lines if args.against is not None else next(iter(lines), None)})

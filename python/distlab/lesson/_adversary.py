@@ -100,7 +100,9 @@ class Adversary:
             return self.words, self.buttons, self.picture
 
         def still() -> str:
-            lines = [twin.call("take", move) for move in self._offered()] + ["back()"] * (len(self.path) > 1)
+            lines = [twin.call("take", move) for move in self._offered()] + (
+                ["back()"] if len(self.path) > 1 else []
+            )
             return self._board(_typed.moves(name, lines)) + self._diagram()
 
         place = self.lesson.place_when_open(tools, build, still)

@@ -211,8 +211,9 @@ def _region_fault(keeps: str) -> Why:
             return keeps
         refused = {region: rate for region, rate in scene.latest("refused_rate").items() if rate}
         staying = scene.latest("connected").get(scene.place, 0)
-        left = [f"requests were refused for lack of capacity ({listed(refused, '1/s')})"] * bool(refused)
-        left += [f"{staying:.0f} of the clients still used the address of {{place}}"] * (staying >= 0.5)
+        left = [f"requests were refused for lack of capacity ({listed(refused, '1/s')})"] if refused else []
+        if staying >= 0.5:
+            left.append(f"{staying:.0f} of the clients still used the address of {{place}}")
         return (
             f"after the failover {named(left)}" if left else "the failover from {place} was already ordered"
         )

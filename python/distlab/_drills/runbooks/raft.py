@@ -77,7 +77,9 @@ def _fenced(scene: Scene) -> str:
 
 def _fewer_votes(scene: Scene) -> str:
     failed = scene.course("failed", "")
-    return f"a write needs 3 of the 5 votes, and {{target}} no longer gives one{': ' * bool(failed)}{failed}"
+    return (
+        f"a write needs 3 of the 5 votes, and {{target}} no longer gives one{': ' if failed else ''}{failed}"
+    )
 
 
 REBUILDS = "this repairs the network and rebuilds all servers from the log of {target}"
@@ -219,7 +221,11 @@ def _started(scene: Scene) -> str:
 
 def _nothing_to_start(scene: Scene) -> str:
     keeps = _cut_off if scene.truth.cause == "majority_cut_off" else _no_majority
-    return f"{{target}} was already running, so nothing was started; {keeps(scene)}" * _was_running(scene)
+    return (
+        f"{{target}} was already running, so nothing was started; {keeps(scene)}"
+        if _was_running(scene)
+        else ""
+    )
 
 
 def _forced_away(scene: Scene) -> str:

@@ -89,7 +89,7 @@ class SchemaReport:
         for v in self.versions[1:]:
             old = ", ".join(map(str, v.cannot_replay)) or "-"
             rows.append([v.version, v.name, _strongest(v.modes), v.first_to_decode, v.first_to_be_right, old])
-        lines = [self.read] * bool(self.read) + [text_table(rows, head, width=10_000)]
+        lines = ([self.read] if self.read else []) + [text_table(rows, head, width=10_000)]
         for outcome, heading in HEADINGS.items():
             groups: dict[tuple[str, str], list[SchemaProblem]] = {}
             for problem in sorted(self.problems, key=lambda p: (abs(p.writer - p.reader), p.writer)):
@@ -123,8 +123,8 @@ def _json(value: object) -> str:
 
 
 def _described(group: list[SchemaProblem]) -> list[str]:
-    pairs = [f"{p.reader} reading {p.writer}" for p in group[:PAIRS_SHOWN]] + ["..."] * (
-        len(group) > PAIRS_SHOWN
+    pairs = [f"{p.reader} reading {p.writer}" for p in group[:PAIRS_SHOWN]] + (
+        ["..."] if len(group) > PAIRS_SHOWN else []
     )
     p = group[0]
     lines = [

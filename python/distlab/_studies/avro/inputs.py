@@ -300,5 +300,5 @@ class Inputs:
             for document in self._used.get(version, []):
                 users.setdefault(document.name, []).append(str(k + 1))
         taken = [f"{name} for version {_shown(versions)}" for name, versions in users.items()]
-        taken[NAMES_SHOWN:] = [f"{len(taken) - NAMES_SHOWN} more files"] * (len(taken) > NAMES_SHOWN)
+        taken[NAMES_SHOWN:] = [f"{len(taken) - NAMES_SHOWN} more files"] if len(taken) > NAMES_SHOWN else []
         return f"{text}; types from {'; '.join(taken)}" if taken else text

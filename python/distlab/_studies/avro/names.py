@@ -64,7 +64,8 @@ class Outline:
         elif isinstance(data, Mapping) and data.get("type") in NAMED and isinstance(data.get("name"), str):
             name = full_name(data, space)
             self.defined.setdefault(name, data)
-            self.top += [name] * is_top
+            if is_top:
+                self.top.append(name)
             for field in data["fields"] if isinstance(data.get("fields"), list) else []:
                 if isinstance(field, Mapping):
                     start = len(self._used)

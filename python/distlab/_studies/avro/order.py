@@ -111,6 +111,8 @@ def ordered(documents: list[Document], place: str) -> list[Document]:
                 f"schemas, {names[0]} and {names[1]}: {WAY_OUT}"
             )
     if keys is None or len(set(keys)) < len(keys):
-        shown = ", ".join([os.path.basename(d.name) for d in documents[:6]] + ["..."] * (len(documents) > 6))
+        shown = ", ".join(
+            [os.path.basename(d.name) for d in documents[:6]] + (["..."] if len(documents) > 6 else [])
+        )
         raise ValueError(f"{place}: no version number says which of {shown} is older: {WAY_OUT}")
     return documents

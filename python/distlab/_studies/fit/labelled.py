@@ -317,8 +317,8 @@ class Labelled:
         runs = np.split(numbers, np.flatnonzero(np.diff(numbers) > 1) + 1)
         texts = [f"{r[0]} to {r[-1]}" if len(r) > 2 else ", ".join(map(str, r)) for r in runs[:LINES_SHOWN]]
         more = sum(map(len, runs[LINES_SHOWN:]))
-        return f"{self.sheet.noun}{'s' * (len(numbers) > 1)} {', '.join(texts)}" + f" and {more} more" * bool(
-            more
+        return f"{self.sheet.noun}{'s' if len(numbers) > 1 else ''} {', '.join(texts)}" + (
+            f" and {more} more" if more else ""
         )
 
     def account(self) -> tuple[str, ...]:
@@ -332,8 +332,8 @@ class Labelled:
             unit = f" in {self._units[k]}" if self._units.get(k) else ""
             read.append((name if name == sheet.titles[k] else f"{self.title(k)} as {name}") + unit)
         count = len(sheet.lines)
-        source = sheet.name + f" ({sheet.kind})" * bool(sheet.kind)
-        notes = [f"Read {count} row{'s' * (count != 1)} of {source}: {', '.join(read)}."]
+        source = sheet.name + (f" ({sheet.kind})" if sheet.kind else "")
+        notes = [f"Read {count} row{'s' if count != 1 else ''} of {source}: {', '.join(read)}."]
         unused: dict[str, list[str]] = {}
         for k in self.having(UNUSED):
             unused.setdefault(self.meanings[k].name, []).append(self.title(k))
@@ -351,6 +351,6 @@ class Labelled:
         example: dict[str, Any] = {self.sheet.titles[(self.having(UNUSED) or [-1])[-1]][:60]: known[0]}
         return ValueError(
             f"{self.sheet.name}: no column is a measurement of {self.names.model.name}"
-            + f"; not used: {', '.join(found)}" * bool(found)
+            + (f"; not used: {', '.join(found)}" if found else "")
             + f". The model has {', '.join(known)}; name one, for example with columns={example}"
         )

@@ -52,7 +52,9 @@ def draw(
     shown = list(panels.values())[:PANELS_MAX]
     if left := [curve.column.name for panel in list(panels.values())[PANELS_MAX:] for curve in panel]:
         note += f" · not drawn: {', '.join(dict.fromkeys(left))}"
-    heights = [HEIGHTS[k == 0 and len(groups) == 1] + 0.4 * (len(groups) > 1) for k in range(len(shown))]
+    heights = [
+        HEIGHTS[k == 0 and len(groups) == 1] + (0.4 if len(groups) > 1 else 0) for k in range(len(shown))
+    ]
     figure, top = style.canvas(None, (style.SIZE[0], max(style.SIZE[1], 1.4 + sum(heights))))
     assert figure is not None
     places = figure.add_gridspec(len(shown), 1, height_ratios=heights)
@@ -82,7 +84,7 @@ def _load_axis(ax: Axes, load: Field, loads: Array, log: bool) -> None:
         style.plain_log(ax.xaxis, loads.tolist())
     else:
         margin = 0.03 * np.ptp(loads) or 0.5
-        ax.set_xlim(loads.min() - margin, loads.max() + margin * (load.name == "row"))
+        ax.set_xlim(loads.min() - margin, loads.max() + (margin if load.name == "row" else 0))
         if load.type == "int":
             ax.xaxis.set_major_locator(MaxNLocator("auto", integer=True, steps=[1, 2, 5, 10], min_n_ticks=1))
         style.plain_ticks(ax.xaxis)
@@ -114,7 +116,7 @@ def _panel(ax: Axes, curves: list[Curve], groups: list[str], joined: bool) -> No
         if several:
             height = float(np.clip(ends[-1] if len(ends) else curve.measured[-1] * scale, low, high))
             labels.end(ax, height, units.part_text(curve.column), colour)
-    name = first.name.rpartition(".")[0] + "." * ("." in first.name) + first.metric
+    name = first.name.rpartition(".")[0] + ("." if "." in first.name else "") + first.metric
     label = (
         units.with_unit(units.title(name), units.field_unit(about)) if several else units.column_label(about)
     )

@@ -116,7 +116,7 @@ def _load_test(space: Space, table: Labelled) -> tuple[Observations, dict[str, A
 
 def _main_columns(space: Space) -> list[str]:
     names = [c.name for c in space.model.columns if not c.choices and c.part not in ("se", "max")]
-    return names[:12] + [f"and {len(names) - 12} more"] * (len(names) > 12)
+    return names[:12] + ([f"and {len(names) - 12} more"] if len(names) > 12 else [])
 
 
 def _place_rates(space: Space, table: Labelled) -> int | None:

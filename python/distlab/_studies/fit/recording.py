@@ -189,13 +189,15 @@ def _clock(table: Labelled, k: int, intervals: bool) -> Clock:
     edge, text = table.meanings[k].name, _duration(step)
     ends = intervals and (edge == "end" or (edge == "time" and (dated or math.isclose(time.min(), step))))
     if not intervals:
-        told = "Each row is the state at its time" + ", and the first is at time 0 of the model" * dated
+        told = "Each row is the state at its time" + (
+            ", and the first is at time 0 of the model" if dated else ""
+        )
     else:
         told = f"Each row covers the interval of {text} that {'ends' if ends else 'begins'} at its time"
-        told += ", and the model starts with the first interval" * dated
-        told += f" (otherwise pass {table.advice(k, 'start' if ends else 'end')})" * (
-            edge == "time" and not dated
-        )
+        if dated:
+            told += ", and the model starts with the first interval"
+        if edge == "time" and not dated:
+            told += f" (otherwise pass {table.advice(k, 'start' if ends else 'end')})"
     table.notes.append(told + ".")
     return Clock(time + step * (ends and dated), step, step * ends)
 
@@ -262,8 +264,10 @@ def _conditions(
                 if shaped
                 else f"the model takes no load over time; set {name} and its shape"
             )
-            more = f"; to fit it as a measurement, pass {table.advice(k, 'offered')}" * bool(
-                table.names.find("offered")
+            more = (
+                f"; to fit it as a measurement, pass {table.advice(k, 'offered')}"
+                if table.names.find("offered")
+                else ""
             )
             table.leave(k, why + more)
     return given, implied

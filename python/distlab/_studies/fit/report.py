@@ -34,7 +34,7 @@ def caption(fit: Fit) -> str:
     """The model and its fitted settings, for a picture."""
     found = zip(fit._factors, fit._point, strict=True)
     parts = [f"{one.name} {'unknown' if one.name in fit._open() else one.text(n)}" for one, n in found]
-    return " · ".join([fit.model.name, *parts, *["the model does not fit"] * (not fit.fits)])
+    return " · ".join([fit.model.name, *parts, *(["the model does not fit"] if not fit.fits else [])])
 
 
 def listed(names: Sequence[str], word: str = "and") -> str:
@@ -135,11 +135,11 @@ def _outlier(fit: Fit, found: Search) -> list[str]:
 def heading(fit: Fit) -> str:
     """What was fitted to what."""
     data, seen = fit.observations, int(fit._seen.sum())
-    text = f"{fit.model.name} fitted to {seen} value{'s' * (seen != 1)}"
+    text = f"{fit.model.name} fitted to {seen} value{'s' if seen != 1 else ''}"
     if fit.load is not None and conditions.varies(data.conditions[fit.load]):
         loads = data.conditions[fit.load][data.row[fit._seen]]
         low, high = (units.value_text(end, data.fields[fit.load]) for end in (loads.min(), loads.max()))
-        text += f" at {fit.load} {low}" + f" to {high}" * (low != high)
+        text += f" at {fit.load} {low}" + (f" to {high}" if low != high else "")
     return text + (f"; {len(data) - seen} held out" if seen < len(data) else "")
 
 
@@ -154,7 +154,8 @@ def load_text(
         level = f"{units.number(factor)} times its value at the lowest load"
     if math.isinf(found.value):
         text = f"{about.name} begins at {now} and does not cross {level} as {fit.load} rises."
-        text += f" With other plausible settings it does, from {low} on." * math.isfinite(found.low)
+        if math.isfinite(found.low):
+            text += f" With other plausible settings it does, from {low} on."
     else:
         ends = f"{low} to {high}" if math.isfinite(found.high) else f"{low} or more"
         interval = f"{units.number(100 * fit.confidence)} % interval: {ends}"

@@ -120,7 +120,7 @@ class Walk:
         stride = 2 * abs(behind[0][k] - level[k]) if behind and behind[0] in good else 1
         stride = max(stride, GRID // 4) if self.real[k] else stride
         if behind and behind[0] not in good:
-            stride = max(stride, 2 * abs(behind[0][k] - level[k]) * (len(behind) > 1))
+            stride = max(stride, 2 * abs(behind[0][k] - level[k]) if len(behind) > 1 else 0)
         return int(np.clip(level[k] + sign * stride, self.low[k], self.high[k]))
 
 

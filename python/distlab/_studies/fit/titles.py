@@ -209,7 +209,7 @@ def _statistic(names: Names, words: str) -> tuple[str, str] | None:
     base = "latency" if LATENCY.fullmatch(rest) else rest.replace(" ", "_")
     same = synonym(base, metrics, vocabulary.METRICS)
     base = base if base in metrics or not same or same[1] else same[0]
-    name = names.first(f"{base}_{part}", *[base] * (part == "mean"))
+    name = names.first(f"{base}_{part}", *([base] if part == "mean" else []))
     if name is None and base in metrics:
         return UNUSED, f"the model does not give this percentile of {base}"
     return (COLUMN, name) if name else None

@@ -93,7 +93,9 @@ def resembled(key: str, foreign: bool = False) -> str | None:
         ending = "".join(parts[start:])
         name = SPELLINGS.get(ending)
         if name is None and (start == 0 or of_kafka) and len(ending) > 3:
-            near = (s for s in SPELLINGS if abs(len(s) - len(ending)) < 2 and len(s) > 3 + 2 * bool(start))
+            near = (
+                s for s in SPELLINGS if abs(len(s) - len(ending)) < 2 and len(s) > 3 + (2 if start else 0)
+            )
             name = next((SPELLINGS[s] for s in near if _one_typo_apart(ending, s)), None)
         if name and ((start == 0 and not foreign) or of_kafka or not GENERIC.match(name)):
             return name

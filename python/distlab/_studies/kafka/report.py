@@ -150,14 +150,14 @@ class KafkaWhatIf(Judged):
         others = [name for name in self.failures if name != "none" and MEASURED.get(name) not in tried]
         agreeing = f"{sum(row.agrees for row in rows)} of {len(rows)} figures of similar experiments agree"
         parts = [f"{agreeing} with {', '.join(rows.versions)}."] if rows else []
-        return " ".join(parts + [f"Not tried on a real cluster: {', '.join(others)}."] * bool(others))
+        return " ".join(parts + ([f"Not tried on a real cluster: {', '.join(others)}."] if others else []))
 
     def _is_doubted(self, answer: assertion.Answer, doubts: list[Doubt]) -> bool:
         """Whether an answer may depend on something that was not used; a warning then says so."""
         failure, _, column = answer.column.rpartition(".")
         failures = [failure] if failure else self.failures
         of_consumers = any("consumers" in self._trials.failures[name].parameters for name in failures)
-        for label in [answer.variant] + [BASE] * (answer.what != "value"):
+        for label in [answer.variant] + ([BASE] if answer.what != "value" else []):
             config = self._configs[label]
             chosen = {name for name, given in config.given.items() if given.origin in ("override", "variant")}
             chosen |= {name for name, topic in OVERRIDDEN_BY.items() if topic in chosen}
@@ -176,10 +176,14 @@ class KafkaWhatIf(Judged):
         base, load = self._configs[BASE], self._trials.workload
         if "service" not in load:
             stated = any(base.stated(f"consumer.max.poll.{name}") for name in ("records", "interval.ms"))
-            return ["max.poll.* matter only if processing is slow; set the time to process a record"] * stated
+            return (
+                ["max.poll.* matter only if processing is slow; set the time to process a record"]
+                if stated
+                else []
+            )
         capacity = min(load["consumers"], base.parameters["partitions"]) / load["service"]
         note = f"the consumers process at most {_count(capacity)} records/s, so they fall behind"
-        return [note] * (capacity <= load["arrival_rate"])
+        return [note] if capacity <= load["arrival_rate"] else []
 
     def _settling_notes(self) -> list[str]:
         note = (

@@ -124,7 +124,7 @@ def rank(document: Document, form: str) -> int:
     """The precedence of a source."""
     if form == "variables":
         return 4
-    return 2 * bool(PROFILE_FILE.fullmatch(document.file)) + (not document.file.endswith(ENDINGS[1:]))
+    return (2 if PROFILE_FILE.fullmatch(document.file) else 0) + (not document.file.endswith(ENDINGS[1:]))
 
 
 def are_rivals(one: Document, other: Document) -> bool:

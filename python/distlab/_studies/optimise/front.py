@@ -127,7 +127,7 @@ class ParetoFront:
         return front_report.of(self).text()
 
     def __repr__(self) -> str:
-        count = f"{len(self)} point{'s' * (len(self) != 1)}"
+        count = f"{len(self)} point{'s' if len(self) != 1 else ''}"
         return f"<distlab Pareto front of {self.model.name}: {count} in {self.runs} runs>"
 
     def _repr_html_(self) -> str:
@@ -154,7 +154,7 @@ def pareto_front(
     checks = list(checked.values())
     groups = _groups(checks, sides, runner.confidence)
     notes = list(_notes(search, checks, len(set(rows.tolist()) - set(checked)), capacity < most))
-    notes += filter(None, [short_runs(space.model, checks[0])] * bool(groups))
+    notes += filter(None, [short_runs(space.model, checks[0])] if groups else [])
     doubted = (doubts(space.model, goals, group[0]) for group in groups)
     notes += [f"Point {k}: {' '.join(said)}" for k, said in enumerate(doubted) if said][:1]
     shown = [row for row, check in checked.items() if any(check in one for one in groups)]

@@ -84,7 +84,7 @@ def _dots(ax: Axes, front: Front) -> None:
                 drawn[:, 1],
                 s=12,
                 marker=marker,
-                linewidths=0.7 * (marker == "x"),
+                linewidths=0.7 if marker == "x" else 0,
                 label=name,
                 **quiet,
             )

@@ -78,7 +78,12 @@ def _table(front: ParetoFront) -> Table:
     """The points and their ties; the nearest setting if there are no points."""
     numbered = list(_numbered(front)) or [(0, False, check) for check in filter(None, [front.nearest])]
     checks, names = [check for *_, check in numbered], [one.name for one in front.factors]
-    columns = [["index" * front.found, *(f"{TIE * tie}{k}" if front.found else "" for k, tie, _ in numbered)]]
+    columns = [
+        [
+            "index" if front.found else "",
+            *(f"{TIE * tie}{k}" if front.found else "" for k, tie, _ in numbered),
+        ]
+    ]
     for k, (_, about, sign) in enumerate(front.measures):
         if about["name"] not in names or "metric" in about:
             columns.append([_head(about), *(_cell(check.costs[k], about, sign) for check in checks)])
@@ -99,7 +104,10 @@ def _table(front: ParetoFront) -> Table:
 def _title(front: ParetoFront) -> str:
     first, second = (f"{'more' if m.sign < 0 else 'less'} {m.about['name']}" for m in front.measures)
     if front.found:
-        return f"{front.model.name}: {len(front)} point{'s' * (len(front) != 1)} between {first} and {second}"
+        return (
+            f"{front.model.name}: {len(front)} point{'s' if len(front) != 1 else ''} "
+            f"between {first} and {second}"
+        )
     wanted = "meets the goals" if front.goals else "has both costs"
     return f"{front.model.name}: no setting that was tried {wanted}; this one came nearest"
 

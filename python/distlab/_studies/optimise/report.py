@@ -59,7 +59,7 @@ def title(best: Optimum) -> str:
     """The answer in one line."""
     if best.answer is None:
         wanted = "meets the goals" if best.goals else "has a cost"
-        return f"{best.model.name}: no setting{' that was tried' * (best.untried != 0)} {wanted}"
+        return f"{best.model.name}: no setting{' that was tried' if best.untried != 0 else ''} {wanted}"
     cost = _cost(best, best.answer)
     if not best.goals:
         line = f"the lowest cost found is {cost}"
@@ -207,7 +207,7 @@ def _effect(best: Optimum, check: Check | None, *, brief: bool = False) -> str:
     for verdict, verb in (("fails", "breaks"), ("undecided", "may break")):
         if goals := [goal for goal in best.goals if check.verdicts[goal.text] == verdict]:
             if brief:
-                return f"{verb} {goals[0].column}" + f" and {len(goals) - 1} more" * (len(goals) > 1)
+                return f"{verb} {goals[0].column}" + (f" and {len(goals) - 1} more" if len(goals) > 1 else "")
             column = best.model.column
             values = (units.value_text(check.results[g.column].value, column(g.column), 3) for g in goals)
             return f"{verb} " + ", ".join(f"{g.text} ({v})" for g, v in zip(goals, values, strict=True))
@@ -231,7 +231,7 @@ def _settings(best: Optimum) -> Table:
         if one.name in best.neighbours:
             row += [one.text(check.point[k]), _cost(best, check)] if check else ["", ""]
             failed = check and _latency(best) and failures.phrase(best.model, _latency(best), check.failed)
-            row.append(_effect(best, check) + f"; {failed}" * bool(failed))
+            row.append(_effect(best, check) + (f"; {failed}" if failed else ""))
         rows.append(row + [""] * (len(head) - len(row)))
     return Table(head, rows, shorten=True)
 

@@ -56,7 +56,8 @@ def _places(names: Sequence[str], pairs: Sequence[str]) -> dict[str, float]:
     """The middle of each row, counted in rows from the first."""
     places, edge = {}, -0.5
     for name in names:
-        edge += GAP * (name == NOISE or name in pairs[:1])
+        if name == NOISE or name in pairs[:1]:
+            edge += GAP
         height = TALL if "\n" in _label(name) else 1
         places[name], edge = edge + height / 2, edge + height
     return places

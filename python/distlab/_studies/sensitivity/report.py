@@ -125,7 +125,7 @@ def _pairs(result: Sensitivity) -> str:
     clear = {" with ".join(pair): one for pair, one in result.pairs.items() if one.low > 0}
     tried = [name for name in result.effects if any(name in pair for pair in result.pairs)]
     others = any(one.moved and name not in tried for name, one in result.effects.items())
-    only = f" Only the pairs of {_listed(tried)} were tried." * others
+    only = f" Only the pairs of {_listed(tried)} were tried." if others else ""
     return (f"Pairs that interact: {_with_shares(clear)}." if clear else "No pair clearly interacts.") + only
 
 
@@ -134,7 +134,7 @@ def _idle(result: Sensitivity) -> str:
     if not idle:
         return ""
     trial = result._study.trial
-    short = " in these short runs" * (trial is not None and trial.passed)
+    short = " in these short runs" if trial is not None and trial.passed else ""
     return f"{_listed(idle, 2 * NAMED)} changed nothing at any of {min(idle.values())} points{short}."
 
 
@@ -201,9 +201,11 @@ def _length(result: Sensitivity, trial: length.Trial) -> str:
     if not trial.passed:
         return f"Runs have their default length: a trial did not show that {length.JOBS} jobs suffice."
     found = [f"the length made {_percent(trial.difference)} % of the variance of {trial.column}"]
-    found += [f"only one length gave a value at {trial.one_sided}"] * bool(trial.one_sided)
-    found += [f"only one length met the goals at {trial.overturned}"] * bool(trial.overturned)
-    other = f" The trial did not look at {result.column}." * (result._source != trial.column)
+    if trial.one_sided:
+        found.append(f"only one length gave a value at {trial.one_sided}")
+    if trial.overturned:
+        found.append(f"only one length met the goals at {trial.overturned}")
+    other = f" The trial did not look at {result.column}." if result._source != trial.column else ""
     return (
         f"Runs are shorter than the default of {units.number(trial.default, 9)} jobs. In a trial of both "
         f"lengths at {trial.points} points, {'; '.join(found)}.{other}"

@@ -30,7 +30,7 @@ def draw(
     ax: Axes | None, field: Mapping[str, Any], value: float, panels: Sequence[Panel], title: str, note: str
 ) -> style.Picture | Axes:
     """Panels one above the other; only the first one into a caller's axes."""
-    height = style.SIZE[1] - 0.9 * (len(panels) > 1) + PANEL_HEIGHT * (len(panels) - 1)
+    height = style.SIZE[1] - (0.9 if len(panels) > 1 else 0) + PANEL_HEIGHT * (len(panels) - 1)
     figure, first = style.canvas(ax, (style.SIZE[0], height))
     axes = [first]
     if figure is not None and len(panels) > 1:

@@ -71,7 +71,7 @@ class Search:
     def _passed(self, low: float, high: float) -> Goal:
         """The condition that holds from the crossing on."""
         before, after = (self.line.mean(x, self.column) for x in (low, high))
-        sign = (">" if after >= before else "<") + "=" * (before != self.target)
+        sign = (">" if after >= before else "<") + ("=" if before != self.target else "")
         text = f"{self.column} {sign} {units.value_text(self.target, self.model.column(self.column))}"
         return Goal(text, None, self.column, sign, "value", self.target)
 
@@ -100,5 +100,5 @@ class Search:
                     f"{self.field.name} = {low:g} and {high:g} cannot be told apart with {pair.reps} "
                     "repetitions; longer runs help"
                 )
-                return Found(int(high), pair, [goal], 1, doubt * (verdicts != ["fails", "holds"]))
+                return Found(int(high), pair, [goal], 1, doubt if verdicts != ["fails", "holds"] else "")
             line.reps = min(2 * line.reps, REPS_MOST)

@@ -132,4 +132,4 @@ def interval_text(verdict: Interval, column: Column, runs: int = 0) -> str:
     if not runs:
         return text
     among = {"maximum": ", largest of", "minimum": ", smallest of"}.get(column.kind, " in")
-    return f"{text}{among} {runs} run{'s' * (runs != 1)}"
+    return f"{text}{among} {runs} run{'s' if runs != 1 else ''}"

@@ -17,7 +17,7 @@ from typing import Any
 from distlab._base import dotted
 from distlab._inputs import model_cells, params
 from distlab._inputs.model import Model
-from distlab._inputs.presets import _ALL, preset
+from distlab._inputs.presets import PRESETS, preset
 from distlab._inputs.setup import read
 
 SETTINGS = "settings."
@@ -43,7 +43,7 @@ def written_model(row: Mapping[str, Any]) -> Any:
         return found
     if not isinstance(found, dict) or "preset" not in found:
         raise ValueError('settings are those of a product, and need a preset such as preset = "etcd"')
-    product, every = _ALL[preset(found["preset"]).name], {**found.get("settings", {}), **settings}
+    product, every = PRESETS[preset(found["preset"]).name], {**found.get("settings", {}), **settings}
     return found | {"settings": {product.setting(key).name: value for key, value in every.items()}}
 
 
@@ -75,7 +75,7 @@ def value_in(graph: Model, name: str, row: Mapping[str, Any], text: str) -> Any:
     key = name.partition(".")[2]
     if key.startswith(SETTINGS):
         made = preset(written_model(row)["preset"], settings=written_model(row).get("settings"))
-        return made.settings[_ALL[made.name].setting(key.removeprefix(SETTINGS)).name]
+        return made.settings[PRESETS[made.name].setting(key.removeprefix(SETTINGS)).name]
     if key in ("model", "preset"):
         return row.get("preset", text)
     model, stored, pool = read(text)

@@ -15,7 +15,7 @@ def grader(convert: str, rank: str, render: str, delete: str) -> Finding:
     rows = [f"name=parse, tasks={FILES}"]
     for before, name, waits in zip(STAGES[:-1], STAGES[1:], (convert, rank, render, delete), strict=True):
         start = "input=each" if waits == "each" else f"tasks={FILES}"
-        rows.append(f"name={name}, after={before}, {start}" + ", task_time=1s" * (name == "delete"))
+        rows.append(f"name={name}, after={before}, {start}" + (", task_time=1s" if name == "delete" else ""))
     job = run(
         "batch.dag",
         graph="; ".join(rows),

@@ -33,7 +33,7 @@ OPTIONS = {name: name for name in ("Login", "Fraud", "Payment", "Tax", "Bank", "
 def checkout(faster: Collection[str] = ()) -> Run:
     """One traced request, in which these services work less."""
     rows = (
-        f"name={name}, service={work - SAVING * (name in faster)}ms, delay=2ms, {calls}".rstrip(", ")
+        f"name={name}, service={work - (SAVING if name in faster else 0)}ms, delay=2ms, {calls}".rstrip(", ")
         for name, (work, calls) in SERVICES.items()
     )
     return run(

@@ -32,7 +32,7 @@ def look(operation: str, *, copies: bool = True, workers: bool = False) -> JsonO
     ]
     account = {"form": "table", "inside": True, "heading": "Account A", "rows": 1}
     held = [{"say": "balance", "text": "${balance}"}]
-    version = [{"say": "version", "text": "{version}"}] * (operation == "upsert")
+    version = [{"say": "version", "text": "{version}"}] if operation == "upsert" else []
     handled = {
         "name": "handled",
         "form": "table",

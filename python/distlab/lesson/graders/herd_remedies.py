@@ -61,8 +61,8 @@ def outcome(cache: Cache, remedy: str) -> Outcome:
         run(
             "caching.tier", keys=cache.keys, read_rate=cache.read_rate, write_rate=0,
             recompute=cache.recompute, ttl=cache.ttl, purge_at=cache.purge_at, delay="10ms",
-            coalesce=remedy == "coalesce", stale_while_revalidate=10 * (remedy == "stale"),
-            xfetch_beta=float(remedy == "early"), ttl_jitter=0.2 * (remedy == "jitter"),
+            coalesce=remedy == "coalesce", stale_while_revalidate=10 if remedy == "stale" else 0,
+            xfetch_beta=float(remedy == "early"), ttl_jitter=0.2 if remedy == "jitter" else 0,
             initial_cache="loaded", duration=1.3 * cache.window[1], seed=seed,
         )
         for seed in SEEDS

@@ -140,7 +140,7 @@ def _mistake(case: Case, changes: list[tuple[float, str, bool]]) -> str:
         return "The other candidate has not taken over."
     if not changes[-1][2] and changes[-1][1] == starts[-1][1]:
         return f"{starts[-1][1]} stops acting, although it reaches the store."
-    waited = starts[-1][0] - TROUBLE * (case.owners > 1)
+    waited = starts[-1][0] - (TROUBLE if case.owners > 1 else 0)
     return f"It takes {waited:.1f} s until {starts[-1][1]} owns the job." if waited > case.gap else ""
 
 

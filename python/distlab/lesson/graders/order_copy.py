@@ -75,7 +75,7 @@ def grader(rule: Rule) -> Finding:
         expected = _expected(events)
         if wrong := [field for field in GOALS if order.get(field) != expected[field]]:
             head = ["| version | event | paid | address | status |", "|---|---|---|---|---|"]
-            gap = ["| … | | | | |"] * (len(rows) > ROWS_SHOWN)
+            gap = ["| … | | | | |"] if len(rows) > ROWS_SHOWN else []
             return Finding(
                 *(Goal(GOALS[field], False) for field in wrong),
                 run="\n".join([*head, *gap, *rows[-ROWS_SHOWN:]]),

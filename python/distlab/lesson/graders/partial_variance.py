@@ -105,7 +105,7 @@ def grader(rule: Rule) -> Finding:
             Goal("The reducer needs nothing but the partial result", False),
             run=f"For 1000 visits of a page, your combiner sends `{short(partial)}`, and leaves data in "
             f"`{'`, `'.join(changed)}`. The reducer runs on another machine, and without that data `finish` "
-            "does not get the result. Put all that it needs into the partial result: which totals are enough?",
+            "does not get the result. Put all that it needs into the partial result: which totals suffice?",
         )
     return Finding(
         Goal("All means and variances are right", True),

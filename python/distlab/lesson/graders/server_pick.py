@@ -76,7 +76,8 @@ def simulate(pick: Pick, case: Case, seed: int = 1) -> Result:
         errors[server] += MEMORY * (fails - errors[server])
         if not is_broken:
             ends[server].append(max(now, ends[server][-1] if ends[server] else 0) + work)
-            waited += (ends[server][-1] - now) * (not fails)
+            if not fails:
+                waited += ends[server][-1] - now
     latency = waited / (REQUESTS - failed) if failed < REQUESTS else float("nan")
     return Result(latency, 100 * failed / REQUESTS, longest, 100 * max(calls) / REQUESTS)
 

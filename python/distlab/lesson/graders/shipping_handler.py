@@ -149,7 +149,7 @@ def _step(state: State, who: int, call: Call) -> tuple[State, str] | None:
     elif call.name == "roll back":
         worker = Worker(worker.done)
     if not worker.in_transaction:
-        shipped = tuple(n + worker.shipped * (k == who) for k, n in enumerate(state.shipped))
+        shipped = tuple(n + (worker.shipped if k == who else 0) for k, n in enumerate(state.shipped))
         state, worker = state._replace(keys=state.keys | worker.keys, shipped=shipped), Worker(worker.done)
     return _with(state, who, worker._replace(done=(*worker.done, (call.name, result)))), words
 

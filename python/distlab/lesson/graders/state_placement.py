@@ -41,7 +41,7 @@ CHANGES: dict[str, dict[str, object]] = {
 @functools.cache
 def measure(design: str, change: str = "none", trip: float = 0) -> tuple[float, float]:
     """The mean latency in ms, and the per cent of the states in memory that a change leaves behind."""
-    work = WORK + trip * (design == "store")
+    work = WORK + (trip if design == "store" else 0)
     made = run(
         "services.load_balancer",
         servers=SERVERS,
@@ -80,7 +80,7 @@ def grader(cart: str, document: str, game: str) -> Finding:
         "| | servers busy | left behind by a crash | left behind by ten new servers |\n|---|---|---|---|\n"
     )
     for name, (design, trip) in services.items():
-        busy = 100 * LOAD * (1 + trip * (design == "store") / WORK)
+        busy = 100 * LOAD * (1 + (trip if design == "store" else 0) / WORK)
         crash, growth = (measure(design, change)[1] for change in ("crash", "growth"))
         table += f"| {name} | {busy:.0f} % | {crash:.0f} % | {growth:.0f} % |\n"
     return Finding(

@@ -77,7 +77,9 @@ def _reason(rule: Rule, got: float, wanted: float) -> str:
 def _first_mistake(limiter: Limiter, trial: Trial) -> tuple[str, str] | None:
     """The first answer that differs from the rule, in words, and the log up to it."""
     rng, rule, log = random.Random(varied(1)), Rule(trial.rate, trial.burst), []
-    gaps = [rng.expovariate(trial.arrival_rate) + trial.pause * (k % 20 == 19) for k in range(REQUESTS)]
+    gaps = [
+        rng.expovariate(trial.arrival_rate) + (trial.pause if k % 20 == 19 else 0) for k in range(REQUESTS)
+    ]
     for now in accumulate(gaps):
         customer = rng.choice(trial.customers)
         answer, wanted = limiter.request(customer, now), rule.request(customer, now)
