@@ -100,9 +100,15 @@ def between(
 
 
 def contrast(
-    what: str, a: Array, b: Array, within: Range, confidence: float, *, paired: bool = True,
+    what: str,
+    a: Array,
+    b: Array,
+    within: Range,
+    confidence: float,
+    *,
+    paired: bool = True,
     point: float | None = None,
-) -> Interval:  # fmt: skip
+) -> Interval:
     """The same for the means of two sets of values. point: another estimate, onto which it is moved."""
     one, other = side(a, within, confidence), side(b, within, confidence)
     found = between(what, one, other, within, confidence, paired=paired)

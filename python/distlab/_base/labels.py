@@ -63,9 +63,17 @@ def _box(artist: Artist, renderer: RendererBase) -> Box:
 def end(ax: Any, y: float, text: str, colour: ColorType) -> None:
     """Name the line that ends at height `y` on the right of the axes; `settle` moves names apart."""
     made = ax.text(
-        MARGIN, y, text, transform=ax.get_yaxis_transform(), color=colour, fontsize=10, weight="bold",
-        va="center", ha="left", clip_on=False,
-    )  # fmt: skip
+        MARGIN,
+        y,
+        text,
+        transform=ax.get_yaxis_transform(),
+        color=colour,
+        fontsize=10,
+        weight="bold",
+        va="center",
+        ha="left",
+        clip_on=False,
+    )
     made.set_gid("end")
     made._distlab_at = float(y)
 
@@ -115,9 +123,14 @@ def _settle_ends(ax: Any, renderer: RendererBase) -> None:
         if abs(y - was) > 0.75 * height:  # tie a name to its line where it had to move
             ends = [(was - frame.low), (y - frame.low)]
             tie = ax.plot(
-                [1.002, MARGIN - 0.003], [e / (frame.high - frame.low) for e in ends], transform=ax.transAxes,
-                color=text.get_color(), linewidth=0.8, clip_on=False, zorder=1,
-            )  # fmt: skip
+                [1.002, MARGIN - 0.003],
+                [e / (frame.high - frame.low) for e in ends],
+                transform=ax.transAxes,
+                color=text.get_color(),
+                linewidth=0.8,
+                clip_on=False,
+                zorder=1,
+            )
             tie[0].set_in_layout(False)
             tie[0].set_gid("tie")
 
@@ -128,10 +141,18 @@ def _settle_ends(ax: Any, renderer: RendererBase) -> None:
 def note(ax: Axes, x: float, y: float, text: str, colour: ColorType = INK, **look: Any) -> None:
     """Name the thing at (x, y) as near to it as there is room."""
     made = ax.annotate(
-        text, (x, y), (x, y), color=colour, fontsize=10, va="center", ha="center", zorder=9,
-        bbox={"facecolor": "white", "edgecolor": "none", "pad": 1.0, "alpha": 0.85}, annotation_clip=False,
+        text,
+        (x, y),
+        (x, y),
+        color=colour,
+        fontsize=10,
+        va="center",
+        ha="center",
+        zorder=9,
+        bbox={"facecolor": "white", "edgecolor": "none", "pad": 1.0, "alpha": 0.85},
+        annotation_clip=False,
         **look,
-    )  # fmt: skip
+    )
     made.set_gid("note")
     made.set_in_layout(False)
 

@@ -107,8 +107,9 @@ class Console:
         self.head, self.screen, self.status = tools.HTML(), tools.HTML(), tools.HTML()
         self.buttons: dict[str, Button] = {}
         self.targets: dict[str, Dropdown] = {}
-        self.controls = tools.VBox([self.status, self._waits(), *map(self._action, drill.actions.values()),
-                                    *self._diagnosis()])  # fmt: skip
+        self.controls = tools.VBox(
+            [self.status, self._waits(), *map(self._action, drill.actions.values()), *self._diagnosis()]
+        )
         self.stage = tools.VBox().add_class("drill-stage")
         self.box = tools.VBox(
             [self.head, self.stage, self.controls, self.screen], layout={"max_width": "880px"}
@@ -148,9 +149,13 @@ class Console:
         target = self.targets[action.name] = self.tools.Dropdown(options=action.targets, layout=layout)
         colour = "info" if action.probe else "danger" if action.unsafe else ""
         button = self._button(
-            action.name, units.title(action.name), lambda: self.drill.act(action.name, target.value), "180px",
-            button_style=colour, tooltip=action.doc,
-        )  # fmt: skip
+            action.name,
+            units.title(action.name),
+            lambda: self.drill.act(action.name, target.value),
+            "180px",
+            button_style=colour,
+            tooltip=action.doc,
+        )
         return self.tools.HBox(
             [button, target, self._small(f"{prose(action.doc)} ({page.cost(action)})")], layout=ROW
         )

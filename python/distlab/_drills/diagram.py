@@ -212,11 +212,16 @@ class Diagram:
         ]
         table = {"form": "table", "order": "key", "optional": True}
         return [
-            table | {"name": "readings", "heading": "Latest signals", "rows": len(self.actors),
-                     "columns": columns},
-            table | {"name": "answers", "heading": "Answer of the latest probe", "rows": ANSWERS_MOST,
-                     "columns": [{"say": "", "text": "{name}"}]},
-        ]  # fmt: skip
+            table
+            | {"name": "readings", "heading": "Latest signals", "rows": len(self.actors), "columns": columns},
+            table
+            | {
+                "name": "answers",
+                "heading": "Answer of the latest probe",
+                "rows": ANSWERS_MOST,
+                "columns": [{"say": "", "text": "{name}"}],
+            },
+        ]
 
     def _band(self, number: int, move: Move) -> JsonObject:
         words = [f"({number}) {move}", f"({number})", str(number)]  # the first that fits is drawn

@@ -71,13 +71,19 @@ def briefing(asked: str, drawn: str, present: tuple[str, ...]) -> Briefing:
         for t in entry["tiers"]
     ]
     return Briefing(
-        "An unknown incident" if asked == UNKNOWN else entry["title"], entry["page"], entry["doc"],
-        entry["users"], entry["paged"], entry["duration"], entry["interval"],
+        "An unknown incident" if asked == UNKNOWN else entry["title"],
+        entry["page"],
+        entry["doc"],
+        entry["users"],
+        entry["paged"],
+        entry["duration"],
+        entry["interval"],
         MappingProxyType({p["name"]: p["doc"] or "" for p in entry["places"] if p["name"] in present}),
-        _listed("cause", offered), _listed("action", actions),
+        _listed("cause", offered),
+        _listed("action", actions),
         _listed("signal", [Signal(s["name"], s["doc"] or "", s["unit"] or "") for s in entry["signals"]]),
         tuple(tier for tier in tiers if tier.places),
-    )  # fmt: skip
+    )
 
 
 class Incident(NamedTuple):
@@ -108,9 +114,18 @@ class Incident(NamedTuple):
         plan = design.plan(model, (), self.params | {"policy": policy} | given)
         key = int(_core.row_keys(self.seed, 1, 1, True, 0, self.rep).flat[0])
         run = run_row(
-            model, plan.rows.reshape(()), plan.pool, key, self.seed, keep=[*BRIEF, *keep], trace=False,
-            budget=None, token=None, mutant=plan.mutant, at=(0, self.rep),
-        )  # fmt: skip
+            model,
+            plan.rows.reshape(()),
+            plan.pool,
+            key,
+            self.seed,
+            keep=[*BRIEF, *keep],
+            trace=False,
+            budget=None,
+            token=None,
+            mutant=plan.mutant,
+            at=(0, self.rep),
+        )
         return Play(self, run)
 
     def replay(

@@ -30,10 +30,13 @@ def cells(name: str, play: Play) -> list[str]:
     grades = play.grades
     verdict = "right" if grades.place_right else "cause only" if grades.cause_right else "wrong"
     return [
-        name, f"{grades.score:.0f}", verdict if play.diagnosis[0] else "none",
+        name,
+        f"{grades.score:.0f}",
+        verdict if play.diagnosis[0] else "none",
         span(grades.time_to_mitigate) if grades.mitigated else "never",
-        units.number(round(grades.harmed)), units.number(round(grades.lost)),
-    ]  # fmt: skip
+        units.number(round(grades.harmed)),
+        units.number(round(grades.lost)),
+    ]
 
 
 def grades_table(plays: dict[str, Play]) -> str:

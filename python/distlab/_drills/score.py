@@ -102,12 +102,14 @@ class PolicyScore:
             return dict(zip(("mean", "low", "high"), three, strict=True))
 
         return {
-            **self._first.params, "seed": self._first.seed, "drills": len(self.causes),
+            **self._first.params,
+            "seed": self._first.seed,
+            "drills": len(self.causes),
             "confidence": self.confidence,
             "policies": {p: {g: named(self.interval(p, g)) for g in Grades._fields} for p in self.grades},
             "versus": {other: named(self.versus(other)) for other in list(self.grades)[1:]},
             "by_cause": self.by_cause(),
-        }  # fmt: skip
+        }
 
     def _rows(self) -> list[list[str]]:
         rows = []

@@ -48,9 +48,17 @@ def _run(job: Job, crn: bool, places: list[tuple[int, int]]) -> _block.Block:
     """Run these rows as the sweep would, as the points of one block."""
     keys = [[int(_core.row_keys(job.seed, 1, 1, crn, *place).flat[0])] for place in places]
     few = Job(
-        job.model, job.rows[[point for point, _ in places]], job.pool, np.array(keys, np.uint64), job.keep,
-        job.budget, threads=job.threads, keep_max=job.keep_max, mask=True, token=job.token,
-    )  # fmt: skip
+        job.model,
+        job.rows[[point for point, _ in places]],
+        job.pool,
+        np.array(keys, np.uint64),
+        job.keep,
+        job.budget,
+        threads=job.threads,
+        keep_max=job.keep_max,
+        mask=True,
+        token=job.token,
+    )
     block = _block.run_block(few, (0, len(places), 0, 1))
     for name, grid in job.keep.items():
         if isinstance(grid, np.ndarray):

@@ -56,8 +56,17 @@ def run_task(task):
         return {"error": ("RuntimeError", text, None)}
     model, (p0, p1, r0, r1) = find(task["model"]), task["where"]
     model = model.for_rows(task["rows"], task["pool"]) if model._topology else model
-    job = Job(model, task["rows"], task["pool"], task["keys"], task["keep"], task["budget"],
-              threads=1, keep_max=task["keep_max"], mask=task["mask"])  # fmt: skip
+    job = Job(
+        model,
+        task["rows"],
+        task["pool"],
+        task["keys"],
+        task["keep"],
+        task["budget"],
+        threads=1,
+        keep_max=task["keep_max"],
+        mask=task["mask"],
+    )
     monitor = StopMonitor(task["stop"], task["first"])
     try:
         monitor.look()
@@ -285,12 +294,20 @@ class Crew:
     def _task(self, where):
         job, (p0, p1, r0, r1) = self.job, where
         return {
-            "format": FORMAT, "version": _core.VERSION, "where": where,
+            "format": FORMAT,
+            "version": _core.VERSION,
+            "where": where,
             "model": job.model if job.model.written else job.model.name,
-            "rows": job.rows[p0:p1], "keys": np.ascontiguousarray(job.keys[p0:p1, r0:r1]), "pool": job.pool,
-            "keep": job.keep, "budget": job.budget, "keep_max": job.keep_max, "mask": job.mask,
-            "stop": self.stop.name, "first": self.cutter.first(where),
-        }  # fmt: skip
+            "rows": job.rows[p0:p1],
+            "keys": np.ascontiguousarray(job.keys[p0:p1, r0:r1]),
+            "pool": job.pool,
+            "keep": job.keep,
+            "budget": job.budget,
+            "keep_max": job.keep_max,
+            "mask": job.mask,
+            "stop": self.stop.name,
+            "first": self.cutter.first(where),
+        }
 
     def _collect(self, seconds):
         """Process the finished tasks, waiting at most this long for the first one."""

@@ -453,6 +453,18 @@ def _evidence(
         verdict, reason = "undecided", "the fault changed nothing"
     why = rule.Reason(reason, why.runs) if reason else why
     return Evidence(
-        case.target, asked.text, asked.column, asked.what, *interval, asked.limit, verdict, why.text,
-        case.system, case.setting, case.experiment.fault, keys[worst], tuple(keys), tuple(values.tolist()),
-    ), why  # fmt: skip
+        case.target,
+        asked.text,
+        asked.column,
+        asked.what,
+        *interval,
+        asked.limit,
+        verdict,
+        why.text,
+        case.system,
+        case.setting,
+        case.experiment.fault,
+        keys[worst],
+        tuple(keys),
+        tuple(values.tolist()),
+    ), why

@@ -28,9 +28,24 @@ def repeated(
     keep = block.parse_keep(model, dotted.outputs(model, columns))
     job = Job(model, rows, pool, numbers, keep, check_budget(None), threads=threads or 0)
     empty = Sweep(
-        model=model, rows=rows, pool=pool, dims=(), coords={}, about={}, aux={}, varied=(),
-        keys=np.zeros((1, 0), np.uint64), metrics=np.zeros((1, 0), model.metrics_dtype),
-        fingerprints=np.zeros((1, 0), np.uint64), buckets=np.zeros(0, np.uint64), series={}, tables={},
-        failures=[], seed=0, crn=True, confidence=confidence, mutant=None,
-    )  # fmt: skip
+        model=model,
+        rows=rows,
+        pool=pool,
+        dims=(),
+        coords={},
+        about={},
+        aux={},
+        varied=(),
+        keys=np.zeros((1, 0), np.uint64),
+        metrics=np.zeros((1, 0), model.metrics_dtype),
+        fingerprints=np.zeros((1, 0), np.uint64),
+        buckets=np.zeros(0, np.uint64),
+        series={},
+        tables={},
+        failures=[],
+        seed=0,
+        crn=True,
+        confidence=confidence,
+        mutant=None,
+    )
     return gathered(empty, run_blocks(job, 0, len(keys), Progress(False)), numbers, keep)

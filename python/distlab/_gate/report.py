@@ -133,9 +133,15 @@ class ReadinessGate:
     reasons: Mapping[tuple[str, str], Reason] = MappingProxyType({})
 
     def __init__(
-        self, results: list[GateResult], designs: dict[str, dict[str, str]], reps: int, seed: int,
-        confidence: float, fail_on: str, title: str,
-    ) -> None:  # fmt: skip
+        self,
+        results: list[GateResult],
+        designs: dict[str, dict[str, str]],
+        reps: int,
+        seed: int,
+        confidence: float,
+        fail_on: str,
+        title: str,
+    ) -> None:
         self.results, self.designs, self.title = results, designs, title
         self.reps, self.seed, self.confidence, self.fail_on = reps, seed, confidence, fail_on
         self._parts: dict[str, set[str]] = {}
@@ -292,8 +298,15 @@ class ReadinessGate:
             advice = [*stored.get("advice", ()), *stored.get("longer", ())]  # older files have two lists
             gate.reasons = {(design, line): _reason(*rest) for design, line, *rest in advice}
             gate.summary()  # reads every field
-        except (ValueError, TypeError, LookupError, AttributeError, ArithmeticError, RecursionError,
-                StopIteration):  # fmt: skip
+        except (
+            ValueError,
+            TypeError,
+            LookupError,
+            AttributeError,
+            ArithmeticError,
+            RecursionError,
+            StopIteration,
+        ):
             raise ValueError(f"{name}: expected the JSON file that a readiness gate saves") from None
         return gate
 

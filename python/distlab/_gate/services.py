@@ -120,9 +120,17 @@ def graph_of(text: str) -> Graph:
     scopes = model.field("fault_scope").choices
     by_replica = [(given["fault_scope"] if k < 0 else scopes[k]) == "replica" for k in rows["fault_scope"]]
     return Graph(
-        names, required, spare, rate, load, True, text, rows["model"].tolist(),
-        [callers[row] for row in range(len(names))], by_replica,
-    )  # fmt: skip
+        names,
+        required,
+        spare,
+        rate,
+        load,
+        True,
+        text,
+        rows["model"].tolist(),
+        [callers[row] for row in range(len(names))],
+        by_replica,
+    )
 
 
 def _dependencies(graph: Graph) -> list[int]:

@@ -172,10 +172,14 @@ def own_line(name: str, given: object, parts: Iterable[str], part: str | None = 
             raise ValueError(f"it needs a part: one of {', '.join(names)}")
         fault, setting = (_changes(given.get(key)) for key in ("fault", "setting"))
         return Line(
-            name, one_of("part", part, names), one_of("severity", given.get("severity", "major"), WEIGHTS),
-            str(given.get("claim", name)), fault or "no fault", _bounds(given["bound"]),
+            name,
+            one_of("part", part, names),
+            one_of("severity", given.get("severity", "major"), WEIGHTS),
+            str(given.get("claim", name)),
+            fault or "no fault",
+            _bounds(given["bound"]),
             fixed(setting, fault),
-        )  # fmt: skip
+        )
 
 
 def _changes(given: str | dict[str, Any] | None) -> str:

@@ -69,10 +69,14 @@ class _Process:
             settings["DISTLAB_NOTEBOOKS"] = os.path.abspath(lessons)
         kept = {name: value for name, value in os.environ.items() if not name.startswith("DISTLAB_")}
         self.child = subprocess.Popen(
-            [sys.executable, "-m", __name__, str(home)], cwd=work, env=kept | settings,
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+            [sys.executable, "-m", __name__, str(home)],
+            cwd=work,
+            env=kept | settings,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
             start_new_session=True,
-        )  # fmt: skip
+        )
 
     def result(self) -> JsonObject | None:
         """What the function returned, or why it did not; None while it runs."""

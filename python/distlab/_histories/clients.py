@@ -155,8 +155,15 @@ def _bars(
         if middle - half <= left + wide and middle + half <= left + max(wide, 0.02 * span) + 2 * half:
             taken[row] = middle + half
             ax.text(
-                middle, row - HALF - 0.04, text, ha="center", va="bottom", fontsize=9, color=ink, zorder=7,
+                middle,
+                row - HALF - 0.04,
+                text,
+                ha="center",
+                va="bottom",
+                fontsize=9,
+                color=ink,
+                zorder=7,
                 weight=weight,
-            )  # fmt: skip
+            )
         else:
             labels.note(ax, left + wide / 2, row + HALF, text, ink, weight=weight)

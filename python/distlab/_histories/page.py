@@ -52,10 +52,17 @@ def history_html(history: History) -> str:
 
     def build(count: int) -> str:
         rows = [
-            (str(op.index), str(op.process), code(op.f), _cell(op.key), _cell(op.argument),
-             _cell(op.result), op.outcome)
+            (
+                str(op.index),
+                str(op.process),
+                code(op.f),
+                _cell(op.key),
+                _cell(op.argument),
+                _cell(op.result),
+                op.outcome,
+            )
             for op in map(history.__getitem__, range(min(count, len(history))))
-        ]  # fmt: skip
+        ]
         how = history.outcomes
         counts = ", ".join(f"{n} {escape(f)}" for f, n in list(history.functions.items())[:12])
         source = f" · {escape(history.source[-60:])}" if history.source else ""

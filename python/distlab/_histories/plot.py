@@ -56,24 +56,45 @@ def _bar(ax: Axes, bar: Bar, scale: float, said: set[str], meaning: str) -> None
     width = max(bar.end - bar.start, 0.0) / scale
     words = OUTCOME_WORDS[bar.op.outcome]
     ax.barh(
-        bar.lane, width, left=bar.start / scale, height=HEIGHT, color=colour, alpha=0.45 if bar.open else 0.9,
-        edgecolor=RED if red else "none", linewidth=2.2 if red else 0,
+        bar.lane,
+        width,
+        left=bar.start / scale,
+        height=HEIGHT,
+        color=colour,
+        alpha=0.45 if bar.open else 0.9,
+        edgecolor=RED if red else "none",
+        linewidth=2.2 if red else 0,
         hatch="///" if role == "stuck" else None,
-        label=words if words not in said else None, zorder=4 if red else 2,
-    )  # fmt: skip
+        label=words if words not in said else None,
+        zorder=4 if red else 2,
+    )
     said.add(words)
     if red and "red" not in said:
         ax.plot(
-            [], [], color="white", marker="s", markersize=10, linestyle="none", markeredgecolor=RED,
-            markeredgewidth=2.2, label=meaning,
-        )  # fmt: skip
+            [],
+            [],
+            color="white",
+            marker="s",
+            markersize=10,
+            linestyle="none",
+            markeredgecolor=RED,
+            markeredgewidth=2.2,
+            label=meaning,
+        )
         said.add("red")
     if bar.point is not None:
         name = "takes effect" if "point" not in said else None
         ax.plot(
-            [bar.point / scale], [bar.lane], color=style.INK, marker="|", markersize=13, linestyle="none",
-            markeredgewidth=1.8, zorder=5, label=name,
-        )  # fmt: skip
+            [bar.point / scale],
+            [bar.lane],
+            color=style.INK,
+            marker="|",
+            markersize=13,
+            linestyle="none",
+            markeredgewidth=1.8,
+            zorder=5,
+            label=name,
+        )
         said.add("point")
 
 
@@ -88,7 +109,12 @@ def _names(ax: Axes, drawn: list[Bar], scale: float, span: float) -> None:
         if text:
             above = red and not inside
             ax.annotate(
-                text, (bar.start / scale, bar.lane - above * HEIGHT / 2), xytext=(0, 7) if above else (3, 0),
-                textcoords="offset points", va="center", fontsize=8, zorder=6,
+                text,
+                (bar.start / scale, bar.lane - above * HEIGHT / 2),
+                xytext=(0, 7) if above else (3, 0),
+                textcoords="offset points",
+                va="center",
+                fontsize=8,
+                zorder=6,
                 color=RED if above else style.INK,
-            )  # fmt: skip
+            )

@@ -143,11 +143,21 @@ def check_sequential(
 
 
 def _check(
-    history: object, spec: object, criterion: str, *, fail: str = "never", initial: object = None,
-    any_initial: bool = False, nil_unknown: bool = False, seconds: float | None = None,
-    states: int | None = None, memory: int | str = MEMORY, explain: bool = True, shrink: bool = True,
+    history: object,
+    spec: object,
+    criterion: str,
+    *,
+    fail: str = "never",
+    initial: object = None,
+    any_initial: bool = False,
+    nil_unknown: bool = False,
+    seconds: float | None = None,
+    states: int | None = None,
+    memory: int | str = MEMORY,
+    explain: bool = True,
+    shrink: bool = True,
     token: Token | None = None,
-) -> Verdict:  # fmt: skip
+) -> Verdict:
     history = as_history(history)
     if criterion not in CRITERIA:
         raise unknown("criterion", criterion, CRITERIA)
@@ -300,10 +310,11 @@ class User:
         words = getattr(self.spec, "describe", None) or short
         reads = getattr(self.spec, "reads", ())
         return {
-            "step": step, "describe": lambda state: str(words(self.states[state])),
+            "step": step,
+            "describe": lambda state: str(words(self.states[state])),
             "by_key": bool(getattr(self.spec, "by_key", False)),
             "reads": [k for k, text in enumerate(history.texts) if text in reads],
-        }  # fmt: skip
+        }
 
 
 def _doubt(history: History, fail: str) -> str:

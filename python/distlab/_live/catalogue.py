@@ -60,9 +60,11 @@ def _field(model: Model, field: Field) -> JsonObject:
             ends = [min(ends[0], default), max(ends[1], default)]
         wide = ends[0] > 0 and ends[1] > 1e4 * ends[0]
         about |= {
-            "low": ends[0], "high": ends[1], "whole": kind == "int",
+            "low": ends[0],
+            "high": ends[1],
+            "whole": kind == "int",
             "log": bool(ends[0] > 0 and (field.log_scale or wide)),
-        }  # fmt: skip
+        }
     return about
 
 

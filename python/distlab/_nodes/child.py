@@ -94,9 +94,15 @@ class Child:
         self._guard = subprocess.Popen(GUARD, stdin=pipe, stdout=null, stderr=null, process_group=0)
         try:
             self.process = subprocess.Popen(
-                command, bufsize=0, stdin=pipe, stdout=pipe, stderr=pipe, cwd=folder, env=env,
+                command,
+                bufsize=0,
+                stdin=pipe,
+                stdout=pipe,
+                stderr=pipe,
+                cwd=folder,
+                env=env,
                 process_group=self._guard.pid,
-            )  # fmt: skip
+            )
         except BaseException:
             self._guard.communicate()
             raise

@@ -144,10 +144,18 @@ class ClusterRun(Run):
         """Repeat the run, for example to keep its trace. The arguments are those of ``Cluster.run``."""
         decide = {"choices": self._decided_by, "record": self.choices is not None}
         return run_key(
-            self.cluster, self._key, seed=self.seed, keep=keep, trace=trace, budget=budget, token=token,
-            at=(self.point, self.rep), decide=decide,
-            kept=tuple(self.tables), played=self._recording,
-        )  # fmt: skip
+            self.cluster,
+            self._key,
+            seed=self.seed,
+            keep=keep,
+            trace=trace,
+            budget=budget,
+            token=token,
+            at=(self.point, self.rep),
+            decide=decide,
+            kept=tuple(self.tables),
+            played=self._recording,
+        )
 
     @property
     def recipe(self) -> str:
@@ -202,9 +210,12 @@ class _Repeated:
         run = self.run
         cluster = run.cluster.replace(**request.changes) if request.changes else run.cluster
         again = run_key(
-            cluster, run._key, decide={"choices": run._decided_by, "record": False}, scene=request,
+            cluster,
+            run._key,
+            decide={"choices": run._decided_by, "record": False},
+            scene=request,
             played=None if request.changes else run._recording,
-        )  # fmt: skip
+        )
         raw, ids = again._scene or (b"", ())
         return Take(read(raw), {}, {"verdict": again.verdict}, ids)
 

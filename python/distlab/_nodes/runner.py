@@ -142,9 +142,13 @@ class Runner:
                 progress(len(runs), shape[0] * shape[1])
             try:
                 run = run_key(
-                    clusters(p0 + p), int(job.keys[p0 + p, r0 + r]), keep=list(job.keep), token=job.token,
-                    budget={name: limit for name, limit in job.budget.items() if limit}, progress=look,
-                )  # fmt: skip
+                    clusters(p0 + p),
+                    int(job.keys[p0 + p, r0 + r]),
+                    keep=list(job.keep),
+                    token=job.token,
+                    budget={name: limit for name, limit in job.budget.items() if limit},
+                    progress=look,
+                )
                 runs.append((run._metrics, run._buckets, run.fingerprint or 0, dict(run.tables)))
                 accounts.append(account.moved(run._account, p0 + p, r0 + r))
             except WRONG as error:

@@ -92,13 +92,17 @@ class Story:
         if kind == "drop":
             return f"{described(json.loads(text))} from {other} to {name} is lost"
         return {
-            "start": f"{name} starts", "restart": f"{name} restarts", "crash": f"{name} crashes",
-            "fire": f"the timer {text} of {name} fires", "isolate": f"{name} is cut off",
-            "one_way": f"{name} hears nobody", "heal": f"{name} is connected again",
+            "start": f"{name} starts",
+            "restart": f"{name} restarts",
+            "crash": f"{name} crashes",
+            "fire": f"the timer {text} of {name} fires",
+            "isolate": f"{name} is cut off",
+            "one_way": f"{name} hears nobody",
+            "heal": f"{name} is connected again",
             "give_up": f"{name} gives up",
             "settle": f"the faults end, all timers fire up to {self._settle} times, and every new message "
             "arrives",
-        }.get(kind, "")  # fmt: skip
+        }.get(kind, "")
 
     def _effects(self, node: int, outcome: Outcome) -> str:
         """What the node has drawn, and the attributes that have changed."""

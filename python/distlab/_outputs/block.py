@@ -99,11 +99,17 @@ def run_block(job, where, progress=None):
 def to_plain(block):
     """A block as a dict of plain data, for another process or a checkpoint."""
     return {
-        "where": tuple(block.where), "metrics": block.metrics, "fingerprints": block.fingerprints,
-        "buckets": block.buckets, "outputs": block.outputs, "series": block.series,
-        "failures": block.failures, "account": block.account and [tuple(entry) for entry in block.account],
-        "trends": block.trends.words, "trend_names": block.trends.names,
-    }  # fmt: skip
+        "where": tuple(block.where),
+        "metrics": block.metrics,
+        "fingerprints": block.fingerprints,
+        "buckets": block.buckets,
+        "outputs": block.outputs,
+        "series": block.series,
+        "failures": block.failures,
+        "account": block.account and [tuple(entry) for entry in block.account],
+        "trends": block.trends.words,
+        "trend_names": block.trends.names,
+    }
 
 
 def from_plain(plain):

@@ -46,8 +46,23 @@ class Comparison(Stored):
     _random_faults = False
     _kept: dict | None = None  # in a pickle instead: what `_estimates` gives for each column
 
-    def __init__(self, model, over, baseline, labels, dims, coords, about, a, b, points, paired, confidence,
-                 origin=None, trials=frozenset()):  # fmt: skip
+    def __init__(
+        self,
+        model,
+        over,
+        baseline,
+        labels,
+        dims,
+        coords,
+        about,
+        a,
+        b,
+        points,
+        paired,
+        confidence,
+        origin=None,
+        trials=frozenset(),
+    ):
         self.model, self.over, self.baseline, self.labels = model, over, baseline, labels
         self.dims, self.coords, self._about = (over, *dims), {over: labels, **coords}, about
         self.shape = tuple(len(self.coords[d]) for d in self.dims)

@@ -49,9 +49,17 @@ class _Component:
         tables = {own[table]: lines for table, lines in whole.tables.items() if table in own}
         place = (whole.point, whole.rep)
         super().__init__(  # type: ignore[call-arg]
-            model, np.array(row), pool, whole._key, whole.seed, tables, metrics.reshape(()), buckets, None,
+            model,
+            np.array(row),
+            pool,
+            whole._key,
+            whole.seed,
+            tables,
+            metrics.reshape(()),
+            buckets,
+            None,
             place,
-        )  # fmt: skip
+        )
         self._whole, self._name, self._provenance = whole, name, whole.provenance
         self._cells = whole._cells and {own[table]: c for table, c in whole._cells.items() if table in own}
 

@@ -36,9 +36,16 @@ def gathered(
     failures = sorted(failure for block in blocks for failure in block.failures)
     unsettled = account.unsettled([block.trends for block in blocks])
     result = plan._like(
-        keys=keys, metrics=metrics, fingerprints=fingerprints, buckets=buckets, series=series, tables=tables,
-        failures=failures, origin=origin or None, unsettled=unsettled,
-    )  # fmt: skip
+        keys=keys,
+        metrics=metrics,
+        fingerprints=fingerprints,
+        buckets=buckets,
+        series=series,
+        tables=tables,
+        failures=failures,
+        origin=origin or None,
+        unsettled=unsettled,
+    )
     result._cells = blocks[0].cells if len(blocks) == 1 else None
     result._account = account.merged([block.account for block in blocks])
     return result

@@ -230,11 +230,20 @@ class _Joined:
         metrics, buckets = self._metrics()
         tables = {name: self._table(name) for name in first.tables}
         return first._like(
-            rows=rows, pool=pool, coords=self.coords, aux=self._aux(), keys=self._take("_keys"),
-            metrics=metrics, buckets=buckets, fingerprints=self._take("_fingerprints"),
-            series={name: self._series(name) for name in first._flat_series}, tables=tables,
-            failures=self._failures(), origin=origin, unsettled=self._unsettled(),
-        )  # fmt: skip
+            rows=rows,
+            pool=pool,
+            coords=self.coords,
+            aux=self._aux(),
+            keys=self._take("_keys"),
+            metrics=metrics,
+            buckets=buckets,
+            fingerprints=self._take("_fingerprints"),
+            series={name: self._series(name) for name in first._flat_series},
+            tables=tables,
+            failures=self._failures(),
+            origin=origin,
+            unsettled=self._unsettled(),
+        )
 
     def _rows(self) -> tuple[np.ndarray, list[np.ndarray]]:
         """The parameters of all points, and the tables of all parts that they refer to."""

@@ -285,9 +285,11 @@ class Origin:
         return {
             name: code
             for name, code in codes.VERDICTS.items()
-            if name in self.model.metrics and name not in there and code in recorded
+            if name in self.model.metrics
+            and name not in there
+            and code in recorded
             and self.model.metrics[name].type == "ratio"
-        }  # fmt: skip
+        }
 
     def knows(self, output: str) -> bool:
         """Whether this version has the output table; if not, it is noted as left out."""

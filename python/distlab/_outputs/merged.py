@@ -180,9 +180,13 @@ def _one(
 
 
 def _merge(
-    sweep: Sweep, first: int, end: int, confidence: float, per_run: bool = False,
+    sweep: Sweep,
+    first: int,
+    end: int,
+    confidence: float,
+    per_run: bool = False,
     influence: Array | None = None,
-) -> list[np.ndarray]:  # fmt: skip
+) -> list[np.ndarray]:
     (index, offsets), model = sweep._groups(), sweep.model.name
     effects = None if influence is None else np.zeros(index.size)
     varies = _variations(sweep, first, end) if sweep.reps > 1 else None

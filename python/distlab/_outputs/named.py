@@ -32,9 +32,14 @@ class Part:
     """The rows of one service in all runs, sorted by run. A run has the number point * reps + rep."""
 
     def __init__(
-        self, model: Model, output: str | None, rows: Array, buckets: Array, runs: Array,
+        self,
+        model: Model,
+        output: str | None,
+        rows: Array,
+        buckets: Array,
+        runs: Array,
         shape: tuple[int, int],
-    ) -> None:  # fmt: skip
+    ) -> None:
         self.model, self.output, self.shape = model, output, shape
         self.rows, self.buckets, self.runs = np.ascontiguousarray(rows), buckets, runs
         self.index = np.arange(len(runs))
@@ -48,9 +53,15 @@ class Part:
         return out.reshape(self.shape)
 
     def merged(
-        self, column: str, confidence: float, groups: tuple[Array, Array] | None = None, *,
-        varies: Array | None = None, per_run: bool = False, influence: Array | None = None,
-    ) -> np.ndarray:  # fmt: skip
+        self,
+        column: str,
+        confidence: float,
+        groups: tuple[Array, Array] | None = None,
+        *,
+        varies: Array | None = None,
+        per_run: bool = False,
+        influence: Array | None = None,
+    ) -> np.ndarray:
         """Mean, low, high, se and n of a column at each point, or for the groups (index, offsets) of rows.
 
         `varies` is the dlab_variation of each group. `influence` receives that of each run.

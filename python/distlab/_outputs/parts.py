@@ -86,8 +86,13 @@ def listed(sweep: Whole, points: Sequence[int]) -> Whole:
     flat = np.array(points, np.intp)
     part = sweep._like(
         **_rows(sweep, flat, _places(sweep, flat)),
-        dims=["point"], coords={"point": flat}, about={}, aux={}, series={}, tables={},
-    )  # fmt: skip
+        dims=["point"],
+        coords={"point": flat},
+        about={},
+        aux={},
+        series={},
+        tables={},
+    )
     part.model = sweep.model  # which may not be exact although these points are
     return part
 

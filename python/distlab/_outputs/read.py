@@ -41,9 +41,12 @@ def read(file, path):
     try:
         model = WrittenModel(header["written"]) if "written" in header else find(header["model"])
         origin = Origin(
-            model, header["provenance"]["distlab"], path,
-            names=header.get("names"), changed=header.get("changed"),
-        )  # fmt: skip
+            model,
+            header["provenance"]["distlab"],
+            path,
+            names=header.get("names"),
+            changed=header.get("changed"),
+        )
         if header["format"] == format2.FORMAT:
             format2.repair(header["model"], arrays)
         result = (_run if header["kind"] == "run" else _sweep)(origin, header, arrays)
@@ -77,10 +80,19 @@ def _tables(origin, header, arrays):
 def _run(origin, header, arrays):
     rows, pool, metrics = _inputs(origin, header, arrays)
     run = Run(
-        origin.model, rows.reshape(()), pool, header["key"], header["seed"], _tables(origin, header, arrays),
-        metrics.reshape(()), arrays["buckets"], header["mutant"], (header["point"], header["rep"]),
-        header.get("fingerprint"), origin or None,
-    )  # fmt: skip
+        origin.model,
+        rows.reshape(()),
+        pool,
+        header["key"],
+        header["seed"],
+        _tables(origin, header, arrays),
+        metrics.reshape(()),
+        arrays["buckets"],
+        header["mutant"],
+        (header["point"], header["rep"]),
+        header.get("fingerprint"),
+        origin or None,
+    )
     run.choices, run._decided_by = (
         None if header.get(name) is None else Choices(header[name][0], incomplete=header[name][1])
         for name in ("choices", "decided_by")

@@ -102,10 +102,16 @@ def write(result, file, compress=False):
         arrays["rows"] = layout.packed(arrays["rows"], without=result.origin.parameters)
         arrays["metrics"] = layout.packed(arrays["metrics"], without=result.origin.metrics)
     header |= {
-        "names": layout.numbers(result.model), "changed": changed,
-        "format": FORMAT, "model": result.model.name, "pool": len(result._pool), "seed": result.seed,
-        "tables": list(result.tables), "mutant": result.mutant, "provenance": result.provenance,
-    }  # fmt: skip
+        "names": layout.numbers(result.model),
+        "changed": changed,
+        "format": FORMAT,
+        "model": result.model.name,
+        "pool": len(result._pool),
+        "seed": result.seed,
+        "tables": list(result.tables),
+        "mutant": result.mutant,
+        "provenance": result.provenance,
+    }
     if result.model.written:
         header["written"] = result.model.written
     if result._warned:
@@ -135,10 +141,15 @@ def _of_sweep(sweep):
 def _of_run(run):
     arrays = {"rows": run._row.reshape(1), "metrics": run._metrics.reshape(1)}
     return {
-        "kind": "run", "key": int(run._key), "point": run.point, "rep": run.rep,
-        "fingerprint": run.fingerprint, "choices": _choices_text(run.choices), "skipped": run.skipped,
+        "kind": "run",
+        "key": int(run._key),
+        "point": run.point,
+        "rep": run.rep,
+        "fingerprint": run.fingerprint,
+        "choices": _choices_text(run.choices),
+        "skipped": run.skipped,
         "decided_by": _choices_text(run._decided_by),
-    }, arrays  # fmt: skip
+    }, arrays
 
 
 def _choices_text(choices):

@@ -95,9 +95,13 @@ def fitted(lines: Sequence[Intervals], others: ArrayLike = (), from_zero: bool =
 
 
 def draw(
-    ax: Axes, lines: Sequence[Intervals], others: ArrayLike = (), *, from_zero: bool = True,
+    ax: Axes,
+    lines: Sequence[Intervals],
+    others: ArrayLike = (),
+    *,
+    from_zero: bool = True,
     across: bool = False,
-) -> list[Drawn]:  # fmt: skip
+) -> list[Drawn]:
     """Draw the limits that fit. across: the values lie along x, as in a forest plot, which has no bands."""
     found = fitted(lines, others, from_zero)
     for one in found:
@@ -105,10 +109,15 @@ def draw(
         if one.hollow.any():
             place = (line.at[one.hollow], line.value[one.hollow])
             ax.plot(
-                *place[:: -1 if across else 1], linestyle="none", marker=line.marker or "o",
-                markersize=5.2 if len(line.at) <= MARKED_MAX else 3, markerfacecolor="white",
-                markeredgecolor=line.colour, markeredgewidth=1.2, zorder=5,
-            )  # fmt: skip
+                *place[:: -1 if across else 1],
+                linestyle="none",
+                marker=line.marker or "o",
+                markersize=5.2 if len(line.at) <= MARKED_MAX else 3,
+                markerfacecolor="white",
+                markeredgecolor=line.colour,
+                markeredgewidth=1.2,
+                zorder=5,
+            )
         if not line.band and one.has_width:
             _bars(ax, one, across)
         elif one.has_width and not (one.below.any() or one.above.any()):
@@ -198,9 +207,17 @@ def _arrows(ax: Axes, one: Drawn, across: bool) -> None:
         for at, value in zip(one.line.at[is_open].tolist(), one.line.value[is_open].tolist(), strict=True):
             start, end = ((y, at) if across else (at, y) for y in (value, edge))
             arrow = ConnectionPatch(
-                start, end, ax.transData, to_edge, arrowstyle="->", shrinkB=1,
-                color=one.line.colour, linewidth=1.1, alpha=0.55, zorder=2.5,
-            )  # fmt: skip
+                start,
+                end,
+                ax.transData,
+                to_edge,
+                arrowstyle="->",
+                shrinkB=1,
+                color=one.line.colour,
+                linewidth=1.1,
+                alpha=0.55,
+                zorder=2.5,
+            )
             arrow.set_in_layout(False)
             ax.add_artist(arrow)
 

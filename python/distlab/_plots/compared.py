@@ -238,10 +238,17 @@ def lines(
         known = np.isfinite(one.mean)
         joined = "-" if one.plan.numeric else "none"
         ax.plot(  # a line has a gap where a value is not known
-            one.at, one.mean, color=look.colour, linestyle=joined,
+            one.at,
+            one.mean,
+            color=look.colour,
+            linestyle=joined,
             marker=look.marker if len(one.at) <= MARKED or not one.plan.numeric else "",
-            linewidth=2.2, markersize=5.5, markeredgecolor="white", markeredgewidth=0.6, zorder=4,
-        )  # fmt: skip
+            linewidth=2.2,
+            markersize=5.5,
+            markeredgecolor="white",
+            markeredgewidth=0.6,
+            zorder=4,
+        )
         spreads.append(one.intervals(look.colour, len(one.at) > FEW_POINTS and one.plan.numeric, look.marker))
         if one.typical is not None:
             ax.plot(one.at, one.typical, color=look.colour, alpha=0.35, linewidth=4, zorder=3)
@@ -349,8 +356,9 @@ def bars(
     found = series_of(data)
     names = [
         s.name if len(s.at) == 1 else ", ".join(filter(None, (s.name, s.plan.ticks[k])))
-        for s in found for k in range(len(s.at))
-    ]  # fmt: skip
+        for s in found
+        for k in range(len(s.at))
+    ]
     places, sizes = np.arange(len(names), dtype=float), [len(s.at) for s in found]
     colours = [style.look(j, len(found)).colour for j, size in enumerate(sizes) for _ in range(size)]
     heights = np.nan_to_num(np.concatenate([s.mean for s in found]))

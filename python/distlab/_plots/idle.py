@@ -53,7 +53,15 @@ def write(ax: Axes, text: str, sweep: Sweep) -> None:
     lines = [textwrap.fill(line, WIDTH) for line in (text + advice(sweep, "\n")).split("\n")]
     box = {"facecolor": "white", "edgecolor": style.GRID, "pad": 6}
     made = ax.text(
-        0.03, 0.96, "\n".join(lines), transform=ax.transAxes, va="top", fontsize=9, color=style.INK, bbox=box,
-        zorder=6, parse_math=False,
-    )  # fmt: skip
+        0.03,
+        0.96,
+        "\n".join(lines),
+        transform=ax.transAxes,
+        va="top",
+        fontsize=9,
+        color=style.INK,
+        bbox=box,
+        zorder=6,
+        parse_math=False,
+    )
     made.set_in_layout(False)

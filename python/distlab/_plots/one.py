@@ -323,7 +323,13 @@ def _forest(ax: Axes, chosen: list[tuple[int, dict[str, Any]]], scale: float, to
     colour, places = style.COLOURS[0] if told else style.QUIET, np.array([place for place, _ in chosen])
     at, low, high = scale * np.array([[row["difference"], row["low"], row["high"]] for _, row in chosen]).T
     ax.plot(
-        at, places, "o", color=colour, markersize=6, markerfacecolor=colour if told else "white", zorder=3,
+        at,
+        places,
+        "o",
+        color=colour,
+        markersize=6,
+        markerfacecolor=colour if told else "white",
+        zorder=3,
         label="interval excludes 0" if told else "interval includes 0",
-    )  # fmt: skip
+    )
     return bands.Intervals(places, at, low, high, colour)

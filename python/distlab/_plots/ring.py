@@ -64,9 +64,17 @@ def paint(ax: Axes, run: Run, title: str = "") -> None:
     ax.text(0, 0, words, ha="center", va="center", fontsize=10, color=style.INK)
     keys = [Patch(color=colours[k], label=verbatim.label(_label(rows[k], changes))) for k in named]
     legend = ax.legend(
-        handles=keys, loc="upper center", bbox_to_anchor=(0.5, 0), ncols=2, frameon=False, fontsize=9,
-        title="Load (× fair share)", title_fontsize=9, handlelength=1, columnspacing=1,
-    )  # fmt: skip
+        handles=keys,
+        loc="upper center",
+        bbox_to_anchor=(0.5, 0),
+        ncols=2,
+        frameon=False,
+        fontsize=9,
+        title="Load (× fair share)",
+        title_fontsize=9,
+        handlelength=1,
+        columnspacing=1,
+    )
     for text in legend.get_texts():
         text.set_parse_math(False)
     ax.set_title(title, fontsize=11, weight="bold")

@@ -59,9 +59,14 @@ def is_meant(sweep: Sweep, x: str | None) -> bool:
 
 
 def plot(
-    sweep: Sweep, x: str | None, y: str | Sequence[str] | None, hue: str | None, ax: Axes | None,
-    logx: bool | None, logy: bool | None,
-) -> Picture | Axes:  # fmt: skip
+    sweep: Sweep,
+    x: str | None,
+    y: str | Sequence[str] | None,
+    hue: str | None,
+    ax: Axes | None,
+    logx: bool | None,
+    logy: bool | None,
+) -> Picture | Axes:
     """The arguments are those of `plot_sweep`. The caller's axes get the setting with the largest effect."""
     names = varied.names(sweep)
     for name in (x, hue):

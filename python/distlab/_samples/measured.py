@@ -97,9 +97,14 @@ def from_bins(bins: Bins, about: dict[str, Any], tail: str, points: int) -> Dist
     share = bins.open / bins.total if is_open else 1 / (bins.total + 1)
     count = about.pop("count", bins.total)
     source = Source(
-        count=count, beyond=bins.edge, share=share, open=is_open, tail=_tail_text(kind, alpha),
-        within="uniform inside each bucket", **about,
-    )  # fmt: skip
+        count=count,
+        beyond=bins.edge,
+        share=share,
+        open=is_open,
+        tail=_tail_text(kind, alpha),
+        within="uniform inside each bucket",
+        **about,
+    )
     _check_source(source, kind)
     body = Bins(bins.low, bins.high, bins.count)
     if kind == "last" and is_open:
@@ -127,9 +132,14 @@ def from_values(values: np.ndarray, about: dict[str, Any], tail: str) -> Distrib
     kind, alpha = check_tail(tail)
     values = np.sort(values)
     source = Source(
-        count=values.size, beyond=float(values[-1]), share=1 / (values.size + 1), open=False,
-        tail=_tail_text(kind, alpha), within="single values, no buckets", **about,
-    )  # fmt: skip
+        count=values.size,
+        beyond=float(values[-1]),
+        share=1 / (values.size + 1),
+        open=False,
+        tail=_tail_text(kind, alpha),
+        within="single values, no buckets",
+        **about,
+    )
     _check_source(source, kind)
     return _filled(values, source, alpha)
 

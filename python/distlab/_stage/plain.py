@@ -81,12 +81,23 @@ def _moments(take: Take, messages: Iterable[str]) -> list[JsonObject]:
         changes | {"say": "{actor} is now {state}."},
         *({"event": kind} | noted for kind in notes[:EVENTS_MAX]),
         *({"event": kind, "once": "run", "say": "The {kind} of {actor} fires."} for kind in timers[:4]),
-        {"message": list(messages), "if": {"lost": False}, "once": "{kind}", "most": 10,
-         "say": "{actor} sends “{kind}” to {peer}."},
-        {"message": list(messages), "if": {"lost": True}, "at": "ended", "most": 3, "tone": "red",
-         "say": "“{kind}” from {actor} to {peer} is lost."},
+        {
+            "message": list(messages),
+            "if": {"lost": False},
+            "once": "{kind}",
+            "most": 10,
+            "say": "{actor} sends “{kind}” to {peer}.",
+        },
+        {
+            "message": list(messages),
+            "if": {"lost": True},
+            "at": "ended",
+            "most": 3,
+            "tone": "red",
+            "say": "“{kind}” from {actor} to {peer} is lost.",
+        },
         *([verdict] if "verdict" in take.result else []),
-    ]  # fmt: skip
+    ]
 
 
 def design(take: Take) -> JsonObject:

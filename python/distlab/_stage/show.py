@@ -15,9 +15,13 @@ from distlab._stage.source import model_run
 
 
 def show(
-    model: str | Model, /, *, seed: int | None = None, window: tuple[Duration, Duration | None] | None = None,
+    model: str | Model,
+    /,
+    *,
+    seed: int | None = None,
+    window: tuple[Duration, Duration | None] | None = None,
     **params: object,
-) -> Scene:  # fmt: skip
+) -> Scene:
     """Show a model at work: a small run whose settings were chosen for the eye.
 
     ``run.show()`` shows a run of your own instead.

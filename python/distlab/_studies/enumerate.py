@@ -130,10 +130,19 @@ class Enumeration(OneRow):
     ) -> Run:
         """One of the runs again, as a Run, keeping output tables."""
         return run_row(
-            self.model, self._row, self._pool, self._key, self.seed, keep=keep, trace=trace, budget=budget,
-            token=token, mutant=self.mutant, at=(0, 0),
+            self.model,
+            self._row,
+            self._pool,
+            self._key,
+            self.seed,
+            keep=keep,
+            trace=trace,
+            budget=budget,
+            token=token,
+            mutant=self.mutant,
+            at=(0, 0),
             decide={"choices": self.choices(run), "record": True},
-        )  # fmt: skip
+        )
 
     def summary(self) -> str:
         """A few lines of text: the expectation of every column, and the probabilities of the outcomes."""

@@ -190,9 +190,15 @@ def _stretches(trace: Trace) -> Iterator[JsonObject]:
                 dict(names.payload("state", label, 0, int(about["a"]), int(about["b"]))) if not title else {}
             )
             yield {
-                "ph": "X", "name": title or names.row("state", label)[0], "cat": "state", "pid": node + 1,
-                "tid": thread, "ts": _micro(low), "dur": _micro(high) - _micro(low), "args": args,
-            }  # fmt: skip
+                "ph": "X",
+                "name": title or names.row("state", label)[0],
+                "cat": "state",
+                "pid": node + 1,
+                "tid": thread,
+                "ts": _micro(low),
+                "dur": _micro(high) - _micro(low),
+                "args": args,
+            }
 
 
 def _picture(trace: Trace, path: str | os.PathLike[str]) -> Path:

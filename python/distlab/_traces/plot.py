@@ -87,9 +87,17 @@ def _lanes(ax: Axes, trace: Trace, one: float, further: float) -> None:
         data.stretches(rows, names, ("pause",), ("wake", "crash"), end)
     ):
         ax.barh(
-            node, (high - low) / one, 0.2, left=low / one, facecolor="white", edgecolor="#B98900",
-            hatch="//////", lw=0.8, zorder=4, label="_" if k else "paused",
-        )  # fmt: skip
+            node,
+            (high - low) / one,
+            0.2,
+            left=low / one,
+            facecolor="white",
+            edgecolor="#B98900",
+            hatch="//////",
+            lw=0.8,
+            zorder=4,
+            label="_" if k else "paused",
+        )
 
 
 def _faults(ax: Axes, trace: Trace, start: float, stop: float, one: float) -> None:
@@ -111,9 +119,17 @@ def _faults(ax: Axes, trace: Trace, start: float, stop: float, one: float) -> No
         x, text = float(rows["time"][k]) / one, names.row("broken", int(rows["label"][k]))[0]
         ax.axvline(x, color=BAD, lw=1.6, zorder=6)
         ax.annotate(
-            f"{text} broken", (x, 0), (-4, 2 + 10 * line), xycoords=("data", "axes fraction"), ha="right",
-            zorder=7, textcoords="offset points", fontsize=8, color=BAD, fontweight="bold",
-        )  # fmt: skip
+            f"{text} broken",
+            (x, 0),
+            (-4, 2 + 10 * line),
+            xycoords=("data", "axes fraction"),
+            ha="right",
+            zorder=7,
+            textcoords="offset points",
+            fontsize=8,
+            color=BAD,
+            fontweight="bold",
+        )
 
 
 def _states(ax: Axes, trace: Trace, one: float, dense: bool) -> None:
@@ -122,11 +138,16 @@ def _states(ax: Axes, trace: Trace, one: float, dense: bool) -> None:
     for label in sorted({s[3] for s in stretches}):
         mine = [s for s in stretches if s[3] == label]
         ax.barh(
-            [s[0] + BAND[0] + BAND[1] / 2 for s in mine], [(s[2] - s[1]) / one for s in mine], BAND[1],
-            left=[s[1] / one for s in mine], color=STATES[0 if label == 0 else 1 + (label - 1) % 6], lw=0,
-            alpha=0.25 if label == 0 else 0.55, zorder=3.5 if dense else 1,
+            [s[0] + BAND[0] + BAND[1] / 2 for s in mine],
+            [(s[2] - s[1]) / one for s in mine],
+            BAND[1],
+            left=[s[1] / one for s in mine],
+            color=STATES[0 if label == 0 else 1 + (label - 1) % 6],
+            lw=0,
+            alpha=0.25 if label == 0 else 0.55,
+            zorder=3.5 if dense else 1,
             label=verbatim.label(trace.names.row("state", label)[0]),
-        )  # fmt: skip
+        )
 
 
 def _messages(ax: Axes, trace: Trace, flights: Flights, low: float, high: float, one: float) -> int:
@@ -168,9 +189,16 @@ def _marks(ax: Axes, trace: Trace, low: float, high: float, one: float, size: fl
         if some.any():
             face = "none" if kind == "note" else COLOURS[2] if kind == "apply" else INK
             ax.scatter(
-                rows["time"][some] / one, rows["node"][some] - 0.17, marker=marker, s=size, facecolor=face,
-                edgecolor=COLOURS[2] if kind == "apply" else INK, lw=0.7, zorder=5, label=kind,
-            )  # fmt: skip
+                rows["time"][some] / one,
+                rows["node"][some] - 0.17,
+                marker=marker,
+                s=size,
+                facecolor=face,
+                edgecolor=COLOURS[2] if kind == "apply" else INK,
+                lw=0.7,
+                zorder=5,
+                label=kind,
+            )
 
 
 def _numbers(ax: Axes, trace: Trace, low: float, high: float, one: float, name: str) -> None:
@@ -187,9 +215,14 @@ def _numbers(ax: Axes, trace: Trace, low: float, high: float, one: float, name: 
             continue
         written.add(place)
         ax.text(
-            *place, ha="center", va="center", zorder=8, color=INK, fontsize=9,
+            *place,
+            ha="center",
+            va="center",
+            zorder=8,
+            color=INK,
+            fontsize=9,
             bbox={"boxstyle": "circle,pad=0.2", "fc": "white", "ec": QUIET, "lw": 0.9},
-        )  # fmt: skip
+        )
     if not written:
         raise unknown("numbers: value", name, sorted(known))
 
@@ -198,7 +231,15 @@ def _legend(ax: Axes) -> None:
     handles, labels = ax.get_legend_handles_labels()
     if handles:
         ax.legend(
-            handles, labels, loc="lower left", bbox_to_anchor=(-0.01, 1.0),
-            ncols=min(len(labels), LEGEND_COLUMNS), frameon=False, fontsize=9, handlelength=1.6,
-            columnspacing=1.3, borderaxespad=0.2, labelcolor=INK,
-        )  # fmt: skip
+            handles,
+            labels,
+            loc="lower left",
+            bbox_to_anchor=(-0.01, 1.0),
+            ncols=min(len(labels), LEGEND_COLUMNS),
+            frameon=False,
+            fontsize=9,
+            handlelength=1.6,
+            columnspacing=1.3,
+            borderaxespad=0.2,
+            labelcolor=INK,
+        )

@@ -52,9 +52,16 @@ def paint(
         ax.barh(node, end - begin, 0.62, left=begin, color=colour, linewidth=0, zorder=3)
         if end - begin > SHORTEST * (last - first) and number:
             ax.text(
-                (begin + end) / 2, node, str(int(rows["a"][at])), ha="center", va="center", color="white",
-                weight="bold", fontsize=9, zorder=4,
-            )  # fmt: skip
+                (begin + end) / 2,
+                node,
+                str(int(rows["a"][at])),
+                ha="center",
+                va="center",
+                color="white",
+                weight="bold",
+                fontsize=9,
+                zorder=4,
+            )
     for _, _, _, begin, end in data.faults(rows, words, last):
         ax.axvspan(max(begin, first), min(end, last), color=FAULT, alpha=0.08, linewidth=0, zorder=0)
     roles = [name.rpartition(" ")[0] for name in trace.nodes]

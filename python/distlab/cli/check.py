@@ -195,18 +195,23 @@ def _parser() -> Parser:
         "--format", choices=("edn", "jsonl", "log"), help="of the file (default: by its content)"
     )
     parser.add_argument(
-        "--independent", action=BooleanOptionalAction,
+        "--independent",
+        action=BooleanOptionalAction,
         help="whether values are pairs [key value] (default: recognised)",
-    )  # fmt: skip
+    )
     parser.add_argument(
-        "--order", choices=("auto", "strict", "lines", "times"), default="auto",
+        "--order",
+        choices=("auto", "strict", "lines", "times"),
+        default="auto",
         help="order of events: lines, while times step back by less than a second (default); lines and times "
         "agree; lines alone; or times alone",
-    )  # fmt: skip
+    )
     parser.add_argument(
-        "--fail", choices=_verdict.FAIL, default="never",
+        "--fail",
+        choices=_verdict.FAIL,
+        default="never",
         help="what fail says: it never happened (default), nor matched, or maybe happened",
-    )  # fmt: skip
+    )
     parser.add_argument("--fail-may-have-happened", action="store_true", help="the same as --fail maybe")
     parser.add_argument("--initial", metavar="VALUE", help="value of every register at first (default nil)")
     parser.add_argument("--any-initial", action="store_true", help="registers can hold any value at first")
@@ -224,9 +229,10 @@ def _parser() -> Parser:
 
 def _other_checks(parser: Parser) -> None:
     parser.add_argument(
-        "--isolation", metavar="LEVEL",
+        "--isolation",
+        metavar="LEVEL",
         help="do the transactions keep this level, such as serializable? Instead of --spec",
-    )  # fmt: skip
+    )
     parser.add_argument(
         "--exhaustive",
         action="store_true",
@@ -236,22 +242,28 @@ def _other_checks(parser: Parser) -> None:
         "--steps", metavar="N", help="with --isolation: stop a search after N steps, undecided"
     )
     parser.add_argument(
-        "--session", action="store_true",
+        "--session",
+        action="store_true",
         help="what did users see? Session guarantees, causal consistency, staleness; instead of --spec",
-    )  # fmt: skip
+    )
     parser.add_argument("--guarantees", metavar="NAMES", help="with --session: only these, with commas")
     parser.add_argument(
-        "--version-order", choices=VERSION_ORDERS, default="real_time",
+        "--version-order",
+        choices=VERSION_ORDERS,
+        default="real_time",
         help="with --session: how to tell the older of two values (default real_time)",
-    )  # fmt: skip
+    )
     parser.add_argument(
-        "--staleness-bound", metavar="TIME", default="500ms",
+        "--staleness-bound",
+        metavar="TIME",
+        default="500ms",
         help="with --session: how long a read may return a replaced value (default 500ms)",
-    )  # fmt: skip
+    )
     parser.add_argument(
-        "--skip-ambiguous", action="store_true",
+        "--skip-ambiguous",
+        action="store_true",
         help="with --session: leave out reads of values that were written twice",
-    )  # fmt: skip
+    )
     parser.add_argument("--versions-bound", metavar="N", help="with --session: newer values a read may miss")
     parser.add_argument(
         "--clients", metavar="N", help="with --session: processes with equal number modulo N are one session"

@@ -31,23 +31,33 @@ OF_THE_DATA = ("rate_curve", "interval", "sample_interval")  # settings that des
 
 def _options(group: argparse._ArgumentGroup) -> None:
     group.add_argument(
-        "--column", action="append", default=[], metavar="TITLE=NAME",
+        "--column",
+        action="append",
+        default=[],
+        metavar="TITLE=NAME",
         help='what a column is: "slow=latency_p99 (ms)", a unit as in failed=%%, or nothing to leave it out',
-    )  # fmt: skip
+    )
     group.add_argument("--unit", metavar="UNIT", help="of measured times that state none, such as ms")
     group.add_argument(
-        "--hold-out", metavar="ROWS|TIME|none",
+        "--hold-out",
+        metavar="ROWS|TIME|none",
         help="only predict these rows (from 0; last is the last), or a series after a time such as 90s "
         "(default: each load or block of time in turn)",
-    )  # fmt: skip
+    )
     group.add_argument(
-        "--predict", action="append", default=[], metavar="NAME=A,B,C",
+        "--predict",
+        action="append",
+        default=[],
+        metavar="NAME=A,B,C",
         help="predict the measured columns with these values of a parameter; repeat it for several",
-    )  # fmt: skip
+    )
     group.add_argument(
-        "--load-at", action="append", default=[], metavar="COLUMN=VALUE",
+        "--load-at",
+        action="append",
+        default=[],
+        metavar="COLUMN=VALUE",
         help="the load at which a column reaches a value (200ms), or a multiple of its first (2x)",
-    )  # fmt: skip
+    )
     group.add_argument("--reps", metavar="N", help="repetitions for the estimate and the noise (default 32)")
 
 
@@ -74,9 +84,15 @@ def command(argv: list[str]) -> int:
     more: dict[str, Any] = {} if args.reps is None else {"reps": options.integer("reps", args.reps)}
     try:
         result = fit(
-            call.model, sys.stdin.buffer if source == "-" else source, vary=call.vary, columns=columns,
-            unit=args.unit, hold_out=_hold_out(args.hold_out), **more, **call.keywords,
-        )  # fmt: skip
+            call.model,
+            sys.stdin.buffer if source == "-" else source,
+            vary=call.vary,
+            columns=columns,
+            unit=args.unit,
+            hold_out=_hold_out(args.hold_out),
+            **more,
+            **call.keywords,
+        )
     except ValueError as error:
         error.args = (_for_terminal(str(error)),)
         raise

@@ -74,8 +74,12 @@ def _parser() -> Parser:
     add("--bound", action="append", default=[], metavar="TEXT", help="such as 'recovery: recovery_time < 9s'")
     add("--only", metavar="A,B", help="run only these lines")
     add("--skip", metavar="A,B", help="leave these lines out")
-    add("--fail-on", choices=("minor", "major", "blocker"), default="minor",
-        help="lowest severity that counts for the exit code (default minor)")  # fmt: skip
+    add(
+        "--fail-on",
+        choices=("minor", "major", "blocker"),
+        default="minor",
+        help="lowest severity that counts for the exit code (default minor)",
+    )
     add("--reps", metavar="N", help="runs of each injection (default: those of the first file, else 10)")
     add("--seed", metavar="N", help="root of all randomness (default: that of the first file, else 1)")
     add("--confidence", metavar="P", help="level of intervals (default 0.95)")

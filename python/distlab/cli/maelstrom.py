@@ -145,8 +145,10 @@ def _report(run: ClusterRun, args: Namespace) -> None:
 
 def _store(run: ClusterRun, folder: str, about: JsonObject) -> None:
     """Write the results, the history, the diagram and the log of each node."""
-    figures = {part: {k: x if math.isfinite(x) else None for k, x in about[part].items()}
-               for part in ("results", "metrics")}  # fmt: skip
+    figures = {
+        part: {k: x if math.isfinite(x) else None for k, x in about[part].items()}
+        for part in ("results", "metrics")
+    }
     texts = {f"{node}.log": log for node, log in run.logs.items()}
     for name, text in (texts | {"results.json": json.dumps(about | figures, indent=1)}).items():
         write_text(os.path.join(folder, name), [text + "\n" if text else ""])
@@ -165,8 +167,13 @@ def _parser() -> Parser:
     )
     add = parser.add_argument
     add("pairs", nargs="*", metavar="name=value", help="parameters of dl.Cluster, such as loss=0.1")
-    add("-w", "--workload", default="lin-kv", metavar="NAME",
-        help="what clients ask, and how the replies are checked (default lin-kv)")  # fmt: skip
+    add(
+        "-w",
+        "--workload",
+        default="lin-kv",
+        metavar="NAME",
+        help="what clients ask, and how the replies are checked (default lin-kv)",
+    )
     add("--bin", metavar="PROGRAM", help="the program that runs a node; its arguments follow --")
     add("--node-count", type=int, metavar="N", help="number of nodes (default 5)")
     add("--nodes", "--node", "-n", action="append", metavar="NAMES", help="one node for each of these names")
@@ -174,12 +181,21 @@ def _parser() -> Parser:
     add("--rate", type=float, default=5.0, metavar="N", help="operations per second (default 5)")
     add("--concurrency", metavar="N", help="number of clients; 2n means two for each node (default 1n)")
     add("--availability", metavar="FRACTION", help="fraction of operations that must succeed, or total")
-    add("--latency", type=float, default=0.0, metavar="MILLIS",
-        help="mean delay of a message, except from and to clients (default: about 0.5)")  # fmt: skip
+    add(
+        "--latency",
+        type=float,
+        default=0.0,
+        metavar="MILLIS",
+        help="mean delay of a message, except from and to clients (default: about 0.5)",
+    )
     add("--latency-dist", choices=list(DELAYS), help="distribution of --latency (default constant)")
     add("--nemesis", metavar="FAULTS", help=f"one or more of {','.join(NEMESES)}")
-    add("--nemesis-interval", type=float, metavar="SECONDS",
-        help="mean time to the start or end of a fault (default 10 for partitions)")  # fmt: skip
+    add(
+        "--nemesis-interval",
+        type=float,
+        metavar="SECONDS",
+        help="mean time to the start or end of a fault (default 10 for partitions)",
+    )
     add("--topology", metavar="NAME", help="neighbours suggested to broadcast nodes (default grid)")
     add(
         "--consistency-models",
@@ -194,8 +210,13 @@ def _parser() -> Parser:
     add("--log-net-recv", action="store_true", help="print the messages that were received after the run")
     add("--test-count", type=int, default=1, metavar="N", help="run up to N seeds, until one is not valid")
     add("--no-timers", action="store_true", help="the program only reacts to messages: run at full speed")
-    add("--init-timeout", type=float, default=10.0, metavar="SECONDS",
-        help="real time to answer init, or to handle one message (default 10)")  # fmt: skip
+    add(
+        "--init-timeout",
+        type=float,
+        default=10.0,
+        metavar="SECONDS",
+        help="real time to answer init, or to handle one message (default 10)",
+    )
     add("--seed", type=int, default=1, metavar="N", help="seed of network, clients and faults (default 1)")
     add("--store", metavar="DIR", help="write results, history, diagram and logs into this directory")
     add("--format", choices=("text", "json"), default="text", help="how to print")

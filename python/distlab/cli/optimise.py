@@ -52,9 +52,14 @@ def command(argv: list[str]) -> int:
 
     runs = None if args.runs_max is None else options.integer("runs-max", args.runs_max)
     result: Any = optimise(
-        call.model, vary=call.vary, cost=args.cost, goals=args.goal, against=args.against, runs_max=runs,
+        call.model,
+        vary=call.vary,
+        cost=args.cost,
+        goals=args.goal,
+        against=args.against,
+        runs_max=runs,
         **call.keywords,
-    )  # fmt: skip
+    )
     if args.plot:  # before anything is printed: a reader such as `head` can end the output at any line
         result.plot().save(args.plot)
     answers = list(result) if args.against is not None else ([result] if result.found else [])

@@ -47,9 +47,12 @@ def page(notebook: NotebookNode, theme: str = "auto") -> str:
     config.NbConvertBase.display_data_priority = SHOWN
     config.HTMLExporter.preprocessors = ["nbconvert.preprocessors.TagRemovePreprocessor"]
     exporter = HTMLExporter(
-        config=config, template_name="basic", raw_template=TEMPLATE, exclude_input_prompt=True,
+        config=config,
+        template_name="basic",
+        raw_template=TEMPLATE,
+        exclude_input_prompt=True,
         exclude_output_prompt=True,
-    )  # fmt: skip
+    )
     cells, _ = exporter.from_notebook_node(notebook)
     cells = PNG.sub(smaller, without_network(cells))
     html = reading.document(title_of(notebook), reading.compact(STYLE), cells, theme)

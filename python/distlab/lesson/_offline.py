@@ -57,9 +57,13 @@ def scale_of(picture: Picture, x: float) -> dict[str, float]:
     low, high = ax.get_ylim()
     place = ax.transData.transform([(x, low), (x, high)])
     return {
-        "x": place[0][0] / wide, "bottom": 1 - place[0][1] / tall, "top": 1 - place[1][1] / tall,
-        "low": low, "high": high, "log": ax.get_yscale() == "log",
-    }  # fmt: skip
+        "x": place[0][0] / wide,
+        "bottom": 1 - place[0][1] / tall,
+        "top": 1 - place[1][1] / tall,
+        "low": low,
+        "high": high,
+        "log": ax.get_yscale() == "log",
+    }
 
 
 def shot(picture: Picture, png: bytes, x: float, truth: float, unit: str, width: float) -> str:

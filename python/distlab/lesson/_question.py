@@ -56,9 +56,18 @@ class Question(_predict.Prediction):
     ) -> None:
         curves = {letter: (name, curve) for letter, (name, curve, _) in options.items()}
         super().__init__(
-            lesson, question, curves, x, y, right, interval, unit,
-            sample or _sample(curves, x[1], right, low), low, high,
-        )  # fmt: skip
+            lesson,
+            question,
+            curves,
+            x,
+            y,
+            right,
+            interval,
+            unit,
+            sample or _sample(curves, x[1], right, low),
+            low,
+            high,
+        )
         self.replies = {letter: reply for letter, (_, _, reply) in options.items()}
         self.at, self.log_x, self.log_y = at, log_x, log_y
         self.truth = math.nan  # the number that the interval was to hold, once it has been measured

@@ -384,9 +384,15 @@ class Explorer:
             return self._shown[1]
         with notices.collected(*notices.WITHOUT_EFFECT, "left_out") as self._without_effect:
             made = sweep(
-                self.model, reps=self.reps, seed=self.seed, threads=self.threads, errors="mask",
-                progress=progress, token=token, **params,
-            )  # fmt: skip
+                self.model,
+                reps=self.reps,
+                seed=self.seed,
+                threads=self.threads,
+                errors="mask",
+                progress=progress,
+                token=token,
+                **params,
+            )
         if len({f["point"] for f in made.failures}) == made.points:
             raise ValueError(made.failures[0]["text"])
         self._shown = (key, made)
@@ -450,9 +456,15 @@ class Explorer:
         x = self.x.value
         along = ",".join(literal(float(v)) for v in self._axis(x)[0]) if x else None
         place = playground.link(
-            self.model.name, spec.settings(self.model, self.value), x=x, xs=along, y=self.y.value,
-            seed=self.seed, reps=self.reps, view="curve" if self.mode.value == "Curve" else "numbers",
-        )  # fmt: skip
+            self.model.name,
+            spec.settings(self.model, self.value),
+            x=x,
+            xs=along,
+            y=self.y.value,
+            seed=self.seed,
+            reps=self.reps,
+            view="curve" if self.mode.value == "Curve" else "numbers",
+        )
         text = playground.page([self.model], f"distlab: {self.model.title}", start=place)
         return text if path is None else write_text(path, [text])
 

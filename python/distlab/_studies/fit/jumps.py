@@ -42,10 +42,19 @@ class Scan:
         self.problem, self._point, self._free, self._rng = problem, point, free, problem.runner.rng(1)
         self.tried: list[Local] = []
         optimize().differential_evolution(
-            lambda x: [cost(mean) for mean in self._means(x.T)], [(0, 1)] * int(free.sum()),
-            strategy="rand1bin", maxiter=GENERATIONS, popsize=MEMBERS, recombination=0.9, tol=0, polish=False,
-            x0=problem.axes.of(point)[free], rng=self._rng, vectorized=True, updating="deferred",
-        )  # fmt: skip
+            lambda x: [cost(mean) for mean in self._means(x.T)],
+            [(0, 1)] * int(free.sum()),
+            strategy="rand1bin",
+            maxiter=GENERATIONS,
+            popsize=MEMBERS,
+            recombination=0.9,
+            tol=0,
+            polish=False,
+            x0=problem.axes.of(point)[free],
+            rng=self._rng,
+            vectorized=True,
+            updating="deferred",
+        )
 
     def _means(self, coordinates: Array) -> Array:
         points = self.problem.axes.moved(self._point, self._free, coordinates)

@@ -124,7 +124,12 @@ class Observations:
         also = {name: np.tile(values[first[used]], len(points)) for name, values in self.conditions.items()}
         keep = self.keep()
         sweep = runner.run(
-            np.repeat(points, len(used), axis=0), reps=reps, stream=stream, crn=crn, also=also, keep=keep,
+            np.repeat(points, len(used), axis=0),
+            reps=reps,
+            stream=stream,
+            crn=crn,
+            also=also,
+            keep=keep,
             columns=() if keep else self.columns,
-        )  # fmt: skip
+        )
         return self.read(sweep, np.arange(len(points))[:, None] * len(used) + place)

@@ -108,9 +108,13 @@ def _load_test(space: Space, table: Labelled) -> tuple[Observations, dict[str, A
         conditions={name: column[some] for name, column in given.items()},
         fields={name: table.field(name) for name in given},
         columns={name: table.column(name) for k, name in enumerate(measured) if k in place},
-        row=row, column=np.array(list(measured))[place], value=values[row, place], error=errors[row, place],
-        time=np.full(len(row), np.nan), notes=table.account(),
-    )  # fmt: skip
+        row=row,
+        column=np.array(list(measured))[place],
+        value=values[row, place],
+        error=errors[row, place],
+        time=np.full(len(row), np.nan),
+        notes=table.account(),
+    )
     return observations, implied
 
 

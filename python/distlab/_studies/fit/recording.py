@@ -90,11 +90,17 @@ def read(space: Space, table: Labelled, limits: Mapping[str, Any]) -> tuple[Seri
     kept = _rows_in_run(table, clock, trial, end)
     values = _values(table, clock.time[kept], row[kept])
     found = Series(
-        conditions=given, fields={name: table.field(name) for name in given}, notes=table.account(),
+        conditions=given,
+        fields={name: table.field(name) for name in given},
+        notes=table.account(),
         columns={name: table.column(name) for name in dict.fromkeys(values["column"].tolist())},
-        sources=sources, step=clock.step, before=clock.before, spacing=trial.spacing,
-        stays=trial.length is None, **values,
-    )  # fmt: skip
+        sources=sources,
+        step=clock.step,
+        before=clock.before,
+        spacing=trial.spacing,
+        stays=trial.length is None,
+        **values,
+    )
     return dataclasses.replace(found, knees=scale.knees(space.model, found)), implied
 
 
@@ -120,10 +126,13 @@ def _values(table: Labelled, time: Array, recording: Array) -> dict[str, Any]:
     members, counts = np.full((len(first), length), np.nan), np.bincount(number)
     members[number, np.arange(len(at)) - first[number]] = time[at]
     return {
-        "row": recording[at[first]], "column": np.array(list(measured))[place[first]], "members": members,
-        "value": np.bincount(number, values[place, at]) / counts, "time": np.nanmean(members, axis=1),
+        "row": recording[at[first]],
+        "column": np.array(list(measured))[place[first]],
+        "members": members,
+        "value": np.bincount(number, values[place, at]) / counts,
+        "time": np.nanmean(members, axis=1),
         "error": np.sqrt(np.bincount(number, errors[place, at] ** 2)) / counts,
-    }  # fmt: skip
+    }
 
 
 def _place_of_clock(table: Labelled) -> int:

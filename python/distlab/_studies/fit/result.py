@@ -198,9 +198,11 @@ class Fit:
         reached = found.value if np.isfinite(found.value) else self.observations.conditions[load].min()
         at = round(reached) if self.model.field(load).type == "int" else reached
         there = Prediction(
-            self._predictor, conditions.given_values(self.model, {**parameters, load: at}),
-            {about.name: about}, single=True,
-        )  # fmt: skip
+            self._predictor,
+            conditions.given_values(self.model, {**parameters, load: at}),
+            {about.name: about},
+            single=True,
+        )
         found.text = report.load_text(self, about, limit, factor, found, there)
         return found
 

@@ -282,10 +282,15 @@ class Series(Observations):
             own = self.column == name
             panels.append(
                 series_plot.Panel(
-                    self.columns[name], self.row[own], self.time[own], self.value[own], band[:, own],
-                    fit.held_out[own], fit._seen[own],
+                    self.columns[name],
+                    self.row[own],
+                    self.time[own],
+                    self.value[own],
+                    band[:, own],
+                    fit.held_out[own],
+                    fit._seen[own],
                 )
-            )  # fmt: skip
+            )
         first = np.unique(self.row)
         differing = {n: v for n, v in self.conditions.items() if len(set(map(repr, v))) > 1}
         runs = {

@@ -154,14 +154,21 @@ class Confirmation:
             doubted = [text for text, said in verdicts.items() if spoilt and said == "holds"]
             needed = {goal.text: reps_to_prove(goal, sweep, k, confidence) for goal in self.goals}
             check = Check(
-                point, space.values(point), space.settings(point),
-                tuple(Value(*three[:, k].tolist()) for three in costs), results,
+                point,
+                space.values(point),
+                space.settings(point),
+                tuple(Value(*three[:, k].tolist()) for three in costs),
+                results,
                 verdicts | dict.fromkeys(doubted, "undecided"),
                 tuple(goal.text for goal in self.goals if not met(goal, found[goal.column][0, k])),
-                None if failed is None else float(failed[k]), int(errors[k]), sweep.reps, confidence,
-                () if errors[k] else tuple(doubted), unsettled.get(k, ""),
+                None if failed is None else float(failed[k]),
+                int(errors[k]),
+                sweep.reps,
+                confidence,
+                () if errors[k] else tuple(doubted),
+                unsettled.get(k, ""),
                 {text: reps for text, reps in needed.items() if reps is not None},
-            )  # fmt: skip
+            )
             checks.append(check)
         return checks
 

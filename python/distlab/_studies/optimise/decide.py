@@ -199,10 +199,12 @@ class Decision:
             self.neighbours = dict(zip(self.steps, checks, strict=True))
             tried = {check.point.tobytes() for check in self.attempts}
             better = [
-                check for check in checks
-                if check.stands and check.costs[0].high < answer.costs[0].low
+                check
+                for check in checks
+                if check.stands
+                and check.costs[0].high < answer.costs[0].low
                 and check.point.tobytes() not in tried
-            ]  # fmt: skip
+            ]
             self._spare = len(self.steps) * min(self._least, 4)
             if not better or self._left < self._least + self._spare:
                 return

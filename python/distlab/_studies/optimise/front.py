@@ -160,10 +160,17 @@ def pareto_front(
     shown = [row for row, check in checked.items() if any(check in one for one in groups)]
     others = np.delete(np.c_[estimates, search.feasible()], shown, axis=0)
     front = ParetoFront(
-        space.model, space.factors, tuple(map(_measure, costs)), tuple(goals),
-        tuple(group[0] for group in groups), tuple(tuple(group[1:]) for group in groups),
-        None if groups else checks[len(chosen) - 1], others, tuple(notes), runner.runs,
-    )  # fmt: skip
+        space.model,
+        space.factors,
+        tuple(map(_measure, costs)),
+        tuple(goals),
+        tuple(group[0] for group in groups),
+        tuple(tuple(group[1:]) for group in groups),
+        None if groups else checks[len(chosen) - 1],
+        others,
+        tuple(notes),
+        runner.runs,
+    )
     cautions = runner.cautions(np.array([group[0].point for group in groups]))
     if warned := [k for k, text in enumerate(cautions) if text]:
         more = f" and {len(warned) - 1} more" if len(warned) > 1 else ""

@@ -206,10 +206,14 @@ def picture(front: ParetoFront, ax: Axes | None) -> Picture | Axes:
     key = {name: [texts[k] for k in listed] for name, texts in key.items()}
     meets = front.tried[:, 2] > 0
     data = front_plot.Front(
-        places(list(front)), np.array([point.holds for point in front], bool),
-        places([tie for ties in front.ties for tie in ties]), front.tried[meets, :2] * scale,
-        front.tried[~meets, :2] * scale, listed, key,
-    )  # fmt: skip
+        places(list(front)),
+        np.array([point.holds for point in front], bool),
+        places([tie for ties in front.ties for tie in ties]),
+        front.tried[meets, :2] * scale,
+        front.tried[~meets, :2] * scale,
+        listed,
+        key,
+    )
     parts = [front.model.name if front.found else _title(front).partition(";")[0]]
     parts += [", ".join(goal.text for goal in front.goals), _how(front)]
     parts += ["" if front.model.exact else "grey: rough estimates of the search", _failed(front)]

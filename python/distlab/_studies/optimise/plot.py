@@ -146,9 +146,15 @@ def _legend(ax: Axes, data: Search) -> None:
         if (data.meets == meets).any():
             ax.plot([], [], "o", markersize=4, color=colour, label=label if data.panels else "tried")
     ax.legend(
-        frameon=False, loc="upper center", bbox_to_anchor=(0.5, 0), ncols=4, fontsize=9, handletextpad=0.1,
-        borderaxespad=0, columnspacing=1.2,
-    )  # fmt: skip
+        frameon=False,
+        loc="upper center",
+        bbox_to_anchor=(0.5, 0),
+        ncols=4,
+        fontsize=9,
+        handletextpad=0.1,
+        borderaxespad=0,
+        columnspacing=1.2,
+    )
 
 
 def _panel(ax: Axes, data: Search, panel: Panel | None, columns: int = 1) -> None:

@@ -322,15 +322,23 @@ def picture(best: Optimum, ax: Axes | None) -> Picture | Axes:
         about = best.model.column(goal.column)
         factor = units.field_factor(about)
         panel = optimum.Panel(
-            units.column_label(about), best._tried[goal.column] * factor, goal.limit * factor,
-            "<" in goal.sign, np.array([c.results[goal.column] for c in (shown, *steps)]) * factor,
+            units.column_label(about),
+            best._tried[goal.column] * factor,
+            goal.limit * factor,
+            "<" in goal.sign,
+            np.array([c.results[goal.column] for c in (shown, *steps)]) * factor,
             f"{goal.text}: {shown.verdicts[goal.text]}",
-        )  # fmt: skip
+        )
         panels.append(panel)
     named = units.column_label(best.cost_column) if best.cost_column else "Cost"
     data = optimum.Search(
-        tracks, panels, named, best._tried["cost"] * scale, best._tried["meets"],
-        np.array([check.cost for check in (shown, *steps)]) * scale, best.found,
-    )  # fmt: skip
+        tracks,
+        panels,
+        named,
+        best._tried["cost"] * scale,
+        best._tried["meets"],
+        np.array([check.cost for check in (shown, *steps)]) * scale,
+        best.found,
+    )
     parts = [f"cost = {textwrap.shorten(best.formula, 90, placeholder=' …')}", _how(best), _failed(best)]
     return optimum.draw(ax, data, title(best), " · ".join(filter(None, parts)), alarmed=bool(alarm(best)))

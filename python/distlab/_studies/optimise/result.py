@@ -121,11 +121,20 @@ class Optimum:
     def as_dict(self) -> dict[str, Any]:
         """The question, the checks and the notes as plain data."""
         return {
-            "model": self.model.name, "cost": self.formula, "goals": [goal.text for goal in self.goals],
-            "found": self.found, "confirmed": self.confirmed, "checks": self.records(), "edges": self.edges,
-            "free": list(self.free), "untried": self.untried, "runs": self.runs, "runs_max": self.runs_max,
-            "seed": self.seed, "notes": self.notes,
-        }  # fmt: skip
+            "model": self.model.name,
+            "cost": self.formula,
+            "goals": [goal.text for goal in self.goals],
+            "found": self.found,
+            "confirmed": self.confirmed,
+            "checks": self.records(),
+            "edges": self.edges,
+            "free": list(self.free),
+            "untried": self.untried,
+            "runs": self.runs,
+            "runs_max": self.runs_max,
+            "seed": self.seed,
+            "notes": self.notes,
+        }
 
     def frame(self, *, tried: bool = False) -> DataFrame:
         """``records`` as a pandas DataFrame (needs the sweep extra).
@@ -173,13 +182,25 @@ def optimum(decision: Decision) -> Optimum:
     point = next(filter(None, [answer, nearest])).point
     sides = {one.name: _edge(one, number) for one, number in zip(space.factors, point, strict=True)}
     return Optimum(
-        space.model, space.factors, tuple(goals), cost.text, cost.column, bool(cost.columns), answer, nearest,
-        tuple(decision.attempts), {name: decision.neighbours.get(name) for name in decision.steps},
+        space.model,
+        space.factors,
+        tuple(goals),
+        cost.text,
+        cost.column,
+        bool(cost.columns),
+        answer,
+        nearest,
+        tuple(decision.attempts),
+        {name: decision.neighbours.get(name) for name in decision.steps},
         {name: side for name, side in sides.items() if side},
         tuple(one.name for k, one in enumerate(space.factors) if cost.ignored[k] and one.levels != 1),
-        None if grid is None else int((trials.find(grid) < 0).sum()), decision.runner.runs, decision.runs_max,
-        decision.runner.seed, trials.points, tried,
-    )  # fmt: skip
+        None if grid is None else int((trials.find(grid) < 0).sum()),
+        decision.runner.runs,
+        decision.runs_max,
+        decision.runner.seed,
+        trials.points,
+        tried,
+    )
 
 
 def _miss(check: Check, goals: Sequence[Goal]) -> tuple[bool, float]:

@@ -63,10 +63,19 @@ class Surrogate:
         rows = np.linspace(0, len(values) - 1, min(len(values), FIT_MAX)).astype(int)
         steps = self._positions[rows, None] - self._positions[rows]
         squares = np.where(self._ordered, steps**2, steps != 0)
-        self._logs = need("scipy.optimize", EXTRA).minimize(
-            self._misfit, self._logs, (squares, values[rows]), "L-BFGS-B", jac=True,
-            bounds=[*[LOG_LENGTHS] * len(self._ordered), LOG_NOISES], options={"maxfun": 30, "ftol": 1e-4},
-        ).x  # fmt: skip
+        self._logs = (
+            need("scipy.optimize", EXTRA)
+            .minimize(
+                self._misfit,
+                self._logs,
+                (squares, values[rows]),
+                "L-BFGS-B",
+                jac=True,
+                bounds=[*[LOG_LENGTHS] * len(self._ordered), LOG_NOISES],
+                options={"maxfun": 30, "ftol": 1e-4},
+            )
+            .x
+        )
 
     def _misfit(self, logs: Array, squares: Array, values: Array) -> tuple[float, Array]:
         """The negative logarithm of the posterior density, and its gradient."""

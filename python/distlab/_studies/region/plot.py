@@ -29,9 +29,13 @@ LINE = 0.19  # inches for a line of the legend
 
 
 def draw(
-    settings: Sequence[Setting], kinds: Array, faint: Array, boxes: Sequence[tuple[str, Bounds, str]],
-    note: str, ax: Axes | None,
-) -> Picture | Axes:  # fmt: skip
+    settings: Sequence[Setting],
+    kinds: Array,
+    faint: Array,
+    boxes: Sequence[tuple[str, Bounds, str]],
+    note: str,
+    ax: Axes | None,
+) -> Picture | Axes:
     """settings: one or two. kinds: an index into KINDS for each point. boxes: text, bounds and a remark.
 
     faint: the points that only seem to be in a box.
@@ -72,9 +76,15 @@ def draw_each(
     marks = {str(dots.get_label()): dots for ax in axes for dots in ax.collections}
     marks.pop("_faint", None)
     figure.legend(
-        marks.values(), marks, loc="outside upper left", ncols=len(KINDS), frameon=False, fontsize=9,
-        handletextpad=0.1, markerscale=1.6,
-    )  # fmt: skip
+        marks.values(),
+        marks,
+        loc="outside upper left",
+        ncols=len(KINDS),
+        frameon=False,
+        fontsize=9,
+        handletextpad=0.1,
+        markerscale=1.6,
+    )
     if any(faint.any() for _, faint, _ in panels):
         note += " · faint points are outside a bound that their panel does not show"
     done = style.finish(figure, first, note + _left_out(kinds), "Passing and failing points around each box")
@@ -118,10 +128,16 @@ def _legend(ax: Axes) -> None:
 
     down = ScaledTranslation(0, -0.5 - 1.15 * upright_inches(ax), ax.figure.dpi_scale_trans)
     ax.legend(
-        loc="upper center", bbox_to_anchor=(0.5, 0), ncols=len(KINDS), frameon=False, fontsize=9,
-        bbox_transform=blended_transform_factory(ax.transAxes, ax.transAxes + down), handletextpad=0.1,
-        borderaxespad=0, markerscale=1.2,
-    )  # fmt: skip
+        loc="upper center",
+        bbox_to_anchor=(0.5, 0),
+        ncols=len(KINDS),
+        frameon=False,
+        fontsize=9,
+        bbox_transform=blended_transform_factory(ax.transAxes, ax.transAxes + down),
+        handletextpad=0.1,
+        borderaxespad=0,
+        markerscale=1.2,
+    )
 
 
 def _outline(ax: Axes, x: SettingAxis, y: SettingAxis, bounds: Bounds, number: int) -> Any:

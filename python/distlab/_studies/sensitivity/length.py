@@ -84,9 +84,15 @@ def tried(runner: Runner, short: Space, column: str, scale: str | None, goals: S
         passes &= met(goal, _both(sweeps, goal.column)[0])
     passes = passes[:, ~refused[0]]
     trial = Trial(
-        column, jobs(full) or 0, count, float(difference), int(one_sided.sum()), _failed(sweeps, column),
-        int(np.not_equal(*passes).sum()), int(min(passes[0].sum(), (~passes[0]).sum())),
-    )  # fmt: skip
+        column,
+        jobs(full) or 0,
+        count,
+        float(difference),
+        int(one_sided.sum()),
+        _failed(sweeps, column),
+        int(np.not_equal(*passes).sum()),
+        int(min(passes[0].sum(), (~passes[0]).sum())),
+    )
     runner.switch(short if trial.passed else full)
     return trial
 

@@ -27,9 +27,13 @@ class Bar(NamedTuple):
 
 
 def draw(
-    ax: Axes | None, panels: Mapping[str, Mapping[str, Bar]], pairs: Sequence[str], note: str, caption: str,
+    ax: Axes | None,
+    panels: Mapping[str, Mapping[str, Bar]],
+    pairs: Sequence[str],
+    note: str,
+    caption: str,
     empty: str = "",
-) -> style.Picture | Axes:  # fmt: skip
+) -> style.Picture | Axes:
     """One or two panels by their titles. The first has all rows; `empty` is shown if there are none."""
     names = list(next(iter(panels.values())))
     places = _places(names, pairs)

@@ -45,9 +45,15 @@ def field(name: str, of: Field, text: str) -> Field:
         )
     unit, display = (None, None) if key in WITHOUT_UNIT else (of.unit, of.display)
     return Field(
-        name=name, type="int" if key == "k" else "double", doc=f"Argument {key} of {of.name}.", unit=unit,
-        display=display, min=0, max=math.inf, log_scale=unit is not None and of.log_scale,
-    )  # fmt: skip
+        name=name,
+        type="int" if key == "k" else "double",
+        doc=f"Argument {key} of {of.name}.",
+        unit=unit,
+        display=display,
+        min=0,
+        max=math.inf,
+        log_scale=unit is not None and of.log_scale,
+    )
 
 
 def replaced(text: str, name: str, value: float) -> str:

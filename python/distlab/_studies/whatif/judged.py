@@ -102,10 +102,18 @@ def runs_of(sweep: Sweep, name: str, point: int, seconds: float) -> rule.Runs:
     column, values = sweep.model.column(name), merged.singles(sweep, name).reshape(sweep.points, -1)
     values = values.astype(float)
     return rule.Runs(
-        column, sweep.model._range(name), values[point], values[0], sweep.confidence, seconds,
-        count(sweep, column, point), drift(sweep, column, point), drift(sweep, column, 0),
-        length(sweep.model, sweep._rows[point]), bool(sweep.endless(name).flat[point]),
-    )  # fmt: skip
+        column,
+        sweep.model._range(name),
+        values[point],
+        values[0],
+        sweep.confidence,
+        seconds,
+        count(sweep, column, point),
+        drift(sweep, column, point),
+        drift(sweep, column, 0),
+        length(sweep.model, sweep._rows[point]),
+        bool(sweep.endless(name).flat[point]),
+    )
 
 
 def count(sweep: Sweep, column: Column, point: int) -> float:

@@ -44,9 +44,15 @@ def plot_change(result: WhatIf, ax: Axes | None = None) -> Picture | Axes:
         at = [-i - (k - (len(labels) - 1) / 2) * 0.8 / max(len(labels), 2) for i, _, _ in mine]
         change, low, high = np.array([three for _, _, three in mine]).reshape(-1, 3).T
         ax.plot(
-            change, at, linestyle="none", marker=look.marker, color=look.colour, markersize=6, zorder=3,
+            change,
+            at,
+            linestyle="none",
+            marker=look.marker,
+            color=look.colour,
+            markersize=6,
+            zorder=3,
             label=verbatim.label(label if len(label) <= 44 else label[:43] + "…"),
-        )  # fmt: skip
+        )
         spreads.append(bands.Intervals(np.array(at), change, low, high, look.colour))
     special = bands.finish(ax, bands.draw(ax, spreads, [0], across=True), across=True)
     ax.set_yticks([-i for i in range(len(names))], [result.title(n) for n in names])
@@ -101,15 +107,30 @@ def plot_tail(result: WhatIf, ax: Axes | None = None) -> Picture | Axes:
         ax.axvline(limit * scale, color=style.QUIET, linewidth=1.2, linestyle=":")
         text = f"limit {units.joined(units.number(limit * scale), unit)}"
         ax.annotate(
-            text, (limit * scale, 0.02), xycoords=("data", "axes fraction"), xytext=(-4, 0), rotation=90,
-            textcoords="offset points", ha="right", va="bottom", fontsize=9, color=style.QUIET,
-        )  # fmt: skip
+            text,
+            (limit * scale, 0.02),
+            xycoords=("data", "axes fraction"),
+            xytext=(-4, 0),
+            rotation=90,
+            textcoords="offset points",
+            ha="right",
+            va="bottom",
+            fontsize=9,
+            color=style.QUIET,
+        )
         high = max(high, limit * scale)
     for share, text in ((0.1, "p90"), (0.01, "p99"), (0.001, "p99.9")):
         ax.annotate(
-            text, (1.0, share), xycoords=("axes fraction", "data"), xytext=(4, 0), fontsize=9,
-            textcoords="offset points", va="center", color=style.QUIET, annotation_clip=False,
-        )  # fmt: skip
+            text,
+            (1.0, share),
+            xycoords=("axes fraction", "data"),
+            xytext=(4, 0),
+            fontsize=9,
+            textcoords="offset points",
+            va="center",
+            color=style.QUIET,
+            annotation_clip=False,
+        )
     ax.set_yscale("log")
     ax.set_ylim(TAIL_LEAST, 1.0)
     style.plain_log(ax.yaxis, [TAIL_LEAST, 1.0])

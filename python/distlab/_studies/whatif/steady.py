@@ -91,9 +91,16 @@ def _measured(
     keys = _core.row_keys(int(sweep._keys.flat[0]), len(points), reps, True).reshape(len(points), reps)
     rows = np.concatenate([probe.row for probe in probes.values()], dtype=sweep._rows.dtype)
     job = Job(
-        sweep.model, rows, sweep._pool, keys, {}, check_budget(budget), threads=threads or 0, mask=True,
+        sweep.model,
+        rows,
+        sweep._pool,
+        keys,
+        {},
+        check_budget(budget),
+        threads=threads or 0,
+        mask=True,
         token=check_token(token),
-    )  # fmt: skip
+    )
     factors = np.array([probe.factor for probe in probes.values()])
     trends = [block.trends.shortened(factors) for block in run_blocks(job, 0, reps, Progress(False))]
     found = []

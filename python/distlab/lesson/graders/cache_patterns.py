@@ -72,10 +72,19 @@ ADDRESSES = Data("addresses", 6, 0, 3, (2, 5), OUTAGE)
 def simulated(data: Data, choice: str) -> Run:
     """One kind of data under one pattern."""
     return run(
-        "caching.tier", keys=data.keys, read_rate=data.read_rate, write_rate=data.write_rate,
-        pattern=PATTERNS.get(choice, "write_behind"), flush_interval=FLUSH_INTERVALS.get(choice, 1),
-        faults=data.faults, delay="20ms", ttl=None, initial_cache="loaded", duration=DURATION, seed=1,
-    )  # fmt: skip
+        "caching.tier",
+        keys=data.keys,
+        read_rate=data.read_rate,
+        write_rate=data.write_rate,
+        pattern=PATTERNS.get(choice, "write_behind"),
+        flush_interval=FLUSH_INTERVALS.get(choice, 1),
+        faults=data.faults,
+        delay="20ms",
+        ttl=None,
+        initial_cache="loaded",
+        duration=DURATION,
+        seed=1,
+    )
 
 
 def grader(counters: str, carts: str, addresses: str) -> Finding:

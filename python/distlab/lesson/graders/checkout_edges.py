@@ -34,9 +34,17 @@ def grader(payment: str, email: str, invoice: str) -> Finding:
     """Run the checkout through an outage of the e-mail service."""
     ways = {"payment": payment, "email": email, "invoice": invoice}
     result = run(
-        "services.graph", topology=_topology(ways), faults="kind=crash, node=email, at=30s, lasts=20s",
-        jobs=ORDERS, arrival_rate=10, workers=64, timeout="5s", max_attempts=1, warmup_fraction=0, seed=1,
-    )  # fmt: skip
+        "services.graph",
+        topology=_topology(ways),
+        faults="kind=crash, node=email, at=30s, lasts=20s",
+        jobs=ORDERS,
+        arrival_rate=10,
+        workers=64,
+        timeout="5s",
+        max_attempts=1,
+        warmup_fraction=0,
+        seed=1,
+    )
     undone = {name: 0.0 for name in ways}
     for name, way in ways.items():
         if way == "event":

@@ -46,9 +46,14 @@ def paint_measured(axes: Sequence[Axes]) -> None:
     above.set(ylabel="Counter (requests)", xlabel="Time (min)")
     below.plot(minutes, scraped["rate"], color=style.COLOURS[0], linewidth=2, label="model")
     below.plot(
-        minutes, real, "D", color=style.COLOURS[0], markersize=4, markerfacecolor="white",
+        minutes,
+        real,
+        "D",
+        color=style.COLOURS[0],
+        markersize=4,
+        markerfacecolor="white",
         label="measured: Prometheus",
-    )  # fmt: skip
+    )
     below.set(ylabel="rate() (1/s)", xlabel="Time (min)", ylim=(0, 2), xlim=above.get_xlim())
     below.legend(loc="upper right", ncols=2)
 
@@ -61,9 +66,15 @@ def increase(samples: Sequence[int]) -> int:
 def _simulated(rate: float) -> np.ndarray:
     """The samples of four servers. Their restarts do not depend on the rate."""
     made = run(
-        STORE, servers=4, scrapes=8, counter_rate=rate, reset_rate=1 / 100, jobs=1, keep="scraped",
+        STORE,
+        servers=4,
+        scrapes=8,
+        counter_rate=rate,
+        reset_rate=1 / 100,
+        jobs=1,
+        keep="scraped",
         seed=varied(3),
-    )  # fmt: skip
+    )
     return np.asarray(made.tables["scraped"]["value"].astype(int).reshape(4, -1))
 
 

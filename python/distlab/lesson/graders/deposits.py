@@ -81,9 +81,17 @@ _DEPOSITS = 2000
 def measured(design: str) -> dict[str, float]:
     """What a consumer of this design does with deposits that are repeated and overtaken."""
     result = run(
-        CONSUMER, operation=_OPERATIONS[design], store="table" if design == "keys" else "none",
-        commands=_DEPOSITS, accounts=200, arrival_rate=100, duplicate=0.05, reorder=0.2, keep="steps", seed=1,
-    )  # fmt: skip
+        CONSUMER,
+        operation=_OPERATIONS[design],
+        store="table" if design == "keys" else "none",
+        commands=_DEPOSITS,
+        accounts=200,
+        arrival_rate=100,
+        duplicate=0.05,
+        reorder=0.2,
+        keep="steps",
+        seed=1,
+    )
     steps, names = result.tables["steps"], result.model.outputs["steps"]["columns"][4]["choices"]
     balances: dict[int, int] = {}
     seen = set()

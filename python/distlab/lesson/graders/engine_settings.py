@@ -78,10 +78,20 @@ FAILURES = {
 def lost(commit: str, standbys: str, failure: str, reps: int = 5) -> float:
     """The mean number of acknowledged commits that a failure takes."""
     runs = sweep(
-        postgresql(commit, standbys), faults=failure, delay="20ms", fsync="8ms", apply_time="0.1ms",
-        failover_timeout=0.5, heartbeat_interval=0.1, reads=0, write_rate=500, duration=1.8, warmup=0,
-        reps=reps, seed=1,
-    )  # fmt: skip
+        postgresql(commit, standbys),
+        faults=failure,
+        delay="20ms",
+        fsync="8ms",
+        apply_time="0.1ms",
+        failover_timeout=0.5,
+        heartbeat_interval=0.1,
+        reads=0,
+        write_rate=500,
+        duration=1.8,
+        warmup=0,
+        reps=reps,
+        seed=1,
+    )
     return float(runs.mean("lost"))
 
 
@@ -132,9 +142,17 @@ def payments_tested(key: str) -> list[Tested]:
     """A storm, and a standby that is cut off."""
     database = postgresql(*PAYMENTS[key])
     slow = functools.partial(
-        run, database, delay="150ms", fsync="400ms", write_rate=2, reads=0, warmup=0, duration=6,
-        heartbeat_interval=0.5, failover_timeout=2,
-    )  # fmt: skip
+        run,
+        database,
+        delay="150ms",
+        fsync="400ms",
+        write_rate=2,
+        reads=0,
+        warmup=0,
+        duration=6,
+        heartbeat_interval=0.5,
+        failover_timeout=2,
+    )
     cut = sweep(database, faults=CUT, write_rate=50, reads=0, duration=8, warmup=1, reps=3, seed=1)
     stormed = functools.cache(
         lambda: first(lambda seed: slow(faults=storm(2.5, 0.2), seed=seed), lambda one: one["lost"])
@@ -159,13 +177,29 @@ def reviews_tested(key: str) -> list[Tested]:
     """Authors read from a standby at once, while replay takes a random time."""
     database = postgresql(*REVIEWS[key])
     day = sweep(
-        database, read_routing="follower", think_time=0, fsync="exponential(2ms)",
-        apply_time="exponential(5ms)", write_rate=50, duration=10, reps=3, seed=1,
-    )  # fmt: skip
+        database,
+        read_routing="follower",
+        think_time=0,
+        fsync="exponential(2ms)",
+        apply_time="exponential(5ms)",
+        write_rate=50,
+        duration=10,
+        reps=3,
+        seed=1,
+    )
     slow = functools.partial(
-        run, database, read_routing="follower", think_time=0, delay="150ms", client_delay="50ms",
-        apply_time="exponential(500ms)", write_rate=0.8, op_timeout=5, warmup=0, duration=6,
-    )  # fmt: skip
+        run,
+        database,
+        read_routing="follower",
+        think_time=0,
+        delay="150ms",
+        client_delay="50ms",
+        apply_time="exponential(500ms)",
+        write_rate=0.8,
+        op_timeout=5,
+        warmup=0,
+        duration=6,
+    )
     missed = functools.cache(
         lambda: first(lambda seed: slow(seed=seed), lambda one: one["read_your_writes"] > 0)
     )
@@ -178,13 +212,36 @@ def cards_tested(key: str) -> list[Tested]:
     """One of three replicas is cut off."""
     w, r = CARDS[key]
     cut = functools.partial(
-        sweep, CASSANDRA, nodes=3, r=r, w=w, read_repair="blocking", faults=CUT, warmup=2, duration=8,
-        check_history=False, reps=3, seed=1,
-    )  # fmt: skip
+        sweep,
+        CASSANDRA,
+        nodes=3,
+        r=r,
+        w=w,
+        read_repair="blocking",
+        faults=CUT,
+        warmup=2,
+        duration=8,
+        check_history=False,
+        reps=3,
+        seed=1,
+    )
     slow = functools.partial(
-        run, CASSANDRA, nodes=3, r=r, w=w, read_repair="blocking", faults=CUT, keys=1, clients=2,
-        client_rate=3, delay="60ms", replica_timeout=0.3, warmup=0, duration=5, heal_time=0,
-    )  # fmt: skip
+        run,
+        CASSANDRA,
+        nodes=3,
+        r=r,
+        w=w,
+        read_repair="blocking",
+        faults=CUT,
+        keys=1,
+        clients=2,
+        client_rate=3,
+        delay="60ms",
+        replica_timeout=0.3,
+        warmup=0,
+        duration=5,
+        heal_time=0,
+    )
     failed = 100 * (1 - float(cut(read_fraction=1).mean("success_ratio")))
     refused = functools.cache(
         lambda: first(lambda seed: slow(read_fraction=1, seed=seed), lambda one: one["success_ratio"] < 0.6)

@@ -31,9 +31,15 @@ class RuleError(Exception):
 
 def _drawn(count: int, seed: int, **scans: float) -> list[int]:
     made = run(
-        "caching.eviction", keys=KEYS, zipf=1, request_count=count, capacity=CAPACITY,
-        keep="stream", seed=varied(seed), **scans,
-    )  # fmt: skip
+        "caching.eviction",
+        keys=KEYS,
+        zipf=1,
+        request_count=count,
+        capacity=CAPACITY,
+        keep="stream",
+        seed=varied(seed),
+        **scans,
+    )
     return [int(key) for key in made.tables["stream"]["key"]]
 
 

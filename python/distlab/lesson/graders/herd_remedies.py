@@ -59,14 +59,24 @@ def outcome(cache: Cache, remedy: str) -> Outcome:
     """What a remedy does for a cache."""
     runs = [
         run(
-            "caching.tier", keys=cache.keys, read_rate=cache.read_rate, write_rate=0,
-            recompute=cache.recompute, ttl=cache.ttl, purge_at=cache.purge_at, delay="10ms",
-            coalesce=remedy == "coalesce", stale_while_revalidate=10 if remedy == "stale" else 0,
-            xfetch_beta=float(remedy == "early"), ttl_jitter=0.2 if remedy == "jitter" else 0,
-            initial_cache="loaded", duration=1.3 * cache.window[1], seed=seed,
+            "caching.tier",
+            keys=cache.keys,
+            read_rate=cache.read_rate,
+            write_rate=0,
+            recompute=cache.recompute,
+            ttl=cache.ttl,
+            purge_at=cache.purge_at,
+            delay="10ms",
+            coalesce=remedy == "coalesce",
+            stale_while_revalidate=10 if remedy == "stale" else 0,
+            xfetch_beta=float(remedy == "early"),
+            ttl_jitter=0.2 if remedy == "jitter" else 0,
+            initial_cache="loaded",
+            duration=1.3 * cache.window[1],
+            seed=seed,
         )
         for seed in SEEDS
-    ]  # fmt: skip
+    ]
     worst = max(runs, key=lambda one: one["peak_recomputes"])
     wait = max(one["read_latency_max"] for one in runs)
     return Outcome(worst["peak_recomputes"], wait, walk(worst.show(window=cache.window), look=LOOK))

@@ -41,12 +41,24 @@ def measured(hot_keys: int, replicas: int) -> tuple[FloatArray, float]:
     """The load of each shard and of the database, as means over several placements of the keys."""
     runs = [
         run(
-            "caching.tier", keys=10_000, zipf=1, capacity=500, read_rate=2000, write_rate=0, ttl=None,
-            recompute="10ms", shards=SHARDS, replicas=replicas, hot_keys=hot_keys, warmup=8, duration=12,
-            keep="cache_totals", seed=seed,
+            "caching.tier",
+            keys=10_000,
+            zipf=1,
+            capacity=500,
+            read_rate=2000,
+            write_rate=0,
+            ttl=None,
+            recompute="10ms",
+            shards=SHARDS,
+            replicas=replicas,
+            hot_keys=hot_keys,
+            warmup=8,
+            duration=12,
+            keep="cache_totals",
+            seed=seed,
         )
         for seed in SEEDS
-    ]  # fmt: skip
+    ]
     lookups = np.mean([np.sort(one.tables["cache_totals"]["hit_ratio"]["den"])[::-1] for one in runs], axis=0)
     return lookups / lookups.mean(), float(np.mean([one["origin_rate"] for one in runs]))
 

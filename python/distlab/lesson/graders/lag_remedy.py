@@ -63,12 +63,26 @@ def observe(case: Case, scaled: bool = False) -> tuple[Partition, ...]:
         {"max_deliveries": None, "retry_blocks": "partition"} if "poison" in case.plan else {}
     )
     group = run(
-        "messaging.partitioned_log", brokers=1, replication_factor=1, partitions=case.partitions,
-        partitioner="round_robin", arrival_rate=RATE, interarrival="constant(1)", consumers=consumers,
-        assignor="round_robin", service=1 / case.speed, commit="after", poll_records=2, poll_interval=20,
-        group_plan=case.plan or None, duration=END, heal_time=0, **retries,
-        keep=["trace", "records", "ownership"], seed=1,
-    )  # fmt: skip
+        "messaging.partitioned_log",
+        brokers=1,
+        replication_factor=1,
+        partitions=case.partitions,
+        partitioner="round_robin",
+        arrival_rate=RATE,
+        interarrival="constant(1)",
+        consumers=consumers,
+        assignor="round_robin",
+        service=1 / case.speed,
+        commit="after",
+        poll_records=2,
+        poll_interval=20,
+        group_plan=case.plan or None,
+        duration=END,
+        heal_time=0,
+        **retries,
+        keep=["trace", "records", "ownership"],
+        seed=1,
+    )
     records, owners = group.table("records"), group.table("ownership")
     commits = group.trace.array[group.trace.chosen(kinds="offset committed")]
     seen = []

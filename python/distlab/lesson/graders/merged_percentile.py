@@ -50,9 +50,15 @@ def paint_measured(ax: Axes) -> None:
     ax.plot(nines, np.interp(ranks, totals, edges), color=style.COLOURS[1], linewidth=2.2, label="histogram")
     real = measured()[0]
     ax.plot(
-        -np.log10(1 - np.array(list(real))), list(real.values()), "D", color=style.COLOURS[1], markersize=7,
-        markerfacecolor="white", markeredgewidth=1.6, label="measured: Prometheus",
-    )  # fmt: skip
+        -np.log10(1 - np.array(list(real))),
+        list(real.values()),
+        "D",
+        color=style.COLOURS[1],
+        markersize=7,
+        markerfacecolor="white",
+        markeredgewidth=1.6,
+        label="measured: Prometheus",
+    )
     ax.set_xticks(-np.log10(1 - np.array(QUANTILES)), [f"{100 * q:g}" for q in QUANTILES])
     ax.set_yticks((0, 100, 250, 500, 1000, 2500))
     ax.set_xlabel("Percentile (%)")

@@ -12,12 +12,29 @@ REMOVAL, LONGEST, COLD = 4, 8, 60  # s: until the balancer knows, of a request's
 def release(pause: float, wait: float, grace: float, seed: int = 1) -> Run:
     """Ten minutes of the service, with the update in them."""
     return run(
-        "services.load_balancer", servers=10, workers=10, offered_load=0.8, service=f"uniform(1, {LONGEST})",
-        balancer="least_connections", health_check="shallow", health_interval=2, panic_threshold=0,
-        startup_time=10, cold_time=COLD, cold_factor=2, rollout_at=20, max_surge=0.2, max_unavailable=0,
-        removal_delay=REMOVAL, min_ready_time=pause, stop_delay=wait, grace_period=grace,
-        warmup=0, duration=600, seed=seed,
-    )  # fmt: skip
+        "services.load_balancer",
+        servers=10,
+        workers=10,
+        offered_load=0.8,
+        service=f"uniform(1, {LONGEST})",
+        balancer="least_connections",
+        health_check="shallow",
+        health_interval=2,
+        panic_threshold=0,
+        startup_time=10,
+        cold_time=COLD,
+        cold_factor=2,
+        rollout_at=20,
+        max_surge=0.2,
+        max_unavailable=0,
+        removal_delay=REMOVAL,
+        min_ready_time=pause,
+        stop_delay=wait,
+        grace_period=grace,
+        warmup=0,
+        duration=600,
+        seed=seed,
+    )
 
 
 def grader(pause: float, wait: float, grace: float) -> Finding:

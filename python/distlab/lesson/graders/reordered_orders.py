@@ -27,12 +27,28 @@ class Line(NamedTuple):
 def log(mended: Collection[str] = (), seed: int = SEED) -> list[Line]:
     """What the consumers process, once these causes are removed."""
     made = run(
-        "messaging.partitioned_log", partitions=2, partitions_added=1, consumers=3, keys=3, arrival_rate=10,
-        partitions_added_at=0 if "growth" in mended else 0.85, idempotence="retry" in mended,
-        interarrival="1s", batch_bytes=0, linger=0, delay="120ms", produce_errors=0.1, producer_backoff=0.2,
-        service="exponential(0.3s)", poll_records=1, duration=1.25, heal_time=30, keep="records", trace=True,
+        "messaging.partitioned_log",
+        partitions=2,
+        partitions_added=1,
+        consumers=3,
+        keys=3,
+        arrival_rate=10,
+        partitions_added_at=0 if "growth" in mended else 0.85,
+        idempotence="retry" in mended,
+        interarrival="1s",
+        batch_bytes=0,
+        linger=0,
+        delay="120ms",
+        produce_errors=0.1,
+        producer_backoff=0.2,
+        service="exponential(0.3s)",
+        poll_records=1,
+        duration=1.25,
+        heal_time=30,
+        keep="records",
+        trace=True,
         seed=seed,
-    )  # fmt: skip
+    )
     stored: dict[tuple[int, int], tuple[str, int]] = {}
     changes: Counter[str] = Counter()
     for row in sorted(made.table("records"), key=lambda row: int(row["record"])):

@@ -14,10 +14,18 @@ def grader(shards: int, replicas: int, cache: str, seed: int = 1) -> Finding:
     cached = cache == "cache"
     writes, reads, left = WRITES / shards, READS * (1 - HIT_RATIO * cached) / shards, replicas - 1
     made = run(
-        "replication.leader_follower_store", followers=left, read_routing="follower", reads=0,
-        write_rate=writes, read_rate=reads, read_time=1 / CAPACITY, apply_time=1 / CAPACITY,
-        duration=6, warmup=1, seed=seed,
-    )  # fmt: skip
+        "replication.leader_follower_store",
+        followers=left,
+        read_routing="follower",
+        reads=0,
+        write_rate=writes,
+        read_rate=reads,
+        read_time=1 / CAPACITY,
+        apply_time=1 / CAPACITY,
+        duration=6,
+        warmup=1,
+        seed=seed,
+    )
     work = (
         "| With one replica down, each of the others gets | a second | Time that this needs |\n"
         "|---|---|---|\n"

@@ -13,9 +13,18 @@ def sale(pattern: str, retries: int, limit: float, jobs: int = 8000, seed: int =
     """The checkouts of the sale. A library has no proxy, and so no limit."""
     proxy = {"proxy_cpu": 0.001, "proxy_quota": limit} if pattern == "sidecar" else {}
     return run(
-        "services.container_pod", pattern=pattern, hops=5, arrival_rate=100, cpu_quota=None, services=40,
-        app_error_probability=ERRORS, max_attempts=retries + 1, jobs=jobs, seed=seed, **proxy,
-    )  # fmt: skip
+        "services.container_pod",
+        pattern=pattern,
+        hops=5,
+        arrival_rate=100,
+        cpu_quota=None,
+        services=40,
+        app_error_probability=ERRORS,
+        max_attempts=retries + 1,
+        jobs=jobs,
+        seed=seed,
+        **proxy,
+    )
 
 
 def grader(pattern: str, retries: int, limit: float) -> Finding:

@@ -17,9 +17,14 @@ GROUPS = ("AB", "ABC", "BC", "A", "CADB")
 def cases() -> Iterator[tuple[list[str], list[str | None]]]:
     """Everyday changes first, then every way in which up to five partitions can have been owned."""
     for members, owners in (
-        ("ABC", "AAABBB"), ("BC", "AABBCC"), ("ABC", "ABCCBA"), ("ABC", "BBBBCCC"), ("ABCD", "DDDCCCBBBA"),
-        ("ABCDE", "AAAABBBBCCCCD"), ("BDE", "ABCDEABCDEE"),
-    ):  # fmt: skip
+        ("ABC", "AAABBB"),
+        ("BC", "AABBCC"),
+        ("ABC", "ABCCBA"),
+        ("ABC", "BBBBCCC"),
+        ("ABCD", "DDDCCCBBBA"),
+        ("ABCDE", "AAAABBBBCCCCD"),
+        ("BDE", "ABCDEABCDEE"),
+    ):
         yield list(members), list(owners)
     names: Owners = ("A", "B", "C", None)
     for count, members in product(range(1, 6), GROUPS):

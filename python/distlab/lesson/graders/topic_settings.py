@@ -26,11 +26,25 @@ def grader(replicas: int, minimum: int, acks: str, elections: str) -> Finding:
 
     def night(*faults: str) -> Run:
         return run(
-            "messaging.partitioned_log", partitions=1, consumers=0, brokers=replicas,
-            replication_factor=replicas, min_insync=minimum, acks=acks, unclean=elections == "unclean",
-            arrival_rate=1, interarrival="1s", delay="50ms", replica_delay="50ms", replica_lag_max=1.5,
-            broker_session=1, faults="; ".join(faults), duration=11, heal_time=4, seed=1,
-        )  # fmt: skip
+            "messaging.partitioned_log",
+            partitions=1,
+            consumers=0,
+            brokers=replicas,
+            replication_factor=replicas,
+            min_insync=minimum,
+            acks=acks,
+            unclean=elections == "unclean",
+            arrival_rate=1,
+            interarrival="1s",
+            delay="50ms",
+            replica_delay="50ms",
+            replica_lag_max=1.5,
+            broker_session=1,
+            faults="; ".join(faults),
+            duration=11,
+            heal_time=4,
+            seed=1,
+        )
 
     in_sync = min(minimum, replicas)
     shrink = _stalls(range(in_sync, replicas), STALL)
