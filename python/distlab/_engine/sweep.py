@@ -89,9 +89,7 @@ def sweep(model, /, *axes, reps=None, seed=1, crn=True, threads=None, confidence
     if hasattr(model, "_swept"):
         model, axes, design, params, keep, executor = model._swept(axes, design, params, keep, executor)
     fixed = fixed_by_preset(model, params)
-    model, params = find_with(
-        model, {name: within_lesson_limits(name, value) for name, value in params.items()}
-    )
+    model, params = find_with(model, {name: fast_limited(name, value) for name, value in params.items()})
     state = {"plan": _design.plan(model, axes, params, design, check=False)}  # check_warnings does that
     model = state["plan"].model.for_rows(state["plan"].rows)
     reps = (1 if model.exact else REPS) if reps is None else integer("reps", reps, 1, REPS_MAX)
@@ -103,12 +101,10 @@ def sweep(model, /, *axes, reps=None, seed=1, crn=True, threads=None, confidence
     job.mask = one_of("errors", errors, ("raise", "mask")) == "mask"
     job.keep_max, job.token, job.seed = size("keep_max", keep_max), check_token(token), state["seed"]
     job.executor = None if executor is None else _executor().check_executor(executor, job.threads)
-    return _with_workers(
-        job, state, within_lesson_limits("reps", reps), rule, Progress(progress), checkpoint, fixed
-    )
+    return _with_workers(job, state, fast_limited("reps", reps), rule, Progress(progress), checkpoint, fixed)
 
 
-def within_lesson_limits(name: str, value: object) -> object:
+def fast_limited(name: str, value: object) -> object:
     """An argument within the limits of a lesson in fast mode."""
     if "DISTLAB_FAST" not in os.environ:
         return value

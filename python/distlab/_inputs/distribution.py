@@ -366,7 +366,7 @@ def as_numbers(name: str, value: object) -> np.ndarray:
     return array
 
 
-def _check_unit(unit: object) -> str | None:
+def check_unit(unit: object) -> str | None:
     if unit is not None and (not isinstance(unit, str) or unit not in _UNITS):
         raise ValueError(f"unit must be None or one of {', '.join(_UNITS)}, not {short(unit)}")
     return unit
@@ -387,7 +387,7 @@ def distribution(text: str | float | np.number | Distribution, unit: str | None 
     -------
     Distribution
     """
-    _check_unit(unit)
+    check_unit(unit)
     if isinstance(text, Distribution):
         return text
     if isinstance(text, (int, float, np.integer, np.floating)) and not isinstance(text, (bool, np.bool_)):
@@ -429,13 +429,13 @@ def _make(
     if not words:
         raise TypeError(f"{name} needs a number or text such as '10ms'")
     text = f"{name}({', '.join(words)})" if name != "constant" else f"constant({words[0].partition('=')[2]})"
-    _check_unit(unit)
+    check_unit(unit)
     with naming(name):
         made = _parse(text, unit)
     return (
         made
         if isinstance(shift, (int, float)) and not isinstance(shift, bool) and shift == 0
-        else _shifted(made, shift)
+        else shifted(made, shift)
     )
 
 
@@ -447,7 +447,7 @@ def _text(name: str, key: str, value: SupportsFloat) -> str:
     return repr(int(value)) if isinstance(value, (int, np.integer)) and abs(number) < 2**53 else repr(number)
 
 
-def _shifted(made: Distribution, shift: Duration) -> Distribution:
+def shifted(made: Distribution, shift: Duration) -> Distribution:
     out = made.__add__(shift)
     if out is NotImplemented:
         raise TypeError(f"shift must be a number or text such as '1ms', not {short(shift)}")

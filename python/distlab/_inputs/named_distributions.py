@@ -12,11 +12,11 @@ from distlab._base.checks import naming, short
 from distlab._inputs.distribution import (
     _MIXTURE,
     Distribution,
-    _check_unit,
     _make,
-    _shifted,
     as_numbers,
+    check_unit,
     distribution,
+    shifted,
 )
 
 PARTS_MAX = 64
@@ -165,7 +165,7 @@ def mixture(*parts: Sequence[Any], shift: float | str = 0, unit: str | None = No
     """
     if not 1 <= len(parts) <= PARTS_MAX:
         raise ValueError(f"mixture takes 1 to {PARTS_MAX} pairs (weight, distribution), not {len(parts)}")
-    rows, tables, texts, units = np.zeros(len(parts), _core.PART_DTYPE), [], [], {_check_unit(unit)}
+    rows, tables, texts, units = np.zeros(len(parts), _core.PART_DTYPE), [], [], {check_unit(unit)}
     for row, pair in zip(rows, parts, strict=True):
         if not isinstance(pair, (tuple, list)) or len(pair) != 2:
             raise TypeError(f"mixture takes pairs (weight, distribution), not {short(pair)}")
@@ -193,4 +193,4 @@ def mixture(*parts: Sequence[Any], shift: float | str = 0, unit: str | None = No
         record, (rows, *tables), f"mixture({', '.join(texts)})", units.pop() if units else None
     )
     _core.distribution_moments(made.record, made._pool)  # the core's own rules on parts
-    return made if isinstance(shift, (int, float)) and shift == 0 else _shifted(made, shift)
+    return made if isinstance(shift, (int, float)) and shift == 0 else shifted(made, shift)

@@ -19,9 +19,9 @@ from distlab._inputs.distribution import (
     EMPIRICAL,
     SAMPLES_MAX,
     Distribution,
-    _check_unit,
-    _shifted,
     as_numbers,
+    check_unit,
+    shifted,
 )
 from distlab._readers import amounts, tables
 from distlab._samples import measured
@@ -91,8 +91,8 @@ class Empirical:
             )
         record = np.zeros((), _core.DISTRIBUTION_DTYPE)
         record["kind"], record["count"] = EMPIRICAL, array.size
-        made = Distribution(record, (array,), unit=_check_unit(unit))
-        return made if isinstance(shift, (int, float)) and shift == 0 else _shifted(made, shift)
+        made = Distribution(record, (array,), unit=check_unit(unit))
+        return made if isinstance(shift, (int, float)) and shift == 0 else shifted(made, shift)
 
     def from_csv(
         self,

@@ -11,7 +11,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import integer, short
-from distlab._engine.sweep import within_lesson_limits
+from distlab._engine.sweep import fast_limited
 from distlab._studies.fit import held_out, reading
 from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.problem import Problem
@@ -84,7 +84,7 @@ def fit(
     >>> round(1000 * fit.values["service.mean"])
     10
     """
-    reps = integer("reps", within_lesson_limits("reps", integer("reps", reps, 8, 10_000)), 1, 10_000)
+    reps = integer("reps", fast_limited("reps", integer("reps", reps, 8, 10_000)), 1, 10_000)
     space, observations = _read(model, vary, params, data, columns, unit, token=token, budget=budget)
     seen = _seen(observations, hold_out)
     with Runner(

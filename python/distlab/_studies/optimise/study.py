@@ -9,7 +9,7 @@ from typing import Any, overload
 from distlab import _core
 from distlab._base.checks import integer, need, warn
 from distlab._base.notices import Notice
-from distlab._engine.sweep import within_lesson_limits
+from distlab._engine.sweep import fast_limited
 from distlab._studies.optimise import report
 from distlab._studies.optimise.cost import Cost, Formula
 from distlab._studies.optimise.decide import Decision
@@ -116,7 +116,7 @@ def _refuse(params: dict[str, Any]) -> None:
 
 def _runs(space: Space, runs_max: int | None) -> int:
     runs = RUNS_EACH * len(space) if runs_max is None else integer("runs_max", runs_max, RUNS_MIN, RUNS_MAX)
-    return integer("runs_max", within_lesson_limits("runs_max", runs), RUNS_MIN, RUNS_MAX)
+    return integer("runs_max", fast_limited("runs_max", runs), RUNS_MIN, RUNS_MAX)
 
 
 def _warn(decision: Decision, result: Optimum) -> None:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from distlab._base.aliases import Array
-from distlab._engine.sweep import within_lesson_limits
+from distlab._engine.sweep import fast_limited
 from distlab._studies.sensitivity import scales
 from distlab._studies.sensitivity.design import matrices, read
 from distlab._studies.space import failures
@@ -68,7 +68,7 @@ def is_open(space: Space) -> bool:
 def tried(runner: Runner, short: Space, column: str, scale: str | None, goals: Sequence[Goal]) -> Trial:
     """Compare both lengths, and leave the runner with the one to use."""
     full = runner.space
-    count = int(str(within_lesson_limits("points", TRIED)))
+    count = int(str(fast_limited("points", TRIED)))
     points = full.numbers(matrices(count, len(full), runner.rng(1))[0])
     columns, sweeps = [column, *(goal.column for goal in goals)], []
     for space in (full, short):

@@ -11,7 +11,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import FilePath
 from distlab._base.checks import integer, need, one_of
-from distlab._engine.sweep import within_lesson_limits
+from distlab._engine.sweep import fast_limited
 from distlab._studies.sensitivity import design as designs
 from distlab._studies.sensitivity import length, scales
 from distlab._studies.sensitivity.design import BLOCKS, PAIRED, Design
@@ -85,7 +85,7 @@ def sensitivity(
         if length.is_open(space):
             short = Space(model, vary, params | {"jobs": length.JOBS})
             trial = length.tried(runner, short, column, scale, asked)
-        rows = max(BLOCKS, int(str(within_lesson_limits("points", points or _points(runner.space)))))
+        rows = max(BLOCKS, int(str(fast_limited("points", points or _points(runner.space)))))
         design = _run(runner, rows, [column, *(goal.column for goal in asked)], scale)
     cautions.warn_if_everywhere(design.base)
     jobs = length.jobs(runner.space)

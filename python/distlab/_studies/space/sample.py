@@ -13,7 +13,7 @@ from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import GIB, check_seed, integer, need, one_of, warn
 from distlab._engine import unused
-from distlab._engine.sweep import REPS_MOST, sweep, within_lesson_limits
+from distlab._engine.sweep import REPS_MOST, fast_limited, sweep
 from distlab._inputs.design import POINTS_MAX, Axis
 from distlab._outputs.results import Sweep
 from distlab._outputs.varied import POINT, SAMPLERS
@@ -102,7 +102,7 @@ def _count(points: object, sampler: str) -> int:
             f"{count} points of a Sobol sequence are spread less evenly than a power of two; use {below} or "
             f'{2 * below} points, or the sampler "lhs"'
         )
-    return integer("points", within_lesson_limits("points", count), 1, POINTS_MAX)
+    return integer("points", fast_limited("points", count), 1, POINTS_MAX)
 
 
 def positions(sampler: str, count: int, dimensions: int, rng: np.random.Generator) -> Array:
