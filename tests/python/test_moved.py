@@ -52,3 +52,13 @@ def test_a_package_that_replaced_a_module():
 
     assert WhatIf is study.WhatIf is dl.WhatIf
     assert not hasattr(import_module("distlab._studies.whatif"), "nothing")
+
+
+def test_a_stored_program_runs():
+    subprocess.run([sys.executable, Path(__file__).parents[1] / "stored/program_0_2_0.py"], check=True)
+
+
+def test_a_new_program_loads_nothing_that_is_only_kept():
+    code = "import sys, distlab as dl; str(dl.sweep('queueing.station', reps=2)); print(*sys.modules)"
+    loaded = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout
+    assert "distlab._outputs" in loaded and "distlab._legacy" not in loaded
