@@ -20,7 +20,7 @@ from distlab._inputs.table import BLANK, Table
 
 TYPES = ("phrase", "model")
 BYTES_MAX = 8 << 20  # DLAB_PHRASE_BYTES
-EMPIRICAL = re.compile(r"empirical\(table=(\d+), first=(\d+), count=(\d+)\)")
+_EMPIRICAL = re.compile(r"empirical\(table=(\d+), first=(\d+), count=(\d+)\)")
 
 
 def convert(field: Field, value: object) -> str | None:
@@ -70,7 +70,7 @@ def distribution_text(value: Distribution) -> str:
         table, first, count = map(int, found.groups())
         return f"samples({' '.join(map(repr, value._pool[table][first : first + count].tolist()))})"
 
-    return EMPIRICAL.sub(samples, _core.format_distribution(value.record, value._pool))
+    return _EMPIRICAL.sub(samples, _core.format_distribution(value.record, value._pool))
 
 
 def written(value: object) -> str:

@@ -15,6 +15,7 @@ from distlab._base.checks import text_table
 from distlab._markup import markup
 
 Style = Callable[[str], str]  # makes the HTML of a cell from its text
+WIDE_TABLES = ".dlab:has(>.w){max-width:none}.dlab>p{max-width:60em}"  # only lines of text are kept short
 ALL = sys.maxsize
 ROWS_SHOWN = (ALL, 30, 24, 20, 16, 10, 5, 2)  # tried in turn, until a block is small enough for a notebook
 
@@ -30,7 +31,7 @@ def numeric(text: str) -> str:
 
 
 def _scrolling(table: str) -> str:
-    return f'<div style="overflow-x:auto">{table}</div>'
+    return f'<div class="w" style="overflow-x:auto">{table}</div>'
 
 
 @dataclass
@@ -121,9 +122,8 @@ class Report:
 
     def html(self) -> str:
         """The report as a block for a notebook."""
-        return markup.fit(
-            lambda rows: markup.block(_bold(self.title), *self.body(_scrolling, rows)), ROWS_SHOWN
-        )
+        head = markup.style(WIDE_TABLES) + _bold(self.title)
+        return markup.fit(lambda rows: markup.block(head, *self.body(_scrolling, rows)), ROWS_SHOWN)
 
 
 def _bold(text: str) -> str:

@@ -81,23 +81,19 @@ def descend(
     if (matrix @ slopes(x)).any():
         tolerance = 1e-9 if problem.exact else 1e-3
         with np.errstate(all="ignore"):  # slopes that vanish on the way
-            x = (
-                -1
-                + optimize()
-                .least_squares(  # from 1 to 2, because the first step is as long as the start
-                    lambda u: matrix @ problem.misses(means(u - 1)[0]),
-                    x + 1,
-                    lambda u: -matrix @ slopes(u - 1),
-                    bounds=(1, 2),
-                    loss="soft_l1" if weights is None else "linear",
-                    f_scale=ROBUST,
-                    xtol=tolerance / 2,
-                    ftol=tolerance * 10,
-                    gtol=1e-12,
-                    max_nfev=60 if problem.exact else 15,
-                )
-                .x
+            solved = optimize().least_squares(  # from 1 to 2, because the first step is as long as the start
+                lambda u: matrix @ problem.misses(means(u - 1)[0]),
+                x + 1,
+                lambda u: -matrix @ slopes(u - 1),
+                bounds=(1, 2),
+                loss="soft_l1" if weights is None else "linear",
+                f_scale=ROBUST,
+                xtol=tolerance / 2,
+                ftol=tolerance * 10,
+                gtol=1e-12,
+                max_nfev=60 if problem.exact else 15,
             )
+            x = solved.x - 1
     return Local(axes.moved(point, free, x), free, means(x)[0], slopes(x))
 
 

@@ -124,7 +124,8 @@ def rank(document: Document, form: str) -> int:
     """The precedence of a source."""
     if form == "variables":
         return 4
-    return (2 if PROFILE_FILE.fullmatch(document.file) else 0) + (not document.file.endswith(ENDINGS[1:]))
+    rank = 2 if PROFILE_FILE.fullmatch(document.file) else 0
+    return rank if document.file.endswith(ENDINGS[1:]) else rank + 1
 
 
 def are_rivals(one: Document, other: Document) -> bool:

@@ -78,12 +78,8 @@ def _table(front: ParetoFront) -> Table:
     """The points and their ties; the nearest setting if there are no points."""
     numbered = list(_numbered(front)) or [(0, False, check) for check in filter(None, [front.nearest])]
     checks, names = [check for *_, check in numbered], [one.name for one in front.factors]
-    columns = [
-        [
-            "index" if front.found else "",
-            *(f"{TIE * tie}{k}" if front.found else "" for k, tie, _ in numbered),
-        ]
-    ]
+    index = ["index", *(f"{TIE}{k}" if tie else str(k) for k, tie, _ in numbered)]
+    columns = [index if front.found else [""] * len(index)]
     for k, (_, about, sign) in enumerate(front.measures):
         if about["name"] not in names or "metric" in about:
             columns.append([_head(about), *(_cell(check.costs[k], about, sign) for check in checks)])

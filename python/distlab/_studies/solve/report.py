@@ -131,11 +131,15 @@ def of(found: Solution) -> Report:
     for goal, one in zip(found.goals, findings(found), strict=True):
         cells = values(one.column, _measured(found, *one[1:5]))
         verdict = "is undecided" if one.verdict == "undecided" else one.verdict
-        rows.append([one.column, f"{wanted(one.column, goal.sign, goal.limit)} {verdict}", *cells])
+        rows.append([one.column, wanted(one.column, goal.sign, goal.limit), *cells, one.verdict])
         sentences.append(f"{one.goal} {verdict}: {said(one.column, cells)}")
     settings = [setting(found), f"{found.vary} = {other}"] if other else [setting(found)]
     styles: list[Style] = [markup.code, plain, *(numeric for _ in settings)]
-    report.table(Table(["column", "wanted", *settings], rows, styles), sentences)
+    head = ["column", "wanted", *settings]
+    if found.goals:
+        head.append("verdict")
+        rows[0].append("")
+    report.table(Table(head, rows, styles), sentences)
     report.paragraphs(*found.notes)
     report.paragraphs(remark(found), bold=True)
     how = "exact"
