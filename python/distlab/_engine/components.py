@@ -6,9 +6,8 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from distlab._base import dotted
 from distlab._base.aliases import Array
-from distlab._inputs import cells
+from distlab._inputs import cells, dotted
 from distlab._inputs.model import Model
 
 

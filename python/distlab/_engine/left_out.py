@@ -12,11 +12,10 @@ from typing import TYPE_CHECKING, Any, get_args
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted
 from distlab._base.checks import warn
 from distlab._base.late import public
 from distlab._base.notices import Kind, Notice, collected
-from distlab._inputs import cells, params, phrase, setup
+from distlab._inputs import cells, dotted, params, phrase, setup
 from distlab._outputs.results import Sweep
 
 if TYPE_CHECKING:

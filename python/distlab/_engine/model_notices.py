@@ -11,10 +11,9 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.notices import Kind, Notice, Said, does_not_apply
-from distlab._inputs import params
+from distlab._inputs import dotted, params
 from distlab._inputs.model import Model
 
 POINTS_MAX = 64  # of a sweep that are examined, spread over its grid

@@ -13,9 +13,10 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted, notices
+from distlab._base import notices
 from distlab._base.checks import warn
 from distlab._base.notices import Notice, does_not_apply
+from distlab._inputs import dotted
 from distlab._outputs import account
 
 if TYPE_CHECKING:

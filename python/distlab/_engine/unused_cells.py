@@ -14,9 +14,8 @@ from functools import cache
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted
 from distlab._base.descriptors import Field
-from distlab._inputs import cells, params
+from distlab._inputs import cells, dotted, params
 from distlab._inputs.design import Plan
 from distlab._inputs.model import Model
 

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import intervals, notices, omitted
+from distlab._base import intervals, notices
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import integer, naming, one_of, real, unknown, warn
 from distlab._engine import left_out
@@ -30,7 +30,7 @@ from distlab._inputs.design import axis
 from distlab._inputs.model import find
 from distlab._inputs.of_preset import of_setup
 from distlab._inputs.setup import appended, read
-from distlab._outputs import merged
+from distlab._outputs import merged, omitted
 from distlab._outputs.results import Sweep
 from distlab._studies.whatif import assertion, judged, rule, steady
 from distlab._studies.whatif.study import Variants

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from distlab._base import dotted
 from distlab._base.checks import check_budget
 from distlab._engine.progress import Progress
 from distlab._engine.sweep import run_blocks
+from distlab._inputs import dotted
 from distlab._inputs.setup import read
 from distlab._outputs import block
 from distlab._outputs.gather import gathered

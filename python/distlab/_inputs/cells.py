@@ -10,10 +10,9 @@ from collections.abc import Mapping, Sequence
 
 import numpy as np
 
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._inputs import distribution, params
+from distlab._inputs import distribution, dotted, params
 from distlab._inputs.model import Model
 
 BYTES_MAX = 1 << 30  # of the copies of one table

@@ -9,11 +9,10 @@ from functools import lru_cache
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import naming, pieces
 from distlab._base.late import public
-from distlab._inputs import cells, params, phrase, recipe
+from distlab._inputs import cells, dotted, params, phrase, recipe
 from distlab._inputs.model import Model, find
 
 

@@ -13,10 +13,10 @@ from typing import Any, TypeAlias
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import naming
 from distlab._base.descriptors import Field, Fields
+from distlab._inputs import dotted
 
 Described: TypeAlias = Any  # a Model; its module imports this one
 Find = Callable[[str], Described]

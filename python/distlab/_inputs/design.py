@@ -15,9 +15,9 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted, grid
+from distlab._base import grid
 from distlab._base.checks import RESERVED, naming, short
-from distlab._inputs import axis_values, of_preset, params
+from distlab._inputs import axis_values, dotted, of_preset, params
 from distlab._inputs.model import Model, find
 
 POINTS_MAX = 100_000_000

@@ -15,7 +15,7 @@ from typing import Any, SupportsIndex, overload
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, dotted, intervals
+from distlab._base import codes, intervals
 from distlab._base.aliases import Records
 from distlab._base.checks import RESERVED, integer, short, text_table, unknown, warn
 from distlab._base.descriptors import Column, Field, Fields, describe
@@ -23,6 +23,7 @@ from distlab._base.descriptors import accepted as accepted  # noqa: PLC0414
 from distlab._base.late import public
 from distlab._base.vocabulary import METRICS, PARAMETERS, synonym
 from distlab._core import UnknownNameError
+from distlab._inputs import dotted
 
 RUN_WORDS = ("seed", "keep", "trace", "budget", "token")
 ONE_RUN_WORDS = ("choices", "record", "ask")

@@ -15,10 +15,10 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted
 from distlab._base.checks import is_nan, naming, short, warn
 from distlab._base.descriptors import Fields, describe
 from distlab._base.late import public
+from distlab._inputs import dotted
 from distlab._inputs.of_preset import OfPreset
 
 GRAPH = "services.graph"

@@ -17,11 +17,10 @@ from typing import Any, SupportsInt
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import is_nan, naming, short, unknown
 from distlab._base.descriptors import Field
-from distlab._inputs import distribution, phrase
+from distlab._inputs import distribution, dotted, phrase
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import Model, accepted
 from distlab._inputs.named_distributions import constant

@@ -18,11 +18,10 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import pieces, short
 from distlab._base.descriptors import Field, TableSchema
-from distlab._inputs import distribution, params, phrase
+from distlab._inputs import distribution, dotted, params, phrase
 from distlab._inputs.choices import Choices
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import Model

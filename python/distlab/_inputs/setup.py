@@ -12,11 +12,10 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
-from distlab._inputs import axis_values, design, of_preset, params, phrase, recipe, system
+from distlab._inputs import axis_values, design, dotted, of_preset, params, phrase, recipe, system
 from distlab._inputs.design import find_with
 from distlab._inputs.model import Model, find
 from distlab._inputs.table import Table

@@ -6,10 +6,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
-from distlab._base import dotted
 from distlab._base.checks import naming
 from distlab._base.descriptors import Field
-from distlab._inputs import phrase
+from distlab._inputs import dotted, phrase
 from distlab._inputs.components import with_texts
 from distlab._inputs.model import Model, find
 from distlab._inputs.model_cells import is_model, is_preset, is_system, model_text, names_callees

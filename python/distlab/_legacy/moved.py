@@ -140,6 +140,8 @@ HOMES = {
     "_samples.amounts": ["_readers.amounts"],
     "_samples.sheet": ["_readers.sheet"],
     "_samples.logs": ["_readers.logs", "_samples.log_table"],
+    "_base.dotted": ["_inputs.dotted"],
+    "_base.omitted": ["_outputs.omitted"],
 }
 
 RENAMED = {

@@ -6,9 +6,10 @@ import math
 from collections.abc import Iterable
 
 from distlab import _core
-from distlab._base import codes, dotted, units
+from distlab._base import codes, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column, Field
+from distlab._inputs import dotted
 from distlab._inputs.example import compared, span, values
 from distlab._inputs.model import Model, accepted, find
 from distlab._live import listing

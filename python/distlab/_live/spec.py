@@ -10,10 +10,10 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import codes, dotted, units
+from distlab._base import codes, units
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import unknown
-from distlab._inputs import design, params
+from distlab._inputs import design, dotted, params
 from distlab._inputs.model import Model, find
 from distlab._inputs.recipe import exact_text, settings_of
 from distlab._outputs import limits, named

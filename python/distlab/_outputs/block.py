@@ -8,9 +8,9 @@ when blocks are joined.
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted
 from distlab._base.checks import integer, short, unknown
 from distlab._base.ratios import quotients  # noqa: F401  (used as block.quotients)
+from distlab._inputs import dotted
 from distlab._inputs.model import Model
 from distlab._outputs import account
 

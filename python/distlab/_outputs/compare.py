@@ -9,10 +9,10 @@ come from the same estimator (<distlab/estimator.h>). Exact models have no inter
 
 import numpy as np
 
-from distlab._base import codes, grid, intervals, omitted, units
+from distlab._base import codes, grid, intervals, units
 from distlab._base.checks import boolean, need, real, short, text_table, unknown
 from distlab._base.descriptors import Field
-from distlab._outputs import limits, merged
+from distlab._outputs import limits, merged, omitted
 from distlab._outputs.layout import Origin, Stored, fitted
 from distlab._outputs.results import STATS, Sweep
 

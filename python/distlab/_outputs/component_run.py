@@ -7,9 +7,8 @@ from typing import Any, NoReturn, TypeAlias
 
 import numpy as np
 
-from distlab._base import dotted
 from distlab._base.checks import unknown
-from distlab._inputs import cells, component_settings, setup
+from distlab._inputs import cells, component_settings, dotted, setup
 from distlab._outputs import named
 from distlab._outputs import theory as _theory
 

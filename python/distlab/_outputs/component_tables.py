@@ -10,9 +10,8 @@ from collections.abc import Iterable, Sequence
 
 import numpy as np
 
-from distlab._base import dotted
 from distlab._base.aliases import Array
-from distlab._inputs import cells, params, phrase
+from distlab._inputs import cells, dotted, params, phrase
 from distlab._inputs.model import Model
 
 PARAMETER = "component_tables"

@@ -7,10 +7,10 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import dotted, units
+from distlab._base import units
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
-from distlab._inputs import cells, component_settings, params
+from distlab._inputs import cells, component_settings, dotted, params
 from distlab._inputs.written import WrittenModel
 from distlab._outputs import block, copies, unsettled
 from distlab._outputs.account import Unsettled

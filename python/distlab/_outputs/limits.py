@@ -12,9 +12,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import omitted, units
+from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.intervals import EXTREMES, MISSES_AN_UPSET, RANDOM_FAULTS
+from distlab._outputs import omitted
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Column

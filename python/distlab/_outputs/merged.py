@@ -12,9 +12,10 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, dotted, intervals
+from distlab._base import codes, intervals
 from distlab._base.aliases import Array
 from distlab._base.checks import boolean, real, short
+from distlab._inputs import dotted
 from distlab._inputs.distribution import as_numbers
 
 if TYPE_CHECKING:

@@ -15,11 +15,11 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, dotted
+from distlab._base import codes
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, warn
 from distlab._base.descriptors import Column, Field
-from distlab._inputs import cells
+from distlab._inputs import cells, dotted
 from distlab._inputs.model import Model, find
 from distlab._outputs import block
 from distlab._outputs.job import Job

@@ -10,10 +10,11 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted, grid
+from distlab._base import grid
 from distlab._base.checks import Named, is_nan, short
 from distlab._base.descriptors import Field
 from distlab._base.late import public
+from distlab._inputs import dotted
 from distlab._inputs import params as _params
 from distlab._outputs import merged
 from distlab._outputs import theory as _theory

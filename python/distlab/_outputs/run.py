@@ -8,10 +8,11 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, dotted, units
+from distlab._base import codes, units
 from distlab._base.aliases import Array, Duration
 from distlab._base.checks import Named, check_budget, check_trace, suggestion, unknown, warn
 from distlab._base.vocabulary import METRICS
+from distlab._inputs import dotted
 from distlab._inputs import params as _params
 from distlab._outputs import block as _block
 from distlab._outputs import theory as _theory

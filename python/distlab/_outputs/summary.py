@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import omitted, units
+from distlab._base import units
 from distlab._base.checks import short, text_table
 from distlab._inputs.recipe import maybe
-from distlab._outputs import cells, limits, varied
+from distlab._outputs import cells, limits, omitted, varied
 from distlab._outputs.main_columns import default_column, shown_columns
 
 if TYPE_CHECKING:

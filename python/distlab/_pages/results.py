@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import omitted, units
+from distlab._base import units
 from distlab._base.descriptors import Field
 from distlab._markup import markup
 from distlab._markup.markup import escape
-from distlab._outputs import cells, limits, varied
+from distlab._outputs import cells, limits, omitted, varied
 from distlab._outputs.main_columns import shown_columns
 from distlab._pages.spark import curve, lines
 

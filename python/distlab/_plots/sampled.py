@@ -12,11 +12,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import omitted, style, units, verbatim
+from distlab._base import style, units, verbatim
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Column
-from distlab._outputs import limits, varied
+from distlab._outputs import limits, omitted, varied
 from distlab._outputs.main_columns import shown_columns
 from distlab._outputs.varied import Setting
 from distlab._plots import captions

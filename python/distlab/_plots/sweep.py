@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
-from distlab._base import omitted, units, verbatim
 from distlab._base import style as _style
+from distlab._base import units, verbatim
 from distlab._base.aliases import Axes
 from distlab._base.checks import warn
-from distlab._outputs import limits
+from distlab._outputs import limits, omitted
 from distlab._plots import bands, idle, sampled
 from distlab._plots import real as _real
 from distlab._plots.plan import Line, Plan, in_fitting_units, make_lines, make_plan

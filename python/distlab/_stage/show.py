@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from distlab._base import dotted, notices
+from distlab._base import notices
 from distlab._base.aliases import Duration
 from distlab._base.checks import check_seed, warn
 from distlab._engine.run import check_one, run
 from distlab._engine.unused import fixed_by_preset
+from distlab._inputs import dotted
 from distlab._inputs.design import find_with
 from distlab._inputs.model import Model
 from distlab._stage.opening import design_of

@@ -9,12 +9,12 @@ from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from distlab._base import codes, dotted, omitted
+from distlab._base import codes
 from distlab._base import units as _units
 from distlab._base.checks import pieces
 from distlab._base.late import public
-from distlab._inputs import design
-from distlab._outputs import named
+from distlab._inputs import design, dotted
+from distlab._outputs import named, omitted
 from distlab._outputs.component_run import violations
 from distlab.cli import from_file, options
 from distlab.cli.sweep_table import _print_sweep

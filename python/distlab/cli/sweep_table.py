@@ -8,12 +8,11 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import omitted
 from distlab._base import units as _units
 from distlab._base.aliases import Array
 from distlab._base.checks import is_nan
 from distlab._base.descriptors import Field
-from distlab._outputs import cells, limits, varied
+from distlab._outputs import cells, limits, omitted, varied
 from distlab.cli.terminal import write_json, write_rows
 
 if TYPE_CHECKING:

@@ -9,7 +9,8 @@ import pytest
 
 import distlab as dl
 from distlab import cli
-from distlab._base import omitted, units
+from distlab._base import units
+from distlab._outputs import omitted
 from distlab._studies.space import failures
 
 MODELS = {model.name: model for model in dl.models()}

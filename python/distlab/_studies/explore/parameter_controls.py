@@ -14,11 +14,11 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import dotted, units
+from distlab._base import units
 from distlab._base.aliases import FloatArray
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
-from distlab._inputs import params
+from distlab._inputs import dotted, params
 from distlab._inputs.literal import literal
 from distlab._inputs.model import accepted
 from distlab._markup.markup import escape

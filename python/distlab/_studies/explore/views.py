@@ -14,10 +14,11 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import codes, dotted, style, units
+from distlab._base import codes, style, units
 from distlab._base.descriptors import Column
 from distlab._base.notices import Said, sentences_of
 from distlab._engine.model_notices import of_sweep
+from distlab._inputs import dotted
 from distlab._inputs.literal import literal
 from distlab._markup import markup
 from distlab._markup.markup import escape

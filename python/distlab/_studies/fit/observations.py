@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING, Any, Self
 
 import numpy as np
 
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Column, Field
+from distlab._inputs import dotted
 from distlab._outputs import merged
 from distlab._studies.space.runner import Runner
 

@@ -12,9 +12,9 @@ from collections.abc import Mapping
 
 import numpy as np
 
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Column
+from distlab._inputs import dotted
 from distlab._inputs.model import Model
 from distlab._studies.fit.observations import Observations
 

@@ -9,10 +9,10 @@ from typing import NamedTuple
 
 import numpy as np
 
-from distlab._base import omitted
 from distlab._base.aliases import Array
 from distlab._base.checks import need
 from distlab._inputs.model import Model
+from distlab._outputs import omitted
 from distlab._studies.fit import conditions
 from distlab._studies.fit.observations import LENGTHS
 from distlab._studies.fit.problem import CENTRE, Problem, mean_of

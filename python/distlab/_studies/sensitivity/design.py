@@ -17,9 +17,9 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import need
+from distlab._inputs import dotted
 from distlab._studies.space import failures
 from distlab._studies.space.runner import EXTRA
 

@@ -11,9 +11,9 @@ from typing import NamedTuple
 
 import numpy as np
 
-from distlab._base import dotted
 from distlab._base.aliases import Array
 from distlab._base.checks import need
+from distlab._inputs import dotted
 from distlab._inputs.model import Model
 from distlab._studies.space.runner import EXTRA
 

@@ -9,11 +9,12 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import dotted, notices, units
+from distlab._base import notices, units
 from distlab._base.aliases import Array
 from distlab._base.checks import integer
 from distlab._base.descriptors import Field
 from distlab._engine.sweep import REPS_MAX
+from distlab._inputs import dotted
 from distlab._inputs.provenance import params_hash
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals

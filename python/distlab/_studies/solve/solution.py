@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING, Any, overload
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, dotted, units
+from distlab._base import codes, units
 from distlab._base.aliases import Array, Axes, Quantity
 from distlab._base.checks import naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
 from distlab._engine.run import run
-from distlab._inputs import design
+from distlab._inputs import design, dotted
 from distlab._inputs import params as _params
 from distlab._inputs.design import find_with
 from distlab._inputs.model import Model

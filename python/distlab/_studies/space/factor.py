@@ -14,11 +14,11 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import dotted, units
+from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import is_nan, one_of, short
 from distlab._base.descriptors import Field, accepted
-from distlab._inputs import axis_values, params
+from distlab._inputs import axis_values, dotted, params
 from distlab._inputs.model import Model
 
 CHOICES_MAX = 10_000

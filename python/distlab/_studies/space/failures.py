@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from distlab._base.omitted import (
+from distlab._inputs.model import Model
+from distlab._outputs.omitted import (
     NOTABLE,
     REQUESTS,
     ROUNDING,
@@ -13,7 +14,6 @@ from distlab._base.omitted import (
     sentence,
     watched,
 )
-from distlab._inputs.model import Model
 
 __all__ = [
     "NOTABLE", "ROUNDING", "column_beside", "example_goal", "failed_share", "left_out", "percent", "phrase",

@@ -16,7 +16,7 @@ from typing import Any, Self
 
 import numpy as np
 
-from distlab._base import dotted, notices
+from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, check_seed, integer, real, warn
 from distlab._engine import executor as executors
@@ -24,7 +24,7 @@ from distlab._engine import unused
 from distlab._engine.checkpoint_file import check_path
 from distlab._engine.progress import Progress
 from distlab._engine.sweep import sweep
-from distlab._inputs import design
+from distlab._inputs import design, dotted
 from distlab._inputs.model import Model
 from distlab._inputs.provenance import params_hash
 from distlab._inputs.setup import names_own_model

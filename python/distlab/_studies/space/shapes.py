@@ -7,8 +7,8 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from distlab._base import dotted
 from distlab._base.descriptors import Field
+from distlab._inputs import dotted
 from distlab._inputs.model import Model
 
 WITHOUT_UNIT = ("sigma", "scv", "cv", "shape", "alpha", "p", "k")

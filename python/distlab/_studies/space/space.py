@@ -11,12 +11,12 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import codes, dotted
+from distlab._base import codes
 from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.descriptors import Column
 from distlab._engine.unused import fixed_by_preset
-from distlab._inputs import design, params
+from distlab._inputs import design, dotted, params
 from distlab._inputs.model import Model
 from distlab._outputs import named
 from distlab._studies.space import clusters, shapes

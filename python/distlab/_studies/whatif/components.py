@@ -14,8 +14,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from distlab._base import dotted
-from distlab._inputs import model_cells, params
+from distlab._inputs import dotted, model_cells, params
 from distlab._inputs.model import Model
 from distlab._inputs.presets import PRESETS, preset
 from distlab._inputs.setup import read

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from distlab._base import omitted
+from distlab._outputs import omitted
 
 if TYPE_CHECKING:
     from distlab._studies.whatif.study import WhatIf

@@ -11,10 +11,11 @@ from collections.abc import Iterable
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from distlab._base import dotted, intervals
+from distlab._base import intervals
 from distlab._base.aliases import Array
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Column
+from distlab._inputs import dotted
 from distlab._outputs import merged
 
 if TYPE_CHECKING:

@@ -12,8 +12,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import dotted, units
+from distlab._base import units
 from distlab._base.aliases import Array
+from distlab._inputs import dotted
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
