@@ -160,6 +160,19 @@ static double steady_loss(const dlab_log_pipeline_params *p, const expected *e)
     return dlab_md1k(e->kept / p->duration, p->line_size / p->agent_bandwidth, (int64_t)places).loss;
 }
 
+/* Whether the agents send all lines that are kept, in every phase. */
+static bool keeps_up(const dlab_log_pipeline_params *p, dlab_ctx *ctx)
+{
+    for (size_t i = 0; i < dlab_log_pipeline_phases(p); i++) {
+        const dlab_log_pipeline_phase phase = dlab_log_pipeline_phase_at(p, ctx->pool, i);
+        expected e = { 0 };
+        if (add_phase(p, phase, &e, ctx) ||
+            e.kept * p->line_size > p->agent_bandwidth * (phase.end - phase.begin))
+            return false;
+    }
+    return !isfinite(p->backend_down_at) && p->faults.count == 0;
+}
+
 const char *const dlab_log_pipeline_theory_columns[] = { "kept_line_share",
                                                          "errors_whole",
                                                          "errors_partial",
@@ -193,17 +206,23 @@ int dlab_log_pipeline_theory(const dlab_log_pipeline_params *p, double *values, 
                      "an M/D/1/K queue: single lines on a socket, sampled at random, a backend that stays "
                      "up, no faults, and a run that is long against the buffer");
     dlab_explain_nan(ctx, "detector_precision", "that the detector reports something");
+    const bool even = p->drifted_error_ratio < 0 || p->schema_drift == 0 || keeps_up(p, ctx);
+    dlab_explain_nan(
+        ctx, "parse_failures silent_misses",
+        "that with drifted_error_ratio all lines are delivered: enough bandwidth, a backend that "
+        "stays up, and no faults");
+    const double drifted = even ? drifted_share(p, &e) : NAN;
     const double hits = p->pii_share * p->detector_recall;
     const double theory[] = { known ? e.kept / e.written : NAN,
                               known ? e.whole / e.failed : NAN,
                               e.partial / e.failed,
                               by_key ? NAN : -expm1(-e.whole),
                               steady_loss(p, &e),
-                              p->schema_enforced ? drifted_share(p, &e) : 0,
-                              p->schema_enforced ? 0 : drifted_share(p, &e),
+                              p->schema_enforced ? drifted : 0,
+                              p->schema_enforced ? 0 : drifted,
                               p->pii_share * (1 - p->detector_recall),
                               hits / (hits + (1 - p->pii_share) * (1 - p->detector_specificity)),
                               e.failed / e.requests };
     for (size_t k = 0; k < sizeof theory / sizeof theory[0]; k++) values[k] = theory[k];
-    return DLAB_OK;
+    return ctx->err.code;
 }

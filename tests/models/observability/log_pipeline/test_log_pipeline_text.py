@@ -39,3 +39,9 @@ def test_a_bad_release_has_more_than_its_share_of_the_lines():
     for column in ("failed_share", "parse_failures"):
         assert runs.theory(column) == pytest.approx(expected[column])
     assert float(runs.mean("bytes_per_day")) == pytest.approx(10 * 0.75 * 2.3 * 500 * 86400)
+
+
+@pytest.mark.parametrize("loss", [{"backend_down_at": 10}, {"agent_bandwidth": 1000}])
+def test_the_share_of_drifted_lines_has_no_closed_form_if_some_are_not_delivered(loss):
+    assert "parse_failures" in dl.run(NAME, **RELEASE).theory
+    assert "parse_failures" not in dl.run(NAME, **RELEASE, **loss).theory
