@@ -139,8 +139,9 @@ static double reach(const pair *p, double c, double side)
         se > 0 ? se * dlab_skewed_factor(p->level, fmin(side * cubes / (se * se * se), 1)) : 0;
     const double more = excess(of_a, a->t, va) + excess(of_b, b->t, vb);
     /* What no skewness explains, such as the width of a bucket, is no scatter that the pairs could share. */
-    const double most = dlab_skewed_factor(p->level, 1);
-    const double own = fmax((1 - fmax(along, 0)) * more, excess(of_a, most, va) + excess(of_b, most, vb));
+    const double most = dlab_skewed_factor(p->level, 1) - t;
+    const double own =
+        fmax((1 - fmax(along, 0)) * more, excess(of_a, a->t + most, va) + excess(of_b, b->t + most, vb));
     const double found = sqrt(square(unseen) + fmax(square(skewed), square(t * se) + own));
     /* It reaches no further than both sides at their limits. That matters beside a jump of a quantile. */
     return fmin(found, of_a + of_b);

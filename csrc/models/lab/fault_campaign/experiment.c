@@ -284,8 +284,9 @@ static int estimate_effect(progress *g, dlab_finding *f)
     if (estimate_arm(g, &g->control, &control) || estimate_arm(g, &g->treated, &treated))
         return g->ctx->err.code;
     const bool twins = g->x->procedure->control == DLAB_CONTROL_TWIN;
-    const dlab_interval v =
-        dlab_estimate_difference(&control, &treated, twins, &g->treated.group.range, &g->level);
+    dlab_quantity_range range = g->treated.group.range;
+    if (!g->differed) range.variation = DLAB_CANNOT_VARY; /* a fault without effect is reported as untested */
+    const dlab_interval v = dlab_estimate_difference(&control, &treated, twins, &range, &g->level);
     f->baseline = g->control.estimate.mean;
     f->treated = g->treated.estimate.mean;
     f->effect = f->treated - f->baseline;
