@@ -40,9 +40,9 @@ def plan(home: Path) -> dict[str, Any]:
     solution.with_suffix(".py").write_text("ANSWERS = {}\n", encoding="utf-8")
     text = (home / "curriculum.toml").read_text(encoding="utf-8")
     text = text.replace("\nclocks = [", f'\nclocks = ["{MODEL}", ', 1)
-    facts = {name: entry[name] for name in ("title", "size", "misconceptions")}
+    facts = {name: entry[name] for name in ("title", "misconceptions")}
     terms = [term for term in entry["terms"] if term in tomllib.loads((home / "glossary.toml").read_text())]
-    facts |= {"terms": terms, "models": [MODEL, *entry["models"]]}
+    facts |= {"size": "card", "terms": terms, "models": [MODEL, *entry["models"]]}
     lines = "".join(f"{name} = {json.dumps(value)}\n" for name, value in facts.items())
     text = text.replace(f'id = "{LESSON}"\n', f'id = "{LESSON}"\n{lines}')
     (home / "curriculum.toml").write_text(text, encoding="utf-8")
