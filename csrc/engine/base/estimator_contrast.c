@@ -143,8 +143,9 @@ static double reach(const pair *p, double c, double side)
     const double own =
         fmax((1 - fmax(along, 0)) * more, excess(of_a, a->t + most, va) + excess(of_b, b->t + most, vb));
     const double found = sqrt(square(unseen) + fmax(square(skewed), square(t * se) + own));
-    /* It reaches no further than both sides at their limits. That matters beside a jump of a quantile. */
-    return fmin(found, of_a + of_b);
+    /* The error of an open quantile comes from its tail, and says little about its lower limit. The sum
+     * reaches no further than both sides at their limits. */
+    return isinf(a->up + b->up) ? fmin(found, of_a + of_b) : found;
 }
 
 /* An interval without limits. Returns whether the sides have the limits to give it some. */
