@@ -183,7 +183,10 @@ static dlab_interval part_interval(dlab_study *s, size_t point, const source *fr
         }
     }
     const void *cells = s->sweep.outputs[t].cells.rows;
-    if (n > 0) (void)dlab_column_merge(layout, &c, rows, n, cells, s->confidence, &out, &s->err);
+    const dlab_repetitions all = { .metrics = layout, .rows = rows, .n = n, .buckets = cells };
+    if (n > 0)
+        (void)dlab_column_merge_once(&c, &all, dlab_study_variation(s, point, NULL), s->confidence, &out,
+                                     &s->err);
 done:
     free(layout);
     free(rows);

@@ -1,6 +1,7 @@
 /* What a study keeps beside its public struct, shared by the files that fill, read and print it. */
 #ifndef DISTLAB_APP_STUDY_H
 #define DISTLAB_APP_STUDY_H
+#include <distlab/estimator.h>
 #include <distlab/study.h>
 
 #include "app/app.h"
@@ -34,5 +35,8 @@ dlab_interval dlab_study_merge(dlab_study *study, size_t point, const dlab_colum
 
 /* The record behind dlab_study_warning. */
 bool dlab_study_warning_at(dlab_study *study, size_t point, dlab_warning *out);
+
+/* Whether a metric can differ between the runs of a point; see dlab_metric_variation. */
+dlab_variation dlab_study_variation(dlab_study *s, size_t point, const char *metric);
 
 #endif

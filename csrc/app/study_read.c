@@ -70,14 +70,12 @@ static bool has_failed(const dlab_study *s, size_t row)
     return low < s->sweep.failures.count && all[low].row == row;
 }
 
-/* Whether a column can differ between the runs of a point. */
-static dlab_variation variation_at(dlab_study *s, size_t point, const dlab_column *column)
+dlab_variation dlab_study_variation(dlab_study *s, size_t point, const char *metric)
 {
-    const char *metric = s->plan->metrics.fields[column->field].name;
     dlab_variation found = DLAB_MAY_VARY;
     dlab_memory memory = { .budget = (size_t)1 << 30 };
     dlab_ready ready;
-    if (!dlab_metric_has_rule(s->model, metric)) return found;
+    if (metric != NULL && !dlab_metric_has_rule(s->model, metric)) return found;
     if (make_ready(s, point, &ready, &memory)) {
         const bool missed = dlab_runs_miss_an_upset(
             s->model, &s->plan->metrics, metrics_row(s, point * s->reps), s->reps, ready.row, &ready.pool);
@@ -98,7 +96,8 @@ dlab_interval dlab_study_merge(dlab_study *s, size_t point, const dlab_column *c
     for (size_t row = point * s->reps; row < (point + 1) * s->reps; row++)
         if (!has_failed(s, row)) rows[n++] = metrics_row(s, row);
     const dlab_repetitions all = { .metrics = &p->metrics, .rows = rows, .n = n, .buckets = buckets(s) };
-    (void)dlab_column_merge_once(column, &all, variation_at(s, point, column), s->confidence, &out, &s->err);
+    const dlab_variation variation = dlab_study_variation(s, point, p->metrics.fields[column->field].name);
+    (void)dlab_column_merge_once(column, &all, variation, s->confidence, &out, &s->err);
     dlab_memory_free(&p->memory, rows, bytes);
     return out;
 }

@@ -135,13 +135,14 @@ dlab_quantity_range dlab_column_range(const dlab_field *f, const dlab_column *c,
 dlab_variation dlab_metric_variation(const dlab_model *model, const char *metric, const void *params,
                                      const dlab_pool *pool, bool missed)
 {
+    const bool faults = has_random_faults(model, model->params, 0, params, pool);
+    if (metric == NULL) return faults ? DLAB_RANDOM_FAULTS : DLAB_MAY_VARY;
     dlab_variation found = is_exact(model, params) ? DLAB_CANNOT_VARY : DLAB_MAY_VARY;
     for (const dlab_when *row = model->varying; row != NULL && row->names != NULL; row++)
         if (found != DLAB_CANNOT_VARY && dlab_when_is_about(row, metric))
             found = holds(model, row, params, pool) ? DLAB_VARIES : DLAB_CANNOT_VARY;
     if (found == DLAB_CANNOT_VARY) return found;
-    if (has_random_faults(model, model->params, 0, params, pool))
-        return missed ? DLAB_CAN_BE_UPSET : DLAB_RANDOM_FAULTS;
+    if (faults) return missed ? DLAB_CAN_BE_UPSET : DLAB_RANDOM_FAULTS;
     if (!missed) return found;
     return found == DLAB_VARIES ? DLAB_CAN_BE_UPSET : DLAB_MAY_BE_UPSET;
 }
