@@ -14,6 +14,7 @@ from distlab._base.aliases import JsonObject
 
 PACKAGE = Path(__file__).resolve().parent.parent
 INSTALLED = (PACKAGE / "_notebooks", PACKAGE.parent.parent / "notebooks")
+FACTS = ("title", "question", "size", "minutes", "decide", "terms", "misconceptions", "models", "mutant")
 
 
 def places() -> list[Path]:
@@ -46,15 +47,19 @@ def _read(path: Path) -> JsonObject:
 def _own(home: Path) -> dict[str, JsonObject]:
     """What lessons say in files of their own, by the path of the notebook.
 
-    A folder may have a copy of the curriculum and only some of its lessons. The rest are the installed ones.
+    In a folder with a copy of the curriculum, missing facts are those of the installed lessons.
     """
     files = [path for path in sorted(home.glob("*/*.toml")) if path.with_suffix(".ipynb").is_file()]
     found = {path.with_suffix(".ipynb").relative_to(home).as_posix(): _read(path) for path in files}
     listed = _read(home / "curriculum.toml")["lesson"] if (home / "curriculum.toml").is_file() else []
-    for path in (entry["path"] for entry in listed if "title" not in entry and entry["path"] not in found):
-        tried = [(place / path).with_suffix(".toml") for place in (home, *INSTALLED)]
-        if file := next((one for one in tried if one.is_file()), None):
-            found[path] = _read(file)
+    for path in (entry["path"] for entry in listed if "title" not in entry):
+        tried = [(place / path).with_suffix(".toml") for place in INSTALLED]
+        if home not in INSTALLED and (file := next((one for one in tried if one.is_file()), None)):
+            installed, own = _read(file), found.get(path, {})
+            facts = {name: value for name, value in installed["lesson"].items() if name in FACTS}
+            found[path] = (
+                {"terms": installed.get("terms", {})} | own | {"lesson": facts | own.get("lesson", {})}
+            )
     return found
 
 

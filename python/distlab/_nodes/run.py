@@ -21,7 +21,8 @@ from distlab._nodes.errors import NodeError
 from distlab._nodes.stage import Stage
 from distlab._nodes.trace import NodeTrace, readable
 from distlab._outputs import block as _block
-from distlab._outputs.run import Run, job_of_row, run_of_block
+from distlab._outputs.job import job_of_row
+from distlab._outputs.run import Run, run_of_block
 from distlab._stage.opening import of_source
 from distlab._stage.recording import read
 from distlab._stage.source import Request, Take, faults_text

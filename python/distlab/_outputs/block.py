@@ -9,7 +9,6 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import integer, short, unknown
-from distlab._base.ratios import quotients  # noqa: F401  (used as block.quotients)
 from distlab._inputs import dotted
 from distlab._inputs.model import Model
 from distlab._outputs import account
@@ -392,3 +391,8 @@ def table_dtype(dtype):
     """The dtype of a kept table: row, point, rep, then the columns of the output."""
     own = [(name, dtype.fields[name][0]) for name in dtype.names]
     return np.dtype([(name, np.int64) for name in ("row", "point", "rep")] + own)
+
+
+def quotients(ratios: np.ndarray) -> np.ndarray:
+    """The values of a column of ratios; NaN where the denominator is 0, as in the core."""
+    return np.asarray(ratios["num"] / np.where(ratios["den"] == 0, np.nan, ratios["den"]))

@@ -2,8 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import numpy as np
+
 from distlab import _core
-from distlab._base.checks import GIB, short
+from distlab._base.aliases import Array
+from distlab._base.checks import GIB, check_budget, check_trace, short
+from distlab._inputs.model import Model
+from distlab._outputs.block import parse_keep
 
 
 class Job:
@@ -43,3 +51,30 @@ def named(job, where, error):
 
     again = maybe(job.model, job.rows[p], job.pool, job.keys[p, r], job.seed, (p, r), steps=steps)
     return type(error)(f"{place}{text}" + (f"; repeat it with: {again}" if again else ""))
+
+
+def job_of_row(
+    model: Model,
+    row: np.ndarray,
+    pool: Sequence[Array],
+    key: int,
+    keep: object,
+    trace: object,
+    budget: Mapping[str, object] | None,
+    token: _core.Token | None,
+    decide: dict[str, Any] | None,
+    kept: tuple[str, ...],
+) -> Job:
+    """The job of one run, from the arguments of `run_row`."""
+    traced, window = check_trace(trace)
+    asked = parse_keep(model, keep, traced)
+    wanted = {name: asked.get(name) for name in model.outputs.names if name in asked or name in kept}
+    keys = np.full((1, 1), key, np.uint64)
+    job = Job(
+        model, row.reshape(1), pool, keys, wanted, check_budget(budget), threads=1, token=check_token(token)
+    )
+    job.observe = {"trace_window": window}
+    choices, ask = (decide or {}).get("choices"), (decide or {}).get("ask")
+    if decide and (choices is not None or ask is not None or decide["record"]):
+        job.decide = {"choices": None if choices is None else choices.array, "record": True, "ask": ask}
+    return job

@@ -18,8 +18,8 @@ from distlab import _core
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
-from distlab._base.ratios import quotients
 from distlab._outputs import span_names
+from distlab._outputs.block import quotients
 
 if TYPE_CHECKING:
     from distlab._outputs.run import Run

@@ -2,33 +2,60 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import codes, units
-from distlab._base.aliases import Array, Duration
-from distlab._base.checks import Named, check_budget, check_trace, suggestion, unknown, warn
+from distlab._base.aliases import Duration
+from distlab._base.checks import Named, suggestion, text_table, unknown, warn
 from distlab._base.vocabulary import METRICS
 from distlab._inputs import dotted
 from distlab._inputs import params as _params
 from distlab._outputs import block as _block
 from distlab._outputs import theory as _theory
-from distlab._outputs.job import Job, check_token
+from distlab._outputs.job import Job, job_of_row
 from distlab._outputs.layout import Stored
 from distlab._outputs.merged import quantiles
-from distlab._outputs.metrics import Metrics
 
 if TYPE_CHECKING:
-    from distlab._core import Token
-    from distlab._inputs.model import Model
     from distlab._plots.marks import FaultSpan
     from distlab._stage.scene import Scene
     from distlab._stage.source import ModelRun
 
 ALONE = np.array([0]), np.array([0, 1])  # (index, offsets) of a group with one row
+
+
+class Metrics(dict):
+    """A dict of the result's columns (float, SI units). Columns are also attributes."""
+
+    def __init__(self, model, values):
+        super().__init__(values)
+        self._model = model
+
+    def __getitem__(self, name):
+        """A code warns of its truth test. The dict itself holds plain floats, which any library can write."""
+        value = super().__getitem__(name)
+        plain = name not in self._model.columns or type(value) is not float
+        return value if plain else codes.marked(value, self._model.column(name))
+
+    def get(self, name, default=None):
+        return self[name] if name in self else default  # noqa: SIM401
+
+    def __getattr__(self, name):
+        if name.startswith("_") or name not in self:
+            raise AttributeError(name)
+        return self[name]
+
+    def __missing__(self, name):
+        raise unknown(f"{self._model.name}: column", name, list(self), METRICS)
+
+    def __reduce__(self):
+        return Metrics, (self._model, dict(self))
+
+    def __repr__(self):
+        return text_table((n, units.value_text(v, self._model.column(n))) for n, v in self.items())
 
 
 class OneRow(Stored):
@@ -428,26 +455,6 @@ def run_row(model, row, pool, key, seed, *, keep, trace, budget, token, mutant, 
     """
     job = job_of_row(model.for_rows(row, pool), row, pool, key, keep, trace, budget, token, decide, kept)
     return run_of_block(Run, job, _block.run_block(job, (0, 1, 0, 1)), row, seed, mutant, at, decide)
-
-
-def job_of_row(
-    model: Model, row: np.ndarray, pool: Sequence[Array], key: int, keep: object, trace: object,
-    budget: Mapping[str, object] | None, token: Token | None, decide: dict[str, Any] | None,
-    kept: tuple[str, ...],
-) -> Job:  # fmt: skip
-    """The job of one run, from the arguments of `run_row`."""
-    traced, window = check_trace(trace)
-    asked = _block.parse_keep(model, keep, traced)
-    wanted = {name: asked.get(name) for name in model.outputs.names if name in asked or name in kept}
-    keys = np.full((1, 1), key, np.uint64)
-    job = Job(
-        model, row.reshape(1), pool, keys, wanted, check_budget(budget), threads=1, token=check_token(token)
-    )
-    job.observe = {"trace_window": window}
-    choices, ask = (decide or {}).get("choices"), (decide or {}).get("ask")
-    if decide and (choices is not None or ask is not None or decide["record"]):
-        job.decide = {"choices": None if choices is None else choices.array, "record": True, "ask": ask}
-    return job
 
 
 def run_of_block(

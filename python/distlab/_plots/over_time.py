@@ -10,7 +10,7 @@ import numpy as np
 from distlab._base import style, units
 from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
-from distlab._base.ratios import quotients
+from distlab._outputs.block import quotients
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture

@@ -111,7 +111,7 @@ def test_a_random_seed_is_drawn_once_and_takes_no_checkpoint(tmp_path: Path) -> 
 
 def test_text_and_html_give_the_verdict_of_a_goal() -> None:
     found = dl.solve(ANALYTIC, **RATE, goals="utilisation < 0.7")
-    assert " holds" in str(found) and " holds" in found._repr_html_()
+    assert " holds" in str(found) and "<td>holds</td>" in found._repr_html_()
 
 
 def test_the_command_takes_goals(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:

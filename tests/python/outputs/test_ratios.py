@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from distlab._base.ratios import quotients
+from distlab._outputs.block import quotients
 
 
 def test_a_ratio_without_a_denominator_is_nan():
