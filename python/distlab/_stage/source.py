@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol
@@ -25,7 +24,6 @@ from distlab._stage.recording import Recording, read
 Window = tuple[float, float]
 Plain = float | int | str | bool | None
 COLLAPSED, CALLS_LEAST = 0.5, 10  # a service has collapsed if this share of at least so many calls fails
-MAKES_FAULTS = "fault|crash|partition|pause|outage|fail"  # in the name of a parameter
 LITERAL_MAX = 2000  # characters; in the line of Python, a variable stands for a longer value
 
 
@@ -151,9 +149,8 @@ class ModelRun:
         return True
 
     def fault_spans(self) -> list[FaultSpan]:
-        """The faults of its plan as they happened. A run that may have some is simulated again for that."""
-        changed = " ".join(_params.changed(self.model, self.row, self.pool))
-        if not re.search(MAKES_FAULTS, changed) or path_of(self.model.name) is None:
+        """The faults of its plan as they happened. The run is simulated again for that."""
+        if path_of(self.model.name) is None:
             return []
         recording = self.record(Request((0, math.inf), 1, "")).recording  # it has all faults in any case
         faults = recording.tables["faults"]
