@@ -103,7 +103,7 @@ int dlab_py_output(dlab_py_state *state, const dlab_py_model_info *info,
                    const char *name); /* -1: exception */
 bool dlab_py_has_histograms(const dlab_table *table);
 
-/* Add the bits of these output tables to *wanted; 0, or -1 with an exception. */
+/* Add the bits of these output tables (NULL: none) to *wanted; 0, or -1 with an exception. */
 int dlab_py_wanted(dlab_py_state *state, const dlab_py_model_info *info, PyObject *names, uint32_t *wanted);
 const dlab_py_view *dlab_py_view_of(dlab_py_state *state, dlab_py_model_info *info, const char *output);
 const dlab_field *dlab_py_param(dlab_py_state *state, const dlab_py_model_info *info, const char *name);

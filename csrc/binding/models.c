@@ -71,6 +71,7 @@ int dlab_py_output(dlab_py_state *state, const dlab_py_model_info *info, const c
 
 int dlab_py_wanted(dlab_py_state *state, const dlab_py_model_info *info, PyObject *names, uint32_t *wanted)
 {
+    if (names == NULL) return 0;
     if (PyUnicode_Check(names)) {
         PyErr_SetString(PyExc_TypeError, "wanted must be a sequence of names, not one text");
         return -1;

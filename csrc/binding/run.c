@@ -166,12 +166,6 @@ static int sweep_parse(sweep_args *a, PyObject *args, PyObject *kwargs)
                : -1;
 }
 
-/* Names of output tables as a mask. */
-static int wanted_of(sweep_call *call, PyObject *wanted)
-{
-    return wanted != NULL ? dlab_py_wanted(call->state, call->info, wanted, &call->sweep.wanted) : 0;
-}
-
 static int sweep_limits(sweep_call *call, const sweep_args *a)
 {
     dlab_sweep *s = &call->sweep;
@@ -316,7 +310,9 @@ static PyObject *core_sweep(PyObject *module, PyObject *args, PyObject *kwargs)
     if (call == NULL) return PyErr_NoMemory();
     call->state = dlab_py_state_of(module);
     call->info = dlab_py_model_info_of(call->state, given.model);
-    if (call->info != NULL && wanted_of(call, given.wanted) == 0 && sweep_limits(call, &given) == 0 &&
+    if (call->info != NULL &&
+        dlab_py_wanted(call->state, call->info, given.wanted, &call->sweep.wanted) == 0 &&
+        sweep_limits(call, &given) == 0 &&
         dlab_py_token_and_progress(call->state, given.token, given.progress, &call->sweep.token,
                                    &call->gil) == 0 &&
         dlab_py_chooser_open(&call->chooser, &call->sweep, &call->gil, given.choices, given.record,
