@@ -168,8 +168,8 @@ int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics 
     s->m = m;
     s->ctx = ctx;
     s->table = table;
-    if (dlab_scheduler_open(&s->scheduler, ctx->arena.memory, &ctx->err) || open_nodes(s) ||
-        schedule_faults(s) || dlab_swim_open_faults(s))
+    if (dlab_scheduler_open(&s->scheduler, ctx->arena.memory, &ctx->err) ||
+        dlab_agenda_open(&s->agenda, ctx) || open_nodes(s) || schedule_faults(s) || dlab_swim_open_faults(s))
         return ctx->err.code;
     if (dlab_recording(ctx)) dlab_swim_show_start(s);
     return DLAB_OK;
@@ -178,13 +178,14 @@ int dlab_swim_open(dlab_swim *s, const dlab_gossip_params *p, dlab_swim_metrics 
 /* Thousands of nodes do not fit the processor's cache: ask for what events of this kind will soon need. */
 static void prefetch(const dlab_swim *s, uint32_t kind)
 {
-    const dlab_event *far = dlab_agenda_ahead(&s->agenda, kind, 2 * LOOK_AHEAD);
-    if (far == NULL) return;
+    const agenda_item *item = dlab_agenda_ahead(&s->agenda, kind, 2 * LOOK_AHEAD);
+    if (item == NULL) return;
+    const dlab_event far = dlab_agenda_event(item);
     const dlab_swim_node *soon = &s->nodes[dlab_agenda_ahead(&s->agenda, kind, LOOK_AHEAD)->node];
-    __builtin_prefetch(&s->nodes[far->node]);
-    __builtin_prefetch(&s->nodes[far->node].update);
-    if (kind == DLAB_SWIM_GOSSIP) __builtin_prefetch(&s->nodes[far->node].choices);
-    if (kind == DLAB_SWIM_MESSAGE) __builtin_prefetch(event_message(far));
+    __builtin_prefetch(&s->nodes[far.node]);
+    __builtin_prefetch(&s->nodes[far.node].update);
+    if (kind == DLAB_SWIM_GOSSIP) __builtin_prefetch(&s->nodes[far.node].choices);
+    if (kind == DLAB_SWIM_MESSAGE) __builtin_prefetch(event_message(&far));
     if (soon->updates_count > 0) __builtin_prefetch(soon->update);
 }
 

@@ -3,6 +3,7 @@
 
 #include "engine/sim/world_outputs.h"
 #include "models/replication/leader_follower_store/internal.h"
+#include "engine/containers/delay_queue.h"
 
 /* Where events wait. The first two lanes hold messages. */
 enum { CLIENT_LINKS, SERVER_LINKS, REPLAYS, PAUSES, REQUESTS, LANES, WORLD = LANES };
@@ -11,34 +12,21 @@ enum { LANE_MIN = 512, LANE_MAX = 1 << 16 };
 enum { SHORT_BODY = sizeof(leader_follower_header) };
 enum { LONG_BODY = sizeof(leader_follower_ship) + sizeof(leader_follower_entry) };
 
-/* Events are ordered by time, then by `word`: the sequence number as the scheduler has it, and the lane. */
-typedef struct calm_order {
-    uint64_t time, word;
-} calm_order;
-static const calm_order NO_EVENT = { UINT64_MAX, WORLD };
-
 typedef struct calm_event {
-    calm_order order;
+    dlab_due due; /* its word is the sequence number as the scheduler has it */
     uint32_t node, ticket;
     uint32_t key, value; /* of a request */
 } calm_event;
 
 typedef struct calm_message {
+    calm_event event;
     dlab_message message;
     uint64_t body[LONG_BODY / sizeof(uint64_t)];
 } calm_message;
 
-/* A ring of events. It starts at the front again whenever it is empty, which keeps it in the cache. */
-typedef struct calm_lane {
-    calm_event *events;
-    calm_message *messages; /* in the same places */
-    uint32_t head, tail, mask;
-    int64_t delay_ns;
-} calm_lane;
-
 typedef struct calm_run {
-    calm_order first[LANES + 1];
-    calm_lane lanes[LANES];
+    dlab_delay_queue lanes[LANES + 1]; /* WORLD has only `first` */
+    int64_t delay_ns[SERVER_LINKS + 1];
     dlab_world *w;
     const dlab_leader_follower_store *c;
     dlab_input in;
@@ -54,59 +42,49 @@ bool dlab_leader_follower_store_is_calm(const dlab_leader_follower_store *c, con
 
 /* --- Lanes */
 
-/* Add an event and return its place; NULL if the lane is full, or too many of its events are later. */
-DLAB_ALWAYS_INLINE calm_event *add_event(calm_run *x, uint32_t k, int64_t at, uint32_t node)
+DLAB_ALWAYS_INLINE size_t item_size(uint32_t k)
 {
-    calm_lane *lane = &x->lanes[k];
-    calm_event *const events = lane->events;
-    const uint32_t head = lane->head, mask = lane->mask;
-    const uint64_t time = (uint64_t)at;
-    uint32_t hole = lane->tail;
-    if (hole - head > mask) return NULL;
-    if (k == REPLAYS || k == PAUSES) {
-        if (hole - head > LANE_REACH && time < events[(hole - LANE_REACH) & mask].order.time) return NULL;
-        for (; hole != head && time < events[(hole - 1) & mask].order.time; hole--)
-            events[hole & mask] = events[(hole - 1) & mask];
-    }
-    const calm_order order = { time, ++x->w->scheduler.sequence << DLAB_SLOT_BITS | k };
-    lane->tail++;
-    if (hole == head) x->first[k] = order;
-    events[hole & mask].order = order;
-    events[hole & mask].node = node;
-    return &events[hole & mask];
+    return k <= SERVER_LINKS ? sizeof(calm_message) : sizeof(calm_event);
 }
 
-/* Remove the first event of a lane and return its index. It stays there until the next one is added. */
-DLAB_ALWAYS_INLINE uint32_t take_event(calm_run *x, uint32_t k)
+/* Add an event and return its place; NULL if the lane is full, or too many of its events are later. */
+DLAB_ALWAYS_INLINE void *add_event(calm_run *x, uint32_t k, int64_t at, uint32_t node)
 {
-    calm_lane *lane = &x->lanes[k];
-    const uint32_t at = lane->head++ & lane->mask;
-    const bool empty = lane->head == lane->tail;
-    x->first[k] = *(empty ? &NO_EVENT : &lane->events[lane->head & lane->mask].order);
-    lane->head = empty ? 0 : lane->head;
-    lane->tail = empty ? 0 : lane->tail;
-    return at;
+    dlab_delay_queue *lane = &x->lanes[k];
+    const size_t size = item_size(k);
+    const bool varies = k == REPLAYS || k == PAUSES;
+    if (dlab_delay_is_full(lane)) return NULL;
+    if (varies && !dlab_delay_reaches(lane, size, (uint64_t)at, LANE_REACH)) return NULL;
+    const dlab_due due = { .time = (uint64_t)at, .word = ++x->w->scheduler.sequence << DLAB_SLOT_BITS };
+    calm_event *e = varies ? dlab_delay_insert(lane, size, due) : dlab_delay_push(lane, size, due);
+    e->node = node;
+    return e;
+}
+
+DLAB_ALWAYS_INLINE const void *take_event(calm_run *x, uint32_t k)
+{
+    return dlab_delay_pop(&x->lanes[k], item_size(k));
 }
 
 static void look_at_world(calm_run *x)
 {
     dlab_scheduler *s = &x->w->scheduler;
-    x->first[WORLD] = NO_EVENT;
+    x->lanes[WORLD].first = DLAB_NEVER_DUE;
     if (!dlab_settle(s)) return;
     const dlab_entry entry = s->entries[s->head];
-    x->first[WORLD] =
-        (calm_order){ (uint64_t)dlab_time_of(entry), ((uint64_t)entry & ~DLAB_SLOT_MASK) | WORLD };
+    x->lanes[WORLD].first = (dlab_due){ .time = (uint64_t)dlab_time_of(entry), .word = (uint64_t)entry };
 }
 
 /* The lane of the next event. Equal times in two lanes are rare, so only then are the words compared. */
 DLAB_ALWAYS_INLINE uint32_t next_lane(const calm_run *x)
 {
-    uint64_t time = x->first[0].time;
+    uint64_t time = x->lanes[0].first.time;
     uint32_t best = 0;
 #pragma GCC unroll 8
     for (uint32_t k = 1; k <= WORLD; k++) {
-        const uint64_t other = x->first[k].time;
-        if (__builtin_expect(other == time, 0) && x->first[k].word < x->first[best].word) best = k;
+        const uint64_t other = x->lanes[k].first.time;
+        if (__builtin_expect(other == time, 0) && x->lanes[k].first.word < x->lanes[best].first.word)
+            best = k;
         best = other < time ? k : best;
         time = other < time ? other : time;
     }
@@ -127,13 +105,13 @@ bool dlab_leader_follower_store_calm_request(calm_run *x, int64_t at, uint32_t n
 
 DLAB_ALWAYS_INLINE bool send_in_lane(calm_run *x, uint32_t k, uint32_t node, const dlab_message *m)
 {
-    calm_lane *lane = &x->lanes[k];
-    calm_message *copy = &lane->messages[lane->tail & lane->mask];
-    if (add_event(x, k, x->in.now + lane->delay_ns, m->to) == NULL) return false;
+    calm_message *copy = add_event(x, k, x->in.now + x->delay_ns[k], m->to);
+    if (copy == NULL) return false;
     copy->message.from = (uint16_t)node;
     copy->message.kind = m->kind;
     copy->message.a = m->a;
     copy->message.b = m->b;
+    copy->message.body = copy->body;
     memcpy(copy->body, m->body, k == CLIENT_LINKS ? SHORT_BODY : LONG_BODY);
     x->w->net.sent++;
     x->w->net.bytes += m->wire;
@@ -198,7 +176,7 @@ DLAB_ALWAYS_INLINE uint32_t begin_input(calm_run *x, const calm_event *e, uint32
                                         dlab_input_kind input)
 {
     x->in.kind = input;
-    x->in.now = x->in.wall = (int64_t)e->order.time;
+    x->in.now = x->in.wall = (int64_t)e->due.time;
     x->in.rng = &x->w->nodes[e->node].rng;
     dlab_advance(&x->w->scheduler, x->in.now, kind, e->node);
     return e->node;
@@ -212,9 +190,9 @@ DLAB_ALWAYS_INLINE void step_application(calm_run *x, uint32_t node)
 
 DLAB_ALWAYS_INLINE uint32_t deliver(calm_run *x, uint32_t k)
 {
-    const uint32_t at = take_event(x, k);
-    const uint32_t node = begin_input(x, &x->lanes[k].events[at], DLAB_EVENT_DELIVER, DLAB_ON_MESSAGE);
-    const dlab_message *m = x->in.message = &x->lanes[k].messages[at].message;
+    const calm_message *taken = take_event(x, k);
+    const uint32_t node = begin_input(x, &taken->event, DLAB_EVENT_DELIVER, DLAB_ON_MESSAGE);
+    const dlab_message *m = x->in.message = &taken->message;
     if (k == SERVER_LINKS) dlab_leader_follower_store_handle_log(&x->servers[node]);
     else if (m->kind == DLAB_LEADER_FOLLOWER_STORE_WRITE)
         dlab_leader_follower_store_take_write(&x->servers[node]);
@@ -226,7 +204,7 @@ DLAB_ALWAYS_INLINE uint32_t deliver(calm_run *x, uint32_t k)
 
 DLAB_ALWAYS_INLINE uint32_t fire(calm_run *x, uint32_t k)
 {
-    const calm_event *e = &x->lanes[k].events[take_event(x, k)];
+    const calm_event *e = take_event(x, k);
     const uint32_t node =
         begin_input(x, e, e->ticket != 0 ? DLAB_EVENT_ALARM : DLAB_EVENT_TIMER, DLAB_ON_TIMER);
     x->in.ticket = e->ticket;
@@ -238,7 +216,7 @@ DLAB_ALWAYS_INLINE uint32_t fire(calm_run *x, uint32_t k)
 
 DLAB_ALWAYS_INLINE uint32_t start_session(calm_run *x, dlab_message *request)
 {
-    const calm_event *e = &x->lanes[REQUESTS].events[take_event(x, REQUESTS)];
+    const calm_event *e = take_event(x, REQUESTS);
     const uint32_t node = begin_input(x, e, DLAB_EVENT_REQUEST, DLAB_ON_REQUEST);
     request->kind =
         e->value != 0 ? DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE : DLAB_LEADER_FOLLOWER_STORE_BEGIN_READ;
@@ -261,7 +239,7 @@ static int handle_events(calm_run *x, int64_t until)
             look_at_world(x);
         }
         k = next_lane(x);
-        if (x->first[k].time > (uint64_t)until) return DLAB_OK;
+        if (x->lanes[k].first.time > (uint64_t)until) return DLAB_OK;
         if (k == WORLD) {
             if (dlab_world_step(w, until) < 0) return w->ctx->err.code;
             continue;
@@ -279,16 +257,9 @@ static int handle_events(calm_run *x, int64_t until)
 static int open_lane(calm_run *x, uint32_t k, double rate, double seconds)
 {
     dlab_ctx *ctx = x->w->ctx;
-    calm_lane *lane = &x->lanes[k];
     uint32_t size = LANE_MIN;
     while (size < LANE_MAX && size < 2 * rate * seconds) size *= 2;
-    lane->mask = size - 1;
-    lane->events = dlab_alloc(ctx, size, sizeof *lane->events);
-    if (k <= SERVER_LINKS) lane->messages = dlab_alloc(ctx, size, sizeof *lane->messages);
-    for (uint32_t i = 0; lane->messages != NULL && i < size; i++)
-        lane->messages[i].message.body = lane->messages[i].body;
-    x->first[k] = NO_EVENT;
-    return ctx->err.code;
+    return dlab_delay_open(&x->lanes[k], item_size(k), size, &ctx->arena, &ctx->err);
 }
 
 static int64_t delay_from_leader(dlab_world *w, uint32_t node)
@@ -304,8 +275,8 @@ int dlab_leader_follower_store_run_calm(dlab_leader_follower_store_driver *d, dl
                           reads * dlab_distribution_mean(&c->p.read_gap, w->ctx->pool);
     const int64_t client_ns = delay_from_leader(w, c->servers), server_ns = delay_from_leader(w, 1);
     calm_run x = { .w = w, .c = c };
-    x.lanes[CLIENT_LINKS].delay_ns = client_ns;
-    x.lanes[SERVER_LINKS].delay_ns = server_ns;
+    x.delay_ns[CLIENT_LINKS] = client_ns;
+    x.delay_ns[SERVER_LINKS] = server_ns;
     if (open_lane(&x, CLIENT_LINKS, sessions * 2 * (1 + reads), dlab_seconds(client_ns)) ||
         open_lane(&x, SERVER_LINKS, d->p->write_rate * (double)c->p.followers, dlab_seconds(server_ns)) ||
         open_lane(&x, PAUSES, sessions, pauses) || open_lane(&x, REPLAYS, 0, 0) ||

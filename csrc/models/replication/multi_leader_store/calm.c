@@ -4,6 +4,7 @@
 #include "engine/containers/heap.h"
 #include "engine/sim/world_outputs.h"
 #include "models/replication/multi_leader_store/internal.h"
+#include "engine/containers/delay_queue.h"
 
 #define NO_EVENT (~(dlab_entry)0)
 _Static_assert(DLAB_NODES_MAX <= DLAB_SLOT_MASK, "an entry has space for a node");
@@ -15,15 +16,14 @@ enum { RING_MAX = 1 << 16 };
 
 /* The body follows. */
 typedef struct calm_message {
-    dlab_entry order;
+    dlab_due due;
     dlab_message message;
 } calm_message;
 
-/* Messages with the same delay. The ring starts at its front whenever it is empty, to stay in the cache. */
+/* Messages with the same delay. */
 typedef struct calm_ring {
-    dlab_entry first;
-    unsigned char *slots;
-    uint32_t head, tail, mask, body, stride;
+    dlab_delay_queue queue;
+    uint32_t body, stride;
     int64_t delay_ns;
 } calm_ring;
 
@@ -38,19 +38,21 @@ typedef struct calm_run {
     dlab_input in;
 } calm_run;
 
-static calm_message *slot_of(const calm_ring *r, uint32_t k)
-{
-    return (calm_message *)(void *)(r->slots + (size_t)(k & r->mask) * r->stride);
-}
+static dlab_entry first_of(const calm_ring *r) { return dlab_due_entry(r->queue.first); }
 
 static bool is_cut_off(const dlab_world *w, uint32_t from, uint32_t to)
 {
     return w->net.blocks != 0 && dlab_net_link(&w->net, from, to)->cut != 0;
 }
 
+static dlab_due due_of(int64_t time, uint64_t sequence, uint32_t node)
+{
+    return (dlab_due){ .time = (uint64_t)time, .word = sequence << DLAB_SLOT_BITS | node };
+}
+
 static dlab_entry order_of(int64_t time, uint64_t sequence, uint32_t node)
 {
-    return (dlab_entry)(uint64_t)time << 64 | (sequence << DLAB_SLOT_BITS | node);
+    return dlab_due_entry(due_of(time, sequence, node));
 }
 
 static void look_at_world(calm_run *x)
@@ -71,10 +73,9 @@ DLAB_ALWAYS_INLINE int send_in_ring(calm_run *x, calm_ring *r, uint32_t node, dl
     dlab_world *w = x->w;
     const dlab_message *m = &o->message;
     const int64_t arrival = w->scheduler.now + r->delay_ns;
-    if (arrival > x->until || r->tail - r->head > r->mask) return leave_to_world(x, node, o);
-    calm_message *copy = slot_of(r, r->tail);
-    copy->order = order_of(arrival, ++w->scheduler.sequence, m->to);
-    if (r->tail++ == r->head) r->first = copy->order;
+    if (arrival > x->until || dlab_delay_is_full(&r->queue)) return leave_to_world(x, node, o);
+    calm_message *copy =
+        dlab_delay_push(&r->queue, r->stride, due_of(arrival, ++w->scheduler.sequence, m->to));
     copy->message.from = (uint16_t)node;
     copy->message.kind = m->kind;
     copy->message.a = m->a;
@@ -89,9 +90,7 @@ DLAB_ALWAYS_INLINE int send_in_ring(calm_run *x, calm_ring *r, uint32_t node, dl
 /* Remove the first message. It stays in its slot until the next one is sent. */
 DLAB_ALWAYS_INLINE const dlab_message *take_from_ring(calm_ring *r)
 {
-    const calm_message *first = slot_of(r, r->head++);
-    if (r->head == r->tail) r->head = r->tail = 0;
-    r->first = r->head == r->tail ? NO_EVENT : slot_of(r, r->head)->order;
+    const calm_message *first = dlab_delay_pop(&r->queue, r->stride);
     return &first->message;
 }
 
@@ -131,13 +130,13 @@ static int take_input(calm_run *x, dlab_entry order)
     const uint32_t node = (uint32_t)(order & DLAB_SLOT_MASK);
     in->now = in->wall = dlab_time_of(order);
     if (dlab_step(w->ctx, 1)) return w->ctx->err.code;
-    if (node >= x->c->sites && order != x->near.first) {
+    if (node >= x->c->sites && order != first_of(&x->near)) {
         (void)thinkers_pop(x->thinking, x->thinking_count--);
         in->kind = DLAB_ON_TIMER;
         in->rng = &w->nodes[node].rng;
         dlab_advance(&w->scheduler, in->now, DLAB_EVENT_TIMER, node);
     } else {
-        const bool near = order == x->near.first;
+        const bool near = order == first_of(&x->near);
         in->kind = DLAB_ON_MESSAGE;
         in->message = take_from_ring(near ? &x->near : &x->far);
         dlab_advance(&w->scheduler, in->now, DLAB_EVENT_DELIVER, node);
@@ -173,13 +172,12 @@ static int take_over_clients(calm_run *x)
 /* Open a ring for the link from site 0 to this node, with space for `count` bodies of this size. */
 static int open_ring(calm_ring *r, dlab_world *w, uint32_t node, double count, size_t body)
 {
-    *r = (calm_ring){ .first = NO_EVENT,
-                      .body = (uint32_t)body,
+    *r = (calm_ring){ .body = (uint32_t)body,
                       .stride = (uint32_t)(sizeof(calm_message) + body + 15) & ~15u,
                       .delay_ns = w->net.laws[dlab_net_link(&w->net, 0, node)->law].constant };
-    while (r->mask < count && r->mask + 1 < RING_MAX) r->mask = 2 * r->mask + 1;
-    r->slots = dlab_alloc(w->ctx, r->mask + 1, r->stride);
-    return w->ctx->err.code;
+    uint32_t capacity = 1;
+    while (capacity - 1 < count && capacity < RING_MAX) capacity *= 2;
+    return dlab_delay_open(&r->queue, r->stride, capacity, &w->ctx->arena, &w->ctx->err);
 }
 
 int dlab_multi_leader_store_run_calm(const dlab_multi_leader_store *c, dlab_world *w, int64_t until,
@@ -193,7 +191,7 @@ int dlab_multi_leader_store_run_calm(const dlab_multi_leader_store *c, dlab_worl
         open_ring(&x.far, w, 1, 1.5 * far_messages + 32, one_change) || take_over_clients(&x))
         return w->ctx->err.code;
     for (;;) {
-        dlab_entry next = x.near.first < x.far.first ? x.near.first : x.far.first;
+        dlab_entry next = first_of(&x.near) < first_of(&x.far) ? first_of(&x.near) : first_of(&x.far);
         if (x.thinking_count > 0 && x.thinking[0] < next) next = x.thinking[0];
         if (next < x.in_world) {
             if (take_input(&x, next)) return w->ctx->err.code;

@@ -75,8 +75,8 @@ static size_t pending(const dlab_swim *s, dlab_event *events, size_t most)
 {
     size_t count = 0;
     for (uint32_t kind = 0; kind < AGENDA_QUEUES; kind++)
-        for (size_t k = 0; k < s->agenda.queues[kind].count && count < most; k++)
-            events[count++] = *dlab_agenda_ahead(&s->agenda, kind, k);
+        for (uint32_t k = 0; k < dlab_delay_count(&s->agenda.queues[kind]) && count < most; k++)
+            events[count++] = dlab_agenda_event(dlab_agenda_ahead(&s->agenda, kind, k));
     for (uint32_t k = 0; k < s->scheduler.slot_count && count < most; k++) {
         const dlab_slot *slot = &s->scheduler.slots[k];
         if (slot->word != 0) events[count++] = (dlab_event){ 0, slot->kind, slot->node, slot->a, slot->b };
