@@ -2,9 +2,9 @@
 #ifndef DISTLAB_FAULT_TIMELINE_INTERNAL_H
 #define DISTLAB_FAULT_TIMELINE_INTERNAL_H
 #include "components/fault_timeline/fault_timeline.h"
-#include "engine/containers/heap.h"
 #include "engine/containers/rows.h"
 #include "engine/sim/node_faults.h"
+#include "engine/sim/faults_queue.h"
 
 /* The kinds that a cursor lists, because the state of a node does not tell their effects. */
 enum { LISTED_KINDS = DLAB_KINDS_LINK | 1 << DLAB_FAULT_CLOCK_DRIFT };
@@ -28,17 +28,16 @@ typedef struct node_history {
 } node_history;
 
 struct dlab_fault_timeline {
+    dlab_fault_queue queue; /* must come first */
     dlab_ctx *ctx;
-    int64_t now, until;
+    int64_t until;
     int64_t next; /* ns: everything before it is worked out; INT64_MAX: there is no more */
     DLAB_TYPED_ROWS(timeline_entry) entries;
     size_t reached; /* entries that a reader has got to */
     node_history *nodes;
     uint32_t stopped, stopped_for_good; /* nodes, now */
     const dlab_node_group *names;       /* only while the plan is opened */
-    DLAB_TYPED_ROWS(dlab_heap_entry) pending;
-    uint32_t sequence;
-    uint32_t listed_max; /* processes of LISTED_KINDS */
+    uint32_t listed_max;                /* processes of LISTED_KINDS */
     dlab_faults faults;
 };
 

@@ -72,7 +72,7 @@ static int change_node(dlab_fault_timeline *t, const dlab_fault *fault, bool beg
     if (dlab_kinds_have(DLAB_KINDS_STOP, kind) && t->faults.rows[fault->row].duration.kind < 0 &&
         !may_be_repaired(&t->faults, fault->blow.victim))
         node->endless_stops = begins ? node->endless_stops + 1 : node->endless_stops - 1;
-    const dlab_node_state is = { .since = t->now,
+    const dlab_node_state is = { .since = t->queue.now,
                                  .slow = node->faults.slow,
                                  .crashes = was.crashes + (node->faults.crashes > 0 && !was.crashed),
                                  .crashed = node->faults.crashes > 0,
@@ -94,7 +94,7 @@ static int record_change(void *self, dlab_faults *faults, const dlab_fault *faul
             &ctx->err, DLAB_ERANGE,
             "faults: more than %d faults begin or end in the first %.4g s, and the run is not over: "
             "lower their rate, or shorten the run",
-            CHANGES_MAX, dlab_seconds(t->now));
+            CHANGES_MAX, dlab_seconds(t->queue.now));
     if (!MAKE_SPACE(&t->entries, ctx)) return ctx->err.code;
     dlab_blow *links = NULL;
     if (begins && dlab_kinds_have(DLAB_KINDS_LINK, kind)) {
@@ -104,7 +104,7 @@ static int record_change(void *self, dlab_faults *faults, const dlab_fault *faul
     if (dlab_kinds_have(DLAB_KINDS_NODE | 1u << DLAB_FAULT_ISOLATE, kind) && change_node(t, fault, begins))
         return ctx->err.code;
     t->entries.rows[t->entries.count++] = (timeline_entry){
-        .change = { t->now, faults->rows[fault->row].amount, kind, fault->blow.victim, begins },
+        .change = { t->queue.now, faults->rows[fault->row].amount, kind, fault->blow.victim, begins },
         .links = links,
         .process = (uint32_t)(fault - faults->processes),
         .stopped = (uint16_t)t->stopped,
@@ -114,8 +114,6 @@ static int record_change(void *self, dlab_faults *faults, const dlab_fault *faul
     return dlab_step(ctx, kind == DLAB_FAULT_SLOW ? faults->count / 64 : 0);
 }
 
-static int64_t timeline_now(void *self) { return ((const dlab_fault_timeline *)self)->now; }
-
 static const char *timeline_name(void *self, uint32_t node)
 {
     const dlab_node_group *group = ((const dlab_fault_timeline *)self)->names;
@@ -124,32 +122,17 @@ static const char *timeline_name(void *self, uint32_t node)
     return NULL;
 }
 
-/* The id of a pending entry is twice the number of its process, plus 1 for an end. */
-static int plan_change(void *self, int64_t time, bool ends, uint32_t node, size_t process)
-{
-    dlab_fault_timeline *t = self;
-    (void)node;
-    if (!MAKE_SPACE(&t->pending, t->ctx)) return t->ctx->err.code;
-    const dlab_heap_entry entry = { .key = time, .tie = t->sequence++, .id = (uint32_t)(2 * process + ends) };
-    dlab_heap_push(t->pending.rows, t->pending.count++, entry);
-    return DLAB_OK;
-}
-
 static void find_next(dlab_fault_timeline *t)
 {
-    t->next = t->pending.count > 0 && t->pending.rows[0].key < t->until ? t->pending.rows[0].key : t->until;
+    t->next = dlab_fault_queue_is_due(&t->queue, t->until) ? t->queue.pending.rows[0].key : t->until;
     if (t->ctx->err.code || t->faults.healed) t->next = INT64_MAX;
 }
 
 void dlab_timeline_extend(dlab_fault_timeline *t)
 {
-    t->now = t->next;
-    if (t->now == t->until) {
-        (void)dlab_faults_heal(&t->faults);
-    } else {
-        const uint32_t id = dlab_heap_pop(t->pending.rows, t->pending.count--).id;
-        (void)(id % 2 != 0 ? dlab_faults_end : dlab_faults_begin)(&t->faults, id / 2);
-    }
+    t->queue.now = t->next;
+    if (t->next == t->until) (void)dlab_faults_heal(&t->faults);
+    else (void)dlab_fault_entry_apply(dlab_fault_queue_pop(&t->queue), &t->faults);
     (void)dlab_step(t->ctx, 1);
     find_next(t);
 }
@@ -179,8 +162,8 @@ static int open_processes(dlab_fault_timeline *t, const dlab_timeline_plan *plan
                                    .name = t->ctx->model->name,
                                    .nodes = (uint32_t)plan->nodes,
                                    .kinds = plan->kinds,
-                                   .now = timeline_now,
-                                   .at = plan_change,
+                                   .now = dlab_fault_queue_now,
+                                   .at = dlab_fault_queue_add,
                                    .strike = record_change,
                                    .node_name = timeline_name,
                                    .works_ahead = true };
@@ -201,7 +184,9 @@ int dlab_timeline_open(dlab_fault_timeline **timeline, const dlab_timeline_plan 
         return ctx->err.code;
     dlab_fault_timeline *t = dlab_alloc(ctx, 1, sizeof *t);
     if (t == NULL) return ctx->err.code;
-    *t = (dlab_fault_timeline){ .ctx = ctx, .until = plan->until > 0 ? plan->until : INT64_MAX };
+    *t = (dlab_fault_timeline){ .queue.ctx = ctx,
+                                .ctx = ctx,
+                                .until = plan->until > 0 ? plan->until : INT64_MAX };
     if ((t->nodes = dlab_alloc(ctx, (size_t)plan->nodes, sizeof *t->nodes)) == NULL) return ctx->err.code;
     for (node_history *node = t->nodes; node < t->nodes + plan->nodes; node++) {
         node->faults = DLAB_NO_FAULTS;

@@ -4,27 +4,8 @@
 #include <math.h>
 
 #include "engine/containers/bisect.h"
-#include "engine/containers/heap.h"
 
 enum { FAULTS_MAX = 1000000 };
-
-static bool is_due_earlier(const dlab_binary_due *a, const dlab_binary_due *b)
-{
-    return a->time != b->time ? a->time < b->time : a->process < b->process;
-}
-
-DLAB_DEFINE_HEAP(due_faults, dlab_binary_due, is_due_earlier);
-
-static int64_t plan_now(void *self) { return ((const dlab_binary_outages *)self)->now; }
-
-static int plan_at(void *self, int64_t time, bool ends, uint32_t node, size_t process)
-{
-    dlab_binary_outages *o = self;
-    (void)node;
-    if (dlab_rows_reserve(&o->due, 1, o->ctx->arena.memory, &o->ctx->err)) return o->ctx->err.code;
-    due_faults_push(o->due.rows, o->due.count++, (dlab_binary_due){ time, process, ends });
-    return DLAB_OK;
-}
 
 static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool begins)
 {
@@ -38,16 +19,16 @@ static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool
     if (!dlab_node_faults_count(node, fault->blow.kind, begins)) return DLAB_OK;
     const unsigned of_crash = begins ? DLAB_TRACE_CRASH : DLAB_TRACE_RESTART;
     const unsigned of_pause = begins ? DLAB_TRACE_PAUSE : DLAB_TRACE_WAKE;
-    const dlab_record record = { .time = o->now,
+    const dlab_record record = { .time = o->queue.now,
                                  .type = (uint16_t)(crash ? of_crash : of_pause),
                                  .label = crash ? 0 : DLAB_FAULT_PAUSE,
                                  .node = (uint16_t)i,
                                  .peer = DLAB_NO_NODE };
     if (dlab_rows_push(&o->records, ctx->arena.memory, &ctx->err, record)) return ctx->err.code;
     if ((crash ? node->pauses : node->crashes) > 0) return DLAB_OK;
-    const dlab_binary_outage outage = { o->now, INT64_MAX };
+    const dlab_binary_outage outage = { o->queue.now, INT64_MAX };
     if (begins) return dlab_rows_push(&o->of[i], ctx->arena.memory, &ctx->err, outage);
-    o->of[i].rows[o->of[i].count - 1].until = o->now;
+    o->of[i].rows[o->of[i].count - 1].until = o->queue.now;
     return DLAB_OK;
 }
 
@@ -58,29 +39,31 @@ int dlab_binary_outages_open(dlab_binary_outages *o, dlab_ref plan, uint32_t pro
                                    .name = "consensus.binary",
                                    .nodes = processes,
                                    .kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE,
-                                   .now = plan_now,
-                                   .at = plan_at,
+                                   .now = dlab_fault_queue_now,
+                                   .at = dlab_fault_queue_add,
                                    .strike = strike };
-    *o = (dlab_binary_outages){ .ctx = ctx, .skips_from = SIZE_MAX };
+    *o = (dlab_binary_outages){ .queue = { .ctx = ctx, .ties_by_process = true },
+                                .ctx = ctx,
+                                .skips_from = SIZE_MAX };
     return dlab_faults_open(&o->faults, plan, NULL, 0, &host);
 }
 
 void dlab_binary_outages_close(dlab_binary_outages *o)
 {
     dlab_memory *memory = o->ctx->arena.memory;
-    dlab_rows_free(&o->due, memory);
     dlab_rows_free(&o->records, memory);
     for (uint32_t i = 0; i < DLAB_BINARY_MAX; i++) dlab_rows_free(&o->of[i], memory);
 }
 
-static const dlab_fault_row *row_of(const dlab_binary_outages *o, const dlab_binary_due *due)
+static const dlab_fault_row *row_of(const dlab_binary_outages *o, const dlab_heap_entry *due)
 {
-    return &o->faults.rows[o->faults.processes[due->process].row];
+    return &o->faults.rows[o->faults.processes[dlab_fault_entry_process(*due)].row];
 }
 
-static bool is_skipped(const dlab_binary_outages *o, const dlab_binary_due *due)
+static bool is_skipped(const dlab_binary_outages *o, const dlab_heap_entry *due)
 {
-    return o->faults.processes[due->process].row >= o->skips_from && row_of(o, due)->by_hand;
+    return o->faults.processes[dlab_fault_entry_process(*due)].row >= o->skips_from &&
+           row_of(o, due)->by_hand;
 }
 
 double dlab_binary_outages_begin(const dlab_binary_outages *o)
@@ -88,17 +71,18 @@ double dlab_binary_outages_begin(const dlab_binary_outages *o)
     double first = INFINITY;
     for (size_t k = 0; k < o->faults.row_count; k++)
         if (!o->faults.rows[k].by_hand) return 0;
-    for (const dlab_binary_due *due = o->due.rows; due < o->due.rows + o->due.count; due++)
-        if (!is_skipped(o, due)) first = fmin(first, dlab_seconds(due->time));
+    const dlab_heap_entry *pending = o->queue.pending.rows;
+    for (const dlab_heap_entry *due = pending; due < pending + o->queue.pending.count; due++)
+        if (!is_skipped(o, due)) first = fmin(first, dlab_seconds(due->key));
     return first;
 }
 
 /* May a repair still end the faults of process i? */
 static bool awaits_repair(const dlab_binary_outages *o, uint32_t i)
 {
-    for (size_t k = 0; k < o->due.count; k++) {
-        const dlab_binary_due *due = &o->due.rows[k];
-        const uint32_t node = o->faults.processes[due->process].node;
+    for (size_t k = 0; k < o->queue.pending.count; k++) {
+        const dlab_heap_entry *due = &o->queue.pending.rows[k];
+        const uint32_t node = o->faults.processes[dlab_fault_entry_process(*due)].node;
         if (row_of(o, due)->kind == DLAB_FAULT_REPAIR && (node == i || node == DLAB_NO_NODE)) return true;
     }
     return false;
@@ -107,16 +91,15 @@ static bool awaits_repair(const dlab_binary_outages *o, uint32_t i)
 /* Begin or end the next fault. False if none is due by this time, or after an error. */
 static bool carry_out_next(dlab_binary_outages *o, int64_t until)
 {
-    if (o->due.count == 0 || o->due.rows[0].time > until || dlab_step(o->ctx, 1)) return false;
-    const dlab_binary_due next = due_faults_pop(o->due.rows, o->due.count--);
-    o->now = next.time;
+    if (!dlab_fault_queue_is_due(&o->queue, until) || dlab_step(o->ctx, 1)) return false;
+    const dlab_heap_entry next = dlab_fault_queue_pop(&o->queue);
     if (is_skipped(o, &next)) return true;
     if (o->faults.begun == FAULTS_MAX)
         return !dlab_fail(
             &o->ctx->err, DLAB_ELIMIT,
             "faults: more than %d begin in the first %g s; lower their rate, or shorten the run", FAULTS_MAX,
-            (double)o->now * 1e-9);
-    return (next.ends ? dlab_faults_end : dlab_faults_begin)(&o->faults, next.process) == DLAB_OK;
+            (double)o->queue.now * 1e-9);
+    return dlab_fault_entry_apply(next, &o->faults) == DLAB_OK;
 }
 
 double dlab_binary_runs_at(dlab_binary_outages *o, uint32_t i, double at)

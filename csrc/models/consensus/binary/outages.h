@@ -8,23 +8,16 @@
 #include "engine/containers/rows.h"
 #include "engine/sim/node_faults.h"
 #include "models/consensus/binary/binary.h"
-
-/* A fault that is due to begin or end. */
-typedef struct dlab_binary_due {
-    int64_t time;
-    size_t process; /* of the plan */
-    bool ends;
-} dlab_binary_due;
+#include "engine/sim/faults_queue.h"
 
 typedef struct dlab_binary_outage {
     int64_t from, until; /* ns; until is INT64_MAX while the end is not known */
 } dlab_binary_outage;
 
 typedef struct dlab_binary_outages {
+    dlab_fault_queue queue; /* must come first */
     dlab_ctx *ctx;
     dlab_faults faults;
-    int64_t now;
-    DLAB_TYPED_ROWS(dlab_binary_due) due; /* a heap */
     DLAB_TYPED_ROWS(dlab_record) records; /* crashes, restarts, pauses and wakes so far, for the trace */
     DLAB_TYPED_ROWS(dlab_binary_outage) of[DLAB_BINARY_MAX];
     dlab_node_faults nodes[DLAB_BINARY_MAX];

@@ -6,15 +6,13 @@
  *     keeps its counts.
  *
  * Lost counts allow a new burst, so the envelope holds only between two such losses. */
-#include <distlab/scheduler.h>
-
 #include "engine/sim/node_faults.h"
 #include "models/services/rate_limiter/internal.h"
-
-enum { FAULT_BEGINS, FAULT_ENDS };
+#include "engine/sim/faults_queue.h"
 
 typedef struct outages {
-    dlab_scheduler scheduler;
+    dlab_fault_queue queue; /* must come first */
+    simulation *run;
     dlab_faults plan;
     dlab_rng rng;
     dlab_node_faults *of; /* each node, and the store */
@@ -23,8 +21,6 @@ typedef struct outages {
     int64_t connected;     /* nodes that are not cut off */
     int64_t counted;       /* ns: time up to which pair_time is known */
 } outages;
-
-static size_t fault_process(const dlab_event *e) { return (size_t)e->a; }
 
 static bool is_unreachable(const dlab_node_faults *node) { return node->crashes > 0 || node->isolations > 0; }
 
@@ -48,20 +44,20 @@ static void count_pairs(simulation *s, int64_t now)
 
 static int inject(void *self, dlab_faults *plan, const dlab_fault *fault, bool begins)
 {
-    simulation *s = self;
-    outages *o = s->outages;
+    outages *o = self;
+    simulation *s = o->run;
     const dlab_quota_params *p = &s->p->quota;
     const uint32_t node = fault->blow.victim;
     (void)plan;
-    if (dlab_recording(s->ctx)) dlab_rate_limiter_show_gossip(s, o->scheduler.now);
-    if (dlab_recording(s->ctx)) dlab_rate_limiter_show_refills(s, o->scheduler.now);
+    if (dlab_recording(s->ctx)) dlab_rate_limiter_show_gossip(s, o->queue.now);
+    if (dlab_recording(s->ctx)) dlab_rate_limiter_show_refills(s, o->queue.now);
     if (!dlab_node_faults_count(&o->of[node], fault->blow.kind, begins)) return DLAB_OK;
     const bool crashes = begins && fault->blow.kind == DLAB_FAULT_CRASH;
     /* A node that returns to the gossip reads all counts at once, and forgets what it has not reported. */
     const bool rejoins = p->coordination == DLAB_QUOTA_GOSSIP && !is_unreachable(&o->of[node]);
-    count_pairs(s, o->scheduler.now);
+    count_pairs(s, o->queue.now);
     for (limit *l = s->limits; l < s->limits + limit_count(s->p); l++) {
-        const uint64_t exchanges = dlab_quota_exchange(&l->quota, o->scheduler.now);
+        const uint64_t exchanges = dlab_quota_exchange(&l->quota, o->queue.now);
         if (dlab_step(s->ctx, 1 + exchanges / 32 + (uint64_t)l->single.quota / 1024)) return s->ctx->err.code;
         if (crashes) dlab_quota_forget(&l->quota, node);
         if (rejoins) l->quota.nodes[node] = l->quota.whole;
@@ -71,32 +67,21 @@ static int inject(void *self, dlab_faults *plan, const dlab_fault *fault, bool b
     return dlab_step(s->ctx, (uint64_t)p->nodes / 64);
 }
 
-static int64_t fault_time(void *self) { return ((simulation *)self)->outages->scheduler.now; }
-
-static int schedule_fault(void *self, int64_t time, bool ends, uint32_t node, size_t process)
-{
-    simulation *s = self;
-    const dlab_event event = {
-        .time = time, .kind = ends ? FAULT_ENDS : FAULT_BEGINS, .node = node, .a = process
-    };
-    (void)dlab_schedule(&s->outages->scheduler, &event, 0);
-    return s->ctx->err.code;
-}
-
 int dlab_rate_limiter_open_faults(simulation *s)
 {
     dlab_ctx *ctx = s->ctx;
     const size_t nodes = (size_t)s->p->quota.nodes;
-    const dlab_fault_host host = { .self = s,
+    outages *o = s->outages = dlab_alloc(ctx, 1, sizeof *o);
+    if (o == NULL) return ctx->err.code;
+    *o = (outages){ .queue.ctx = ctx, .run = s };
+    const dlab_fault_host host = { .self = o,
                                    .ctx = ctx,
                                    .name = ctx->model->name,
                                    .nodes = fault_nodes(s->p),
                                    .kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_ISOLATE,
-                                   .now = fault_time,
-                                   .at = schedule_fault,
+                                   .now = dlab_fault_queue_now,
+                                   .at = dlab_fault_queue_add,
                                    .strike = inject };
-    outages *o = s->outages = dlab_alloc(ctx, 1, sizeof *o);
-    if (o == NULL || dlab_scheduler_open(&o->scheduler, ctx->arena.memory, &ctx->err)) return ctx->err.code;
     o->of = dlab_alloc(ctx, nodes + 1, sizeof *o->of);
     o->cut_off = dlab_alloc(ctx, nodes, sizeof *o->cut_off);
     o->up = dlab_alloc(ctx, nodes, sizeof *o->up);
@@ -111,16 +96,13 @@ int dlab_rate_limiter_open_faults(simulation *s)
 void dlab_rate_limiter_close_faults(simulation *s)
 {
     dlab_faults_close(&s->outages->plan, dlab_ns(s->p->duration));
-    dlab_scheduler_close(&s->outages->scheduler);
 }
 
 int dlab_rate_limiter_advance_faults(simulation *s, int64_t now)
 {
     outages *o = s->outages;
-    for (dlab_event e; dlab_next(&o->scheduler, now, &e);)
-        if (dlab_step(s->ctx, 1) ||
-            (e.kind == FAULT_ENDS ? dlab_faults_end : dlab_faults_begin)(&o->plan, fault_process(&e)))
-            break;
+    while (dlab_fault_queue_is_due(&o->queue, now))
+        if (dlab_step(s->ctx, 1) || dlab_fault_entry_apply(dlab_fault_queue_pop(&o->queue), &o->plan)) break;
     count_pairs(s, now);
     return s->ctx->err.code;
 }

@@ -107,7 +107,7 @@ static inline dlab_workload workload_of(const params *p)
 /* Simulate one run. */
 int dlab_rate_limiter_run(const params *p, dlab_rate_limiter_bugs bugs, metrics *m, dlab_ctx *ctx);
 
-/* Read the fault plan and set s->outages, which has to be closed even after an error. */
+/* Read the fault plan and set s->outages. Closing tells the plan when the run has ended. */
 int dlab_rate_limiter_open_faults(simulation *s);
 void dlab_rate_limiter_close_faults(simulation *s);
 
