@@ -8,6 +8,7 @@
 #include "engine/sim/node_faults.h"
 #include "models/services/container_pod/container_pod.h"
 #include "models/services/container_pod/quota.h"
+#include "components/fault_timeline/fault_timeline.h"
 
 enum { INBOUND, INSIDE, OUTBOUND, STAGES }; /* of a request in one pod */
 enum {

@@ -107,9 +107,8 @@ static void serve(chain *c, container *k, thread *t)
         dlab_rng rng;
         dlab_stream(c->ctx, &rng, c->work_purpose, attempt_key(k->first, r));
         t->request = k->first;
-        t->left = dlab_sample_wait(&c->work[t->container], &rng);
-        if (c->pods[t->hop].faults.slow != 1)
-            t->left = dlab_ns(fmin(1e9, dlab_seconds(t->left) * c->pods[t->hop].faults.slow));
+        t->left =
+            dlab_stretched_ns(dlab_sample_wait(&c->work[t->container], &rng), c->pods[t->hop].faults.slow);
         k->first = r->next;
     } else {
         if (dlab_recording(c->ctx)) dlab_container_pod_show_thread(c, t, NULL);
