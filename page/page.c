@@ -9,6 +9,7 @@
 #include "app/study.h"
 #include "engine/containers/rows.h"
 #include "engine/scene/recording.h"
+#include "engine/frame/ratio.h"
 
 enum { VALUES = 4 }; /* mean, low, high and closed form of a column */
 
@@ -137,7 +138,7 @@ static int read_line(dlab_study *s, char *line, request *r)
 static bool copy_metric(const dlab_services_graph_components_row *row, const dlab_field *f, void *to)
 {
     if (strcmp(row->name.text, f->name) != 0) return false;
-    const double value = row->value.num / row->value.den;
+    const double value = dlab_ratio_value(row->value);
     if (f->type == DLAB_HISTOGRAM) *(dlab_histogram *)to = row->values;
     else if (f->type == DLAB_RATIO) *(dlab_ratio *)to = row->value;
     else if (f->type == DLAB_ESTIMATE) *(dlab_estimate *)to = (dlab_estimate){ value, NAN, !isnan(value) };

@@ -5,6 +5,8 @@
 
 #include <distlab/sweep.h>
 
+#include "engine/frame/ratio.h"
+
 static const struct {
     const char *suffix;
     dlab_part_of part;
@@ -92,7 +94,7 @@ double dlab_column_value(const dlab_layout *metrics, const dlab_column *c, const
     case DLAB_RATIO: {
         dlab_ratio r;
         memcpy(&r, at, sizeof r);
-        return r.den != 0 ? r.num / r.den : NAN;
+        return dlab_ratio_value(r);
     }
     case DLAB_ESTIMATE: {
         dlab_estimate e;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "engine/frame/frame.h"
+#include "engine/frame/ratio.h"
 
 /* The number that a field is compared by: the mean of a distribution or of a metric. NaN if it is off. */
 static double number_of(const dlab_member *m, const void *row, const dlab_pool *pool)
@@ -15,7 +16,7 @@ static double number_of(const dlab_member *m, const void *row, const dlab_pool *
     if (dlab_field_is_off(f, base)) return NAN;
     switch (f->type) {
     case DLAB_DISTRIBUTION: return dlab_distribution_mean(at, pool);
-    case DLAB_RATIO: return ((const dlab_ratio *)at)->num / ((const dlab_ratio *)at)->den;
+    case DLAB_RATIO: return dlab_ratio_value(*(const dlab_ratio *)at);
     case DLAB_ESTIMATE: return ((const dlab_estimate *)at)->mean;
     case DLAB_HISTOGRAM:
         return ((const dlab_histogram *)at)->count > 0 ? dlab_histogram_scale_of(f) * dlab_histogram_mean(at)

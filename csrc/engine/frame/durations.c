@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "engine/frame/frame.h"
+#include "engine/frame/ratio.h"
 
 /* Rounding errors of times in seconds are smaller than this, and distinct simulated times differ by at least
  * 1 ns. */
@@ -24,10 +25,7 @@ static double least(const dlab_field *f, const void *row)
         const dlab_histogram *h = at;
         return h->count > 0 ? (double)h->min * (f->scale > 0 ? f->scale : 1e-9) : NAN;
     }
-    case DLAB_RATIO: {
-        const dlab_ratio *ratio = at;
-        return ratio->den > 0 ? ratio->num / ratio->den : NAN;
-    }
+    case DLAB_RATIO: return dlab_ratio_value(*(const dlab_ratio *)at);
     case DLAB_ESTIMATE: return ((const dlab_estimate *)at)->mean;
     case DLAB_DOUBLE:
     case DLAB_INT: return dlab_field_number(f, row);

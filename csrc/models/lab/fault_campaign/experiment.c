@@ -9,6 +9,7 @@
 
 #include "models/lab/fault_campaign/group.h"
 #include "models/lab/fault_campaign/steady.h"
+#include "engine/frame/ratio.h"
 
 #define YEAR (365 * 86400.0)
 #define HOUR 3600.0
@@ -136,7 +137,7 @@ static double harm(int32_t worse, double change)
 
 static double level(const progress *g, const arm *a)
 {
-    if (g->x->hypothesis->test == DLAB_TEST_REQUESTS) return a->share.num / a->share.den;
+    if (g->x->hypothesis->test == DLAB_TEST_REQUESTS) return dlab_ratio_value(a->share);
     return a->values.n > 0 ? a->values.mean : NAN;
 }
 
@@ -377,7 +378,7 @@ static void sum_up(const progress *g, dlab_finding *f)
     const dlab_ratio with = g->treated.requests, without = g->control.requests;
     const bool successes = x->counter != NULL && strcmp(x->counter->name, SUCCESS) == 0;
     const double lost =
-        harm(successes ? DLAB_WORSE_LOWER : h->worse, with.num / with.den - without.num / without.den);
+        harm(successes ? DLAB_WORSE_LOWER : h->worse, dlab_ratio_value(with) - dlab_ratio_value(without));
     f->treated_runs = g->treated.runs;
     f->control_runs = g->control.runs;
     f->unseen = dlab_zero_bound((double)f->treated_runs, 1 - x->procedure->alpha);

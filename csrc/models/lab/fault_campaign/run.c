@@ -1,5 +1,6 @@
 /* One run: every experiment on every design, and the scores of the designs. See model.c. */
 #include "models/lab/fault_campaign/internal.h"
+#include "engine/frame/ratio.h"
 
 dlab_experiment dlab_lab_fault_campaign_experiment_at(const params *p, const dlab_pool *pool, int64_t design,
                                                       int64_t number)
@@ -65,7 +66,7 @@ static void end_design(campaign *c, const matrix_row *last)
 {
     scores_row row = { .design = last->design,
                        .design_name = last->design_name,
-                       .score = c->score.num / c->score.den,
+                       .score = dlab_ratio_value(c->score),
                        .blockers = c->blockers };
     row.passed = row.blockers == 0 && row.score >= c->p->pass_score - 1e-12; /* sums of weights are rounded */
     dlab_ratio_add(&c->m->gate_score, row.score, 1);

@@ -6,6 +6,7 @@
 #include <distlab/real.h>
 
 #include "models/messaging/event_store/event_store.h"
+#include "engine/frame/ratio.h"
 
 /* The waste is least at the root of this function. The interval x and the cost are multiples of
  * crash_mttf. */
@@ -41,7 +42,7 @@ int dlab_event_store_recover(const dlab_event_store_params *p, dlab_event_store_
         recovering = 0;
         to_redo = lost;
     }
-    m->recovery_time = recovery.den > 0 ? recovery.num / recovery.den : NAN;
+    m->recovery_time = dlab_ratio_value(recovery);
     m->young_interval = sqrt(2 * p->checkpoint_cost * p->crash_mttf);
     m->best_interval = best_interval(p);
     return ctx->err.code;

@@ -6,6 +6,8 @@
 #include "engine/base/counts.h"
 #include "models/observability/alert_policy/rule.h"
 
+#include "engine/frame/ratio.h"
+
 /* A sum with its rounding error (Knuth's two-sum), so that a huge reading does not spoil later windows. */
 typedef struct rule_sum {
     double value, error;
@@ -49,8 +51,6 @@ static dlab_ratio sum_over(const dlab_alert *a, double checks)
     return (dlab_ratio){ sum.num + part * (more.num - sum.num), sum.den + part * (more.den - sum.den) };
 }
 
-static double value_of(dlab_ratio r) { return r.den > 0 ? r.num / r.den : NAN; }
-
 /* A value that equals the limit except for rounding has not passed it, and neither has NaN. */
 static bool exceeds(double value, double limit) { return value > limit + 1e-12 * fabs(limit); }
 
@@ -63,7 +63,7 @@ static bool is_beyond(const dlab_alert_rule *rule, double value)
 /* A reading as one vote: for a quantile, only its side of the threshold matters. */
 static dlab_ratio vote(const dlab_alert_rule *rule, dlab_ratio reading)
 {
-    return (dlab_ratio){ is_beyond(rule, value_of(reading)), reading.den > 0 };
+    return (dlab_ratio){ is_beyond(rule, dlab_ratio_value(reading)), reading.den > 0 };
 }
 
 double dlab_alert_span(double window, double interval, double scrape_interval)
@@ -113,14 +113,14 @@ int dlab_alert_open(dlab_alert *a, const dlab_alert_rule *rule, double interval,
 static bool burns(const dlab_alert *a, int which)
 {
     const dlab_burn *b = &a->burns[which];
-    return exceeds(value_of(sum_over(a, b->long_checks)), b->ratio) &&
-           exceeds(value_of(sum_over(a, b->short_checks)), b->ratio);
+    return exceeds(dlab_ratio_value(sum_over(a, b->long_checks)), b->ratio) &&
+           exceeds(dlab_ratio_value(sum_over(a, b->short_checks)), b->ratio);
 }
 
 static bool by_burn_rate(dlab_alert *a, dlab_ratio reading)
 {
     remember(a, reading);
-    a->statistic = value_of(sum_over(a, a->burns[DLAB_BURN_FAST].long_checks)) / (1 - a->rule->slo);
+    a->statistic = dlab_ratio_value(sum_over(a, a->burns[DLAB_BURN_FAST].long_checks)) / (1 - a->rule->slo);
     a->ticket = burns(a, DLAB_BURN_TICKET);
     return burns(a, DLAB_BURN_FAST) || burns(a, DLAB_BURN_SLOW);
 }
@@ -128,7 +128,7 @@ static bool by_burn_rate(dlab_alert *a, dlab_ratio reading)
 static bool by_mean(dlab_alert *a, dlab_ratio reading)
 {
     remember(a, reading);
-    a->statistic = value_of(sum_over(a, a->window));
+    a->statistic = dlab_ratio_value(sum_over(a, a->window));
     return is_beyond(a->rule, a->statistic);
 }
 
@@ -136,7 +136,7 @@ static bool by_quantile(dlab_alert *a, dlab_ratio reading)
 {
     remember(a, vote(a->rule, reading));
     const dlab_ratio votes = sum_over(a, a->window);
-    a->statistic = value_of(votes);
+    a->statistic = dlab_ratio_value(votes);
     if (votes.num == 0) return false;
     const double rank = (double)dlab_quantile_rank((int64_t)votes.den, a->rule->quantile);
     return a->rule->direction == DLAB_ALERT_ABOVE ? votes.num > votes.den - rank : votes.num >= rank;
@@ -148,14 +148,14 @@ static bool by_ewma(dlab_alert *a, dlab_ratio reading)
         a->smoothed.num = a->memory * a->smoothed.num + (1 - a->memory) * reading.num;
         a->smoothed.den = a->memory * a->smoothed.den + (1 - a->memory) * reading.den;
     }
-    a->statistic = value_of(a->smoothed);
+    a->statistic = dlab_ratio_value(a->smoothed);
     return is_beyond(a->rule, a->statistic);
 }
 
 static bool by_cusum(dlab_alert *a, dlab_ratio reading)
 {
     const dlab_alert_rule *rule = a->rule;
-    const double excess = reading.den > 0 ? value_of(reading) - rule->threshold : 0;
+    const double excess = reading.den > 0 ? dlab_ratio_value(reading) - rule->threshold : 0;
     a->statistic += rule->direction == DLAB_ALERT_ABOVE ? excess : -excess;
     a->statistic = fmin(fmax(a->statistic, 0), 2 * rule->cusum_limit);
     return exceeds(a->statistic, rule->cusum_limit);

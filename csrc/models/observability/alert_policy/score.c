@@ -2,6 +2,7 @@
 #include "models/observability/alert_policy/score.h"
 
 #include "models/observability/alert_policy/scene.h"
+#include "engine/frame/ratio.h"
 
 /* An alert and what it reads. */
 typedef struct monitor {
@@ -29,7 +30,7 @@ static double budget_of(const scorer *s, dlab_ratio bad, int64_t ns)
 {
     const dlab_alert_rule *rule = s->setup->rule;
     if (!s->feed.shape.shares) return NAN;
-    return bad.den > 0 ? bad.num / bad.den * dlab_seconds(ns) / ((1 - rule->slo) * rule->slo_period) : 0;
+    return bad.den > 0 ? dlab_ratio_value(bad) * dlab_seconds(ns) / ((1 - rule->slo) * rule->slo_period) : 0;
 }
 
 static void merge(dlab_ratio *into, dlab_ratio part)
@@ -40,7 +41,7 @@ static void merge(dlab_ratio *into, dlab_ratio part)
 
 static void merge_service(const scorer *s, dlab_ratio *into, dlab_ratio part)
 {
-    merge(into, s->setup->unweighted && part.den > 0 ? (dlab_ratio){ part.num / part.den, 1 } : part);
+    merge(into, s->setup->unweighted && part.den > 0 ? (dlab_ratio){ dlab_ratio_value(part), 1 } : part);
 }
 
 static int open_all(scorer *s)
@@ -89,7 +90,7 @@ static int emit_check(scorer *s, int64_t i)
     merge(&w->sum, w->reading);
     const dlab_alert_timeline_row row = { .time = clock_time(s, s->feed.now),
                                           .service = i,
-                                          .value = w->reading.den > 0 ? w->reading.num / w->reading.den : NAN,
+                                          .value = dlab_ratio_value(w->reading),
                                           .statistic = w->alert.statistic,
                                           .firing = w->alert.firing,
                                           .incident = w->truth == DLAB_FEED_ONGOING,
@@ -141,7 +142,7 @@ static void show_check(const scorer *s)
     double reading = NAN, statistic = NAN;
     for (int64_t i = 0; i < s->pager.count; i++) {
         const monitor *w = &s->monitors[i];
-        if (w->reading.den > 0) reading = fmax(reading, sign * w->reading.num / w->reading.den);
+        if (w->reading.den > 0) reading = fmax(reading, sign * dlab_ratio_value(w->reading));
         statistic = fmax(statistic, own_sign * w->alert.statistic);
         dlab_alert_policy_show_alert(&s->pager, s->feed.now, i, &w->alert, w->truth == DLAB_FEED_ONGOING);
     }

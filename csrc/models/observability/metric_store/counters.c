@@ -1,6 +1,7 @@
 /* Counters and what a query makes of them. Each server counts Poisson requests, starts again at 0 when it
  * restarts, and is scraped at an offset of its own. rate() follows Prometheus 3 (promql/functions.go). */
 #include "models/observability/metric_store/metric_store.h"
+#include "engine/frame/ratio.h"
 
 enum { DAY = 86400, NORMAL_FROM = 64 };
 
@@ -223,7 +224,6 @@ int dlab_metric_store_counters(dlab_metric_store_run *r)
         truth += s.true_rate / (double)servers;
     }
     if (sum.n > 0 && read_sum(r, &sum)) return r->ctx->err.code;
-    m->rate_error =
-        truth > 0 && m->shown_rate.den > 0 ? m->shown_rate.num / m->shown_rate.den / truth - 1 : NAN;
+    m->rate_error = truth > 0 ? dlab_ratio_value(m->shown_rate) / truth - 1 : NAN;
     return DLAB_OK;
 }

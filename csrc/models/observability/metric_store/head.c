@@ -6,6 +6,7 @@
 
 #include "models/observability/metric_store/metric_store.h"
 #include "engine/containers/bisect.h"
+#include "engine/frame/ratio.h"
 
 enum { CLASSES_MAX = 1024, ROWS = 240, HALVINGS = 50, BUCKET_BYTES = 8 };
 
@@ -112,7 +113,7 @@ static void fill_costs(const dlab_metric_store_run *r, double active)
     const dlab_metric_store *p = r->p;
     dlab_metric_store_metrics *m = r->m;
     const double numbers = p->metric_type == DLAB_METRIC_STORE_NATIVE ? m->native_buckets + 2 : 1;
-    const double encoded = m->encoded_bytes.den > 0 ? m->encoded_bytes.num / m->encoded_bytes.den : NAN;
+    const double encoded = dlab_ratio_value(m->encoded_bytes);
     const double bytes = numbers * (p->bytes_per_sample > 0 ? p->bytes_per_sample : encoded);
     const double rolled = p->rollup > 0 ? active / p->rollup : 0;
     m->ingest_rate = active / p->scrape_interval;

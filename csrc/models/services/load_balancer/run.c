@@ -4,6 +4,7 @@
 
 #include "models/services/load_balancer/internal.h"
 #include "engine/sim/open_workload.h"
+#include "engine/frame/ratio.h"
 
 static void count_ejection(simulation *sim, const server *s)
 {
@@ -245,8 +246,7 @@ static void report(simulation *sim)
     out->utilisation.num = fmin(out->utilisation.num, out->utilisation.den);
     out->goodput.den = seconds;
     out->proxy_load.den = seconds * (double)sim->p->balancers;
-    out->unavailability =
-        out->success_ratio.den > 0 ? seconds * (1 - out->success_ratio.num / out->success_ratio.den) : NAN;
+    out->unavailability = seconds * (1 - dlab_ratio_value(out->success_ratio));
 }
 
 int dlab_load_balancer_run(const dlab_load_balancer *p, dlab_load_balancer_bugs bugs,
