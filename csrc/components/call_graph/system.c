@@ -6,6 +6,7 @@
 
 #include "engine/containers/text.h"
 #include "engine/frame/warning.h"
+#include "engine/frame/setup_internal.h"
 
 static const double USUAL_READ_FRACTION = 0.9;
 static const double SHORTEST_CYCLE = 1e-3; /* s, assumed of a client without a think time */
@@ -126,6 +127,19 @@ static dlab_demand demand_of(const dlab_call_graph *w, size_t row, const dlab_po
                           .duration = (double)w->requests / rate,
                           .has_callees = w->services[row].calls.count > 0,
                           .cold = w->system->cold_start };
+}
+
+const dlab_model *dlab_graph_model_at(const dlab_setup *setup, size_t row)
+{
+    const dlab_pool *pool = &setup->ready.pool;
+    dlab_ref topology = { .count = 0 };
+    for (const dlab_field *f = setup->model->params; f->name != NULL; f++)
+        if (f->table == &dlab_topology_table)
+            memcpy(&topology, (const char *)setup->ready.row + f->offset, sizeof topology);
+    if (row >= topology.count) return NULL;
+    const dlab_service_row *rows = pool->tables[topology.table].rows;
+    const dlab_setup *inner = dlab_setup_of(pool, rows[topology.first + row].model);
+    return inner != NULL ? inner->model : NULL;
 }
 
 int dlab_graph_blame(const dlab_call_graph *w, size_t row, const dlab_error *why, dlab_error *err)

@@ -76,6 +76,9 @@ double dlab_graph_read_fraction(const dlab_call_graph *graph, const dlab_pool *p
 dlab_setup *dlab_graph_fit(const dlab_call_graph *graph, size_t row, const dlab_pool *pool,
                            dlab_demand *demand, dlab_error *err);
 
+/* The model of the component in this row of a setup's topology; NULL if there is none. */
+const dlab_model *dlab_graph_model_at(const dlab_setup *setup, size_t row);
+
 /* Fail with an error of the component in this row, under its name. */
 int dlab_graph_blame(const dlab_call_graph *graph, size_t row, const dlab_error *why, dlab_error *err);
 

@@ -7,6 +7,7 @@
  * recommender, and api's workers wait for it although its answer is optional. */
 #include "components/raft/run.h"
 #include "models/lab/incident_drill/playbooks/whole_system.h"
+#include "engine/frame/ratio.h"
 
 enum { PAGED = 50, DURATION = 140, INTERVAL = 2, SERVERS = 3 };
 enum { RESTART_SECONDS = 3, CACHE_DOWN = 7 }; /* s */
@@ -197,7 +198,7 @@ static void report_users(dlab_drill *d)
     for (size_t i = 0; i < table.count; i++) {
         const dlab_ratio failed = { rows[i].failures.num, rows[i].failures.num + rows[i].goodput.num };
         dlab_drill_count(d, rows[i].time + INTERVAL, failed.den, failed.num);
-        dlab_drill_measure(d, rows[i].time + INTERVAL, SIGNAL_SYMPTOM, WEB, dlab_service_ratio(failed));
+        dlab_drill_measure(d, rows[i].time + INTERVAL, SIGNAL_SYMPTOM, WEB, dlab_ratio_value(failed));
     }
 }
 

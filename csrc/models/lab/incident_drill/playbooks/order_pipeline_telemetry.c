@@ -4,6 +4,7 @@
 #include "models/messaging/outbox_relay/outbox_relay.h"
 #include "models/messaging/partitioned_log/group/consumers.h"
 #include "models/messaging/partitioned_log/log/fields.h"
+#include "engine/frame/ratio.h"
 
 enum { SAMPLES = ORDERS_DURATION / ORDERS_INTERVAL };
 
@@ -178,7 +179,7 @@ static void report_log(dlab_drill *d)
     for (size_t i = 0; i < group.count; i++) {
         const double time = consumed[i].time + ORDERS_INTERVAL;
         dlab_drill_measure(d, time, LAG, LOG, (double)consumed[i].consumer_lag);
-        dlab_drill_measure(d, time, PROCESSED, LOG, dlab_service_ratio(consumed[i].consumer_throughput));
+        dlab_drill_measure(d, time, PROCESSED, LOG, dlab_ratio_value(consumed[i].consumer_throughput));
     }
     for (size_t i = 1; i < brokers.count; i++)
         dlab_drill_measure(d, stored[i].time, IN_SYNC, LOG, (double)stored[i].isr_min);

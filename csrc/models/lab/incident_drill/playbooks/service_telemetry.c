@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "models/lab/incident_drill/playbooks/service_system.h"
+#include "engine/frame/ratio.h"
 
 const dlab_drill_signal dlab_system_signals[] = {
     { "failed", NULL, "Share of requests that failed, including those turned away.", .share = true },
@@ -80,11 +81,11 @@ void dlab_service_measure(dlab_drill *drill, const dlab_service_interval *row, d
     const int32_t k = (int32_t)row->service;
     dlab_drill_measure(drill, time, SIGNAL_CALLS, k, row->calls.num / interval);
     dlab_drill_measure(drill, time, SIGNAL_COMPLETED, k, (double)row->latency.count / interval);
-    dlab_drill_measure(drill, time, SIGNAL_ERRORS, k, dlab_service_ratio(row->errors));
+    dlab_drill_measure(drill, time, SIGNAL_ERRORS, k, dlab_ratio_value(row->errors));
     dlab_drill_measure(drill, time, SIGNAL_LATENCY, k, latency);
     if (!queues) return;
     dlab_drill_measure(drill, time, SIGNAL_QUEUE, k, (double)row->queue_length);
-    dlab_drill_measure(drill, time, SIGNAL_UTILISATION, k, dlab_service_ratio(row->utilisation));
+    dlab_drill_measure(drill, time, SIGNAL_UTILISATION, k, dlab_ratio_value(row->utilisation));
 }
 
 static void report_services(dlab_drill *drill)

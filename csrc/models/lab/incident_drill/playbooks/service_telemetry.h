@@ -39,9 +39,6 @@ void dlab_service_measure(dlab_drill *drill, const dlab_service_interval *row, d
 /* Report the table `spans` of the last inner run as traces. */
 void dlab_service_export(dlab_drill *drill);
 
-/* The value of a ratio; NaN without a denominator. */
-static inline double dlab_service_ratio(dlab_ratio r) { return r.den > 0 ? r.num / r.den : NAN; }
-
 static inline double dlab_system_between(dlab_rng *rng, double low, double high)
 {
     return low + (high - low) * dlab_rng_unit(rng);

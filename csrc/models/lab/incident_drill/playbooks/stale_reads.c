@@ -8,6 +8,7 @@
 #include "models/caching/tier/tier.h"
 #include "models/lab/incident_drill/playbooks/whole_system.h"
 #include "models/replication/leader_follower_store/sample.h"
+#include "engine/frame/ratio.h"
 
 enum { PAGED = 64, DURATION = 160, INTERVAL = 4, SERVERS = 3, TTL = 300 };
 enum { OUTAGE = 24, FAILOVER = 3, OLD_LEADER_DOWN = 6 }; /* s */
@@ -159,7 +160,7 @@ static void report_users(dlab_drill *d)
     for (size_t i = 0; i < load.count && i < cache.count; i++) {
         const double time = rows[i].time + INTERVAL, failed = rows[i].failures.num;
         dlab_drill_count(d, time, failed + rows[i].goodput.num, failed + reads[i].stale_fraction.num);
-        dlab_drill_measure(d, time, SIGNAL_SYMPTOM, API, dlab_service_ratio(reads[i].stale_fraction));
+        dlab_drill_measure(d, time, SIGNAL_SYMPTOM, API, dlab_ratio_value(reads[i].stale_fraction));
     }
 }
 

@@ -6,6 +6,7 @@
 #include "components/call_graph/system.h"
 #include "models/caching/tier/tier.h"
 #include "models/lab/incident_drill/incident_drill.h"
+#include "engine/frame/ratio.h"
 
 enum { FAR_AWAY = 1000 }; /* s; after the end of every drill */
 
@@ -64,33 +65,13 @@ int dlab_whole_run(dlab_drill *drill, const char *tables, uint64_t queueing)
     return drill->ctx->err.code;
 }
 
-/* The model of the component in this row of the topology, whose cell holds the text "NAME(...)". */
-static const dlab_model *model_at(const dlab_drill *drill, int32_t place)
-{
-    const dlab_setup *setup = drill->record->setup;
-    dlab_pool pool;
-    const char *params = dlab_setup_params(setup, &pool);
-    const dlab_field *field = dlab_setup_model(setup)->params;
-    while (field->table != &dlab_topology_table) field++;
-    dlab_ref topology;
-    memcpy(&topology, params + field->offset, sizeof topology);
-    const dlab_service_row *rows =
-        (const dlab_service_row *)pool.tables[topology.table].rows + topology.first;
-    const dlab_model_ref cell = rows[place].model;
-    const char *text = dlab_phrase_text(&pool, (dlab_phrase){ cell.table, cell.first, cell.count });
-    const size_t length = strcspn(text, "(");
-    for (const dlab_model *const *m = drill->ctx->catalogue->built_in; m != NULL && *m != NULL; m++)
-        if (strncmp((*m)->name, text, length) == 0 && (*m)->name[length] == '\0') return *m;
-    return NULL;
-}
-
 /* The graph hands the tables of its components on in pieces, which are joined here. */
 dlab_drill_table dlab_whole_table(dlab_drill *drill, int32_t place, const char *name, size_t row_size)
 {
     dlab_error *err = &drill->ctx->err;
     const dlab_drill_table pieces = dlab_drill_table_of(drill, "component_rows"), none = { .table = NULL };
     if (err->code) return none;
-    const dlab_model *model = model_at(drill, place);
+    const dlab_model *model = dlab_graph_model_at(drill->record->setup, (size_t)place);
     const int t = DLAB_CHECK(err, model != NULL) ? -1 : dlab_model_output(model, name, err);
     if (t < 0 || DLAB_CHECK(err, model->outputs[t].row_size == row_size)) return none;
     const dlab_component_bytes *first = pieces.rows, *end = first + pieces.count;
@@ -112,7 +93,7 @@ double dlab_whole_metric(dlab_drill *drill, int32_t place, const char *name)
     const dlab_component_metric *rows = table.rows;
     for (size_t i = 0; i < table.count; i++)
         if (rows[i].service == place && strcmp(rows[i].name.text, name) == 0)
-            return dlab_service_ratio(rows[i].value);
+            return dlab_ratio_value(rows[i].value);
     (void)dlab_fail(&drill->ctx->err, DLAB_ENAME, "%s has no metric %s", drill->playbook->places[place].name,
                     name);
     return NAN;
@@ -124,7 +105,7 @@ dlab_drill_table dlab_whole_report_cache(dlab_drill *drill, int32_t place, int32
     const dlab_tier_load_row *rows = table.rows;
     for (size_t i = 0; i < table.count; i++)
         dlab_drill_measure(drill, rows[i].time + drill->playbook->interval, signal, place,
-                           dlab_service_ratio(rows[i].hit_ratio));
+                           dlab_ratio_value(rows[i].hit_ratio));
     return table;
 }
 
