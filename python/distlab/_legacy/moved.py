@@ -142,6 +142,7 @@ HOMES = {
     "_samples.logs": ["_readers.logs", "_samples.log_table"],
     "_base.dotted": ["_inputs.dotted"],
     "_base.omitted": ["_outputs.omitted"],
+    "_studies.space.shapes": ["_inputs.shapes"],
 }
 
 RENAMED = {

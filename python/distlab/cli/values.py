@@ -95,7 +95,7 @@ def varied(model: Model, texts: Sequence[str]) -> dict[str, Any]:
 
 
 def _values(model: Model, name: str, text: str) -> object:
-    from distlab._studies.space import shapes  # `distlab run` starts without the studies
+    from distlab._inputs import shapes  # `distlab run` starts without the studies
     from distlab._studies.space.factor import SCALES
 
     field = shapes.owner(model, name) or model.field(name)

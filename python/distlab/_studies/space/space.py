@@ -16,10 +16,10 @@ from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.descriptors import Column
 from distlab._engine.unused import fixed_by_preset
-from distlab._inputs import design, dotted, params
+from distlab._inputs import design, dotted, params, shapes
 from distlab._inputs.model import Model
 from distlab._outputs import named
-from distlab._studies.space import clusters, shapes
+from distlab._studies.space import clusters
 from distlab._studies.space.factor import Factor, factor
 
 FACTORS_MAX = 500
