@@ -11,8 +11,6 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from distlab._base.files import LEGACY, text_of
-
 CHARACTERS_MAX = 2**22
 BLANKS = " \t\f"
 ENTRY = re.compile(r"((?:[^\\=: \t\f]|\\.)*+)[ \t\f]*([=:]?)[ \t\f]*(.*)")
@@ -29,14 +27,8 @@ class Property(NamedTuple):
     separator: str
 
 
-def read_properties(source: object) -> tuple[list[Property], str]:
-    """(entries in their order, name of the file or ""). Of repeated keys, Java uses the last."""
-    text, name = text_of(source, errors=LEGACY, most=CHARACTERS_MAX)
-    return properties_of(text, name), name
-
-
 def properties_of(text: str, name: str) -> list[Property]:
-    """The entries of a text; errors name the file."""
+    """The entries of a text in their order; errors name the file. Of repeated keys, Java uses the last."""
     entries = []
     for line, content in _joined(text):
         key, separator, value = ENTRY.findall(content)[0]

@@ -7,7 +7,8 @@ import random
 import pytest
 
 import distlab as dl
-from distlab._readers.properties import read_properties
+from distlab._base.files import LEGACY, text_of
+from distlab._readers.properties import properties_of
 from distlab._real.products.kafka.config import MODEL, Config
 from distlab._real.products.kafka.settings import SETTINGS
 from distlab._studies.kafka.files import Files, changed
@@ -16,7 +17,7 @@ SECRET = "hunter2"
 
 
 def entries(source):
-    return {entry.key: entry.value for entry in read_properties(source)[0]}
+    return {entry.key: entry.value for entry in properties_of(*text_of(source, errors=LEGACY))}
 
 
 def read(**texts):
