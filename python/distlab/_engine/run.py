@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base.aliases import Traced
-from distlab._base.checks import SEED_MAX, boolean, check_seed, check_trace, integer, short, unknown, warn
+from distlab._base.checks import SEED_MAX, boolean, check_seed, integer, short, unknown, warn
 from distlab._base.vocabulary import PARAMETERS
 from distlab._engine.model_notices import of_sweep
 from distlab._engine.unused import Unused, fixed_by_preset
@@ -15,8 +15,9 @@ from distlab._inputs import design
 from distlab._inputs import params as _params
 from distlab._inputs.design import find_with
 from distlab._inputs.model import Model, find
-from distlab._outputs.block import parse_keep
-from distlab._outputs.run import Run, run_row
+from distlab._outputs.block import run_block
+from distlab._outputs.job import job_of_row
+from distlab._outputs.run import Run, run_of_block, run_row
 
 if TYPE_CHECKING:
     from distlab._core import Token
@@ -74,12 +75,10 @@ def run(model, /, *, seed=1, keep=None, trace=False, budget=None, token=None, re
     plan = design.plan(model, (), given)
     row = plan.rows.reshape(())
     check_warnings(model, row.reshape(1), plan.pool, quiet=plan.brought)
-    unused = Unused(plan, parse_keep(model, keep, check_trace(trace)[0]), fixed)
     key = int(_core.row_keys(seed, 1, 1, True).flat[0])
-    result = run_row(
-        model, row, plan.pool, key, seed, keep=keep, trace=trace, budget=budget, token=token,
-        mutant=plan.mutant, at=(0, 0), decide=decide,
-    )  # fmt: skip
+    job = job_of_row(model.for_rows(row, plan.pool), row, plan.pool, key, keep, trace, budget, token, decide)
+    unused = Unused(plan, job.keep, fixed)
+    result = run_of_block(Run, job, run_block(job, (0, 1, 0, 1)), row, seed, plan.mutant, (0, 0), decide)
     unused.after(result._metrics)
     unused.of_account(result)
     check_presets(plan, result)

@@ -63,7 +63,7 @@ def job_of_row(
     budget: Mapping[str, object] | None,
     token: _core.Token | None,
     decide: dict[str, Any] | None,
-    kept: tuple[str, ...],
+    kept: tuple[str, ...] = (),
 ) -> Job:
     """The job of one run, from the arguments of `run_row`."""
     traced, window = check_trace(trace)
