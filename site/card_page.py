@@ -23,8 +23,24 @@ from distlab._studies.space.goals import is_about_the_runs
 SCRIPTS = Path(__file__).resolve().parent / "front"
 
 
-def stage(scene: Scene, folder: Path, up: str, extra: str, entry: str, *arguments: str) -> str:
-    """The elements that play a scene in `.scene`. Writes its core into the site's folder.
+class Site:
+    """The folder of the site, and the cores that this build has written into it."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self._written: set[str] = set()
+
+    def core(self, names: str) -> str:
+        """The address of the core for the models that a text names. It is written on first use."""
+        address = f"_static/{cores.core_for(names).name.partition('.')[0]}.js"
+        if address not in self._written:
+            (self.folder / address).write_text(parts.core_script(names), encoding="utf-8")
+            self._written.add(address)
+        return address
+
+
+def stage(scene: Scene, site: Site, up: str, extra: str, entry: str, *arguments: str) -> str:
+    """The elements that play a scene in `.scene`.
 
     extra: more style for the player. entry: a module and its function, such as "card.openCard".
     """
@@ -33,9 +49,7 @@ def stage(scene: Scene, folder: Path, up: str, extra: str, entry: str, *argument
     rerun = page.rerun(scene._source, payload["design"])
     options = [option["set"] for control in payload["controls"] for _, option in control["options"]]
     names = " ".join(text for one in (rerun["set"], *options) for text in one.values())
-    names = f"{payload['title']} {names}"
-    address = f"_static/{cores.core_for(names).name.partition('.')[0]}.js"
-    (folder / address).write_text(parts.core_script(names), encoding="utf-8")
+    address = site.core(f"{payload['title']} {names}")
     data = page.embedded(payload | {"rerun": rerun, "address": up + address})
     worker = (parts.HERE / "worker.js").read_text(encoding="utf-8")
     module, function = entry.split(".")
@@ -137,7 +151,7 @@ def _panel(card: Card, task: JsonObject) -> str:
     )
 
 
-def write(folder: Path, card: Card, scene: Scene, lesson: tuple[str, str], following: Card) -> None:
+def write(site: Site, card: Card, scene: Scene, lesson: tuple[str, str], following: Card) -> None:
     """Write scenarios/NAME.html. lesson: the address of its lesson in the site, and the title."""
     written, task = card.written, _task(card, card.figures())
     sweep = task["sweep"]
@@ -154,8 +168,8 @@ def write(folder: Path, card: Card, scene: Scene, lesson: tuple[str, str], follo
         f'<p class="lead">{escape(written["intro"])}</p></header>'
         f"{scene_place(written['question'])}{_panel(card, task)}{tiles(onward, 'onward')}</main>"
         f'<script type="application/json" id="task">{page.embedded(task)}</script>'
-        + stage(scene, folder, "../", ".controls { display: none; }", "card.openCard")
+        + stage(scene, site, "../", ".controls { display: none; }", "card.openCard")
     )
     css = script.style("choice") + parts.style("live") + script.style("front", SCRIPTS)
     text = look.document(f"{written['question']} · distlab", css, body)
-    (folder / "scenarios" / f"{card.name}.html").write_text(text, encoding="utf-8")
+    (site.folder / "scenarios" / f"{card.name}.html").write_text(text, encoding="utf-8")

@@ -100,14 +100,14 @@ def write(folder: Path, anchors: Sequence[str] = ()) -> None:
     for inner in ("_static", "scenarios"):
         (folder / inner).mkdir(parents=True, exist_ok=True)
     lessons, shown = {entry["id"]: entry for entry in curriculum["lesson"]}, []
-    found = cards()
+    site, found = card_page.Site(folder), cards()
     for card, following in zip(found, found[1:] + found[:1], strict=True):
         written, lesson = card.written, lessons[card.written["lesson"]]
         address = f"{contents.page_of(lesson)}.html"
         if not (folder / address).is_file():  # a site with only some lessons
             address = "lessons/index.html"
         scene = card.scene()
-        card_page.write(folder, card, scene, (address, lesson["title"]), following)
+        card_page.write(site, card, scene, (address, lesson["title"]), following)
         about, still = escape(written["intro"]), _still(card, scene)
         shown.append(tile(f"scenarios/{card.name}.html", written["question"], written["topic"], about, still))
     tools = [tile(address, title.format(models=len(dl.models())), "", text) for address, title, text in TOOLS]
@@ -119,7 +119,7 @@ def write(folder: Path, anchors: Sequence[str] = ()) -> None:
         '<p class="lead">Each is a simulation that you can steer, with a few controls and a task.</p>'
         f'{tiles(shown, "wide")}{_course(curriculum)}<h2 id="tools">The tools</h2>'
         f'<p class="lead">The same engine answers questions about your own system.</p>{tiles(tools)}</main>'
-        + card_page.stage(cluster(), folder, "", PLAIN, "door.openDoor", page.embedded(list(anchors)))
+        + card_page.stage(cluster(), site, "", PLAIN, "door.openDoor", page.embedded(list(anchors)))
     )
     stage = script.style("stage")
     css = stage[stage.index(".stage {") :] + script.style("front", card_page.SCRIPTS)
