@@ -77,6 +77,16 @@ def check_stated(where: str, written: Unit, stated: str | None) -> None:
         warn(f"{where}: the numbers are read as {written.text}, as the row of units says, not as {stated}")
 
 
+def check_title(where: str, title: str, stated: Unit) -> None:
+    """The unit in an argument applies. A title that names another one gets a warning."""
+    named = split(title)[1]
+    if named and named.si and (named.si, named.size) != (stated.si, stated.size):
+        warn(
+            f"{where}: the numbers are read as {stated.text}, but the title {short(title)} says "
+            f"{named.text}; check the unit"
+        )
+
+
 def split(title: str) -> tuple[str, Unit | None]:
     """A title without its unit, and the unit: "p99 (ms)", "p99_ms", "p99 in ms", "error %", "% errors"."""
     title = unicodedata.normalize("NFKC", title)

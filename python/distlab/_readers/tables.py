@@ -40,6 +40,7 @@ class NumberColumn(NamedTuple):
     skipped: int  # cells without a number
     unit: Unit | None  # from a row of units
     sieve: Sieve
+    title: str  # empty without a header
 
 
 def numbers(
@@ -84,7 +85,8 @@ def numbers(
         raise EmptyError(f"{name}: column {column} is empty")
     values = found.done()
     _check_last(values, name, last)
-    return NumberColumn(values, name, skipped, table.unit, table.sieve)
+    title = table.header.cells[table.header.place(column, name)] if table.header.named else ""
+    return NumberColumn(values, name, skipped, table.unit, table.sieve, title.strip())
 
 
 def has_unit(source: object, column: str | int) -> bool:

@@ -120,7 +120,8 @@ class Empirical:
             have no row of names.
         unit : str or None
             Unit of the numbers in the file, such as "ms", "us", "s" or "KiB". None: plain numbers.
-            A row of units below the names takes precedence.
+            A row of units below the names takes precedence. Another unit in the column's name, such as
+            "latency_us", does not, but gives a warning.
         tail : "last", "pareto(alpha)" or "refuse"
             Assumption about values above the largest sample; see :class:`Empirical`.
         delimiter : str, optional
@@ -143,7 +144,7 @@ class Empirical:
             raise ValueError(f"delimiter must be one character, not {short(delimiter)}")
         if where is not None and not isinstance(where, Mapping):
             raise TypeError(f"where must be a dict such as {{'metric': 'latency'}}, not {short(where)}")
-        values, name, blanks, written, sieve = tables.numbers(
+        values, name, blanks, written, sieve, title = tables.numbers(
             path, column, where=where, delimiter=delimiter, decimal=decimal, most=limit
         )
         sieve.report()
@@ -151,6 +152,8 @@ class Empirical:
             amounts.check_stated(name, written, unit)
             unit, factor = written.text, written.size
             si = written.si if written.si in ("s", "byte") else None
+        elif si is not None:
+            amounts.check_title(name, title, amounts.Unit(str(unit), si, factor))
         chosen = "".join(f", {key}={value}" for key, value in (where or {}).items())
         notes: tuple[str, ...] = (f"numbers read as {unit}",) if unit is not None else ()
         notes += (f"{blanks} blank cell{'s' if blanks > 1 else ''} skipped",) if blanks else ()

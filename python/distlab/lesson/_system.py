@@ -67,7 +67,7 @@ def default_samples(example: Distribution | None = None) -> np.ndarray:
 def read_samples(path: str | Path, column: str | int | None, unit: str) -> tuple[np.ndarray, int]:
     """One column of a CSV file in SI units, and how many rows were no positive number."""
     factor = _core.quantity(f"1{unit}", "s")
-    found, name, skipped, written, sieve = tables.numbers(
+    found, name, skipped, written, sieve, _ = tables.numbers(
         path, 0 if column is None else column, most=SAMPLES_MAX, skip=True
     )
     sieve.report()

@@ -223,3 +223,20 @@ def test_whole_days_and_long_periods_of_a_spreadsheet_get_a_warning(last):
 
 def test_rows_that_all_begin_with_a_hash_are_data():
     assert tables.numbers("run,ms\n# 1,5\n# 2,6\n", "ms", most=9).values.tolist() == [5, 6]
+
+
+@pytest.mark.parametrize("title", ["latency_us", "latency (s)", "size_bytes"])
+def test_from_csv_follows_its_argument_and_warns_of_another_unit_in_the_title(tmp_path, title):
+    (tmp_path / "a.csv").write_text(f"key,{title}\na,1\nb,2\n")
+    for column in (title, 1):
+        with pytest.warns(dl.DistlabWarning, match=re.escape(f"read as ms, but the title '{title}' says")):
+            assert dl.empirical.from_csv(tmp_path / "a.csv", column, unit="ms").samples[0] == 0.001
+
+
+@pytest.mark.filterwarnings("error:.*the title")
+@pytest.mark.parametrize(
+    ("title", "unit"), [("t_millis", "ms"), ("t (µs)", "us"), ("t_min", "ms"), ("t_ms", None)]
+)
+def test_from_csv_is_silent_unless_two_units_differ(tmp_path, title, unit):
+    (tmp_path / "a.csv").write_text(f"key,{title}\na,1\nb,2\n", encoding="utf-8")
+    assert dl.empirical.from_csv(tmp_path / "a.csv", title, unit=unit).samples.size == 2
