@@ -220,9 +220,10 @@ def _like(model: Model, name: str) -> str:
     A condition holds if it holds for any row, so it is also that of a cell which the parameter would fill,
     unless it asks about the table itself.
     """
-    if not dotted.is_dotted(name):
-        return name
-    one = dotted.setting(model, name)
+    whole = dotted.without_argument(model, name)
+    if not dotted.is_dotted(whole):
+        return whole
+    one = dotted.setting(model, whole)
     same = model.fields.get(one.field.name)
     if one.of is not None or same is None or same.type != one.field.type:
         return name

@@ -2,7 +2,7 @@
 
 An axis is a list of values of one parameter (a dict adds labels), or ``dl.axis(name, values, fn)``, where fn
 converts each value to one or several parameters. ``design=`` adds the axis `point` with a list of points, for
-example from a sampler. Names with dots, such as ``db.workers``, are applied last; see the module `cells`.
+example from a sampler. Names with dots, such as ``db.workers``, are applied last; see `placing`.
 """
 
 from __future__ import annotations
@@ -398,7 +398,7 @@ def plan(
         raise ValueError(f"the grid of shape {shape} has {points} points; at most {POINTS_MAX} are allowed")
     rows = np.zeros(shape, model.params_dtype)
     _fill(rows, base)
-    place(model, rows, dims, fixed, pool)
+    place(model, rows, dims, fixed, pool, given)
     bug = params.mutant(model)
     if "bug" in given or any("bug" in dim.columns for dim in dims):
         bug = None
@@ -447,23 +447,24 @@ def _with_arrivals(
 
 
 def place(
-    model: Model, rows: np.ndarray, dims: Sequence[Dim], fixed: Mapping[str, np.ndarray], pool: params.Pool
+    model: Model,
+    rows: np.ndarray,
+    dims: Sequence[Dim],
+    fixed: Mapping[str, np.ndarray],
+    pool: params.Pool,
+    given: Mapping[str, object] | None = None,
 ) -> None:
     """Put the values of the dimensions into the grid of rows; fixed: further settings with dots."""
-    later = dict(fixed)
+    columns = dict(fixed)
     for k, dim in enumerate(dims):
-        for name, column in dim.columns.items():
-            (later if dotted.is_dotted(name) else rows)[name] = column.reshape(-1, *[1] * (len(dims) - k - 1))
-    inner = {name: later.pop(name) for name in list(later) if dotted.setting(model, name).of is not None}
-    if later:
-        from distlab._inputs import cells
+        columns |= {name: one.reshape(-1, *[1] * (len(dims) - k - 1)) for name, one in dim.columns.items()}
+    if any(map(dotted.is_dotted, columns)):
+        from distlab._inputs import placing
 
-        cells.apply(model, rows, later, pool)
-    if inner:
-        from distlab._inputs import component_settings
-
-        values = {name: np.broadcast_to(column, rows.shape).reshape(-1) for name, column in inner.items()}
-        component_settings.apply(model, rows.reshape(-1), values, pool)
+        placing.apply(model, rows, columns, pool, given)
+    else:
+        for name, column in columns.items():
+            rows[name] = column
 
 
 def _check_name(model: Model, dim: Dim) -> None:

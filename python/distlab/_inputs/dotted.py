@@ -3,6 +3,7 @@
     db.workers             a cell: the column `workers` of the row called db, in the table that has it
     topology.db.workers    the same with its table; then the row can be a number: faults.0.amount
     service.mean           the mean of a distribution, which is scaled to it; also db.service.mean
+    service.sigma          an argument in the text of a distribution; see the module `shapes`
     db.utilisation         a result of that row, from the output table that has a row for each service
     services.db.utilisation
 
@@ -16,6 +17,7 @@ This module finds what such a name describes. Whether the row exists depends on 
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -27,6 +29,8 @@ if TYPE_CHECKING:
     from distlab._inputs.model import Model
 
 MEAN = ".mean"
+PLAIN_ARGUMENTS = ("sigma", "scv", "shape", "alpha", "p", "k")  # of distributions; these have no unit
+UNIT_ARGUMENTS = ("value", "low", "high", "mean1", "mean2", "scale", "sd", "median", "p99", "fast", "slow")
 COMPONENTS, COMPONENT_ROWS = "components", "component_rows"  # output tables: their metrics, and their tables
 KINDS = ("histogram", "ratio", "estimate", "double")  # of metrics, each of which can hold the later ones
 NOUNS = {"topology": ("service", "graph")}  # what a row of a table is, and what they are together
@@ -187,6 +191,49 @@ def _component_result(model: Model, name: str) -> Result | None:
     return Result((COMPONENTS,), row, inner.column(key), inner)
 
 
+# Distributions
+
+
+def distribution_of(model: Model, name: str) -> Field | None:
+    """The distribution of which a name is the mean or an argument, or None."""
+    place, _, key = name.rpartition(".")
+    if not place or key not in (MEAN[1:], *PLAIN_ARGUMENTS, *UNIT_ARGUMENTS):
+        return None
+    try:
+        found = model.field(place)
+    except (KeyError, ValueError):
+        return None
+    return found if found.type == "distribution" else None
+
+
+def argument_of(model: Model, name: str) -> Field | None:
+    """The distribution of which a name is an argument, or None."""
+    return None if name.endswith(MEAN) else distribution_of(model, name)
+
+
+def without_argument(model: Model, name: str) -> str:
+    """The name "service" for "service.sigma". Any other name stays."""
+    of = argument_of(model, name)
+    return name if of is None else of.name
+
+
+def _argument(name: str, of: Field) -> Field:
+    key = name.rpartition(".")[2]
+    unit, display = (None, None) if key in PLAIN_ARGUMENTS else (of.unit, of.display)
+    return Field(
+        dict.fromkeys(of),
+        name=name,
+        type="int" if key == "k" else "double",
+        doc=f"Argument {key} of {of.name}.",
+        unit=unit,
+        display=display,
+        optional=False,
+        min=0,
+        max=math.inf,
+        log_scale=unit is not None and of.log_scale,
+    )
+
+
 # Settings
 
 
@@ -214,7 +261,9 @@ def column_of(model: Model, tables: Sequence[Field], key: str) -> tuple[tuple[st
 
 
 def setting(model: Model, name: str) -> Setting:
-    """What a name with dots sets."""
+    """What a name with dots sets in stored rows, which do not have the texts of their distributions."""
+    if of := argument_of(model, name):
+        raise ValueError(f"{name} cannot be set here; give the whole distribution, as {of.name}")
     return (_of_component(model, name) if model.components else None) or _plain_setting(model, name)
 
 
@@ -248,6 +297,8 @@ def _scalable(name: str, field: Field) -> Field:
 
 def field(model: Model, name: str) -> Field:
     """The description of a setting with dots, like that of a parameter."""
+    if of := argument_of(model, name):
+        return _argument(name, of)
     found = setting(model, name)
     about = found.field | {"name": name, "default": None}
     if found.of is not None and len(model.components[found.row]) == 1 and not is_dotted(found.field.name):
@@ -260,7 +311,7 @@ def field(model: Model, name: str) -> Field:
 def parameters(model: Model, names: Iterable[str]) -> list[str]:
     """The parameters that these settings can change; a name without dots is that of a parameter."""
     out: list[str] = []
-    for name in names:
+    for name in (without_argument(model, one) for one in names):
         found = setting(model, name) if is_dotted(name) else None
         out += [name] if found is None else found.tables or [found.field.name]
     return list(dict.fromkeys(out))

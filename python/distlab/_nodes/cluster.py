@@ -12,7 +12,7 @@ from distlab._base.checks import check_seed, check_trace, one_of, short, unknown
 from distlab._engine.run import check_decide, check_one, check_warnings
 from distlab._engine.sweep import sweep
 from distlab._engine.unused import warn_of_account, warn_unused
-from distlab._inputs import design, params
+from distlab._inputs import design, params, shapes
 from distlab._inputs.model import Model, hosted
 from distlab._inputs.network import faults as fault_plan
 from distlab._inputs.table import Table
@@ -96,7 +96,7 @@ class Cluster:
         network = _network(keywords.pop("network", None))
         for name in network.keys() & keywords.keys():
             raise TypeError(f"{name} is given twice: as a keyword and in network")
-        keywords |= network
+        keywords = shapes.whole_keywords(self.model, keywords | network, means=True)
         if isinstance(faults := keywords.get("faults"), (dict, list, tuple)):
             keywords["faults"] = (
                 fault_plan(*([faults] if isinstance(faults, dict) else faults)) if faults else None

@@ -11,7 +11,7 @@ import numpy as np
 
 from distlab._base.checks import short, warn
 from distlab._inputs import params as _params
-from distlab._inputs import phrase
+from distlab._inputs import phrase, shapes
 from distlab._inputs.design import Axis
 from distlab._inputs.table import Table
 from distlab._inputs.written import WrittenModel
@@ -49,6 +49,9 @@ def swept(
     seen: dict[str, list[object]] = {name: [] for name, value in given.items() if not isinstance(value, Axis)}
     call.converted(lambda name, value: seen.setdefault(name, []).append(value))
     fixed = {name: value for name, value in keywords_of(cluster).items() if name not in seen}
+    for whole, names in shapes.by_distribution(cluster.model, seen, means=True).items():
+        seen = {name: values for name, values in seen.items() if name not in names}
+        seen.setdefault(whole, [])  # a row holds "delay.mean" as part of its delay
     labels = _Labels(cluster.model, {name: [value] for name, value in fixed.items()} | seen)
     axes, design, given = call.converted(labels.cell)
     given |= {name: labels.cell(name, value) for name, value in fixed.items()}

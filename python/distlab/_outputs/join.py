@@ -125,6 +125,8 @@ def _fixed_text(sweep: Sweep, field: Field) -> str:
     model, row, pool = sweep.model, sweep._rows[:1].copy(), params.Pool(sweep._pool)
     same = {}
     for name in filter(dotted.is_dotted, sweep._varied):
+        if dotted.argument_of(model, name):  # rows do not tell which other arguments stayed the same
+            continue
         one = dotted.setting(model, name)
         if one.mean and not one.tables and one.field.name == field.name:
             given = params.decode(model, field, row[0], pool.arrays)

@@ -95,10 +95,9 @@ def varied(model: Model, texts: Sequence[str]) -> dict[str, Any]:
 
 
 def _values(model: Model, name: str, text: str) -> object:
-    from distlab._inputs import shapes  # `distlab run` starts without the studies
-    from distlab._studies.space.factor import SCALES
+    from distlab._studies.space.factor import SCALES  # `distlab run` starts without the studies
 
-    field = shapes.owner(model, name) or model.field(name)
+    field = model.field(name)
     parts = pieces(text, ":")
     if len(parts) == 1 or field.type not in ("double", "int", "distribution"):
         if not all(choices := pieces(text, ",")):

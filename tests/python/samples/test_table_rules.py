@@ -225,6 +225,7 @@ def test_rows_that_all_begin_with_a_hash_are_data():
     assert tables.numbers("run,ms\n# 1,5\n# 2,6\n", "ms", most=9).values.tolist() == [5, 6]
 
 
+@pytest.mark.filterwarnings("ignore:.*nothing was measured")
 @pytest.mark.parametrize("title", ["latency_us", "latency (s)", "size_bytes"])
 def test_from_csv_follows_its_argument_and_warns_of_another_unit_in_the_title(tmp_path, title):
     (tmp_path / "a.csv").write_text(f"key,{title}\na,1\nb,2\n")
@@ -233,6 +234,7 @@ def test_from_csv_follows_its_argument_and_warns_of_another_unit_in_the_title(tm
             assert dl.empirical.from_csv(tmp_path / "a.csv", column, unit="ms").samples[0] == 0.001
 
 
+@pytest.mark.filterwarnings("ignore:.*nothing was measured")
 @pytest.mark.filterwarnings("error:.*the title")
 @pytest.mark.parametrize(
     ("title", "unit"), [("t_millis", "ms"), ("t (µs)", "us"), ("t_min", "ms"), ("t_ms", None)]

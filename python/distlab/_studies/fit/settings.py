@@ -6,7 +6,7 @@ from typing import Any
 
 from distlab._base.aliases import Array
 from distlab._base.checks import unknown
-from distlab._inputs import distribution, dotted, params
+from distlab._inputs import distribution, dotted, params, shapes
 from distlab._studies.fit import conditions
 from distlab._studies.fit.observations import LENGTHS, Observations
 from distlab._studies.space.space import Space
@@ -30,7 +30,7 @@ def at(space: Space, point: Array, data: Observations) -> Settings:
     """
     own = (conditions.load_of(data), *LENGTHS)  # of the test, not of the system
     same = {n: v.tolist()[0] for n, v in data.conditions.items() if n not in own and not conditions.varies(v)}
-    found = Settings(same | space.settings(point))
+    found = Settings(shapes.whole_keywords(space.model, same | space.settings(point)))
     for name in [name for name in found if name.endswith(dotted.MEAN)]:
         of = name.removesuffix(dotted.MEAN)
         given = params.convert(space.model, space.model.field(of), found[of]) if of in found else None

@@ -1,4 +1,4 @@
-"""What differs for a cluster: it has parameters without a descriptor, and takes only whole distributions."""
+"""What differs for a cluster: it has parameters without a descriptor."""
 
 from __future__ import annotations
 
@@ -10,14 +10,13 @@ from typing import Any
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
 from distlab._inputs import params
-from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import Model
 from distlab._studies.space.factor import Factor, factor
 
 
 def own_parameters(cluster: Any) -> dict[str, Any]:
     """The parameters that the nodes read, and the options of the workload, as the cluster was given them."""
-    return {} if cluster is None else cluster.options | cluster.params
+    return {**cluster.options, **cluster.params}
 
 
 def own_factor(model: Model, name: str, value: object, given: Any) -> Factor:
@@ -37,11 +36,3 @@ def own_factor(model: Model, name: str, value: object, given: Any) -> Factor:
 
 def _are(kind: type, values: Iterable[object]) -> bool:
     return all(isinstance(one, kind) and not isinstance(one, bool) for one in values)
-
-
-def with_mean(model: Model, name: str, given: object, mean: float) -> Distribution:
-    """A distribution of the same shape with another mean."""
-    found: Distribution | None = params.convert(model, model.field(name), given)
-    if found is None or not 0 < found.mean < math.inf:
-        raise ValueError(f"vary: give {name} a distribution with a positive, finite mean to scale")
-    return found * (mean / found.mean)

@@ -46,51 +46,72 @@ class Space:
         Those points, to look things up in; of a cluster, its built-in parameters.
     """
 
+    runnable: Any
+    model: Model
+    _parts: dict[str, list[str]]  # the factors that a design holds as part of a distribution, by its name
+
     def __init__(self, model: Any, vary: Vary, fixed: Mapping[str, Any], *, axes: bool = False) -> None:
         """axes: whether `fixed` may contain axes."""
-        given = _by_name(vary)
-        cluster = model if hasattr(model, "_swept") else None
-        self.model: Model
-        self.model, self.fixed = (model.model, dict(fixed)) if cluster else design.find_with(model, {**fixed})
-        self._texts: dict[str, str] = {}  # of the distributions whose arguments vary
-        self._owners: dict[str, str] = {}
-        self._own = clusters.own_parameters(cluster)
-        self._given = (cluster.settings if cluster else {}) | self.fixed
-        self.factors = tuple(self._factor(name, one) for name, one in given.items())
-        means = [name for name in self.names if cluster and name.endswith(dotted.MEAN)]
-        self._scaled = {name: name.removesuffix(dotted.MEAN) for name in means}
+        self.is_cluster = hasattr(model, "_swept")
+        if self.is_cluster:
+            self._of_cluster(model, _by_name(vary), fixed, axes)
+        else:
+            self._of_model(model, _by_name(vary), fixed, axes)
+        own = dict.fromkeys([*self.names, *self.rewritten], "varied") | dict(fixed)
+        self.of_preset = fixed_by_preset(model, own)(self.model.name)
+
+    def _of_model(self, model: Any, vary: dict[str, Any], fixed: Mapping[str, Any], axes: bool) -> None:
+        self.model, self._given = design.find_with(model, dict(fixed))
+        self.runnable = self.model
+        self.factors = tuple(self._factor(name, given) for name, given in vary.items())
+        self._check_names(fixed)
+        self._parts = shapes.by_distribution(self.model, self.names)
+        self.fixed = self._others(self._given, axes)
+        self.corners = self._corners()
+        self.plan = design.plan(self.model, (), self.fixed, self.corners, check=False)
+        self.model = self.plan.model.for_rows(self.plan.rows)
+
+    def _of_cluster(self, cluster: Any, vary: dict[str, Any], fixed: Mapping[str, Any], axes: bool) -> None:
+        self.model, self._given = cluster.model, cluster.settings | dict(fixed)
+        self.runnable = cluster
+        own = clusters.own_parameters(cluster)
+        self.factors = tuple(
+            clusters.own_factor(self.model, name, own[name], given)
+            if name in own
+            else self._factor(name, given)
+            for name, given in vary.items()
+        )
+        self._check_names(fixed)
+        self._parts = shapes.by_distribution(self.model, self.names, means=True)
+        self.fixed = self._others(fixed, axes)
+        self.corners = self._corners()
+        built_in = [name for name in self.corners.dtype.names or () if name not in own]
+        self.plan = design.plan(self.model, (), {}, self.corners[built_in] if built_in else None, check=False)
+
+    def _factor(self, name: str, given: object) -> Factor:
+        return factor(self.model, self.model.field(name), given)
+
+    def _check_names(self, fixed: Mapping[str, Any]) -> None:
         for name in self.names:
             if self.names.count(name) > 1:
                 raise ValueError(f"vary: {name} is given twice")
             if name in fixed:
                 raise ValueError(f"{name} is in vary, so it cannot be given a value too")
-        self.fixed = {name: v for name, v in self.fixed.items() if name not in (*self.names, *self.rewritten)}
-        own = dict.fromkeys([*self.names, *self._texts], "varied") | dict(fixed)
-        self.of_preset = fixed_by_preset(model, own)(self.model.name)
-        several = [n for n, v in self.fixed.items() if params.is_axis(v) or isinstance(v, design.Axis)]
-        if several and not axes:
-            value = short(self.fixed[several[0]])
-            raise TypeError(f"{several[0]} takes one value, not {value}; put it into vary to try several")
-        self.runnable: Any = cluster or self.model
-        self.is_cluster = cluster is not None
-        diagonal = np.linspace(0, 1, 3)[:, None].repeat(len(self), axis=1)
-        self.corners = corners = self.design(self.numbers(diagonal))
-        if cluster:
-            known = [name for name in corners.dtype.names or () if name not in self._own]
-            self.plan = design.plan(self.model, (), {}, corners[known] if known else None, check=False)
-        else:
-            self.plan = design.plan(self.model, (), self.fixed, corners, check=False)
-            self.model = self.plan.model.for_rows(self.plan.rows)
 
-    def _factor(self, name: str, given: object) -> Factor:
-        if name in self._own:
-            return clusters.own_factor(self.model, name, self._own[name], given)
-        of = shapes.owner(self.model, name)
-        if of is None:
-            return factor(self.model, self.model.field(name), given)
-        self._owners[name] = of.name
-        self._texts[of.name] = shapes.template(of, self._given)
-        return factor(self.model, shapes.field(name, of, self._texts[of.name]), given)
+    def _others(self, given: Mapping[str, Any], axes: bool) -> dict[str, Any]:
+        """The parameters that the design does not hold."""
+        varied = {*self.names, *self.rewritten}
+        others = {name: value for name, value in given.items() if name not in varied}
+        for name, value in others.items():
+            if not axes and (params.is_axis(value) or isinstance(value, design.Axis)):
+                raise TypeError(
+                    f"{name} takes one value, not {short(value)}; put it into vary to try several"
+                )
+        return others
+
+    def _corners(self) -> Array:
+        diagonal = np.linspace(0, 1, 3)[:, None].repeat(len(self), axis=1)
+        return self.design(self.numbers(diagonal))
 
     def __len__(self) -> int:
         return len(self.factors)
@@ -103,7 +124,7 @@ class Space:
     @property
     def rewritten(self) -> set[str]:
         """The distributions that a design holds in the place of their factors."""
-        return {*self._texts, *self._scaled.values()}
+        return set(self._parts)
 
     @property
     def size(self) -> float:
@@ -131,24 +152,30 @@ class Space:
         """The argument `design` of ``dl.sweep``. also: further parameters, with a value for each point."""
         columns: dict[str, Array] = {}
         for one, numbers in zip(self.factors, points.T, strict=True):
-            if one.name in self._owners:
-                of = self._owners[one.name]
-                texts = columns.get(of, [self._texts[of]] * len(numbers))
-                pairs = zip(texts, map(one.value, numbers), strict=True)
-                columns[of] = _objects([shapes.replaced(text, one.name, value) for text, value in pairs])
-            elif one.ordered:
+            if one.ordered:
                 columns[one.name] = one.amount(numbers).astype(np.int64 if one.field.type == "int" else float)
             else:
                 columns[one.name] = _objects(one.choices)[numbers.astype(np.intp)]
-        for name, of in self._scaled.items():
-            wholes = columns.get(of, [self._given.get(of, self.model.field(of).default)] * len(points))
-            pairs = zip(wholes, columns.pop(name).tolist(), strict=True)
-            columns[of] = _objects(clusters.with_mean(self.model, of, whole, mean) for whole, mean in pairs)
+        columns = self._with_whole_distributions(columns)
         for name, values in (also or {}).items():
             columns[name] = values if isinstance(values, np.ndarray) else _objects(values)
         out = np.empty(len(points), [(name, column.dtype) for name, column in columns.items()])
         for name, column in columns.items():
             out[name] = column
+        return out
+
+    def _with_whole_distributions(self, columns: dict[str, Array]) -> dict[str, Array]:
+        """The columns with each distribution in the place of its first argument, or else at the end."""
+        out = {dotted.without_argument(self.model, name): column for name, column in columns.items()}
+        for of, names in self._parts.items():
+            field = self.model.field(of)
+            points = list(zip(*(columns[name].tolist() for name in names), strict=True))
+            wholes = columns.get(of, [self._given.get(of, field.default)] * len(points))
+            out = {name: column for name, column in out.items() if name not in names}
+            out[of] = _objects(
+                shapes.changed(self.model, field, whole, dict(zip(names, point, strict=True)))
+                for whole, point in zip(wholes, points, strict=True)
+            )
         return out
 
     def column(self, name: str) -> Column:

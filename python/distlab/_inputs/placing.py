@@ -1,0 +1,39 @@
+"""Put settings into rows of parameters: first whole parameters, then cells and means, then components."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+import numpy as np
+
+from distlab._inputs import cells, dotted, params, shapes
+from distlab._inputs.model import Model
+
+
+def apply(
+    model: Model,
+    rows: np.ndarray,
+    columns: Mapping[str, np.ndarray],
+    pool: params.Pool,
+    given: Mapping[str, object] | None,
+) -> None:
+    """Change the rows in place. columns: stored values by name, which broadcast to the shape of the rows.
+
+    given: the keywords of the call that made the rows. Without them, ``service.sigma`` is an error.
+    """
+    if given is not None:
+        columns = shapes.whole_columns(model, columns, given, pool)
+    own, inner = {}, {}
+    for name, column in columns.items():
+        if not dotted.is_dotted(name):
+            rows[name] = column
+        elif dotted.setting(model, name).of is None:
+            own[name] = column
+        else:
+            inner[name] = np.broadcast_to(column, rows.shape).reshape(-1)
+    if own:
+        cells.apply(model, rows, own, pool)
+    if inner:
+        from distlab._inputs import component_settings
+
+        component_settings.apply(model, rows.reshape(-1), inner, pool)
