@@ -159,3 +159,30 @@ def test_no_text_or_list_is_multiplied_by_a_condition():
         if isinstance(node.right, ast.Compare) or ast.unparse(node.right).startswith(("bool(", "not "))
     ]
     assert wrong == []
+
+
+def is_data(statement):
+    """Whether it assigns a literal collection, or a constant such as ``NAMES = frozenset({...})``."""
+    if not isinstance(statement, ast.Assign | ast.AnnAssign):
+        return False
+    is_constant = ast.unparse(statement).split()[0].isupper()
+    return is_constant or isinstance(statement.value, ast.Dict | ast.List | ast.Set | ast.Tuple)
+
+
+def unformatted_code(text):
+    """The numbers of the lines that switch the formatter off for anything but a table of data."""
+    marked = [k for k, line in enumerate(text.split("\n"), 1) if re.search(r"# *fmt: *(skip|off)", line)]
+    if not marked:
+        return []
+    tables = {node.end_lineno for node in ast.walk(ast.parse(text)) if is_data(node)}
+    return [number for number in marked if number not in tables]
+
+
+def test_only_tables_of_data_skip_the_formatter():
+    packed = {module for module, path in FILES.items() if unformatted_code(path.read_text())}
+    assert packed <= {"distlab._engine.run", "distlab._studies.space.sample"}
+
+
+def test_packed_calls_and_signatures_are_seen():
+    lines = ["A = frozenset({1})", "b = {1: 2}", "c = f(1)", "def f(x):", "    return f(x)"]
+    assert unformatted_code("".join(f"{line}  # fmt: skip\n" for line in lines)) == [3, 4, 5]

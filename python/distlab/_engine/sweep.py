@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+from typing import NamedTuple
 
 import numpy as np
 
@@ -34,9 +35,28 @@ REPS, REPS_MOST = 20, 1000
 KEYS_AT_ONCE = 1_000_000
 
 
-def sweep(model, /, *axes, reps=None, seed=1, crn=True, threads=None, confidence=0.95, errors="raise",
-          keep=None, precision=None, reps_max=REPS_MOST, keep_max=GIB, design=None, progress=None, token=None,
-          budget=None, executor=None, checkpoint=None, **params):  # fmt: skip
+def sweep(
+    model,
+    /,
+    *axes,
+    reps=None,
+    seed=1,
+    crn=True,
+    threads=None,
+    confidence=0.95,
+    errors="raise",
+    keep=None,
+    precision=None,
+    reps_max=REPS_MOST,
+    keep_max=GIB,
+    design=None,
+    progress=None,
+    token=None,
+    budget=None,
+    executor=None,
+    checkpoint=None,
+    **params,
+):
     """Run a model at all points of a grid, with several repetitions, on all CPU cores.
 
     Parameters
@@ -50,8 +70,7 @@ def sweep(model, /, *axes, reps=None, seed=1, crn=True, threads=None, confidence
     seed : int from 0 to 2**64 - 1, or None
         Seed of all random numbers. None: a random seed, which the result records.
     crn : bool
-        Whether repetition k uses the same random numbers at every point (common random numbers), which makes
-        differences between points precise. False: every point has its own random numbers.
+        Common random numbers: repetition k has the same ones at all points, which makes differences precise.
     threads : int, optional
         Number of threads, by default one for each available CPU core.
     confidence : float between 0 and 1
@@ -59,9 +78,8 @@ def sweep(model, /, *axes, reps=None, seed=1, crn=True, threads=None, confidence
     errors : "raise" or "mask"
         Whether a failed row ends the sweep, or becomes NaN and is listed in ``failures``.
     keep : True, str, list of str or dict, optional
-        Output tables to keep. Series are resampled at 200 common times, or as given by {name: times or number
-        of times}. Other tables get the additional columns row, point and rep, and so do series with a row for
-        each node, stage or service.
+        Output tables to keep. Series are resampled at 200 common times, or by {name: times or their number}.
+        Other tables, and series with a row for each node, stage or service, gain columns row, point and rep.
     precision : float or {column: float}, optional
         Repetitions are doubled, up to ``reps_max``, until the half-width of each interval is at most this
         fraction of its mean. Because of this rule, the intervals cover slightly less than ``confidence``.
@@ -74,34 +92,73 @@ def sweep(model, /, *axes, reps=None, seed=1, crn=True, threads=None, confidence
     token : Token, optional
         ``token.cancel()``, called in another thread, stops the sweep within 100 ms.
     budget : dict, optional
-        {"steps": limit per run, "memory": bytes per run, "total": bytes of the whole result, by default 8
-        GiB}.
+        {"steps": limit per run, "memory": bytes per run, "total": bytes of the whole result (default 8 GiB)}.
     executor : "threads", "processes" or an object with a method ``submit``, optional
         What runs the rows, for example ``client.get_executor()`` of Dask. The result does not depend on it.
     checkpoint : path, optional
-        SQLite file for finished rows. The same call continues an interrupted sweep, also with more
-        repetitions.
+        SQLite file for finished rows. The same call continues an interrupted sweep, also with more ``reps``.
     **params
         Parameters as in ``dl.run``. A list, tuple, range or array is an axis; a dict is an axis with labels.
 
     Returns a Sweep with the dimensions of ``*axes``, ``design`` and ``**params``, in this order.
     """
+    sampling = _Sampling(reps, reps_max, precision, confidence, seed, crn)
+    running = _Running(threads, executor, errors, keep, keep_max, budget, token, progress, checkpoint)
+    return _sweep(model, axes, design, params, sampling, running)
+
+
+class _Sampling(NamedTuple):
+    """The arguments of a sweep that choose its repetitions, not yet checked."""
+
+    reps: object
+    reps_max: object
+    precision: object
+    confidence: object
+    seed: object
+    crn: object
+
+
+class _Running(NamedTuple):
+    """The arguments of a sweep that say how its rows are run, not yet checked."""
+
+    threads: object
+    executor: object
+    errors: object
+    keep: object
+    keep_max: object
+    budget: object
+    token: object
+    progress: object
+    checkpoint: object
+
+
+def _sweep(model, axes, design, params, sampling, running):
+    """Check the arguments, make the plan and the job, and run them."""
+    keep, executor = running.keep, running.executor
     if hasattr(model, "_swept"):
         model, axes, design, params, keep, executor = model._swept(axes, design, params, keep, executor)
     fixed = fixed_by_preset(model, params)
     model, params = find_with(model, {name: fast_limited(name, value) for name, value in params.items()})
     state = {"plan": _design.plan(model, axes, params, design, check=False)}  # check_warnings does that
     model = state["plan"].model.for_rows(state["plan"].rows)
-    reps = (1 if model.exact else REPS) if reps is None else integer("reps", reps, 1, REPS_MAX)
-    rule = _Rule(model, precision, integer("reps_max", reps_max, 1, REPS_MAX))
-    state |= {"seed": check_seed(seed, checkpoint), "crn": boolean("crn", crn)}
-    state["confidence"] = real("confidence", confidence, 0, 1, closed=False)
-    job = Job(model, None, None, None, _block.parse_keep(model, keep), check_budget(budget))
-    job.threads = 0 if threads is None else integer("threads", threads, 1, 256)
-    job.mask = one_of("errors", errors, ("raise", "mask")) == "mask"
-    job.keep_max, job.token, job.seed = size("keep_max", keep_max), check_token(token), state["seed"]
+    reps = (
+        (1 if model.exact else REPS) if sampling.reps is None else integer("reps", sampling.reps, 1, REPS_MAX)
+    )
+    rule = _Rule(model, sampling.precision, integer("reps_max", sampling.reps_max, 1, REPS_MAX))
+    state |= {"seed": check_seed(sampling.seed, running.checkpoint), "crn": boolean("crn", sampling.crn)}
+    state["confidence"] = real("confidence", sampling.confidence, 0, 1, closed=False)
+    job = Job(model, None, None, None, _block.parse_keep(model, keep), check_budget(running.budget))
+    job.threads = 0 if running.threads is None else integer("threads", running.threads, 1, 256)
+    job.mask = one_of("errors", running.errors, ("raise", "mask")) == "mask"
+    job.keep_max, job.token, job.seed = (
+        size("keep_max", running.keep_max),
+        check_token(running.token),
+        state["seed"],
+    )
     job.executor = None if executor is None else _executor().check_executor(executor, job.threads)
-    return _with_workers(job, state, fast_limited("reps", reps), rule, Progress(progress), checkpoint, fixed)
+    return _with_workers(
+        job, state, fast_limited("reps", reps), rule, Progress(running.progress), running.checkpoint, fixed
+    )
 
 
 def fast_limited(name: str, value: object) -> object:
@@ -271,12 +328,26 @@ def _empty(job, state):
     """The Sweep before its first repetition."""
     plan, none = state["plan"], (len(job.rows), 0)
     return Sweep(
-        model=job.model, rows=job.rows, pool=job.pool, dims=plan.dims, coords=plan.coords, about=plan.about,
-        aux=plan.aux, varied=plan.varied, keys=np.zeros(none, np.uint64), buckets=np.zeros(0, np.uint64),
-        metrics=np.zeros(none, job.model.metrics_dtype), fingerprints=np.zeros(none, np.uint64), series={},
-        tables={}, failures=[], seed=state["seed"], crn=state["crn"], confidence=state["confidence"],
+        model=job.model,
+        rows=job.rows,
+        pool=job.pool,
+        dims=plan.dims,
+        coords=plan.coords,
+        about=plan.about,
+        aux=plan.aux,
+        varied=plan.varied,
+        keys=np.zeros(none, np.uint64),
+        buckets=np.zeros(0, np.uint64),
+        metrics=np.zeros(none, job.model.metrics_dtype),
+        fingerprints=np.zeros(none, np.uint64),
+        series={},
+        tables={},
+        failures=[],
+        seed=state["seed"],
+        crn=state["crn"],
+        confidence=state["confidence"],
         mutant=plan.mutant,
-    )  # fmt: skip
+    )
 
 
 def _result(job, blocks, state, final):

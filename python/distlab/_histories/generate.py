@@ -14,11 +14,22 @@ STEPS = (1, 4)
 
 
 def generate_history(
-    kind: str, *, ops: int = 1000, clients: int = 5, keys: int = 1, values: int = 0,
-    read_fraction: float = 0.5, crash_rate: float = 0.0, bug_rate: float = 0.0, think: float = 1.0,
-    seed: int = 1, level: str | None = None, steps: tuple[int, int] | None = None, abort_rate: float = 0.0,
+    kind: str,
+    *,
+    ops: int = 1000,
+    clients: int = 5,
+    keys: int = 1,
+    values: int = 0,
+    read_fraction: float = 0.5,
+    crash_rate: float = 0.0,
+    bug_rate: float = 0.0,
+    think: float = 1.0,
+    seed: int = 1,
+    level: str | None = None,
+    steps: tuple[int, int] | None = None,
+    abort_rate: float = 0.0,
     anomalies: str | Iterable[str] = (),
-) -> History:  # fmt: skip
+) -> History:
     """Generate a random history for tests. It is linearizable unless ``bug_rate`` is positive.
 
     Parameters
@@ -48,33 +59,56 @@ def generate_history(
     if not isinstance(kind, str):
         raise TypeError(f"kind must be text, not {short(kind)}")
     kind = kind.replace("-", "_")
+    sizes = (
+        integer("seed", seed, 0, 2**64 - 1),
+        integer("ops", ops, 0, 10**8),
+        integer("clients", clients, 1, 10_000),
+        integer("keys", keys, 1, 10**7),
+    )
+    reads, crashes = real("read_fraction", read_fraction, 0, 1), real("crash_rate", crash_rate, 0, 1)
     if kind.startswith("txn"):
         _unused(kind, values=values != 0, bug_rate=bug_rate != 0, think=think != 1)
-        if steps is not None and not (isinstance(steps, (tuple, list)) and len(steps) == 2):
-            raise TypeError(f"steps must be a pair such as (1, 4), not {short(steps)}")
-        least = integer("steps[0]", (steps or STEPS)[0], 1, 1000)
-        planted = {
-            anomaly_number(name) for name in ([anomalies] if isinstance(anomalies, str) else anomalies)
-        }
-        return History(_core.history_transactions(
-            TRANSACTIONS.index(one_of("kind", kind, TRANSACTIONS)),
-            levels()[level_name("strict_serializable" if level is None else level)].number,
-            integer("seed", seed, 0, 2**64 - 1), integer("ops", ops, 0, 10**8),
-            integer("clients", clients, 1, 10_000), integer("keys", keys, 1, 10**7), least,
-            integer("steps[1]", (steps or STEPS)[1], least, 1000), 0,
-            real("read_fraction", read_fraction, 0, 1), 0.0, real("abort_rate", abort_rate, 0, 1),
-            real("crash_rate", crash_rate, 0, 1), sum(1 << k for k in planted),
-        ))  # fmt: skip
+        return _transactions(kind, sizes, reads, crashes, level, steps, abort_rate, anomalies)
     _unused(
-        kind, level=level is not None, steps=steps is not None, abort_rate=abort_rate != 0,
+        kind,
+        level=level is not None,
+        steps=steps is not None,
+        abort_rate=abort_rate != 0,
         anomalies=bool(anomalies),
-    )  # fmt: skip
-    core, _ = _core.history_generate(
-        kind, integer("seed", seed, 0, 2**64 - 1), integer("ops", ops, 0, 10**8),
-        integer("clients", clients, 1, 10_000), integer("keys", keys, 1, 10**7),
-        integer("values", values, 0, 2**40), real("read_fraction", read_fraction, 0, 1),
-        real("crash_rate", crash_rate, 0, 1), real("bug_rate", bug_rate, 0, 1), real("think", think, 0, 1e6),
-    )  # fmt: skip
+    )
+    values, bugs = integer("values", values, 0, 2**40), real("bug_rate", bug_rate, 0, 1)
+    core, _ = _core.history_generate(kind, *sizes, values, reads, crashes, bugs, real("think", think, 0, 1e6))
+    return History(core)
+
+
+def _transactions(
+    kind: str,
+    sizes: tuple[int, int, int, int],
+    read_fraction: float,
+    crash_rate: float,
+    level: str | None,
+    steps: tuple[int, int] | None,
+    abort_rate: float,
+    anomalies: str | Iterable[str],
+) -> History:
+    """A history of transactions. sizes: the seed and the numbers of operations, clients and keys."""
+    if steps is not None and not (isinstance(steps, (tuple, list)) and len(steps) == 2):
+        raise TypeError(f"steps must be a pair such as (1, 4), not {short(steps)}")
+    least = integer("steps[0]", (steps or STEPS)[0], 1, 1000)
+    planted = {anomaly_number(name) for name in ([anomalies] if isinstance(anomalies, str) else anomalies)}
+    core = _core.history_transactions(
+        TRANSACTIONS.index(one_of("kind", kind, TRANSACTIONS)),
+        levels()[level_name("strict_serializable" if level is None else level)].number,
+        *sizes,
+        least,
+        integer("steps[1]", (steps or STEPS)[1], least, 1000),
+        0,
+        read_fraction,
+        0.0,
+        real("abort_rate", abort_rate, 0, 1),
+        crash_rate,
+        sum(1 << k for k in planted),
+    )
     return History(core)
 
 

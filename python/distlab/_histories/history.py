@@ -6,7 +6,6 @@ copies: a structured array, a DataFrame, or single `Operation` objects.
 
 from __future__ import annotations
 
-import json
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -17,14 +16,15 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import late
-from distlab._base.aliases import Array, Duration, Json
-from distlab._base.checks import boolean, integer, nearest, one_of, real, short, unknown, warn
+from distlab._base.aliases import Array, Duration
+from distlab._base.checks import boolean, integer, one_of, real, short, unknown, warn
 from distlab._histories import kept_transactions as kept
+from distlab._histories.event_lines import event_line
 from distlab._histories.operation import BOOL, INT, LIST, NEVER, OUTCOMES, TEXT, Operation, plain
 from distlab._histories.paired import FUNCTIONS, of_table
 from distlab._histories.reading import FORMATS, Reading, core_of, find_file, is_saved_run
 from distlab._histories.step_rows import step_columns
-from distlab._histories.tables import COLUMNS, EVENT_FIELDS, rows_of
+from distlab._histories.tables import COLUMNS, rows_of
 from distlab._histories.ties import ends_of, in_order, with_places
 from distlab._histories.transactions import events_of_schedule, events_of_transactions
 
@@ -87,10 +87,15 @@ class History:
         events)."""
         rows = self.parts["nemesis"]
         return [
-            {"time": int(r["time"]), "type": OUTCOMES[r["type"]], "f": self.texts[r["f"]],
-             "value": self.value(r["value"]), "after": int(r["process"])}
+            {
+                "time": int(r["time"]),
+                "type": OUTCOMES[r["type"]],
+                "f": self.texts[r["f"]],
+                "value": self.value(r["value"]),
+                "after": int(r["process"]),
+            }
             for r in rows
-        ]  # fmt: skip
+        ]
 
     def __len__(self) -> int:
         return len(self.array)
@@ -103,10 +108,16 @@ class History:
         row = self.array[integer("index", index, -len(self), len(self) - 1)]
         ret = int(row["ret"])
         return Operation(
-            int(index) % len(self), int(row["process"]), self.texts[row["f"]], self.value(row["key"]),
-            self.value(row["argument"]), self.value(row["result"]), OUTCOMES[row["outcome"]],
-            int(row["call"]), None if ret == NEVER else ret,
-        )  # fmt: skip
+            int(index) % len(self),
+            int(row["process"]),
+            self.texts[row["f"]],
+            self.value(row["key"]),
+            self.value(row["argument"]),
+            self.value(row["result"]),
+            OUTCOMES[row["outcome"]],
+            int(row["call"]),
+            None if ret == NEVER else ret,
+        )
 
     def value(self, cell: Array | np.void) -> Any:
         """The Python value of a cell. EDN values without an equivalent are text: ":a", "{:a 1}"."""
@@ -294,7 +305,7 @@ class History:
         Events are dicts with process, type (invoke, ok, fail or info), f, value and, optionally, key and time
         (ns), or tuples (process, type, f, value) or (process, type, f, value, key).
         """
-        lines = [_event_line(k, event) for k, event in enumerate(events, 1)]
+        lines = [event_line(k, event) for k, event in enumerate(events, 1)]
         try:
             core = _core.history_read("\n".join(lines).encode(), "jsonl", 0, "strict")
         except ValueError as error:
@@ -462,33 +473,6 @@ def _nanoseconds(name: str, time: object) -> int:
 def operation_dtype() -> np.dtype:
     empty = _core.history_read(b"", "edn", 0, "strict")
     return _core.history_parts(empty)["operations"].dtype
-
-
-def _json(value: object) -> Json:
-    """Convert values that the module json does not support."""
-    if isinstance(value, (np.generic, np.ndarray)):
-        return value.tolist()
-    if isinstance(value, (set, frozenset)):
-        return sorted(value, key=lambda v: (isinstance(v, str), v))
-    raise TypeError(f"expected a number, text, list or None as a value, got {short(value)}")
-
-
-def _event_line(k: int, event: dict[str, Any]) -> str:
-    if isinstance(event, (tuple, list)) and len(event) in (4, 5):
-        event = dict(zip(("process", "type", "f", "value", "key"), event, strict=False))
-    if not isinstance(event, dict):
-        raise TypeError(f"event {k} must be a dict or (process, type, f, value), not {short(event)}")
-    for name in event:
-        if name not in EVENT_FIELDS:
-            near = nearest(name, EVENT_FIELDS)
-            raise ValueError(
-                f"event {k}: expected one of the fields {', '.join(EVENT_FIELDS)}, got {short(name)}"
-                + (f"; did you mean {near!r}?" if near else "")
-            )
-    try:
-        return json.dumps({n: v for n, v in event.items() if n != "key" or v is not None}, default=_json)
-    except (TypeError, ValueError, RecursionError) as error:
-        raise type(error)(f"event {k}: {error}") from None
 
 
 def is_iterable(value: object) -> bool:

@@ -18,7 +18,7 @@ from typing import IO, Any, Self, TypeVar, cast
 
 from distlab._base.checks import boolean, integer, short
 from distlab._base.files import check_folder
-from distlab._histories.history import _json
+from distlab._histories.event_lines import _json
 from distlab._histories.operation import OUTCOMES
 
 PROCESS_MAX = 2**62

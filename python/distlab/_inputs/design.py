@@ -17,7 +17,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import grid
 from distlab._base.checks import RESERVED, naming, short
-from distlab._inputs import axis_values, dotted, of_preset, params
+from distlab._inputs import axis_values, coordinates, dotted, of_preset, params
 from distlab._inputs.model import Model, find
 
 POINTS_MAX = 100_000_000
@@ -162,36 +162,7 @@ def _param_dim(
     about: dict[str, Any] = {k: field.get(k) for k in ("unit", "display", "doc", "log_scale")} | (meta or {})
     if labels.dtype.kind in "Ub":
         about.update(unit=None, display=None, log_scale=False)
-    return Dim(rename or name, _distinct(rename or name, labels, column), {name: column}, **about)
-
-
-def _distinct(name: str, coords: np.ndarray, stored: Collection[object] = ()) -> np.ndarray:
-    """The coordinates, if each value is there once. Equal texts of different cells are numbered."""
-    if coords.dtype.kind == "U" and len(stored) == len(coords):
-        coords = _numbered(coords, [_identity(cell) for cell in stored])
-    ordered = np.sort(coords)  # NaN, which stands for None, comes last
-    again = np.flatnonzero(ordered[1:] == ordered[:-1])
-    if again.size:
-        raise ValueError(f"axis {name} has the value {ordered[again[0]]} twice")
-    if coords.dtype.kind == "f" and np.isnan(coords).sum() > 1:
-        raise ValueError(f"axis {name} has the value None twice")
-    return coords
-
-
-def _identity(cell: object) -> bytes | str:
-    """What tells different values apart: the stored bytes, or the value itself."""
-    return cell.tobytes() if isinstance(cell, (np.ndarray, np.generic)) else repr(cell)
-
-
-def _numbered(texts: np.ndarray, stored: list[bytes | str]) -> np.ndarray:
-    """The texts; the second and later ones of equal texts get a number if their cells differ."""
-    seen: dict[str, list[bytes | str]] = {}
-    out = []
-    for text, cell in zip(texts.tolist(), stored, strict=True):
-        others = seen.setdefault(text, [])
-        out.append(text if not others or cell in others else f"{text} #{len(others) + 1}")
-        others.append(cell)
-    return np.array(out, str)
+    return Dim(rename or name, coordinates.distinct(rename or name, labels, column), {name: column}, **about)
 
 
 def _is_setting(model: Model, keyword: str) -> bool:
@@ -217,7 +188,7 @@ def _axis_dim(model: Model, keyword: str | None, given: Axis, pool: params.Pool,
         return _param_dim(model, target, given.values, pool, given.name, meta)
     with naming(given.name):
         values = _mapped(model, keyword, given) if values is None else values
-        coords = _coordinate(given.name, list(given.values))
+        coords = coordinates.of_values(given.name, list(given.values))
         columns = {n: axis_values.column(model, model.field(n), v, pool)[0] for n, v in values.items()}
         return Dim(given.name, coords, columns, **meta)
 
@@ -239,18 +210,6 @@ def _mapped(model: Model, keyword: str | None, given: Axis) -> dict[str, Any]:
             out = {keyword: out}
         points.append(out)
     return _by_name(given.name, points)
-
-
-def _coordinate(name: str, values: Sequence[object]) -> np.ndarray:
-    """The coordinates: numbers remain numbers, everything else becomes text."""
-    plain = (int, float, np.integer, np.floating)
-    if all(isinstance(v, plain) and not isinstance(v, (bool, np.bool_)) for v in values):
-        out = np.array(values)
-        out = out if out.dtype.kind in "fi" else out.astype(np.float64)
-    else:
-        out = np.array([str(v) for v in values], str)
-        return _distinct(name, out, [v.key() if hasattr(v, "key") else v for v in values])
-    return _distinct(name, out)
 
 
 def _by_name(name: str, points: Sequence[Mapping[str, object]]) -> dict[str, Any]:
@@ -315,9 +274,14 @@ class Plan:
     presets: Sequence[of_preset.OfPreset] = ()
 
     def __init__(
-        self, model: Model, dims: Sequence[Dim], rows: np.ndarray, pool: list[np.ndarray], bug: str | None,
+        self,
+        model: Model,
+        dims: Sequence[Dim],
+        rows: np.ndarray,
+        pool: list[np.ndarray],
+        bug: str | None,
         given: Iterable[str] = (),
-    ) -> None:  # fmt: skip
+    ) -> None:
         self.model, self.rows, self.pool, self.mutant = model, rows, pool, bug
         self.dims = tuple(d.name for d in dims)
         self.shape = tuple(len(d) for d in dims)

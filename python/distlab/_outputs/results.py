@@ -11,14 +11,11 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import grid
-from distlab._base.checks import Named, is_nan, short
-from distlab._base.descriptors import Field
+from distlab._base.checks import Named, short
 from distlab._base.late import public
-from distlab._inputs import dotted
-from distlab._inputs import params as _params
 from distlab._outputs import merged
 from distlab._outputs import theory as _theory
-from distlab._outputs.layout import Stored
+from distlab._outputs.many_rows import ManyRows
 from distlab._outputs.merged import STATS, quantiles
 from distlab._outputs.run import run_row
 
@@ -29,7 +26,7 @@ if TYPE_CHECKING:
 FIRST_ROWS = 64
 
 
-class Sweep(Stored):
+class Sweep(ManyRows):
     """The result of a sweep.
 
     Attributes
@@ -65,9 +62,31 @@ class Sweep(Stored):
     _cells: dict | None = None  # of the histograms in kept tables, if the sweep ran as one block
 
     def __init__(
-        self, *, model, rows, pool, dims, coords, about, aux, varied, keys, metrics, fingerprints, buckets,
-        series, tables, failures, seed, crn, confidence, mutant, picked=None, origin=None, unsettled=(),
-    ):  # fmt: skip
+        self,
+        *,
+        model,
+        rows,
+        pool,
+        dims,
+        coords,
+        about,
+        aux,
+        varied,
+        keys,
+        metrics,
+        fingerprints,
+        buckets,
+        series,
+        tables,
+        failures,
+        seed,
+        crn,
+        confidence,
+        mutant,
+        picked=None,
+        origin=None,
+        unsettled=(),
+    ):
         self.model = model.for_rows(rows, pool)
         self.dims, self.coords, self.about, self.aux = tuple(dims), coords, about, aux
         self.shape = tuple(len(coords[d]) for d in self.dims)
@@ -84,78 +103,6 @@ class Sweep(Stored):
     def __setstate__(self, state):
         self._reopen(state, "_rows", "_metrics")
         self._cache = {name: v for name, v in self._cache.items() if name == "provenance"}
-
-    # Description
-
-    def field(self, name):
-        """The description of a dimension or parameter: a dict with name, unit, display, doc and others."""
-        if isinstance(name, str) and name in self.about:
-            known = self.model.field(name) if name in self._varied else self.model.fields.get(name)
-            return Field(known or {}, **self.about[name])
-        return self.model.field(name)
-
-    def column(self, name):
-        """The description of a column: a dict with name, metric, part, q, unit, display and doc."""
-        return self.model.column(name)
-
-    @property
-    def params(self):
-        """All parameters that do not vary (SI units; None: off)."""
-        row, varying = self._rows[0], self._varying
-        fixed = (f for f in self.model.fields if f.name not in varying)
-        return {f.name: _params.decode(self.model, f, row, self._pool) for f in fixed}
-
-    @property
-    def _varying(self):
-        """The names of the parameters that vary, also through a cell or a mean."""
-        return dotted.parameters(self.model, self._varied)
-
-    @property
-    def changed(self):
-        """The parameters that do not vary and differ from their defaults (dict)."""
-        return _params.changed(self.model, self._rows[0], self._pool, self._varying)
-
-    @property
-    def points(self):
-        """The number of points."""
-        return len(self._rows)
-
-    @property
-    def provenance(self):
-        """A dict that identifies the sweep: version, model, hash of the parameters, seed and use of random
-        keys."""
-        if "provenance" not in self._cache:
-            from distlab._inputs.provenance import provenance
-
-            self._cache["provenance"] = (
-                provenance(self.model, self._rows, self._pool, self.seed, self.crn, self.reps, self.mutant)
-                | self._made_by
-            )
-        return dict(self._cache["provenance"])
-
-    @property
-    def failures(self):
-        """The failed rows: a list of dicts with point, rep, coordinates, code and text of the error.
-
-        ``recipe(point, rep)`` returns the command that repeats such a row.
-        """
-        return [
-            {"point": p, "rep": r, **self.point(p), "code": code, "text": text}
-            for p, r, code, text in self._failed
-        ]
-
-    def point(self, index):
-        """The coordinates of a point as a dict; index counts the points in the order of the grid."""
-        at = np.unravel_index(index, self.shape) if self.shape else ()
-        values = {d: self.coords[d][k].item() for d, k in zip(self.dims, at, strict=True)}
-        return {d: None if is_nan(v) else v for d, v in values.items()}
-
-    @property
-    def _mask(self):
-        mask = np.zeros(self._metrics.shape, bool)
-        for p, r, _, _ in self._failed:
-            mask[p, r] = True
-        return mask
 
     # Numbers
 
@@ -324,14 +271,28 @@ class Sweep(Stored):
         if self.model.written:
             return self.model.replay(self, p, r, keep=keep, trace=trace, budget=budget, token=token)
         return run_row(
-            self.model, self._rows[p], self._pool, int(self._keys[p, r]), self.seed, keep=keep, trace=trace,
-            budget=budget, token=token, mutant=self.mutant, at=(p, r), kept=kept,
-        )  # fmt: skip
+            self.model,
+            self._rows[p],
+            self._pool,
+            int(self._keys[p, r]),
+            self.seed,
+            keep=keep,
+            trace=trace,
+            budget=budget,
+            token=token,
+            mutant=self.mutant,
+            at=(p, r),
+            kept=kept,
+        )
 
     def show(
-        self, point: object = 0, run: str = "median", *, by: str | None = None,
+        self,
+        point: object = 0,
+        run: str = "median",
+        *,
+        by: str | None = None,
         window: tuple[Duration, Duration | None] | None = None,
-    ) -> Scene:  # fmt: skip
+    ) -> Scene:
         """One run of a point on the stage; see ``Run.show``.
 
         Parameters

@@ -9,15 +9,14 @@ import numpy as np
 from distlab import _core
 from distlab._base import codes, units
 from distlab._base.aliases import Duration
-from distlab._base.checks import Named, suggestion, text_table, unknown, warn
+from distlab._base.checks import Named, suggestion, unknown, warn
 from distlab._base.vocabulary import METRICS
 from distlab._inputs import dotted
-from distlab._inputs import params as _params
 from distlab._outputs import block as _block
 from distlab._outputs import theory as _theory
 from distlab._outputs.job import Job, job_of_row
-from distlab._outputs.layout import Stored
 from distlab._outputs.merged import quantiles
+from distlab._outputs.one_row import Metrics, OneRow
 
 if TYPE_CHECKING:
     from distlab._plots.marks import FaultSpan
@@ -25,59 +24,6 @@ if TYPE_CHECKING:
     from distlab._stage.source import ModelRun
 
 ALONE = np.array([0]), np.array([0, 1])  # (index, offsets) of a group with one row
-
-
-class Metrics(dict):
-    """A dict of the result's columns (float, SI units). Columns are also attributes."""
-
-    def __init__(self, model, values):
-        super().__init__(values)
-        self._model = model
-
-    def __getitem__(self, name):
-        """A code warns of its truth test. The dict itself holds plain floats, which any library can write."""
-        value = super().__getitem__(name)
-        plain = name not in self._model.columns or type(value) is not float
-        return value if plain else codes.marked(value, self._model.column(name))
-
-    def get(self, name, default=None):
-        return self[name] if name in self else default  # noqa: SIM401
-
-    def __getattr__(self, name):
-        if name.startswith("_") or name not in self:
-            raise AttributeError(name)
-        return self[name]
-
-    def __missing__(self, name):
-        raise unknown(f"{self._model.name}: column", name, list(self), METRICS)
-
-    def __reduce__(self):
-        return Metrics, (self._model, dict(self))
-
-    def __repr__(self):
-        return text_table((n, units.value_text(v, self._model.column(n))) for n, v in self.items())
-
-
-class OneRow(Stored):
-    """A result for one set of parameters: ``model``, ``_row`` and the ``_pool`` it refers to."""
-
-    def field(self, name):
-        """The description of a parameter (dict)."""
-        return self.model.field(name)
-
-    def column(self, name):
-        """The description of a column (dict)."""
-        return self.model.column(name)
-
-    @property
-    def params(self):
-        """All parameters by name (SI units; None: off)."""
-        return {f.name: _params.decode(self.model, f, self._row, self._pool) for f in self.model.fields}
-
-    @property
-    def changed(self):
-        """The parameters that differ from their defaults (dict)."""
-        return _params.changed(self.model, self._row, self._pool)
 
 
 class Run(OneRow):
@@ -121,9 +67,20 @@ class Run(OneRow):
     _cells: Any = None  # of the histograms in kept tables; files do not hold them
 
     def __init__(
-        self, model, row, pool, key, seed, outputs, metrics, buckets, mutant=None, at=(0, 0),
-        fingerprint=None, origin=None,
-    ):  # fmt: skip
+        self,
+        model,
+        row,
+        pool,
+        key,
+        seed,
+        outputs,
+        metrics,
+        buckets,
+        mutant=None,
+        at=(0, 0),
+        fingerprint=None,
+        origin=None,
+    ):
         self.model, self.seed, self.mutant = model.for_rows(row, pool), seed, mutant
         self.fingerprint, (self.point, self.rep) = fingerprint, at
         self._row, self._pool, self._key = row, pool, key
@@ -339,9 +296,20 @@ class Run(OneRow):
         """
         decide = {"choices": self._decided_by, "record": self.choices is not None}
         return run_row(
-            self.model, self._row, self._pool, self._key, self.seed, keep=keep, trace=trace, budget=budget,
-            token=token, mutant=self.mutant, at=(self.point, self.rep), decide=decide, kept=self.tables,
-        )  # fmt: skip
+            self.model,
+            self._row,
+            self._pool,
+            self._key,
+            self.seed,
+            keep=keep,
+            trace=trace,
+            budget=budget,
+            token=token,
+            mutant=self.mutant,
+            at=(self.point, self.rep),
+            decide=decide,
+            kept=self.tables,
+        )
 
     def show(self, window: tuple[Duration, Duration | None] | None = None) -> Scene:
         """The run as a moving picture with captions, in which a click breaks things.
@@ -458,16 +426,31 @@ def run_row(model, row, pool, key, seed, *, keep, trace, budget, token, mutant, 
 
 
 def run_of_block(
-    kind: type[AnyRun], job: Job, block: _block.Block, row: np.ndarray, seed: int, mutant: str | None,
-    at: tuple[int, int], decide: dict[str, Any] | None,
-) -> AnyRun:  # fmt: skip
+    kind: type[AnyRun],
+    job: Job,
+    block: _block.Block,
+    row: np.ndarray,
+    seed: int,
+    mutant: str | None,
+    at: tuple[int, int],
+    decide: dict[str, Any] | None,
+) -> AnyRun:
     """The result of such a job, as a Run or one of its subclasses."""
     outputs = {name: rows for name, (rows, _) in block.outputs.items()}
     key, fingerprint = int(job.keys[0, 0]), int(block.fingerprints[0, 0]) or None
     result = kind(
-        job.model, row, job.pool, key, seed, outputs, block.metrics.reshape(()), block.buckets, mutant, at,
+        job.model,
+        row,
+        job.pool,
+        key,
+        seed,
+        outputs,
+        block.metrics.reshape(()),
+        block.buckets,
+        mutant,
+        at,
         fingerprint,
-    )  # fmt: skip
+    )
     result._cells, result._account = block.cells, block.account
     if decide and job.decide.get("record"):
         from distlab._inputs.choices import Choices

@@ -19,7 +19,8 @@ from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find
 from distlab._outputs.account import Entry
 from distlab._outputs.job import check_token
-from distlab._outputs.run import OneRow, Run, run_row
+from distlab._outputs.one_row import OneRow
+from distlab._outputs.run import Run, run_row
 
 if TYPE_CHECKING:
     from pandas import DataFrame

@@ -164,8 +164,15 @@ def _arrows(trace: Trace) -> dict[int, list[JsonObject]]:
     """The ends of arrows at each event: an arrow for each received message that was sent in the trace."""
     flights, names = data.Flights(trace.array, trace.names), trace.names
     whole = (flights.sent >= 0) & (flights.arrived >= 0) & ~flights.dropped
-    columns = (flights.kind, flights.sent, flights.arrived, flights.origin, flights.goal, flights.departure,
-               flights.arrival)  # fmt: skip
+    columns = (
+        flights.kind,
+        flights.sent,
+        flights.arrived,
+        flights.origin,
+        flights.goal,
+        flights.departure,
+        flights.arrival,
+    )
     rows = zip(*(column[whole].tolist() for column in columns), strict=True)
     out: dict[int, list[JsonObject]] = {}
     for number, (kind, sent, arrived, origin, goal, departure, arrival) in enumerate(rows):

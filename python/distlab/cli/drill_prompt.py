@@ -114,9 +114,12 @@ LOOKS: dict[str, Callable[..., str]] = {
 def _opening(drill: Drill) -> str:
     parts = [
         "\n".join([f"Paged at {clock(drill.time)}: {drill.briefing.page}", *page.facts(drill.log)]),
-        _metrics(drill), _log(drill.log, page.LINES_IN_TEXT), f"Actions:\n{_actions(drill)}",
-        f"Other commands:\n{HELP.partition(chr(10))[2]}", f"{page.status(drill)}.",
-    ]  # fmt: skip
+        _metrics(drill),
+        _log(drill.log, page.LINES_IN_TEXT),
+        f"Actions:\n{_actions(drill)}",
+        f"Other commands:\n{HELP.partition(chr(10))[2]}",
+        f"{page.status(drill)}.",
+    ]
     return "\n\n".join(part for part in parts if part)
 
 

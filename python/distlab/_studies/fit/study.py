@@ -28,13 +28,25 @@ OF_A_SWEEP = ("crn", "errors", "keep", "keep_max", "precision", "reps_max", "des
 
 
 def fit(
-    model: Any, data: Any, /, *, vary: Vary, columns: Mapping[str, str | None] | None = None,
-    unit: str | None = None, hold_out: Sequence[int] | Array | bool | float | str = True, reps: int = REPS,
-    seed: int | None = 1, confidence: float = 0.95, threads: int | None = None, executor: object = None,
+    model: Any,
+    data: Any,
+    /,
+    *,
+    vary: Vary,
+    columns: Mapping[str, str | None] | None = None,
+    unit: str | None = None,
+    hold_out: Sequence[int] | Array | bool | float | str = True,
+    reps: int = REPS,
+    seed: int | None = 1,
+    confidence: float = 0.95,
+    threads: int | None = None,
+    executor: object = None,
     checkpoint: str | os.PathLike[str] | None = None,
-    progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
-    budget: object = None, **params: Any,
-) -> Fit:  # fmt: skip
+    progress: bool | Callable[[int, int], object] | None = None,
+    token: _core.Token | None = None,
+    budget: object = None,
+    **params: Any,
+) -> Fit:
     """Find the settings with which a model reproduces measurements, such as those of a load test.
 
     Parameters
@@ -72,10 +84,7 @@ def fit(
     **params
         The other parameters of the model.
 
-    Returns
-    -------
-    Fit
-        The settings with intervals, what the data leave open, the errors on held-out values, and predictions.
+    Returns a Fit: settings with intervals, what the data leave open, held-out errors, and predictions.
 
     Examples
     --------
@@ -84,13 +93,28 @@ def fit(
     >>> round(1000 * fit.values["service.mean"])
     10
     """
+    call = {"seed": seed, "confidence": confidence, "threads": threads, "executor": executor}
+    call |= {"checkpoint": checkpoint, "progress": progress, "token": token, "budget": budget}
+    return _fit(model, vary, params, data, columns, unit, hold_out, reps, call)
+
+
+def _fit(
+    model: Any,
+    vary: Vary,
+    params: dict[str, Any],
+    data: Any,
+    columns: Mapping[str, str | None] | None,
+    unit: str | None,
+    hold_out: Sequence[int] | Array | bool | float | str,
+    reps: int,
+    call: dict[str, Any],
+) -> Fit:
+    """Read the data, search, and predict what was held out. call: the options of the Runner."""
+    token, budget, threads = call["token"], call["budget"], call["threads"]
     reps = integer("reps", fast_limited("reps", integer("reps", reps, 8, 10_000)), 1, 10_000)
     space, observations = _read(model, vary, params, data, columns, unit, token=token, budget=budget)
     seen = _seen(observations, hold_out)
-    with Runner(
-        space, seed=seed, confidence=confidence, threads=threads, executor=executor, checkpoint=checkpoint,
-        progress=progress, token=token, budget=budget,
-    ) as runner:  # fmt: skip
+    with Runner(space, **call) as runner:
         found = search(Problem(runner, observations.only(seen), reps))
         predicted = held_out.cross_validate(found) if hold_out is True else np.full(seen.sum(), np.nan)
         later = {"seed": runner.seed, "confidence": runner.confidence, "budget": budget, "threads": threads}

@@ -39,12 +39,24 @@ def optimise(
     model: object, /, *, vary: Vary, cost: Formula, goals: Goals = None, against: Formula, **options: Any
 ) -> ParetoFront: ...
 def optimise(
-    model: object, /, *, vary: Vary, cost: Formula, goals: Goals = None, against: Formula | None = None,
-    runs_max: int | None = None, seed: int | None = 1, confidence: float = 0.95, threads: int | None = None,
-    executor: object = None, checkpoint: str | os.PathLike[str] | None = None,
-    progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
-    budget: object = None, **params: Any,
-) -> Optimum | ParetoFront:  # fmt: skip
+    model: object,
+    /,
+    *,
+    vary: Vary,
+    cost: Formula,
+    goals: Goals = None,
+    against: Formula | None = None,
+    runs_max: int | None = None,
+    seed: int | None = 1,
+    confidence: float = 0.95,
+    threads: int | None = None,
+    executor: object = None,
+    checkpoint: str | os.PathLike[str] | None = None,
+    progress: bool | Callable[[int, int], object] | None = None,
+    token: _core.Token | None = None,
+    budget: object = None,
+    **params: Any,
+) -> Optimum | ParetoFront:
     """Find the cheapest settings that meet goals, and confirm them on new seeds (needs the studies extra).
 
     Parameters
@@ -91,14 +103,24 @@ def optimise(
     """
     _refuse(params)
     need("scipy.stats", EXTRA)
-    space = Space(model, vary, params)
+    call = {"seed": seed, "confidence": confidence, "threads": threads, "executor": executor}
+    call |= {"checkpoint": checkpoint, "progress": progress, "token": token, "budget": budget}
+    return _optimise(Space(model, vary, params), cost, goals, against, runs_max, call)
+
+
+def _optimise(
+    space: Space,
+    cost: Formula,
+    goals: Goals,
+    against: Formula | None,
+    runs_max: int | None,
+    call: dict[str, Any],
+) -> Optimum | ParetoFront:
+    """Search the space for one cost or for two. call: the options of the Runner."""
     price, wanted = Cost(space, cost), list({goal.text: goal for goal in parse(space, goals)}.values())
     other = None if against is None else Cost(space, against, "against")
     runs = _runs(space, runs_max)
-    with Runner(
-        space, seed=seed, confidence=confidence, threads=threads, executor=executor, checkpoint=checkpoint,
-        progress=progress, token=token, budget=budget,
-    ) as runner:  # fmt: skip
+    with Runner(space, **call) as runner:
         runner.expect(runs)
         if other is not None:
             return pareto_front(runner, price, other, wanted, runs)

@@ -28,12 +28,24 @@ NOT_TAKEN = ("reps", "reps_max", "precision", "crn", "design", "errors", "keep",
 
 
 def sensitivity(
-    model: Any, /, *, vary: Vary, column: str | None = None, goals: str | Sequence[str] | None = None,
-    points: int | None = None, scale: str | None = None, seed: int | None = 1, confidence: float = 0.95,
-    threads: int | None = None, executor: object = None, checkpoint: FilePath | None = None,
-    progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
-    budget: object = None, **params: Any,
-) -> Sensitivity:  # fmt: skip
+    model: Any,
+    /,
+    *,
+    vary: Vary,
+    column: str | None = None,
+    goals: str | Sequence[str] | None = None,
+    points: int | None = None,
+    scale: str | None = None,
+    seed: int | None = 1,
+    confidence: float = 0.95,
+    threads: int | None = None,
+    executor: object = None,
+    checkpoint: FilePath | None = None,
+    progress: bool | Callable[[int, int], object] | None = None,
+    token: _core.Token | None = None,
+    budget: object = None,
+    **params: Any,
+) -> Sensitivity:
     """Rank settings by their share of the variance of a column (Sobol' indices; needs the studies extra).
 
     The ranking holds for the given ranges: a setting matters more if its range is wider.
@@ -70,6 +82,22 @@ def sensitivity(
     Sensitivity
     """
     need("scipy.stats", EXTRA)
+    call = {"seed": seed, "confidence": confidence, "threads": threads, "executor": executor}
+    call |= {"checkpoint": checkpoint, "progress": progress, "token": token, "budget": budget}
+    return _sensitivity(model, vary, params, column, goals, points, scale, call)
+
+
+def _sensitivity(
+    model: Any,
+    vary: Vary,
+    params: dict[str, Any],
+    column: str | None,
+    goals: str | Sequence[str] | None,
+    points: int | None,
+    scale: str | None,
+    call: dict[str, Any],
+) -> Sensitivity:
+    """Choose the length of the runs, then run the design. call: the options of the Runner."""
     space = Space(model, vary, _parameters(params))
     asked = _goals.parse(space, goals)
     if column is None:
@@ -77,10 +105,7 @@ def sensitivity(
     column = space.column(column).name
     scale = None if scale is None else one_of("scale", scale, scales.SCALES)
     points = None if points is None else integer("points", points, BLOCKS, POINTS_MAX)
-    with Runner(
-        space, seed=seed, confidence=confidence, threads=threads, executor=executor, checkpoint=checkpoint,
-        progress=progress, token=token, budget=budget,
-    ) as runner:  # fmt: skip
+    with Runner(space, **call) as runner:
         trial = None
         if length.is_open(space):
             short = Space(model, vary, params | {"jobs": length.JOBS})

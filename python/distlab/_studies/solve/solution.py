@@ -127,11 +127,23 @@ class Solution:
 
 
 def solve(
-    model: str | Model, /, *, vary: str, between: tuple[Quantity, Quantity], column: str, target: Quantity,
-    goals: str | Sequence[str] | None = None, reps: int | None = None, seed: int | None = 1,
-    threads: int | None = None, executor: object = None, checkpoint: str | os.PathLike[str] | None = None,
-    progress: bool | Callable[[int, int], object] | None = None, token: object = None, **params: Any,
-) -> Solution:  # fmt: skip
+    model: str | Model,
+    /,
+    *,
+    vary: str,
+    between: tuple[Quantity, Quantity],
+    column: str,
+    target: Quantity,
+    goals: str | Sequence[str] | None = None,
+    reps: int | None = None,
+    seed: int | None = 1,
+    threads: int | None = None,
+    executor: object = None,
+    checkpoint: str | os.PathLike[str] | None = None,
+    progress: bool | Callable[[int, int], object] | None = None,
+    token: object = None,
+    **params: Any,
+) -> Solution:
     """The value of one parameter at which a column of a model reaches a target.
 
     Parameters
@@ -173,6 +185,23 @@ def solve(
     >>> dl.solve("queueing.station", vary="servers", between=(1, 100), column="latency_p99", target="80ms",
     ...          arrival_rate=900, service="lognormal(median=5ms, sigma=1)")
     """
+    call = {"seed": seed, "threads": threads, "executor": executor, "token": token}
+    call |= {"checkpoint": checkpoint, "progress": progress}
+    return _solve(model, params, vary, between, column, target, goals, reps, call)
+
+
+def _solve(
+    model: str | Model,
+    params: dict[str, Any],
+    vary: str,
+    between: tuple[Quantity, Quantity],
+    column: str,
+    target: Quantity,
+    goals: str | Sequence[str] | None,
+    reps: int | None,
+    call: dict[str, Any],
+) -> Solution:
+    """Check the question, search, and examine the answer. call: the options of the sweeps."""
     model, params = _fixed(model, vary, params)
     model, plan, vary, name = _resolved(model, vary, column, params)
     field, wanted = model.field(vary), _goals.parse(model, goals)
@@ -181,8 +210,6 @@ def solve(
             named.locate(model, goal.column, plan.rows, plan.pool)
     sign, level = _target(model, name, target, bool(wanted))
     low, high = _bounds(model, field, between)
-    call = {"seed": seed, "threads": threads, "executor": executor, "token": token}
-    call |= {"checkpoint": checkpoint, "progress": progress}
     line = Line(model, field, [name, *(goal.column for goal in wanted)], params, plan, reps, **call)
     with line.sweeps:
         value, answer = _search(line, name, sign, level, wanted, (low, high))
@@ -192,16 +219,20 @@ def solve(
     found.sign, found.goals, found.curves = sign, tuple(wanted), line.curves()
     found.interval = interval
     if answer:
-        steady.examine(answer.pair, threads, token)
+        steady.examine(answer.pair, call["threads"], call["token"])
         _mention_doubts(found, answer)
     _mention_failures(found, line.latency)
     return found
 
 
 def _search(
-    line: Line, name: str, sign: str | None, level: float, wanted: list[_goals.Goal],
+    line: Line,
+    name: str,
+    sign: str | None,
+    level: float,
+    wanted: list[_goals.Goal],
     ends: tuple[float, float],
-) -> tuple[float, span.Found | None]:  # fmt: skip
+) -> tuple[float, span.Found | None]:
     """The value of the parameter and, if the model is random, the runs behind it."""
     model, answer = line.model, None
     if sign is not None:

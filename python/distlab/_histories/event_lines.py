@@ -1,0 +1,39 @@
+"""Events that are given as dicts, as the lines of JSON that the core reads."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import numpy as np
+
+from distlab._base.aliases import Json
+from distlab._base.checks import nearest, short
+from distlab._histories.tables import EVENT_FIELDS
+
+
+def _json(value: object) -> Json:
+    """Convert values that the module json does not support."""
+    if isinstance(value, (np.generic, np.ndarray)):
+        return value.tolist()
+    if isinstance(value, (set, frozenset)):
+        return sorted(value, key=lambda v: (isinstance(v, str), v))
+    raise TypeError(f"expected a number, text, list or None as a value, got {short(value)}")
+
+
+def event_line(k: int, event: dict[str, Any]) -> str:
+    if isinstance(event, (tuple, list)) and len(event) in (4, 5):
+        event = dict(zip(("process", "type", "f", "value", "key"), event, strict=False))
+    if not isinstance(event, dict):
+        raise TypeError(f"event {k} must be a dict or (process, type, f, value), not {short(event)}")
+    for name in event:
+        if name not in EVENT_FIELDS:
+            near = nearest(name, EVENT_FIELDS)
+            raise ValueError(
+                f"event {k}: expected one of the fields {', '.join(EVENT_FIELDS)}, got {short(name)}"
+                + (f"; did you mean {near!r}?" if near else "")
+            )
+    try:
+        return json.dumps({n: v for n, v in event.items() if n != "key" or v is not None}, default=_json)
+    except (TypeError, ValueError, RecursionError) as error:
+        raise type(error)(f"event {k}: {error}") from None

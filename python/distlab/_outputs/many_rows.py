@@ -1,0 +1,85 @@
+"""What describes a sweep: its points, their parameters, and the rows that failed."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from distlab._base.checks import is_nan
+from distlab._base.descriptors import Field
+from distlab._inputs import dotted
+from distlab._inputs import params as _params
+from distlab._outputs.layout import Stored
+
+
+class ManyRows(Stored):
+    """A result for a grid of parameters: ``model``, ``_rows`` and the ``_pool`` they refer to."""
+
+    def field(self, name):
+        """The description of a dimension or parameter: a dict with name, unit, display, doc and others."""
+        if isinstance(name, str) and name in self.about:
+            known = self.model.field(name) if name in self._varied else self.model.fields.get(name)
+            return Field(known or {}, **self.about[name])
+        return self.model.field(name)
+
+    def column(self, name):
+        """The description of a column: a dict with name, metric, part, q, unit, display and doc."""
+        return self.model.column(name)
+
+    @property
+    def params(self):
+        """All parameters that do not vary (SI units; None: off)."""
+        row, varying = self._rows[0], self._varying
+        fixed = (f for f in self.model.fields if f.name not in varying)
+        return {f.name: _params.decode(self.model, f, row, self._pool) for f in fixed}
+
+    @property
+    def _varying(self):
+        """The names of the parameters that vary, also through a cell or a mean."""
+        return dotted.parameters(self.model, self._varied)
+
+    @property
+    def changed(self):
+        """The parameters that do not vary and differ from their defaults (dict)."""
+        return _params.changed(self.model, self._rows[0], self._pool, self._varying)
+
+    @property
+    def points(self):
+        """The number of points."""
+        return len(self._rows)
+
+    @property
+    def provenance(self):
+        """A dict that identifies the sweep: version, model, hash of the parameters, seed and use of random
+        keys."""
+        if "provenance" not in self._cache:
+            from distlab._inputs.provenance import provenance
+
+            self._cache["provenance"] = (
+                provenance(self.model, self._rows, self._pool, self.seed, self.crn, self.reps, self.mutant)
+                | self._made_by
+            )
+        return dict(self._cache["provenance"])
+
+    @property
+    def failures(self):
+        """The failed rows: a list of dicts with point, rep, coordinates, code and text of the error.
+
+        ``recipe(point, rep)`` returns the command that repeats such a row.
+        """
+        return [
+            {"point": p, "rep": r, **self.point(p), "code": code, "text": text}
+            for p, r, code, text in self._failed
+        ]
+
+    def point(self, index):
+        """The coordinates of a point as a dict; index counts the points in the order of the grid."""
+        at = np.unravel_index(index, self.shape) if self.shape else ()
+        values = {d: self.coords[d][k].item() for d, k in zip(self.dims, at, strict=True)}
+        return {d: None if is_nan(v) else v for d, v in values.items()}
+
+    @property
+    def _mask(self):
+        mask = np.zeros(self._metrics.shape, bool)
+        for p, r, _, _ in self._failed:
+            mask[p, r] = True
+        return mask
