@@ -8,6 +8,20 @@ import re
 from pathlib import Path
 from typing import NamedTuple
 
+# Links to these topics have been published. Each anchor stands before the name that opens its topic.
+ANCHORS = {
+    "find": "searching",
+    "run": "running",
+    "axis": "values",
+    "fault": "networks-and-faults",
+    "setup": "models-as-parameters",
+    "constant": "distributions",
+    "Run": "results",
+    "whatif": "other",
+    "read_history": "histories-and-checks",
+    "UnknownNameError": "errors",
+}
+
 
 class Thing(NamedTuple):
     """A public name: its signature, its words, and of a class what can be called and read."""
@@ -174,6 +188,8 @@ def arguments(block: str) -> str:
 
 def section(thing: Thing) -> str:
     parts = [f"\n### {thing.name}\n"]
+    if thing.name in ANCHORS:
+        parts.insert(0, f'\n<div id="{ANCHORS[thing.name]}"></div>\n')
     if thing.signature:
         parts.append(f"\n```python\n{thing.signature}\n```\n")
     if thing.doc:

@@ -272,6 +272,15 @@ def test_the_python_page_has_every_public_name(book, pages):
     assert "'numpy'" not in loaded and "'distlab'" not in loaded
 
 
+def test_the_python_page_keeps_the_published_anchors_of_its_topics():
+    import api
+
+    published = "searching running results models-as-parameters values distributions networks-and-faults"
+    published += " histories-and-checks errors other"
+    found = re.findall(r'<div id="([^"]+)">', api.text(Path(distlab.__file__).parent))
+    assert sorted(found) == sorted(published.split())
+
+
 @pytest.mark.parametrize("name", ["Run", "Enumeration", "Sweep", "Comparison", "Catalogue"])
 def test_the_python_page_has_every_member_also_inherited_ones(name):
     import api
