@@ -223,7 +223,7 @@ class Checker {
     const options = this.options();
     const head = Object.entries(options).map(([name, value]) => `${name} ${value}\n`);
     const top = new TextEncoder().encode(`${head.join("")}\n`);
-    const body = this.bytes ?? new TextEncoder().encode(this.form.elements.text.value);
+    const body = withoutComments(this.bytes ?? new TextEncoder().encode(this.form.elements.text.value));
     if (body.length === 0) return;
     const request = new Uint8Array(top.length + body.length);
     request.set(top);

@@ -17,9 +17,21 @@ const MISNAMED = [
   /\}/,
 ];
 const EDN_OR_JSON = /^\s*([{#;(]|\[\s*[\]{#;(["])/; // as dlab_history_notation tells them from a log
+const COMMENT = /(^|\n)[ \t]*(?:#(?![\w.]+\{)|\/\/|```)[^\n]*/g;
+const JSON_START = /^\s*(?:\[\s*)?\{\s*"[^"]*"\s*:(?![A-Za-z])/;
 
 /**
- * The numbers of these lines.
+ * JSON without the lines of comments and Markdown fences around it. Its lines keep their numbers.
+ * @param {Uint8Array} bytes
+ */
+export function withoutComments(bytes) {
+  const text = new TextDecoder().decode(bytes);
+  const bare = text.replace(COMMENT, "$1");
+  return bare !== text && JSON_START.test(bare) ? new TextEncoder().encode(bare) : bytes;
+}
+
+/**
+ * The numbers of the damaged lines.
  * @param {string} text
  * @param {string} [format] by default it is recognised
  */

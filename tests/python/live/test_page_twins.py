@@ -179,3 +179,23 @@ def test_the_same_lines_are_left_out():
     wanted = [list(reading.core_of(text, None, None, "auto")[2].left_out) for text in texts]
     assert on_page(["damaged"], "(text) => linesLeftOut(text)", texts) == wanted
     assert [2] in wanted and [] in wanted
+
+
+def test_the_core_gets_a_pasted_history_without_the_same_comments():
+    call = json.dumps(
+        {"process": 0, "type": "invoke", "f": "write", "value": "a // b\u2028# c"}, ensure_ascii=False
+    )
+    edn = "{:process 0 :type :invoke :f :read}"
+    histories = [call, f"[\n// first\n{call}]", edn, f"#jepsen.history.Op{edn}", "0 :invoke :read nil"]
+    frames = ["%s", "```json\n%s\n```", "# a\n\t// b\n\n%s\n # c\n", "```\r\n%s\r\n```\r\n"]
+    texts = [frame % history for frame in frames for history in histories]
+    sent = """(value) => {
+      let request;
+      const core = { ask: (_slot, _kind, bytes) => new Promise(() => (request = bytes)) };
+      const form = { elements: { text: { value } } };
+      Checker.prototype.check.call({ core, form, place: {}, offer() {}, options: () => ({}) });
+      return new TextDecoder().decode(request).slice(1);
+    }"""
+    wanted = list(map(reading._without_comments, texts))
+    assert on_page(["damaged", "check"], sent, texts) == wanted
+    assert f"\n{call}\n" in wanted
