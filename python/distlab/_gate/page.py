@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from distlab._markup import markup
 from distlab._markup.markup import escape
+from distlab._markup.report import Report, Table
 from distlab._studies.whatif.page import document, grid
 
 if TYPE_CHECKING:
@@ -41,20 +42,21 @@ def checklist(gate: ReadinessGate, design: str | None) -> str:
 def fragment(gate: ReadinessGate) -> str:
     """The matrix as a notebook shows it."""
     designs, matrix = list(gate.designs)[:DESIGNS_SHOWN], gate.matrix()
+    rows = [[name, *(row.get(design, "") for design in designs)] for name, row in matrix.items()]
+    scores = ["score", *(f"{100 * gate.score(design):.0f} %" for design in designs)]
+    styles = [lambda name: escape(name, 40), *(_marked for _ in designs)]
+    report = Report(f"readiness gate: {gate.verdict}")
+    report.notes(gate.head())
+    report.table(Table(["line", *designs], rows, styles, shorten=True, foot=[scores], whole=".matrix()"))
+    report.footer("more: `.summary()` `.replay(line)` `.save('gate.html')`")
+    return report.html(levels=(60, 30, 10))
 
-    def build(most: int) -> str:
-        rows = [
-            [escape(name, 40), *(f"{MARKS[row[d]][0]} {row[d]}" if d in row else "" for d in designs)]
-            for name, row in list(matrix.items())[:most]
-        ]
-        rows.append(["<b>score</b>", *(f"<b>{100 * gate.score(d):.0f} %</b>" for d in designs)])
-        more = "more: <code>.summary()</code> <code>.replay(line)</code> <code>.save('gate.html')</code>"
-        head = f"<p><b>readiness gate: {gate.verdict}</b> · {escape(gate.head())}</p>"
-        return markup.block(
-            head, markup.table(["line", *(escape(d, 40) for d in designs)], rows), markup.quiet(more)
-        )
 
-    return markup.fit(build, (60, 30, 10))
+def _marked(cell: str) -> str:
+    """A verdict with its mark, or a score in bold."""
+    if cell in MARKS:
+        return f"{MARKS[cell][0]} {cell}"
+    return f"<b>{escape(cell)}</b>" if cell else ""
 
 
 def page(gate: ReadinessGate) -> str:

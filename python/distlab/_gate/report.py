@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import need, short, text_table, unknown
+from distlab._base.checks import need, short, unknown
 from distlab._base.descriptors import Column
 from distlab._base.files import text_of, write_text
 from distlab._engine.run import run_setup
@@ -20,6 +20,7 @@ from distlab._gate.lines import WEIGHTS
 from distlab._gate.system import model_in, model_of
 from distlab._inputs.model import find
 from distlab._inputs.setup import setup
+from distlab._markup.report import Report, Table
 from distlab._studies.whatif.assertion import interval_text
 from distlab._studies.whatif.rule import Reason
 
@@ -242,16 +243,21 @@ class ReadinessGate:
 
         timed: with the time that would decide the undecided ones.
         """
-        parts, first = [f"readiness gate: {self.head()}"], self.of()
+        report, first = Report(f"readiness gate: {self.head()}"), self.of()
         for k, design in enumerate(self.designs):
             rows = [
                 (name, one.severity, one.worst.bound, one.verdict, one.worst.measured())
                 for name, one in self.of(design).items()
                 if k == 0 or one.verdict != "pass" or name not in first or first[name].verdict != "pass"
             ]
-            table = text_table(rows, ("line", "severity", "bound", "verdict", "measured"), 320)
-            parts.append(f"{design}: {self.tally(design)}" + (f"\n{table}" if rows else ""))
-        return "\n\n".join(filter(None, (*parts, self.advice() if timed else "")))
+            report.gap()
+            report.paragraphs(f"{design}: {self.tally(design)}")
+            if rows:
+                report.table(Table(("line", "severity", "bound", "verdict", "measured"), rows, width=320))
+        if timed:
+            report.gap()
+            report.notes(self.advice())
+        return report.text()
 
     def checklist(self, design: str | None = None) -> str:
         """The one-page list of a design as HTML: claim, injection, bound and result of each line."""

@@ -30,6 +30,15 @@ def numeric(text: str) -> str:
     return markup.Number(plain(text))
 
 
+def signed(text: str) -> str:
+    """The style of a right-aligned cell with typographic arrows and minus signs."""
+    return numeric(text.replace("->", "→").replace("-", "\u2212"))
+
+
+def _is_numeric(style: Style) -> bool:
+    return style in (numeric, signed)
+
+
 def _scrolling(table: str) -> str:
     return f'<div class="w" style="overflow-x:auto">{table}</div>'
 
@@ -45,6 +54,7 @@ class Table:
     shorten: bool = False  # whether a notebook may show only the first rows
     foot: Sequence[Sequence[str]] = ()  # last rows that it always shows
     faint: Collection[int] = ()  # the numbers of rows that matter less
+    whole: str = "print()"  # the call that shows the rows which a notebook leaves out
 
     def text(self) -> str:
         """Aligned columns."""
@@ -53,18 +63,18 @@ class Table:
             lines += itertools.zip_longest(*(cell.split("\n") for cell in row), fillvalue="")
         return text_table(lines, self.head, self.width)
 
-    def html(self, most: int) -> str:
+    def html(self, most: int = ALL) -> str:
         """A table element, with at most this many rows if it may be shortened."""
         styles = [*self.styles, *(plain for _ in self.head[len(self.styles) :])]
         named = zip(styles, self.head, strict=True)
-        head = [numeric(name) if style is numeric else plain(name) for style, name in named]
+        head = [numeric(name) if _is_numeric(style) else plain(name) for style, name in named]
         shown = self.rows[:most] if self.shorten else self.rows
         rows = [
             [style(cell) for style, cell in zip(styles, row, strict=True)] for row in (*shown, *self.foot)
         ]
         table = markup.page_table(head, rows, ["q" if k in self.faint else "" for k in range(len(rows))])
         if hidden := len(self.rows) - len(shown):
-            table += markup.quiet(f"and {hidden} more; <code>print()</code> shows all rows")
+            table += markup.quiet(f"and {hidden} more; {markup.code(self.whole)} shows all rows")
         return table
 
 
@@ -120,10 +130,10 @@ class Report:
         """The HTML below the title, as for a page. `frame` puts a table into an element that scrolls."""
         return [frame(one.html(rows)) if isinstance(one, Table) else one for one in self._elements]
 
-    def html(self) -> str:
-        """The report as a block for a notebook."""
-        head = markup.style(WIDE_TABLES) + _bold(self.title)
-        return markup.fit(lambda rows: markup.block(head, *self.body(_scrolling, rows)), ROWS_SHOWN)
+    def html(self, lead: str = "", levels: Sequence[int] = ROWS_SHOWN) -> str:
+        """The report as a block for a notebook. lead: HTML below the title. levels: as ROWS_SHOWN."""
+        head = markup.style(WIDE_TABLES) + _bold(self.title) + lead
+        return markup.fit(lambda rows: markup.block(head, *self.body(_scrolling, rows)), levels)
 
 
 def _bold(text: str) -> str:

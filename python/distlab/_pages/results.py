@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from distlab._inputs.model import Model
     from distlab._inputs.source import Source
     from distlab._outputs.compare import Comparison
+    from distlab._outputs.one_row import OneRow
     from distlab._outputs.results import Sweep
     from distlab._outputs.run import Run
 
@@ -36,7 +37,7 @@ REASONS_SHOWN = 2
 PARTS = ("mean", "p50", "p90", "p95", "p99", "p999", "max")
 
 
-def _changed(result: Run | Sweep) -> str:
+def changed_html(result: OneRow | Sweep) -> str:
     """The parameters that differ from their defaults, and the remarks about a result of another version."""
     given = result.changed
     parts = [
@@ -117,7 +118,7 @@ def run_html(run: Run) -> str:
         kept = ", ".join(markup.code(n) for n in (*(run.series or {}), *(run.tables or {})))
         return markup.block(
             f"<p><b>{escape(model.name)}</b> · {seed}</p>",
-            markup.quiet(_changed(run)),
+            markup.quiet(changed_html(run)),
             _histograms(model, values, theory),
             markup.table(head, rows),
             *(markup.quiet(f"{kind}: {escape(', '.join(names))}") for kind, names in listed.items() if names),
@@ -190,7 +191,7 @@ def sweep_html(sweep: Sweep) -> str:
             f"<p><b>{escape(model.name)}</b> · {points} point{'s' if points != 1 else ''}"
             f" · {limits.heading(sweep)}{failed}</p>",
             *map(markup.quiet, described),
-            markup.quiet(_changed(sweep)),
+            markup.quiet(changed_html(sweep)),
             "" if varied.sample_text(sweep) else _spark(sweep, names[0]),
             markup.table(head, rows),
             markup.quiet("<br>".join(map(escape, special))),
@@ -297,44 +298,6 @@ def compare_html(comparison: Comparison) -> str:
             markup.quiet(
                 (f"and {more} more · " if more else "") + f"{escape(how)} · "
                 "for other columns: <code>.table(column)</code>, <code>.plot(column)</code>"
-            ),
-        )
-
-    return markup.fit(build, [24, 16, 10, 5, 2])
-
-
-def enumeration_html(walk: Any) -> str:
-    """An enumeration: the most likely outcomes with their probabilities, and expected values."""
-    model, names = walk.model, walk._by(None)
-    table = sorted(walk.outcomes().tolist(), key=lambda row: -row[-1])
-
-    def build(count: int) -> str:
-        rows = []
-        for *values, probability in table[:count] if names else []:
-            found = zip(values, map(walk.column, names), strict=True)
-            cells = [markup.Number(escape(units.value_text(v, column, unit=False))) for v, column in found]
-            rows.append([*cells, markup.Number(units.number(probability, 6))])
-        head = [markup.Number(markup.code(n) + markup.unit_note(walk.column(n))) for n in names] + [
-            markup.Number("probability")
-        ]
-        expected = [
-            (
-                markup.code(n) + markup.unit_note(walk.column(n)),
-                markup.Number(units.number(walk.expect(n) * units.field_factor(walk.column(n)), 6)),
-            )
-            for n in walk.metrics.dtype.names[: 4 * count]
-            if not walk.column(n).choices
-        ]
-        more = len(table) - min(count, len(table))
-        return markup.block(
-            f"<p><b>{escape(model.name)}</b> · all combinations of random decisions · {len(walk)} "
-            f"run{'s' if len(walk) != 1 else ''}</p>",
-            markup.quiet(_changed(walk)),
-            markup.table(head, rows),
-            markup.table(("column", markup.Number("expected value")), expected),
-            markup.quiet(
-                (f"and {more} more outcomes · " if more else "")
-                + "<code>.outcomes(by=[...])</code> <code>.expect(column)</code> <code>.replay(run)</code>"
             ),
         )
 

@@ -11,12 +11,14 @@ import numpy as np
 from distlab import _core
 from distlab._base import codes, units
 from distlab._base.aliases import Array
-from distlab._base.checks import check_budget, check_seed, integer, need, text_table
+from distlab._base.checks import check_budget, check_seed, integer, need
 from distlab._engine.run import check_one, check_warnings
 from distlab._engine.unused import Unused
 from distlab._inputs import design
 from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find
+from distlab._markup import markup
+from distlab._markup.report import Report, Table, numeric
 from distlab._outputs.account import Entry
 from distlab._outputs.job import check_token
 from distlab._outputs.one_row import OneRow
@@ -146,20 +148,8 @@ class Enumeration(OneRow):
         )
 
     def summary(self) -> str:
-        """A few lines of text: the expectation of every column, and the probabilities of the outcomes."""
-        rows = [
-            (name, units.value_text(self.expect(name), self.column(name)))
-            for name in self.metrics.dtype.names or ()
-        ]
-        table, names = self.outcomes(), self._by(None)
-        shown = sorted(table.tolist(), key=lambda row: -row[-1])[:ROWS_SHOWN]
-        lines = [repr(self)[1:-1], text_table(rows, ("column", "expectation"))]
-        if names:
-            texts = (
-                [*map(units.value_text, row[:-1], map(self.column, names)), f"{row[-1]:.6g}"] for row in shown
-            )
-            lines.append(text_table(texts, (*names, "probability")))
-        return "\n".join(lines)
+        """A few lines of text: the likeliest outcomes, and the expectation of every column except codes."""
+        return _report(self, repr(self)[1:-1], ROWS_SHOWN).text()
 
     def __repr__(self) -> str:
         every = (self.model.main_column, *(self.metrics.dtype.names or ()))
@@ -168,9 +158,42 @@ class Enumeration(OneRow):
         return f"<distlab enumeration of {self.model.name}: {len(self)} runs, expected {main} = {text}>"[:100]
 
     def _repr_html_(self) -> str:
-        from distlab._pages.results import enumeration_html
-
         return enumeration_html(self)
+
+
+def _report(result: Enumeration, title: str, most: int) -> Report:
+    """At most this many outcomes with their probabilities, and the expectations."""
+    report = Report(title)
+    if names := result._by(None):
+        outcomes = sorted(result.outcomes().tolist(), key=lambda row: -row[-1])
+        rows = [
+            [*map(units.value_text, values, map(result.column, names)), f"{probability:.6g}"]
+            for *values, probability in outcomes[:most]
+        ]
+        head = [*names, "probability"]
+        report.table(Table(head, rows, [numeric for _ in head], width=100))
+        if len(outcomes) > most:
+            report.notes(f"and {len(outcomes) - most} more outcomes")
+        report.gap()
+    expected = [
+        (column.name, units.value_text(result.expect(column.name), column, digits=6))
+        for column in map(result.column, result.metrics.dtype.names or ())
+        if not column.choices
+    ]
+    styles = (markup.code, numeric)
+    report.table(Table(("column", "expectation"), expected, styles, 100, shorten=True, whole=".summary()"))
+    report.footer("`.outcomes(by=[...])` `.expect(column)` `.replay(run)`")
+    return report
+
+
+def enumeration_html(result: Enumeration) -> str:
+    """The report for a notebook, with the parameters that differ from their defaults."""
+    from distlab._pages.results import changed_html
+
+    runs = "1 run" if len(result) == 1 else f"{len(result)} runs"
+    title = f"{result.model.name} · all combinations of random decisions · {runs}"
+    report = _report(result, title, 2 * ROWS_SHOWN)
+    return report.html(markup.quiet(changed_html(result)), levels=(96, 64, 40, 20, 8))
 
 
 def enumerate(

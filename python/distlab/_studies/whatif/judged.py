@@ -6,7 +6,6 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from distlab._base.checks import text_table
 from distlab._outputs import merged
 from distlab._outputs.unsettled import length_of
 from distlab._studies.whatif import assertion, rule
@@ -88,9 +87,6 @@ class Judged:
     def reason_lines(self, timed: bool = True) -> list[str]:
         """A sentence for each verdict that needs one. timed: with the time that its advice takes."""
         return [f"{v.text} ({v.variant}): {why.told(timed)}" for v, why in self._answers() if why.text]
-
-    def _verdict_text(self, timed: bool) -> str:
-        return "\n".join([text_table(self.verdict_rows(), HEAD, 120), *self.reason_lines(timed)])
 
     def _records(self) -> list[dict[str, Any]]:
         """The answers with their reasons, for JSON."""

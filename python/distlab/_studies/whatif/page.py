@@ -17,7 +17,9 @@ from distlab._base import units
 from distlab._inputs import source
 from distlab._markup import markup, reading
 from distlab._markup.markup import escape
-from distlab._outputs import limits
+from distlab._markup.report import Table, plain, signed
+from distlab._studies.whatif import report
+from distlab._studies.whatif.judged import HEAD
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
@@ -69,20 +71,17 @@ def _answer(result: WhatIf) -> str:
     parts = []
     if result.verdicts:
         answer = DOUBTED if result.base.doubts else ANSWERS[result.verdict]
-        parts.append(
-            f'<div class="banner {result.verdict}"><b>{answer}</b></div>'
-            + grid(
-                ("assert", "variant", "interval", "verdict"),
-                [
-                    (f"<code>{escape(t)}</code>", escape(v), escape(i), f'<span class="tag {w}">{w}</span>')
-                    for t, v, i, w in result.verdict_rows()
-                ],
-            )
-        )
+        table = Table(HEAD, result.verdict_rows(), (markup.code, plain, plain, _tag))
+        parts.append(f'<div class="banner {result.verdict}"><b>{answer}</b></div>')
+        parts.append(reading.scrolling(table.html()))
     parts += [f"<p class=note>{escape(text)}</p>" for text in result.reason_lines()]
     parts += [f"<p class=lead>{_sentence(result, label)}</p>" for label in result.labels[:SENTENCES_MAX]]
     parts += [f"<p class=note>{escape(text)}</p>" for text in result.warnings]
     return "".join(parts)
+
+
+def _tag(verdict: str) -> str:
+    return f'<span class="tag {verdict}">{verdict}</span>'
 
 
 def _sentence(result: WhatIf, label: str) -> str:
@@ -116,53 +115,34 @@ def grid(head: Sequence[str], rows: Iterable[Sequence[str]], classes: Sequence[s
 def _tables(result: WhatIf) -> str:
     parts = ["<h2>Base and variants</h2>" if result.labels else "<h2>The base</h2>"]
     for label in result.labels or (None,):
-        head = ["metric", "", markup.Number("base")]
+        table = report.metric_table(result, label, result.metrics)
+        head = ["metric", "", *(markup.Number(name) for name in table.head[2:] if name)]
         if label is not None:
-            head += [markup.Number("changed"), markup.Number("difference"), markup.Number("change")]
             parts.append(f"<h3>{escape(label)}</h3>")
         rows, classes = [], []
-        for name in result.metrics:
-            unit, *cells = result.cells(name, label)
+        for name, unit, *cells in table.rows:
             star = cells.pop() if label is not None else "*"
             classes.append("told" if star == "*" else "same")
             title = escape(result.title(name))
             title = f"<span title='{escape(name)}'>{title}</span>"
-            rows.append([title, escape(unit), *(markup.Number(escape(_signed(c))) for c in cells)])
+            rows.append([title, escape(unit), *map(signed, cells)])
         parts.append(grid(head, rows, classes))
-        parts += [grid(*_services(result, label))] if result.services else []
+        if result.services:
+            parts.append(reading.scrolling(report.service_table(result, label).html()))
     if result.labels and not result.model.exact:
-        many = len(result.table())
         level = units.number(100 * result.confidence)
-        chance = units.number(many * (1 - result.confidence), 2)
         parts.append(
             f"<p class=quiet>± and brackets show {level} % intervals; that of a difference is over pairs of "
             "runs with the same luck. Grey rows are not told apart from the base. "
-            f"Of {many} rows about {chance} would look different by chance alone.</p>"
+            f"Of {report.by_chance(result)} would look different by chance alone.</p>"
         )
     if result.labels and result.services:
         parts.append("<p class=quiet>Services: base → variant; * marks those that are told apart.</p>")
-    parts += [f"<p class=quiet>{escape(text)}</p>" for text in _remarks(result, result.metrics)]
+    parts += [f"<p class=quiet>{escape(text)}</p>" for text in report.remarks(result, result.metrics)]
     if result.idle:
         names = ", ".join(f"<code>{escape(n)}</code>" for n in result.idle)
         parts.append(f"<p class=quiet>The same in every run: {names}.</p>")
     return "".join(parts)
-
-
-def _remarks(result: WhatIf, names: Sequence[str]) -> list[str]:
-    return limits.remarks(result.sweep, [name for name in names if "." not in name])
-
-
-def _services(result: WhatIf, label: str | None) -> tuple[list[str], list[list[str]]]:
-    """Heading and rows of the table of services."""
-    head, *rows = (
-        [escape(name), *(markup.Number(escape(cell.replace("->", "→"))) for cell in cells)]
-        for name, *cells in result.service_rows(label)
-    )
-    return head, rows
-
-
-def _signed(text: str) -> str:
-    return text.replace("-", "\u2212")
 
 
 def _pictures(result: WhatIf) -> str:
@@ -276,24 +256,3 @@ def _rows(result: WhatIf) -> list[str]:
         if len(line) <= RECIPE_MAX:
             out.append(line)
     return out
-
-
-def fragment(result: WhatIf) -> str:
-    """The tables as a notebook shows them."""
-    parts = [f"<p><b>{escape(result.model.name)}</b> · {escape(result.head().partition(': ')[2])}</p>"]
-    if result.verdicts:
-        told = [(escape(t), escape(v), escape(i), escape(w)) for t, v, i, w in result.verdict_rows()]
-        parts.append(markup.table(("assert", "variant", "interval", "verdict"), told[:12]))
-        parts += [markup.quiet(escape(text)) for text in result.reason_lines()[:12]]
-    for label in result.labels[:4] or (None,):
-        rows: list[tuple[str, ...]] = []
-        for name in result.metrics[:8]:
-            unit, *cells = result.cells(name, label)
-            rows.append((escape(name), escape(unit), *(markup.Number(escape(_signed(c))) for c in cells)))
-        head = ("metric", "", *map(markup.Number, ("base", "changed", "difference", "change", "")))
-        parts += [markup.quiet(escape(label or "")), markup.table(head if label else head[:3], rows)]
-        parts += [markup.table(*_services(result, label))] if result.services else []
-    notes = [*_remarks(result, result.metrics[:8]), *result.warnings]
-    parts += [markup.quiet(escape(text)) for text in notes]
-    more = "everything: <code>.table()</code> <code>.frame()</code> <code>.save('page.html')</code>"
-    return markup.block(*parts, markup.quiet(more))

@@ -17,16 +17,15 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Array, Axes, FilePath, JsonObject
-from distlab._base.checks import need, notices_of, short, text_table, unknown, warn
+from distlab._base.checks import need, notices_of, short, unknown, warn
 from distlab._base.files import check_ending, write_text
 from distlab._base.intervals import EXTREMES
 from distlab._engine.sweep import sweep
 from distlab._engine.unused import standing
 from distlab._inputs import system
 from distlab._inputs.design import axis
-from distlab._outputs import limits
 from distlab._outputs.compare import compare
-from distlab._studies.whatif import assertion, failed, rule, service_graph, service_results, steady
+from distlab._studies.whatif import assertion, failed, report, rule, service_graph, service_results, steady
 from distlab._studies.whatif.base_file import VARIANTS_MAX, Base
 from distlab._studies.whatif.judged import BASE, Judged, runs_of
 
@@ -185,29 +184,7 @@ class WhatIf(Judged):
 
     def summary(self, notes: bool = True) -> str:
         """The tables and verdicts as text, in display units; notes: what was read, times, warnings."""
-        parts = ["\n".join([self.head(), *(self.base.read if notes else ())])]
-        for label in self.labels or (None,):
-            changed = self.changes[label] if label else {}
-            told = ", ".join(f"{k}={self.base.shown(k, v)}" for k, v in changed.items())
-            title = f"{label}: {told}" if label not in (None, told) else label
-            parts.append(("" if title is None else f"{title}\n") + self._text(label))
-            if self.services:
-                head, *rows = self.service_rows(label)
-                parts.append(text_table(rows, head, 160))
-        if self.labels and not self.model.exact:
-            some = len(self.table())
-            chance = units.number(some * (1 - self.confidence), 2)
-            parts.append(
-                f"*: the interval of the difference excludes 0; of {some} rows about {chance} would by chance"
-            )
-        own = [name for name in self.metrics if "." not in name]
-        parts += filter(None, ["\n".join(limits.remarks(self.sweep, own))])
-        if self.idle:
-            parts.append(f"the same in every run: {', '.join(self.idle)}")
-        if self.verdicts:
-            parts.append(self._verdict_text(timed=notes))
-        parts += [f"note: {text}" for text in (self.warnings if notes else self._failing)]
-        return "\n\n".join(parts)
+        return report.text(self, notes)
 
     def service_rows(self, label: str | None = None) -> list[list[str]]:
         """Texts of a heading and of a row for each service: the base's values, and those of a variant."""
@@ -227,10 +204,6 @@ class WhatIf(Judged):
             return before
         _, low, high = self.difference(name, label)
         return f"{before} -> {after}{' *' if low > 0 or high < 0 else ''}"
-
-    def _text(self, label: str | None) -> str:
-        head = ("metric", "unit", "base") + (("changed", "difference", "change", "") if label else ())
-        return text_table([(n, *self.cells(n, label)) for n in self.metrics], head, 120)
 
     def cells(self, name: str, label: str | None) -> tuple[str, ...]:
         """Texts of one row: unit, base, and of a variant its value, difference, change in %, mark."""
@@ -283,9 +256,7 @@ class WhatIf(Judged):
         return f"<distlab what-if of {self.model.name}: {many} beside the base{told}>"
 
     def _repr_html_(self) -> str:
-        from distlab._studies.whatif.page import fragment
-
-        return fragment(self)
+        return report.fragment(self)
 
 
 def whatif(

@@ -1,0 +1,94 @@
+"""The report of a what-if, for a terminal and a notebook. Its page has the same tables."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from distlab._base import units
+from distlab._markup.report import ALL, Report, Table, plain, signed
+from distlab._outputs import limits
+from distlab._studies.whatif.judged import HEAD
+
+if TYPE_CHECKING:
+    from distlab._studies.whatif.study import WhatIf
+
+VARIANTS_SHOWN, METRICS_SHOWN, VERDICTS_SHOWN = 4, 8, 12  # in a notebook
+
+
+def text(result: WhatIf, notes: bool) -> str:
+    """Everything, with the verdicts at the end, where a terminal shows them."""
+    report = Report(result.head())
+    if notes:
+        report.notes(*result.base.read)
+    _add_variants(report, result, result.labels, result.metrics)
+    _add_verdicts(report, result, ALL, timed=notes)
+    for warning in result.warnings if notes else result._failing:
+        _add_notes(report, f"note: {warning}")
+    return report.text()
+
+
+def fragment(result: WhatIf) -> str:
+    """The verdicts and then the first tables, as a notebook shows them."""
+    report = Report(result.head())
+    _add_verdicts(report, result, VERDICTS_SHOWN, timed=True)
+    _add_variants(report, result, result.labels[:VARIANTS_SHOWN], result.metrics[:METRICS_SHOWN])
+    report.notes(*result.warnings)
+    report.footer("everything: `.table()` `.frame()` `.save('page.html')`")
+    return report.html()
+
+
+def metric_table(result: WhatIf, label: str | None, names: Sequence[str]) -> Table:
+    """These metrics of the base, or of a variant beside the base."""
+    numbers = ("base", "changed", "difference", "change", "") if label else ("base",)
+    rows = [(name, *result.cells(name, label)) for name in names]
+    return Table(("metric", "unit", *numbers), rows, [plain, plain, *(signed for _ in numbers)], width=120)
+
+
+def service_table(result: WhatIf, label: str | None) -> Table:
+    """A row for each service."""
+    head, *rows = result.service_rows(label)
+    return Table(head, rows, [plain, *(signed for _ in head[1:])], width=160)
+
+
+def by_chance(result: WhatIf) -> str:
+    """How many rows differ by chance, as in "20 rows about 1"."""
+    rows = len(result.table())
+    return f"{rows} rows about {units.number(rows * (1 - result.confidence), 2)}"
+
+
+def remarks(result: WhatIf, names: Sequence[str]) -> list[str]:
+    """Why intervals of these metrics have no limit."""
+    return limits.remarks(result.sweep, [name for name in names if "." not in name])
+
+
+def _add_variants(report: Report, result: WhatIf, labels: Sequence[str], names: Sequence[str]) -> None:
+    for label in labels or (None,):
+        report.gap()
+        if label:
+            changes = ", ".join(f"{k}={result.base.shown(k, v)}" for k, v in result.changes[label].items())
+            report.notes(label if label == changes else f"{label}: {changes}")
+        report.table(metric_table(result, label, names))
+        if result.services:
+            report.gap()
+            report.table(service_table(result, label))
+    if labels and not result.model.exact:
+        _add_notes(
+            report, f"*: the interval of the difference excludes 0; of {by_chance(result)} would by chance"
+        )
+    _add_notes(report, *remarks(result, names))
+    if result.idle:
+        _add_notes(report, f"the same in every run: {', '.join(result.idle)}")
+
+
+def _add_verdicts(report: Report, result: WhatIf, most: int, timed: bool) -> None:
+    if result.verdicts:
+        report.gap()
+        report.table(Table(HEAD, result.verdict_rows()[:most], width=120))
+        report.notes(*result.reason_lines(timed)[:most])
+
+
+def _add_notes(report: Report, *notes: str) -> None:
+    if notes:
+        report.gap()
+        report.notes(*notes)
