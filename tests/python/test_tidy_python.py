@@ -180,7 +180,7 @@ def unformatted_code(text):
 
 def test_only_tables_of_data_skip_the_formatter():
     packed = {module for module, path in FILES.items() if unformatted_code(path.read_text())}
-    assert packed <= {"distlab._engine.run", "distlab._studies.space.sample"}
+    assert not packed
 
 
 def test_packed_calls_and_signatures_are_seen():

@@ -23,8 +23,20 @@ if TYPE_CHECKING:
     from distlab._core import Token
 
 
-def run(model, /, *, seed=1, keep=None, trace=False, budget=None, token=None, record=False, choices=None,
-        ask=None, **params):  # fmt: skip
+def run(
+    model,
+    /,
+    *,
+    seed=1,
+    keep=None,
+    trace=False,
+    budget=None,
+    token=None,
+    record=False,
+    choices=None,
+    ask=None,
+    **params,
+):
     """Run a model once.
 
     Parameters
@@ -200,9 +212,17 @@ def run_recipe(
     budget = {"steps": _whole("budget", how["budget"])} if "budget" in how else None
     options = {"keep": None, "trace": False, "token": None} | more
     result = run_row(
-        model, row, plan.pool, key, seed, budget=budget, mutant=plan.mutant, at=(point, rep), decide=decide,
+        model,
+        row,
+        plan.pool,
+        key,
+        seed,
+        budget=budget,
+        mutant=plan.mutant,
+        at=(point, rep),
+        decide=decide,
         **options,
-    )  # fmt: skip
+    )
     unused.after(result._metrics)
     unused.of_account(result)
     check_presets(plan, result)
@@ -242,9 +262,18 @@ def run_setup(
 
     model, row, pool = read_setup(setup)
     return run_row(
-        model, row, pool, _whole("key", key, 16), 1, keep=keep, trace=trace, budget=budget, token=token,
-        mutant=None, at=(0, 0),
-    )  # fmt: skip
+        model,
+        row,
+        pool,
+        _whole("key", key, 16),
+        1,
+        keep=keep,
+        trace=trace,
+        budget=budget,
+        token=token,
+        mutant=None,
+        at=(0, 0),
+    )
 
 
 def _whole(name: str, text: str, base: int = 10) -> int:

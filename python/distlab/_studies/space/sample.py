@@ -26,14 +26,29 @@ POINTS, REPS = 256, 4
 
 
 def sample(
-    model: Any, /, *axes: Axis, vary: Vary, points: int = POINTS, sampler: str = "sobol",
-    reps: int | None = None, seed: int | None = 1, crn: bool = False, threads: int | None = None,
-    confidence: float = 0.95, errors: str = "mask", keep: Any = None,
-    precision: float | dict[str, float] | None = None, reps_max: int = REPS_MOST, keep_max: int | str = GIB,
-    progress: bool | Callable[[int, int], object] | None = None, token: _core.Token | None = None,
-    budget: object = None, executor: object = None, checkpoint: str | os.PathLike[str] | None = None,
+    model: Any,
+    /,
+    *axes: Axis,
+    vary: Vary,
+    points: int = POINTS,
+    sampler: str = "sobol",
+    reps: int | None = None,
+    seed: int | None = 1,
+    crn: bool = False,
+    threads: int | None = None,
+    confidence: float = 0.95,
+    errors: str = "mask",
+    keep: Any = None,
+    precision: float | dict[str, float] | None = None,
+    reps_max: int = REPS_MOST,
+    keep_max: int | str = GIB,
+    progress: bool | Callable[[int, int], object] | None = None,
+    token: _core.Token | None = None,
+    budget: object = None,
+    executor: object = None,
+    checkpoint: str | os.PathLike[str] | None = None,
     **params: Any,
-) -> Sweep:  # fmt: skip
+) -> Sweep:
     """Run a model at points that are spread evenly over many settings (needs the studies extra).
 
     Parameters
@@ -74,17 +89,20 @@ def sample(
         raise TypeError("sample makes its own design from vary; dl.sweep takes design=")
     sampler, seed = one_of("sampler", sampler, SAMPLERS), check_seed(seed, checkpoint)
     space = Space(model, vary, params, axes=True)
-    count = _count(points, sampler)
+    how = {"reps": REPS if reps is None and not space.model.exact else reps, "seed": seed, "crn": crn}
+    until = {"confidence": confidence, "precision": precision, "reps_max": reps_max, "budget": budget}
+    kept = {"errors": errors, "keep": keep, "keep_max": keep_max, "checkpoint": checkpoint}
+    where = {"threads": threads, "executor": executor, "progress": progress, "token": token}
+    return _sampled(space, axes, sampler, _count(points, sampler), {**how, **until, **kept, **where})
+
+
+def _sampled(space: Space, axes: tuple[Axis, ...], sampler: str, count: int, how: dict[str, Any]) -> Sweep:
+    """Draw the points and run them. how: the options of the sweep."""
+    seed, errors = how["seed"], how["errors"]
     drawn = space.numbers(positions(sampler, count, len(space), np.random.default_rng([seed, 0, 1])))
     quiet: tuple[notices.Kind, ...] = ("unsettled",) if errors == "mask" else ()
     with unused.of_preset(space.of_preset), notices.collected(*quiet):
-        result: Sweep = sweep(
-            space.runnable, *axes, design=space.design(drawn), seed=seed, crn=crn, threads=threads,
-            reps=REPS if reps is None and not space.model.exact else reps, confidence=confidence,
-            errors=errors, keep=keep, precision=precision, reps_max=reps_max, keep_max=keep_max,
-            progress=progress, token=token, budget=budget, executor=executor, checkpoint=checkpoint,
-            **space.fixed,
-        )  # fmt: skip
+        result: Sweep = sweep(space.runnable, *axes, design=space.design(drawn), **how, **space.fixed)
     describe(result, space, drawn)
     result.about[POINT] = result.about[POINT] | {"sampler": sampler}
     _tell_failures(result)
