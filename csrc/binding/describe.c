@@ -150,6 +150,7 @@ static PyObject *describe_field(dlab_py_state *state, const dlab_field *field, b
         put(dict, "optional", PyBool_FromLong(field->optional)) < 0 ||
         put(dict, "may_be_nan", PyBool_FromLong(field->may_be_nan)) < 0 ||
         put(dict, "default", metric ? Py_NewRef(Py_None) : default_of(state, field)) < 0 ||
+        (field->label != NULL && put(dict, "label", text_or_none(field->label)) < 0) ||
         (field->alias != NULL && put(dict, "alias", text_or_none(field->alias)) < 0) ||
         (holds_model(field) && put(dict, "holds_model", Py_NewRef(Py_True)) < 0) ||
         put_numbers(dict, field) < 0)
@@ -403,6 +404,8 @@ static PyObject *core_describe(PyObject *module, PyObject *args)
         put(dict, "theory_columns", dlab_py_names(model->theory_columns, UINT32_MAX)) < 0 ||
         put(dict, "params_dtype", Py_NewRef((PyObject *)info->params_dtype)) < 0 ||
         put(dict, "metrics_dtype", Py_NewRef((PyObject *)info->metrics.dtype)) < 0 ||
+        put(dict, "failures", text_or_none(model->failures)) < 0 ||
+        put(dict, "course", text_or_none(model->course)) < 0 ||
         put(dict, "essentials", text_or_none(model->essentials)) < 0 ||
         put(dict, "roles", describe_roles(model)) < 0 ||
         put(dict, "adapter", describe_adapter(dlab_model_adapter(model))) < 0)

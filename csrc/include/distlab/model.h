@@ -12,7 +12,7 @@
 #include <distlab/random.h>
 
 /* The version of the structs that a model shares with the library, and the oldest that it accepts. */
-enum { DLAB_ABI = 10, DLAB_ABI_OLDEST = 10 };
+enum { DLAB_ABI = 11, DLAB_ABI_OLDEST = 11 };
 
 /* A planted bug: a choice of the parameter `bug`. Row 0 is none. The registry walk runs each in its scope and
  * demands the violation: "theory.COLUMN" (the simulated column leaves the closed form's) or the name of an
@@ -145,6 +145,13 @@ typedef struct dlab_model {
     /* Rows with names of counts: if the condition holds, chance can bring such an event, which changes a
      * whole run, as a crash does. If no run of a point has had one, all intervals there allow for it. */
     const dlab_when *upsets;
+    /* The metrics that are above 0 only if something went wrong, the most serious first, with spaces between
+     * them. "1-success_ratio" is a share of good cases. Results show them first. NULL: "violations
+     * 1-success_ratio", as far as the model has these. */
+    const char *failures;
+    /* The picture of a run over time: up to three panels with spaces between them, each with columns of one
+     * series: "load.offered|goodput load.latency_p99". NULL: the first columns of the series. */
+    const char *course;
 } dlab_model;
 
 /* The number of an output table, or -1 with the error set. Unless a table has that name, "series" is the

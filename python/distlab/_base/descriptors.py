@@ -16,6 +16,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import unknown
+from distlab._base.units import is_share
 
 
 def _reader(key: str, default: object) -> Callable[[Mapping[str, object]], object]:
@@ -53,6 +54,7 @@ class Field(Descriptor):
     doc: str
     unit: str | None = None  # SI
     display: str | None = None  # the unit for people
+    label: str | None = None  # the name for people; see dlab_field
     group: str | None = None
     choices: Sequence[str] = ()
     rows_of: str | None = None  # the table whose rows a list or a number names
@@ -91,6 +93,8 @@ class Column(Descriptor):
     doc: str
     unit: str | None = None
     display: str | None = None
+    label: str | None = None  # of its metric
+    share: bool = False  # whether people read it in per cent
     choices: Sequence[str] = ()  # the names behind its numbers, if these are codes
     instead: str | None = None  # the metric that measures what the code says
 
@@ -184,6 +188,8 @@ class ModelDescriptor(Descriptor):
     omissions: list[Omission] | None
     theory_columns: list[str]
     essentials: str = ""  # the names of the parameters that matter most
+    failures: str | None  # see dlab_model for these two
+    course: str | None
     roles: dict[str, str]  # the output tables that "series" and "events" stand for
     adapter: Adapter | None
     params_dtype: np.dtype[Any]
@@ -206,13 +212,25 @@ def describe(model: str) -> ModelDescriptor:
         about,
         params=[field_of(entries) for entries in about["params"]],
         metrics=[field_of(entries) for entries in about["metrics"]],
-        columns=[Column(entries) for entries in about["columns"]],
+        columns=columns_of(about["columns"], about["metrics"]),
         outputs=[schema_of(entries) for entries in about["outputs"]],
         bugs=[Bug(entries) for entries in about["bugs"]],
         guarantees=[Guarantee(entries) for entries in about["guarantees"]],
         omissions=about["omissions"] and [Omission(entries) for entries in about["omissions"]],
         adapter=about["adapter"] and Adapter(about["adapter"]),
     )
+
+
+def column_of(field: Mapping[str, Any]) -> Column:
+    """A field that is a single number, as a column."""
+    name, same = field["name"], {key: field.get(key) for key in ("doc", "unit", "display")}
+    return columns_of([{"name": name, "metric": name, "part": "whole", "q": None, **same}], [field])[0]
+
+
+def columns_of(columns: Sequence[Mapping[str, Any]], metrics: Sequence[Mapping[str, Any]]) -> list[Column]:
+    """Columns from the dicts of the core, with the labels of their metrics."""
+    worded = {one["name"]: {"label": one.get("label"), "share": is_share(one)} for one in metrics}
+    return [Column(entries, **worded[entries["metric"]]) for entries in columns]
 
 
 def field_of(entries: Mapping[str, Any]) -> Field:
@@ -224,7 +242,7 @@ def schema_of(entries: Mapping[str, Any]) -> TableSchema:
     """A table from the dict of the core."""
     schema = TableSchema(entries, columns=[field_of(column) for column in entries["columns"]])
     if "expanded" in entries:
-        schema["expanded"] = [Column(column) for column in entries["expanded"]]
+        schema["expanded"] = columns_of(entries["expanded"], entries["columns"])
     return schema
 
 

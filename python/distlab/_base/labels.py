@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import itertools
 import math
+import weakref
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -29,6 +30,7 @@ MARGIN = 1.015  # where they begin, in widths of the axes
 STEP = 4.0  # pixels between two points of a line that is looked at
 TOUCH = 1.0  # pixels two texts may share
 RINGS, SPOKES = 9, 16  # places tried around the thing that a note names
+SETTLED: weakref.WeakSet[Figure] = weakref.WeakSet()  # figures that are being drawn after `settle`
 
 
 class Box(NamedTuple):
@@ -76,6 +78,7 @@ def end(ax: Any, y: float, text: str, colour: ColorType) -> None:
     )
     made.set_gid("end")
     made._distlab_at = float(y)
+    _settle_when_drawn(ax)
 
 
 def _spread(wanted: list[float], heights: list[float], low: float, high: float) -> list[float]:
@@ -107,7 +110,7 @@ def _spread(wanted: list[float], heights: list[float], low: float, high: float) 
     return places
 
 
-def _settle_ends(ax: Any, renderer: RendererBase) -> None:
+def _settle_ends(ax: Any, renderer: RendererBase, ties: bool = True) -> None:
     names = [text for text in ax.texts if text.get_gid() == "end" and text.get_visible()]
     if not names:
         return
@@ -120,7 +123,7 @@ def _settle_ends(ax: Any, renderer: RendererBase) -> None:
         names, _spread(wanted, heights, frame.low, top), wanted, heights, strict=True
     ):
         text.set_y(ax.transData.inverted().transform((frame.left, y))[1])
-        if abs(y - was) > 0.75 * height:  # tie a name to its line where it had to move
+        if ties and abs(y - was) > 0.75 * height:  # tie a name to its line where it had to move
             ends = [(was - frame.low), (y - frame.low)]
             tie = ax.plot(
                 [1.002, MARGIN - 0.003],
@@ -155,6 +158,7 @@ def note(ax: Axes, x: float, y: float, text: str, colour: ColorType = INK, **loo
     )
     made.set_gid("note")
     made.set_in_layout(False)
+    _settle_when_drawn(ax)
 
 
 def drawn_points(ax: Any) -> np.ndarray:
@@ -201,7 +205,7 @@ def _dense(path: ArrayLike | Sequence[ArrayLike]) -> np.ndarray:
     return np.concatenate(parts)
 
 
-def _settle_notes(ax: Any, renderer: RendererBase) -> None:
+def _settle_notes(ax: Any, renderer: RendererBase, ties: bool = True) -> None:
     notes = [text for text in ax.texts if text.get_gid() == "note" and text.get_visible()]
     if not notes:
         return
@@ -228,7 +232,7 @@ def _settle_notes(ax: Any, renderer: RendererBase) -> None:
         taken.append(best[2])
         text.set_position(back.transform(best[1]))
         far = math.hypot(best[1][0] - x, best[1][1] - y) > 1.2 * math.hypot(wide / 2, tall)
-        if far:
+        if ties and far:
             near = back.transform(_edge(best[2], x, y))
             tie = ax.plot(*zip(text.xy, near, strict=True), color=text.get_color(), linewidth=0.8, zorder=8)
             tie[0].set_in_layout(False)
@@ -252,6 +256,23 @@ def _edge(box: Box, x: float, y: float) -> tuple[float, float]:
 
 
 # A whole figure
+
+
+def _settle_when_drawn(ax: Axes) -> None:
+    """Labels also find their places if matplotlib itself shows or saves the figure."""
+    from distlab._base.before_drawing import BeforeDrawing
+
+    if not any(isinstance(artist, BeforeDrawing) for artist in ax.artists):
+        ax.add_artist(BeforeDrawing(_settle_axes))
+
+
+def _settle_axes(ax: Any, renderer: RendererBase) -> None:
+    """No line can be added while the axes are drawn, so these labels get no ties."""
+    if ax.figure not in SETTLED:
+        for tie in (line for line in ax.lines if line.get_gid() == "tie"):
+            tie.set_visible(False)
+        _settle_ends(ax, renderer, ties=False)
+        _settle_notes(ax, renderer, ties=False)
 
 
 def settle(figure: Any) -> None:

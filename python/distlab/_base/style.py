@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab._base import fonts, labels, measured, verbatim
 from distlab._base.aliases import FilePath, JsonObject
+from distlab._base.checks import boolean
 from distlab._base.files import check_folder
 from distlab._base.units import number
 
@@ -37,7 +38,8 @@ SIZE = (7.0, 4.3)  # inches
 DPI = 150
 PLAIN = (2e-5, 1e7)  # an axis that goes beyond these has powers of ten
 SUPERSCRIPT = str.maketrans("-0123456789", "⁻⁰¹²³⁴⁵⁶⁷⁸⁹")
-NOTE_WIDTH = 100  # characters
+SLIDE = (12.8, 7.2)  # inches
+NOTE_LETTERS, TITLE_LETTERS = 14.3, 8.6  # characters in an inch
 LEGEND_WIDTHS = (68, 32)  # characters of an entry above the axes, and beside them
 LEGEND_LINE = 0.16  # inches
 _render_lock = threading.Lock()
@@ -73,16 +75,18 @@ def require() -> None:
 class Picture:
     """A plot that notebooks display. `.figure` and `.axes` are the matplotlib objects."""
 
-    def __init__(self, figure: Figure, caption: str = "") -> None:
-        self.figure = figure
+    _main: Axes | None = None
+
+    def __init__(self, figure: Figure, caption: str = "", main: Axes | None = None) -> None:
+        self.figure, self._main = figure, main
         self.caption = caption
         self.svg = False  # True: notebooks get vector graphics instead
         self._places: dict[Axes, Any] = {}  # of the axes before the first layout
 
     @property
     def axes(self) -> Axes | list[Axes]:
-        """The matplotlib axes, or a list of them if the figure has several."""
-        found = list(self.figure.axes)
+        """The matplotlib axes, or a list of them if no panel is the main one. `figure.axes` has all."""
+        found = [self._main] if self._main else list(self.figure.axes)
         return found[0] if len(found) == 1 else found
 
     def png(self, dpi: float = DPI) -> bytes:
@@ -123,6 +127,7 @@ class Picture:
                     figure.set_layout_engine("none")
                 figure.dpi = labels.DPI
                 labels.settle(figure)
+                labels.SETTLED.add(figure)
                 figure.dpi = dpi
                 if type(figure.canvas) is FigureCanvasAgg and form == "png":
                     figure.canvas.print_png(target, metadata=metadata)
@@ -131,6 +136,7 @@ class Picture:
                 if clashes is not None:
                     clashes += labels.clashes(figure)
             finally:
+                labels.SETTLED.discard(figure)
                 figure.dpi = own_dpi
                 if engine is not None:
                     figure.set_layout_engine(engine)
@@ -178,11 +184,8 @@ def canvas(ax: Axes | None, size: tuple[float, float] = SIZE) -> tuple[Figure | 
             raise TypeError(f"ax must be matplotlib axes, not {ax!r:.60}")
         verbatim.spare(ax)
         return None, ax
-    from matplotlib.figure import Figure
-
-    figure = Figure(figsize=size, facecolor="white")
-    figure.set_layout_engine("constrained", w_pad=0.08, h_pad=0.08)
-    return figure, dressed(figure.add_subplot())
+    figure, (ax,) = panels(size, 1, 1)
+    return figure, ax
 
 
 def dressed(ax: Axes) -> Axes:
@@ -195,30 +198,80 @@ def dressed(ax: Axes) -> Axes:
     return ax
 
 
-def finish(figure: Figure | None, ax: Axes, note: str, caption: str) -> Picture | Axes:
-    """The caller's own axes, or the finished Picture with its footnote."""
+def panels(size: tuple[float, float], rows: int, columns: int, **grid: Any) -> tuple[Figure, list[Axes]]:
+    """A new styled figure with its panels, row by row. `grid` goes to `Figure.subplots`."""
+    require()
+    from matplotlib.figure import Figure
+
+    figure = Figure(figsize=size, facecolor="white")
+    figure.set_layout_engine("constrained", w_pad=0.08, h_pad=0.08)
+    return figure, [dressed(ax) for ax in figure.subplots(rows, columns, squeeze=False, **grid).flat]
+
+
+def finish(
+    figure: Figure | None,
+    ax: Axes,
+    note: str,
+    caption: str,
+    title: str = "",
+    *,
+    slide: bool = False,
+    main: bool = False,
+) -> Picture | Axes:
+    """The caller's own axes, or the finished Picture with its title and its footnote.
+
+    main: the other panels only accompany `ax`, so that this is the picture's `axes`.
+    """
+    import textwrap
+
     for axis in (ax.xaxis, ax.yaxis):
         axis.label.set_fontsize(11)
         axis.label.set_color(INK)
-    if figure is not None:
-        _grow_for_legend(figure, ax)
-        if note:
-            figure.supxlabel(_folded(note), x=0.012, ha="left", fontsize=8, color=QUIET)
+    if figure is None:
+        if slide:
+            raise ValueError("slide=True sizes a whole figure, so it cannot be used with ax=")
+        verbatim.keep(ax)
+        return ax
+    _grow_for_legend(figure, ax)
+    zoom = _fit_slide(figure) if boolean("slide", slide) else 1.0
+    small, inches = min(zoom, 1.3), figure.get_figwidth()
+    if title:
+        title = textwrap.fill(title, int(TITLE_LETTERS * inches / zoom))
+        figure.suptitle(title, x=0.012, ha="left", fontsize=12.5 * zoom, weight="bold", color=INK)
+    if note:
+        note = _folded(note, int(NOTE_LETTERS * inches / small))
+        figure.supxlabel(note, x=0.012, ha="left", fontsize=8 * small, color=QUIET)
+    if title and not slide:
+        figure.set_figheight(figure.get_figheight() + 0.22 * title.count("\n") + 0.13 * note.count("\n"))
     verbatim.keep(ax)
-    return ax if figure is None else Picture(figure, caption)
+    return Picture(figure, caption, ax if main else None)
 
 
-def _folded(note: str) -> str:
+def _fit_slide(figure: Figure) -> float:
+    """Make the figure 16:9, and its letters and lines larger by the factor that is returned."""
+    from matplotlib.lines import Line2D
+    from matplotlib.text import Text
+
+    zoom = min(1.7, 1.1 * SLIDE[0] / figure.get_figwidth(), 1.1 * SLIDE[1] / figure.get_figheight())
+    figure.set_size_inches(SLIDE)
+    for text in set(figure.findobj(Text)):
+        text.set_fontsize(zoom * float(text.get_fontsize()))
+    for line in set(figure.findobj(Line2D)):
+        line.set(linewidth=zoom * line.get_linewidth(), markersize=zoom * line.get_markersize())
+    return zoom
+
+
+def _folded(note: str, width: int) -> str:
     """The footnote in lines that fit below the axes, broken between its parts."""
     import textwrap
 
     lines = [""]
     for part in note.split(" · "):
         longer = f"{lines[-1]} · {part}" if lines[-1] else part
-        if len(longer) <= NOTE_WIDTH:
+        if len(longer) <= width:
             lines[-1] = longer
         else:
-            lines += textwrap.wrap(part, NOTE_WIDTH)
+            lines += textwrap.wrap(part, width)
     return "\n".join(line for line in lines if line)
 
 
@@ -309,6 +362,17 @@ def plain_log(axis: Axis, values: Collection[float]) -> None:
         axis.set_major_locator(LogLocator(10, subs=inner, numticks=12))
     axis.set_major_formatter(FuncFormatter(lambda v, _: tick_text(v, *axis.get_view_interval(), log=True)))
     axis.set_minor_formatter(NullFormatter())
+
+
+def percent_ticks(axis: Axis) -> None:
+    """Write the fractions on an axis as percentages. The numbers that are drawn stay fractions."""
+    from matplotlib.ticker import FuncFormatter
+
+    def text(value: float, _: object) -> str:
+        start, end = axis.get_view_interval()
+        return tick_text(100 * value, 100 * start, 100 * end, axis.get_scale() == "log") + "\u202f%"
+
+    axis.set_major_formatter(FuncFormatter(text))
 
 
 def plain_ticks(axis: Axis) -> None:

@@ -9,7 +9,9 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Callable, Mapping
-from typing import Any
+from typing import Any, TypeVar
+
+Described = TypeVar("Described", bound=dict[str, Any])  # a field or a column
 
 TIME_UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "min": 60.0, "h": 3600.0, "d": 86400.0}
 SIZE_UNITS = {
@@ -131,15 +133,67 @@ def part_text(column: Mapping[str, Any]) -> str:
     return base_and_part(column)[1]
 
 
+def split_label(label: str | None) -> tuple[str, str]:
+    """The words of a label, and what stands in parentheses at its end: ("Lost", "%")."""
+    found = re.fullmatch(r"(.*?)\s*\(([^()]*)\)", label or "", re.DOTALL)
+    return (found[1], found[2]) if found else (label or "", "")
+
+
+def is_share(field: Mapping[str, Any]) -> bool:
+    """Whether a field or column is a fraction that people read in per cent; see `label` in dlab_field."""
+    if field.get("unit") or field.get("display") or field.get("choices"):
+        return False
+    if "share" in field:
+        return bool(field["share"])
+    if scale := split_label(field.get("label"))[1]:
+        return scale == "%"
+    low, high = field.get("min"), field.get("max")
+    is_fraction = field.get("type") in ("double", "ratio", "estimate", "histogram")
+    return is_fraction and low is not None and high is not None and 0 <= low < high <= 1
+
+
+def in_percent(field: Described) -> Described:
+    """A share with the display unit %; any other field or column as it is."""
+    return type(field)({**field, "display": "%"}) if is_share(field) else field
+
+
+def in_sentence(heading: str) -> str:
+    """A heading within a sentence: "arrival rate", but "CPU limit" and "Web: Workers"."""
+    first = heading.partition(" ")[0]
+    return heading[0].lower() + heading[1:] if first[1:].islower() and first[-1] != ":" else heading
+
+
 def column_title(column: Mapping[str, Any]) -> str:
-    """A column as a heading: "Latency p99", "Mean latency", "Throughput"."""
+    """A column as a heading: "Latency p99", "Mean latency", "Time without a leader"."""
     prefix, key = _part_and_key(str(column["name"]))
     if prefix:
         return prefix + column_title({**column, "name": key})
-    base, part = base_and_part(column)
+    (base, part), label = base_and_part(column), split_label(column.get("label"))[0]
+    if label and column.get("part", "whole") == "whole":
+        return label
+    whole = label or title(base)
     if part == "mean":
-        return f"Mean {words(base)}"
-    return f"{title(base)} {part}" if part else title(base)
+        return f"Mean {in_sentence(whole)}"
+    if part == "max":
+        return f"Maximum {in_sentence(whole)}"
+    return f"{whole}{',' if ' ' in whole else ''} {part}" if part else whole
+
+
+def field_title(field: Mapping[str, Any]) -> str:
+    """A parameter as a heading: "Points per server". A bare name such as `t` follows its description."""
+    name = str(field["name"])
+    if label := split_label(field.get("label"))[0]:
+        return _part_and_key(name)[0] + (f"Mean {in_sentence(label)}" if name.endswith(".mean") else label)
+    if len(name) > 2 or name in _ACRONYMS:
+        return title(name)
+    meaning = re.split(r"[.:;,] |\.$| \(", str(field.get("doc") or ""))[0].replace("`", "")
+    return f"{meaning}, {name}" if 0 < len(meaning) <= _LABEL_MAX and meaning != name else name
+
+
+def label_unit(field: Mapping[str, Any]) -> str:
+    """The unit in a label. A share has none until it is `in_percent`."""
+    scale = split_label(field.get("label"))[1]
+    return field_unit(field) or ("" if scale == "%" else scale)
 
 
 def with_unit(text: str, unit: str) -> str:
@@ -148,12 +202,8 @@ def with_unit(text: str, unit: str) -> str:
 
 
 def axis_label(field: Mapping[str, Any]) -> str:
-    """The axis label of a parameter: "Arrival rate (1/s)". A name such as `t` follows its description."""
-    name = str(field["name"])
-    if len(name) > 2 or name in _ACRONYMS:
-        return with_unit(title(name), field_unit(field))
-    meaning = re.split(r"[.:;,] |\.$| \(", str(field.get("doc") or ""))[0].replace("`", "")
-    return with_unit(f"{meaning}, {name}" if 0 < len(meaning) <= _LABEL_MAX else name, field_unit(field))
+    """The axis label of a parameter: "Arrival rate (1/s)"."""
+    return with_unit(field_title(field), label_unit(field))
 
 
 def fitting_display(field: Mapping[str, Any], size: float) -> str | None:
@@ -166,7 +216,7 @@ def fitting_display(field: Mapping[str, Any], size: float) -> str | None:
 
 def column_label(column: Mapping[str, Any]) -> str:
     """The axis label of a column: "Latency p99 (ms)"."""
-    return with_unit(column_title(column), field_unit(column))
+    return with_unit(column_title(column), label_unit(column))
 
 
 def number(value: float, digits: int = 4) -> str:

@@ -1,0 +1,43 @@
+"""What went wrong in a result, by the `failures` of its model's descriptor."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._base.descriptors import Column
+from distlab._outputs.omitted import ROUNDING
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
+    from distlab._outputs.run import Run
+
+USUAL = "violations 1-success_ratio"
+
+
+class Failure(NamedTuple):
+    """A column that tells of failures."""
+
+    column: Column
+    good: bool  # it is the share of the good cases
+
+    def amount(self, result: Run | Sweep) -> Array:
+        """How much went wrong in a run, or at each point of a sweep: 0 if nothing did."""
+        value = np.asarray(result[self.column.name], float)
+        return np.asarray(1 - value) if self.good else value
+
+
+def of_model(model: Model) -> list[Failure]:
+    """All that a model can tell of, the most serious first."""
+    written = model._about.failures
+    words = (USUAL if written is None else written).split()
+    named = [(word.removeprefix("1-"), word.startswith("1-")) for word in words]
+    return [Failure(model.column(name), good) for name, good in named if name in model.columns]
+
+
+def of_result(result: Run | Sweep) -> list[Failure]:
+    """Those that happened."""
+    return [one for one in of_model(result.model) if (one.amount(result) > ROUNDING).any()]
