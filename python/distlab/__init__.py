@@ -43,6 +43,7 @@ _MODULES = {
     "_outputs.results": "Sweep",
     "_outputs.compare": "Comparison compare",
     "_outputs.join": "join",
+    "_plots.chart": "plot",
     "_engine.run": "run run_setup",
     "_engine.sweep": "sweep",
     "_stage.show": "show",
@@ -98,7 +99,7 @@ _SUBMODULES = ["exercises", "formulas", "lesson", "plots"]
 _GROUPS = {
     "Core": {
         "Searching": "find models preset",
-        "Running": "run sweep show explore compare load",
+        "Running": "run sweep plot show explore compare load",
         "Values": "axis table fault faults topology setup",
         "Distributions": "constant uniform exponential lognormal pareto mixture empirical",
         "Results": "Run Sweep Comparison Scene Trace Model plots DistlabWarning",

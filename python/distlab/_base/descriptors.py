@@ -221,7 +221,7 @@ def describe(model: str) -> ModelDescriptor:
     )
 
 
-def column_of(field: Mapping[str, Any]) -> Column:
+def as_column(field: Mapping[str, Any]) -> Column:
     """A field that is a single number, as a column."""
     name, same = field["name"], {key: field.get(key) for key in ("doc", "unit", "display")}
     return columns_of([{"name": name, "metric": name, "part": "whole", "q": None, **same}], [field])[0]

@@ -275,12 +275,12 @@ def _folded(note: str, width: int) -> str:
     return "\n".join(line for line in lines if line)
 
 
-def legend(ax: Axes, heading: str | None = None) -> None:
+def legend(ax: Axes, heading: str | None = None, beside: bool = False) -> None:
     """A legend above the axes, where it covers no data, or beside them if it is long."""
     handles, labels = ax.get_legend_handles_labels()
     if not handles:
         return
-    below = len(handles) <= 8
+    below = len(handles) <= 8 and not beside
     width = LEGEND_WIDTHS[0 if below else 1]
     labels = [_wrapped(label, width) for label in labels]
     place: dict[str, Any] = {"loc": "lower left", "bbox_to_anchor": (-0.01, 1.0), "ncols": _columns(labels)}

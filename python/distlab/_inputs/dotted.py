@@ -22,7 +22,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._base.checks import naming, short, unknown
-from distlab._base.descriptors import Column, Field, TableSchema, column_of
+from distlab._base.descriptors import Column, Field, TableSchema, as_column
 from distlab._base.vocabulary import METRICS, SETTINGS, synonym
 
 if TYPE_CHECKING:
@@ -339,7 +339,7 @@ def named_by(model: Model, output: TableSchema) -> Field | None:
 
 def results_of(output: TableSchema) -> dict[str, Column]:
     """The results that each row of such an output table has, by name."""
-    plain = map(column_of, output.columns)
+    plain = map(as_column, output.columns)
     numbers = {c.name for c in output.columns[1:] if c.type not in ("choice", "flags", "text", "name")}
     return {column.name: column for column in output.expanded or plain if column.metric in numbers}
 

@@ -382,32 +382,30 @@ class Sweep(ManyRows):
         return to_netcdf(self, path)
 
     def plot(self, x=None, y=None, hue=None, ax=None, **style):
-        """Plot columns against a dimension, or against each setting of a sample (needs the notebooks extra).
+        """Plot columns against a dimension, over time, or against each setting of a sample.
+
+        This is ``dl.plot(sweep, ...)``, which describes all arguments. It needs the notebooks extra.
 
         Parameters
         ----------
         x : str, optional
-            Dimension or design setting along the horizontal axis, by default the first with numbers.
-        y : str or list of str, optional
-            Columns to plot; they must have the same unit. The default is the model's headline metric if
+            A dimension, a setting of a design, a measured column, or "time".
+        y : str, list or dict, optional
+            Columns, or formulas such as "1 - success_ratio". The default is the model's headline metric if
             x moves it, or else another one that x moves. If there is none, a warning says why.
             A system prefers a harm that x at least halves, such as ``effects_lost``.
         hue : str, optional
             Dimension whose values are drawn as lines of different colours.
         ax : matplotlib axes, optional
             Axes to draw into.
-        theory, band : bool
-            Whether to draw closed forms and confidence intervals.
-        logx, logy : bool, optional
-            Whether the axes are logarithmic, by default if that suits the values.
-        real : Measurements, optional
-            Measurements of a real system to draw as points, from ``dl.measurements``.
+        **style
+            xlabel, ylabel, title, kind, levels, real, guess, theory, band, logx, logy and slide.
 
         Returns a Picture, or the axes if ``ax`` is given.
         """
-        from distlab._plots.pictures import plot_sweep
+        from distlab._plots.chart import plot
 
-        return plot_sweep(self, x=x, y=y, hue=hue, ax=ax, **style)
+        return plot(self, x, y, hue, ax, **style)
 
     def plot_convergence(self, column=None, point=None, ax=None):
         """Plot how the mean and interval of a column at one point change with the number of repetitions."""

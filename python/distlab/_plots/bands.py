@@ -8,6 +8,7 @@ would dwarf the other intervals, the point gets a hollow marker instead. Call `d
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -28,6 +29,7 @@ MARGIN = 0.16  # for an arrow beyond the last value, as a share of the axis
 FADE = 0.3  # the share of the axis over which a band fades out
 MARKED_MAX = 40  # points of a line with markers of the full size
 AGREE = "hollow: all runs agree"
+SHAPES = ("arrow", "fading band")  # of an open bar and of an open band
 
 
 class Intervals(NamedTuple):
@@ -227,13 +229,19 @@ def _words(found: Sequence[Drawn], agree: str) -> list[str]:
     words = [agree] if any(one.hollow.any() for one in found) else []
     if not cut:
         return words
-    shapes = " or ".join(dict.fromkeys("fading band" if one.line.band else "arrow" for one in cut))
+    shapes = " or ".join(dict.fromkeys(SHAPES[one.line.band] for one in cut))
     side = "" if any(one.below.any() for one in cut) else "upper "
     far = " on this scale" if any(one.far for one in cut) else ""
     return [f"{shapes}: no {side}limit{far}", *words]
 
 
+def tells_of_limits(words: str) -> bool:
+    """Whether these words from `finish` explain open intervals."""
+    return words.startswith(SHAPES)
+
+
 def write_key(ax: Axes, words: Sequence[str]) -> None:
     """Write the words from `finish` above a plot that has no footnote."""
     if words:
-        ax.set_title(" · ".join(dict.fromkeys(words)), loc="right", fontsize=8.5, color=style.QUIET)
+        text = textwrap.fill(" · ".join(dict.fromkeys(words)), 90)
+        ax.set_title(text, loc="right", fontsize=8.5, color=style.QUIET)

@@ -25,7 +25,30 @@ def setting(name: str, value: Any, field: Field) -> str:
         return f"faults: {_plan(value, field)}"
     if field.get("type") == "distribution" and (constant := CONSTANT.fullmatch(str(value))):
         value = float(constant[1])
-    return f"{units.words(name)} {units.value_text(value, field)}"
+    return f"{units.in_sentence(units.field_title(field | {'name': name}))} {value_name(value, field)}"
+
+
+def value_name(value: Any, field: Field, unit: bool = True) -> str:
+    """A value of a parameter for people: "on", "round robin", "5 %"."""
+    if isinstance(value, (bool, np.bool_)):
+        return "on" if value else "off"
+    if isinstance(value, str) and value in field.choices:
+        return units.words(value)
+    if unit and isinstance(value, float):
+        field = field | {"display": units.fitting_display(field, abs(value))}
+    return units.value_text(value, units.in_percent(field), 6, unit)
+
+
+def line_names(sweep: Sweep, dim: str, field: Field) -> list[str]:
+    """A name for each value of a dimension: "Servers: 2". Labels that the user gave stand alone."""
+    values = coordinates(sweep, dim, field)
+    names = [value_name(value, field) for value in values]
+    is_text = all(isinstance(value, str) and value[:1].isalpha() for value in values)
+    are_values = all(value in (*field.choices, "off") or re.search(r"\w[(|]", str(value)) for value in values)
+    heading = units.field_title(field | {"name": dim})
+    if is_text and not are_values:
+        return [f"{heading}: {name}" if name in ("on", "off", "none") else name for name in names]
+    return [f"{heading}: {name}" for name in names]
 
 
 def coordinates(sweep: Sweep, dim: str, field: Field) -> list[Any]:

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import style, units, verbatim
 from distlab._base.aliases import Axes
-from distlab._plots import bands, compared
+from distlab._plots import bands, compared, scales
 from distlab._plots.compared import Lines
+from distlab._plots.painter import Painter
 
 if TYPE_CHECKING:
     from distlab.lesson._predict import Guess
@@ -27,23 +27,16 @@ def paint(
 ) -> None:
     """A group at each place of the series in `data`, which are evenly spaced; `names` names the groups."""
     found = compared.series_of(data)
-    places, names = found[0].at, names or found[0].plan.ticks
+    places, names = found[0].at, names or compared.ticks(found[0])
     if len(names) != len(places):
         raise ValueError(f"names has {len(names)} entries for {len(places)} groups")
     width = 0.8 * float(np.diff(places).min(initial=np.ptp(places) or 1.0)) / len(found)
-    spreads = [one._replace(at=one.at + k * width).intervals(style.INK) for k, one in enumerate(found)]
-    tops = bands.fitted(spreads)
-    for k, (one, drawn) in enumerate(zip(found, tops, strict=True)):
-        colour, middles = style.look(k, len(found)).colour, drawn.line.at
-        ax.bar(middles, one.mean, width, color=colour, label=verbatim.label(one.name), zorder=2)
-        for middle, value, top in zip(middles, one.mean, np.fmax(one.mean, drawn.line.high), strict=True):
-            if np.isfinite(value):
-                text, place = units.number(float(f"{value:.2g}")), (middle, top)
-                ax.annotate(text, place, (0, 4), textcoords="offset points", ha="center", fontsize=9)
-    compared.draw_intervals(ax, found, spreads, False)
-    ax.set_xticks(places + width * (len(found) - 1) / 2, [compared._folded(n, len(names)) for n in names])
+    placed = [one._replace(at=one.at + k * width, theory=None) for k, one in enumerate(found)]
+    brush = Painter(ax, *compared.scales_of(found[0], None, y), "legend")
+    bands.write_key(ax, brush.placed_bars(placed, width))
+    letters = max(9, scales.LETTERS // len(names))
+    ax.set_xticks(places + width * (len(found) - 1) / 2, [scales.folded(name, letters) for name in names])
     ax.grid(False, axis="x")
-    ax.set(xlabel=x, ylabel=y or units.column_label(found[0].plan.columns[0]))
-    ax.legend(frameon=False, loc="lower left", bbox_to_anchor=(0, 1), ncols=min(len(found), 3))
+    ax.set_xlabel(x)
     if guess is not None:
         guess.bar_at(ax, places[-1] if at is None else at)

@@ -14,6 +14,7 @@ from distlab._base import labels, style
 from distlab._base.aliases import Axes
 from distlab._plots import compared
 from distlab._plots.compared import Lines
+from distlab._plots.series import Series
 
 if TYPE_CHECKING:
     from matplotlib.typing import ColorType
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
 ARROWS = (0.3, 0.7)  # places along a line, as shares of the range of x
 
 
-def _arrows(ax: Axes, one: compared.Series, colour: ColorType, shift: float) -> None:
+def _arrows(ax: Axes, one: Series, colour: ColorType, shift: float) -> None:
     order = np.argsort(one.at)
     at, mean = one.at[order], one.mean[order]
     step = 0.01 * (one.at[-1] - one.at[0])
@@ -35,7 +36,7 @@ def _arrows(ax: Axes, one: compared.Series, colour: ColorType, shift: float) -> 
         ax.annotate("", head, tail, arrowprops=look, zorder=6)
 
 
-def _ascending(one: compared.Series) -> compared.Series:
+def _ascending(one: Series) -> Series:
     """A line from left to right. Closed forms know no past, so it has none."""
     order = np.argsort(one.at)
     at, mean, low, high = (part[order] for part in (one.at, one.mean, one.low, one.high))

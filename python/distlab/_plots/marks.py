@@ -22,13 +22,17 @@ class FaultSpan(NamedTuple):
     end: float
 
 
-Faults = Run | Mapping[str, float | tuple[float, float]]  # or by name, in the unit of the axis
+Faults = (
+    Run | list[FaultSpan] | Mapping[str, float | tuple[float, float]]
+)  # or by name, in the unit of the axis
 
 
 def mark_faults(ax: Axes, faults: Faults) -> None:
     """Shade the time of each fault, and name each kind once. The axis has its label and its limits."""
     if isinstance(faults, Mapping):
         spans = [FaultSpan(name, *(at if isinstance(at, tuple) else (at, at))) for name, at in faults.items()]
+    elif isinstance(faults, list):
+        spans = faults
     else:
         scale = units.factor("s", ax.get_xlabel().rpartition("(")[2].rstrip(")"))
         spans = [FaultSpan(name, scale * begin, scale * end) for name, begin, end in faults._fault_spans()]

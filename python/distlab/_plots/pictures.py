@@ -6,8 +6,8 @@ are known. The footnote also mentions missing points.
 """
 
 from distlab._base.style import Picture
+from distlab._plots.chart import plot as plot_sweep
 from distlab._plots.converge import plot_convergence
 from distlab._plots.one import plot_compare, plot_distribution, plot_run
-from distlab._plots.sweep import plot_sweep
 
 __all__ = ["Picture", "plot_compare", "plot_convergence", "plot_distribution", "plot_run", "plot_sweep"]

@@ -5,19 +5,15 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 import numpy as np
 
 from distlab import _core
-from distlab._base import style, units
-from distlab._base.aliases import Axes
-from distlab._base.checks import short, warn
-from distlab._plots.plan import Plan, dim_field
+from distlab._base.checks import short
+from distlab._plots.plan import Plan, dim_field, is_numeric
 
 if TYPE_CHECKING:
-    from matplotlib.typing import ColorType
-
     from distlab._outputs.results import Sweep
 
 NAMED_MAX = 6  # parameters in the footnote
@@ -47,9 +43,8 @@ class Measured(Protocol):
 class Point(NamedTuple):
     """A measurement at its place, with the fixed parameters in which it differs from the sweep."""
 
-    x: float
-    hue: int
-    column: int
+    x: float  # SI, or the number of a name
+    line: tuple[int | None, ...]  # its index in the hue and in each dimension of the panels
     other: list[str]
     row: Measured
 
@@ -82,17 +77,14 @@ def _index(sweep: Sweep, dim: str, row: Measured) -> int | None:
     return next((k for k, coord in enumerate(sweep.coords[dim].tolist()) if _same(coord, value)), None)
 
 
-def _point(sweep: Sweep, plan: Plan, row: Measured) -> Point | None:
-    names = [column.name for column in plan.columns]
-    if row.model != sweep.model.name or row.metric not in names or math.isnan(row.real):
+def _point(sweep: Sweep, plan: Plan, column: str, row: Measured) -> Point | None:
+    if row.model != sweep.model.name or row.metric != column or math.isnan(row.real):
         return None
-    if plan.numeric:
-        value = _value(sweep, plan.x, row)
-        x = value * units.field_factor(plan.field) if isinstance(value, (int, float)) else None
-    else:
-        x = _index(sweep, plan.x, row)
-    hue = _index(sweep, plan.hue, row) if plan.hue else 0
-    if x is None or hue is None:
+    x: object = 0
+    if plan.x:
+        x = _value(sweep, plan.x, row) if is_numeric(sweep.coords[plan.x]) else _index(sweep, plan.x, row)
+    line = tuple(_index(sweep, dim, row) for dim in (*plan.panels, plan.hue) if dim)
+    if not isinstance(x, (int, float)) or None in line:
         return None
     fixed = {**sweep.params, **sweep.picked}
     other = [
@@ -102,61 +94,37 @@ def _point(sweep: Sweep, plan: Plan, row: Measured) -> Point | None:
         and (isinstance(fixed[name], (int, float, np.number)) or dim_field(sweep, name).get("choices"))
         and not _same(fixed[name], _value(sweep, name, row))
     ]
-    return Point(x, hue, names.index(row.metric), other, row)
+    return Point(x, line, other, row)
 
 
-def points(sweep: Sweep, plan: Plan, real: Sequence[Measured]) -> list[Point]:
-    """The measurements that belong to this plot: of those with a place, the nearest to its parameters."""
-    if not isinstance(real, Sequence) or not all(hasattr(row, "interval") for row in real):
+def checked(real: Sequence[Measured] | None) -> Sequence[Measured]:
+    """The argument `real` of a plot."""
+    if real is not None and not (isinstance(real, Sequence) and all(hasattr(r, "interval") for r in real)):
         raise TypeError(f'real must be measurements such as dl.measurements("etcd"), not {short(real)}')
-    placed = [point for row in real if (point := _point(sweep, plan, row))]
-    if not placed:
-        metrics = dict.fromkeys(row.metric for row in real if row.metric and row.model == sweep.model.name)
-        columns = ", ".join(column.name for column in plan.columns)
-        raise ValueError(
-            f"none of these measurements has {columns} of {sweep.model.name} at a value of {plan.x}; "
-            f"of that model they have {', '.join(metrics) or 'no column'}"
-        )
-    fewest = min(len(point.other) for point in placed)
-    kept = [point for point in placed if len(point.other) == fewest]
-    if len(kept) < len(real):
-        warn(
-            f"{len(real) - len(kept)} of {len(real)} measurements are of other columns or settings: not drawn"
-        )
-    return kept
+    return real or ()
 
 
-def draw(
-    ax: Axes,
-    plan: Plan,
-    found: Sequence[Point],
-    colours: Sequence[ColorType],
-    shown: np.ndarray | None = None,
-) -> str:
-    """Draw each point in its colour, with its interval, and return the words for the footnote.
+def points(sweep: Sweep, plan: Plan, column: str, real: Sequence[Measured]) -> list[Point]:
+    """The measurements that belong to this plot: of those with a place, the nearest to its parameters."""
+    placed = [point for row in real if (point := _point(sweep, plan, column, row))]
+    fewest = min((len(point.other) for point in placed), default=0)
+    return [point for point in placed if len(point.other) == fewest]
 
-    `shown` has the value and the interval of each, if the axis is not in the column's unit.
-    """
-    look: dict[str, Any] = {
-        "marker": "D",
-        "markersize": 7,
-        "markerfacecolor": "white",
-        "markeredgewidth": 1.6,
-        "linestyle": "none",
-    }
-    if shown is None:
-        shown = np.array([[p.row.real, *p.row.interval] for p in found]) * units.field_factor(plan.columns[0])
-    for point, colour, (mean, *ends) in zip(found, colours, shown, strict=True):
-        low, high = sorted(ends)
-        ax.errorbar(
-            [point.x], [mean], [[mean - low], [high - mean]], color=colour, capsize=3, zorder=6, **look
-        )
-    names = dict.fromkeys(f"{point.row.title} {point.row.version}" for point in found)
-    ax.plot([], [], color=style.INK, label=f"measured: {', '.join(names)}", **look)
+
+def name(found: Sequence[Point]) -> str:
+    """Such as "measured: etcd 3.4"."""
+    return "measured: " + ", ".join(dict.fromkeys(f"{p.row.title} {p.row.version}" for p in found))
+
+
+def note(found: Sequence[Point], real: Sequence[Measured]) -> str:
+    """What the diamonds are, or why there are none."""
+    if not found:
+        metrics = ", ".join(dict.fromkeys(row.metric for row in real if row.metric)) or "no column"
+        return f"no real measurement has this column at these settings; they have {metrics}"
     other = list(dict.fromkeys(name for point in found for name in point.other))
-    named = ", ".join(other[:NAMED_MAX]) + (
-        f" and {len(other) - NAMED_MAX} more" if len(other) > NAMED_MAX else ""
-    )
-    return "diamonds: real runs, with their 95 % interval" + (
-        f", at other values of {named}" if other else ""
-    )
+    words = "diamonds: real runs, with their 95 % interval"
+    if other:
+        words += f", at other values of {', '.join(other[:NAMED_MAX])}"
+    if len(other) > NAMED_MAX:
+        words += f" and {len(other) - NAMED_MAX} more"
+    return words

@@ -20,7 +20,8 @@ from distlab._outputs import limits, omitted, varied
 from distlab._outputs.main_columns import shown_columns
 from distlab._outputs.varied import Setting
 from distlab._plots import captions
-from distlab._plots.plan import _columns, dim_field
+from distlab._plots.plan import dim_field
+from distlab._plots.request import Request
 from distlab._plots.setting_axis import SettingAxis, bins, drawn, strength, upright_inches
 
 if TYPE_CHECKING:
@@ -58,21 +59,15 @@ def is_meant(sweep: Sweep, x: str | None) -> bool:
     return x != varied.POINT if varied.sample_text(sweep) else x in design and x not in sweep.dims
 
 
-def plot(
-    sweep: Sweep,
-    x: str | None,
-    y: str | Sequence[str] | None,
-    hue: str | None,
-    ax: Axes | None,
-    logx: bool | None,
-    logy: bool | None,
-) -> Picture | Axes:
-    """The arguments are those of `plot_sweep`. The caller's axes get the setting with the largest effect."""
+def plot(sweep: Sweep, request: Request) -> Picture | Axes:
+    """The caller's axes get the setting with the largest effect."""
+    request.refuse("the plot of a sample", "real", "guess", "kind")
+    x, hue, ax, logx, logy = request.x, request.hue, request.ax, request.logx, request.logy
     names = varied.names(sweep)
     for name in (x, hue):
         if name is not None and name not in names:
             raise unknown("setting", name, names)
-    columns = _columns(sweep, _default_column(sweep) if y is None else y)
+    columns = [sweep.column(text or _default_column(sweep)) for _, text in request.columns()]
     if ax is None:
         sizes = np.abs(np.concatenate([sweep.mean(column.name) for column in columns], axis=None))
         sizes = sizes[np.isfinite(sizes) & (sizes > 0)]

@@ -8,8 +8,10 @@ from collections.abc import Mapping, Sequence
 import numpy as np
 from numpy.typing import ArrayLike
 
-from distlab._base import units
+from distlab._base import labels, units
 from distlab._base.aliases import Axes, FloatArray
+from distlab.lesson._figure import GUESS
+from distlab.lesson._predict import DARK
 
 APART = 0.15  # of the height, by which two curves must differ somewhere
 LEFT, RIGHT, TOP, BOTTOM = 30, 162, 8, 92  # of the axes in a small picture
@@ -77,6 +79,16 @@ class Curves:
             f'<g fill="currentColor" font-size="10.5" opacity="0.7">{texts}</g><polyline class="curve" '
             f'points="{points}" stroke="currentColor" stroke-width="3" stroke-linejoin="round"/></svg>'
         )
+
+    def draw(self, ax: Axes, key: str, across: float, up: float) -> None:
+        """One curve on a plot whose numbers are these multiples of its own. It must not flatten the result."""
+        values, (low, high) = up * self.values[key], ax.get_ylim()
+        ax.plot(
+            across * self.x, values, color=GUESS, alpha=0.5, linewidth=7, solid_capstyle="round", zorder=3
+        )
+        if ax.get_yscale() == "linear":
+            ax.set_ylim(low, min(max(high, 1.05 * values.max()), 1.5 * high))
+        labels.end(ax, float(np.clip(values[-1], *ax.get_ylim())), "your guess", DARK)
 
     def overlay(self, ax: Axes) -> str:
         """All curves as SVG that covers a rendered figure. Only that of the reader is shown."""

@@ -27,6 +27,7 @@ from distlab.lesson._question import KINDS
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes, Figure, JsonObject
     from distlab._base.style import Picture
+    from distlab._plots.scales import Scale
     from distlab.lesson._lesson import Lesson
     from distlab.lesson._panel_widget import Panel
 
@@ -224,6 +225,28 @@ class Poll:
             self.measured = float(means[np.isclose(places, self.at)][0])
         self._drawn = kind, data, (self._axes if kind == "lines" else {}) | how
         self._save()
+
+    def labels(self) -> tuple[str | None, str | None]:
+        """The labels of the axes in the question, which a plot with `guess=` takes unless it has its own."""
+        return self._axes.get("x"), self._axes.get("y")
+
+    def draw_on(self, ax: Axes, x: Scale, y: Scale | None, last: float) -> str:
+        """For `dl.plot`: draw the reader's curve and range if the units fit, and return the guess in words."""
+        if self.committed is None:
+            return "Commit to a guess and draw this again, to see it here." if _page.person() else ""
+        chosen = self.committed.get("choice", self.committed.get("order", []))
+        words = [" → ".join(_page.plain(_page.inline(self.options[key])) for key in chosen)]
+        across = x.from_unit(units.split_label(self._axes["x"])[1]) if self.curves else 1.0
+        if self.curves and y and across and (up := y.from_unit(units.split_label(self._axes["y"])[1])):
+            self.curves.draw(ax, chosen[0], across, up)
+        if self.number:
+            low, high = (float(self.committed[end][0]) for end in ("low", "high"))
+            words.append(units.joined(f"{units.number(low)} to {units.number(high)}", self.unit))
+            if y and across and (up := y.from_unit(self.unit)):
+                _predict.Guess("", up * low, up * high).bar_at(
+                    ax, last if self.at is None else across * self.at
+                )
+        return "Your guess: " + "; ".join(filter(None, words))
 
     def _paint(self, ax: Axes) -> None:
         assert self._drawn is not None

@@ -10,6 +10,8 @@ from collections.abc import Mapping
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, cast
 
+import numpy as np
+
 from distlab import _core
 from distlab._base import notices, style, units
 from distlab._base.checks import REPS_MAX, DistlabWarning, check_seed, integer, short, unknown
@@ -19,8 +21,8 @@ from distlab._inputs.model import Model, find
 from distlab._live.spec import Figure
 from distlab._live.wording import Label, reword
 from distlab._markup.markup import escape
-from distlab._plots import compared
-from distlab._plots.plan import drawn_stats
+from distlab._plots import compared, quantity, series
+from distlab._plots.plan import make_plan
 from distlab._studies.explore import views
 from distlab._studies.explore.latest import Latest
 
@@ -109,20 +111,18 @@ class Live:
 
     def picture(self) -> Picture:
         """The curve as it is now."""
-        if self._is_worded:
-            x, y = self.spec["x"], self.spec["y"]
-            column = self.sweep.column(y["name"])
-            *three, agree = drawn_stats(self.sweep, column)
-            mean, low, high = (part * y["factor"] for part in three)
-            line = compared.series_of(([point["at"] for point in x["points"]], mean))[0]
-            remark = compared.remark_of(self.sweep, column)
-            line = line._replace(low=low, high=high, agree=agree, remark=remark)
-            figure, ax = style.canvas(None)
-            compared.lines(ax, line, x["label"], y["label"], logx=x["log"], logy=y["log"])
-            return cast("Picture", style.finish(figure, ax, "", f"{y['label']} against {x['label']}"))
-        picture = self.sweep.plot(y=self.spec["y"]["name"])
-        picture.figure.axes[0].set_ylabel(self.spec["y"]["label"])
-        return picture
+        x, y = self.spec["x"], self.spec["y"]
+        found = quantity.of_column(self.sweep, y["name"])
+        if not self._is_worded:
+            return cast("Picture", self.sweep.plot(y=y["name"], ylabel=y["label"], title=""))
+        (line,) = series.of_sweep(
+            self.sweep, make_plan(self.sweep, None), found._replace(theory=None, typical=None)
+        )
+        line = line._replace(at=np.array([point["at"] for point in x["points"]], float), x=None, names=())
+        figure, ax = style.canvas(None)
+        line = line.converted(1, lambda values: values * y["factor"])
+        compared.lines(ax, line, x["label"], y["label"], logx=x["log"], logy=y["log"])
+        return cast("Picture", style.finish(figure, ax, "", f"{y['label']} against {x['label']}"))
 
     def page(self, png: bytes | None = None, caption: str = "") -> str:
         """The figure as HTML: a picture, which a page with the scripts of `distlab._live` brings to life."""

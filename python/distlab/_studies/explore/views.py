@@ -25,6 +25,7 @@ from distlab._markup.markup import escape
 from distlab._outputs import cells, limits
 from distlab._outputs.theory import reasons, sentences
 from distlab._pages import twin
+from distlab._plots.scales import scale_of
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -155,10 +156,10 @@ def numbers_html(sweep: Sweep) -> str:
 
 def picture(sweep: Sweep, y: str, here: float | None) -> style.Picture:
     """The curve of one column along the axis of the sweep, with a mark at the current setting (SI)."""
-    drawn = sweep.plot(x=sweep.dims[0], y=y)
+    drawn = sweep.plot(x=sweep.dims[0], y=y, title="")
     values = np.asarray(sweep.coords[sweep.dims[0]], float)
     if here is not None and values.min() <= here <= values.max():
-        ax, at = drawn.axes, here * units.field_factor(sweep.field(sweep.dims[0]))
+        ax, at = drawn.axes, here * scale_of(sweep.field(sweep.dims[0]), "", None, values).factor
         ax.axvline(at, color=style.COLOURS[1], linewidth=1.3, alpha=0.75, zorder=1.5)
     return drawn
 

@@ -1,0 +1,309 @@
+"""`dl.plot`: choose the kind of picture, lay out its panels, and have the painter fill them."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Literal
+
+from distlab._base import style
+from distlab._base.aliases import Axes, Figure
+from distlab._base.checks import warn
+from distlab._base.style import Picture
+from distlab._outputs import failures, omitted
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._plots import course, footnote, heat, idle, painter, sampled, scales, series
+from distlab._plots import real as _real
+from distlab._plots.content import TIME, Content
+from distlab._plots.painter import Painter
+from distlab._plots.request import Columns, Guess, Request
+from distlab._plots.series import Series
+
+LINES_MAX, BARS_MAX = 40, 60
+DENSE = 8  # values of the second dimension from which a bare plot is a heat map
+WIDTH, NAMES_WIDTH, STRIP = 7.0, 1.6, 1.7  # inches; a strip is a panel below the main one
+TEXT_LINE = 0.2  # inches
+
+
+def plot(
+    data: Sweep | Run | Mapping[str, object] | tuple[object, ...],
+    x: str | None = None,
+    y: Columns | None = None,
+    hue: str | None = None,
+    ax: Axes | None = None,
+    *,
+    xlabel: str | None = None,
+    ylabel: str | None = None,
+    title: str | None = None,
+    kind: str | None = None,
+    levels: Mapping[str, float | str] | None = None,
+    real: Sequence[_real.Measured] | None = None,
+    guess: Guess | None = None,
+    theory: bool = True,
+    band: bool = True,
+    logx: bool | None = None,
+    logy: bool | None = None,
+    slide: bool = False,
+) -> Picture | Axes:
+    """Plot one result, or several in one picture (needs the notebooks extra).
+
+    Parameters
+    ----------
+    data : Sweep, Run or dict
+        A dict maps names to sweeps, runs, ``(sweep, "its own y")`` or your own ``(x values, y values)``.
+    x : str, optional
+        A dimension, a measured column, or "time" for the mean course of the repetitions with faults shaded.
+    y : str, list or dict, optional
+        A column, a formula such as "1 - success_ratio", or several with the same unit; a dict names them. The
+        default is the model's headline metric if x moves it, or else another one that x moves.
+    hue : str, optional
+        The dimension that has a line for each value. A third and a fourth give panels.
+    ax : matplotlib axes, optional
+        Axes to draw into.
+    xlabel, ylabel, title : str, optional
+        The unit at the end of a label converts the numbers: "Lost (%)", "Outage (min)".
+    kind : "lines", "bars" or "heat", optional
+        By default bars where x has names. Without y, a dense grid is a heat map.
+    levels : dict, optional
+        Named horizontal lines, such as ``{"promise": "100ms"}``. Numbers are in SI units.
+    real : Measurements, optional
+        From ``dl.measurements``. Those that belong to the plot are drawn as diamonds.
+    guess : optional
+        The guess in a lesson, which is drawn once the reader has committed to it.
+    theory, band : bool
+        Whether to draw closed forms and confidence intervals.
+    logx, logy : bool, optional
+        Whether the axes are logarithmic, by default if that suits the values.
+    slide : bool
+        Make the figure 16:9, with large letters.
+
+    Returns a Picture, whose ``figure`` and ``axes`` are matplotlib's; or ``ax`` if that is given.
+    """
+    request = Request(
+        x, y, hue, ax, xlabel, ylabel, title, kind, levels, real, guess, theory, band, logx, logy
+    )
+    return draw(data, replace(request, slide=slide))
+
+
+def draw(data: object, request: Request) -> Picture | Axes:
+    """The same, with checked arguments."""
+    style.require()
+    if request.guess is not None:
+        xlabel, ylabel = request.guess.labels()
+        request = replace(request, xlabel=request.xlabel or xlabel, ylabel=request.ylabel or ylabel)
+    if isinstance(data, Sweep) and request.x != TIME and sampled.is_meant(data, request.x):
+        return sampled.plot(data, request)
+    is_point = isinstance(data, Run) or (isinstance(data, Sweep) and not data.dims)
+    if is_point and request.y is None and (picture := course.overview(data, request)) is not None:
+        return picture
+    return Chart(Content(data, request)).draw()
+
+
+class Chart:
+    """The figure of some content."""
+
+    def __init__(self, content: Content) -> None:
+        self.content, self.request = content, content.request
+        self.panels = _by_panel(content.series)
+        self.first = next(iter(self.panels.values()))
+        self.kind = self._kind()
+        self.words: list[str] = []
+        self.shapes: list[str] = []
+        if self.kind == "heat":
+            self.request.refuse("a heat map", "levels", "real")
+        elif len(self.first) > LINES_MAX:
+            raise ValueError(
+                f"a plot has at most {LINES_MAX} lines, not {len(self.first)}; select fewer with "
+                'sweep.sel(...), or use kind="heat"'
+            )
+        names, request = self.first[0].names, self.request
+        # Programs that name a column of one sweep read its values from the vertical axis.
+        may_lie = request.y is None or request.ylabel is not None or len(content.sources) != 1
+        may_lie = may_lie and request.ax is None and request.guess is None and len(self.panels) == 1
+        self.lying = self.kind == "bars" and may_lie and bool(names) and not scales.side_by_side(names)
+
+    def _kind(self) -> str:
+        request, content, first = self.request, self.content, self.first
+        if request.kind == "bars" and request.logy:
+            raise ValueError("bars start at 0, so their axis cannot be logarithmic; leave kind= out for dots")
+        if request.kind is not None:
+            return request.kind
+        is_grid = all(one.hue for one in first) and len(content.sources) == len(request.columns()) == 1
+        is_free = request.is_bare and request.hue is None and not (request.levels or request.real)
+        if is_grid and len(first) >= (DENSE if is_free else LINES_MAX + 1):
+            return "heat"
+        is_overlay = request.ax is not None and len(content.sources) == 1  # more sweeps may follow
+        has_no_zero = content.y.log or not content.y.from_zero or content.column.choices
+        is_many = sum(len(one.at) for one in first) > BARS_MAX
+        return "bars" if first[0].names and not (is_overlay or has_no_zero or is_many) else "lines"
+
+    def _naming(self) -> Literal["ends", "legend"]:
+        """Names beside the axes need a figure that makes room for them."""
+        ax = self.request.ax
+        has_room = ax is None or ax.figure.figure.get_layout_engine() is not None
+        return "ends" if has_room and self.kind == "lines" and not self.first[0].names else "legend"
+
+    def _paint(
+        self, ax: Axes, content: Content, found: list[Series], letters: int, named: bool = True
+    ) -> None:
+        x, y = content.x, content.y
+        if self.kind == "heat":
+            self.words += heat.paint(ax, found, x, y, heat.colours(content.series, y), letters)
+            return
+        levels = content.request.heights(content.column, y)
+        brush = Painter(
+            ax, x, y, self._naming() if named else "none", levels, letters=letters, lying=self.lying
+        )
+        brush.agree = footnote.agreement(content)
+        if len(found) == 1 and not found[0].name and found[0].has_witness:
+            is_exact = all(source.result.model.exact for source in content.sources)
+            found = [found[0]._replace(name="model" if is_exact else "simulation")]
+        if self.kind == "bars":
+            self.words += brush.bars(series.with_names(found, x.text))
+        else:
+            self.words += brush.lines(found)
+        self.shapes += ["whiskers"] if self.kind == "bars" and brush.shapes else brush.shapes
+
+    def _companions(self) -> list[Content]:
+        """What went wrong in a sweep, for further panels: a bare plot must not look healthier than it was."""
+        if not self.request.is_bare or self.content.over_time or len(self.content.sources) == 0:
+            return []
+        sources, shown = self.content.sources, self.content.sources[0].measured
+        if any(
+            one.result.model.name != sources[0].result.model.name or one.measured != shown for one in sources
+        ):
+            return []
+        names = [found.column.name for one in sources for found in failures.of_result(one.result)[:1]]
+        if any(one.failed is not None and (one.failed >= painter.LOSSY).any() for one in self.first):
+            rule = omitted.left_out(sources[0].result.model, shown[0])
+            names.insert(0, " + ".join(rule.columns) if rule else shown[0])
+        request = self.request
+        like = Request(request.x or sources[0].plan.x or None, None, request.hue, xlabel=request.xlabel)
+        like = replace(like, theory=False, band=request.band, logx=request.logx, logy=False)
+        data = {one.name: one.result for one in sources}
+        names = [name for name in dict.fromkeys(names) if name not in shown]
+        return [Content(data, replace(like, y=name)) for name in names[: 1 if self.kind == "heat" else 2]]
+
+    def _size(self) -> tuple[float, float]:
+        """Of a single panel with its names."""
+        if self.lying:
+            rows = sum(scales.folded(name, 36).count("\n") + 1 for name in self.first[0].names)
+            return WIDTH + NAMES_WIDTH, 1.8 + 0.3 * max(rows, sum(len(one.at) for one in self.first))
+        if self.kind == "heat":
+            return WIDTH + NAMES_WIDTH, style.SIZE[1] + 0.3
+        names = [scales.folded(one.name, painter.NAME_WIDTH) for one in self.first if one.name]
+        is_named = names or self.request.levels or self.first[0].has_witness
+        rows = sum(name.count("\n") + 1 for name in names) if self._naming() == "ends" else 0
+        return WIDTH + (NAMES_WIDTH if is_named else 0), max(style.SIZE[1], 1.9 + TEXT_LINE * rows)
+
+    def _single(self) -> tuple[Figure | None, list[Axes]]:
+        """One panel, and below it its companions."""
+        others, (width, height) = self._companions(), self._size()
+        if others:
+            strip = height - 1.3 if self.lying or self.kind == "heat" else STRIP
+            ratios = [height - 1.3] + [strip] * len(others)
+            made, axes = style.panels((width, 1.4 + sum(ratios)), len(ratios), 1, height_ratios=ratios)
+            figure: Figure | None = made
+        else:
+            figure, *axes = style.canvas(self.request.ax, (width, height))
+        for ax, content in zip(axes, [self.content, *others], strict=True):
+            self._paint(ax, content, content.series, scales.LETTERS, named=ax is axes[0])
+            if self.kind == "heat":
+                heat.colour_bar([ax], content.y)
+            elif figure is not None and not self.lying:
+                ax.set_ylabel(scales.folded(ax.get_ylabel(), 34 if ax is axes[0] else 18))
+            if ax is not axes[-1] and not self.lying:
+                ax.set_xlabel("")
+                ax.tick_params(labelbottom=False)
+        if others and not self.lying:
+            _share(axes, "x")
+            axes[0].figure.align_ylabels(axes)
+        return figure, axes
+
+    def _grid(self) -> tuple[Figure, list[Axes]]:
+        """Small panels with the same axes: a third dimension from left to right, a fourth downwards."""
+        count, keys = len(self.panels), list(self.panels)
+        across = len({key[-1] for key in keys})
+        if across > 6 or (across > 3 and len(keys[0]) == 1):
+            across = min(4, math.ceil(math.sqrt(count)))
+        rows, width = math.ceil(count / across), 3.3 if across <= 2 else 2.5
+        height = max(2.9 if rows == 1 else 2.3, TEXT_LINE * len(self.first) if self.kind == "lines" else 0)
+        figure, axes = style.panels((2.2 + across * width, 1.2 + rows * height), rows, across)
+        for spare in axes[count:]:
+            spare.remove()
+        axes, is_legend = axes[:count], self._naming() == "legend"
+        for k, (ax, (key, found)) in enumerate(zip(axes, self.panels.items(), strict=True)):
+            is_last = k % across == across - 1
+            self._paint(ax, self.content, found, int(11 * width), k == across - 1 if is_legend else is_last)
+            ax.set_title(
+                "\n".join(scales.folded(part, int(11 * width)) for part in key), loc="left", fontsize=10
+            )
+            ax.set_xlabel(scales.folded(ax.get_xlabel(), int(11 * width)) if k + across >= count else "")
+            ax.set_ylabel(scales.folded(ax.get_ylabel(), 24) if k % across == 0 else "")
+            ax.tick_params(labelsize=9, labelleft=k % across == 0, labelbottom=k + across >= count)
+            if ax.get_legend() is not None:
+                style.legend(ax, beside=True)
+        if self.kind == "heat":
+            heat.colour_bar(axes, self.content.y)
+        else:
+            _share(axes, "x")
+            _share(axes, "y")
+        return figure, axes
+
+    def _annotate(self, axes: list[Axes]) -> str:
+        """Add faults, the guess and why nothing moves. Returns the guess in words."""
+        content, request = self.content, self.request
+        if content.over_time and self.kind == "lines":
+            for ax in axes:
+                self.words += course.mark(ax, {s.name: s.result for s in content.sources}, content.x.factor)
+        if content.choice and content.choice.idle and len(content.sources) == 1:
+            sweep, dim = content.sources[0].result, content.sources[0].plan.x
+            assert isinstance(sweep, Sweep)
+            reason = idle.reason(sweep, dim)
+            warn(f"{sweep.model.name}: {reason}" + idle.advice(sweep, " "))
+            if len(self.panels) > 1 or self.kind == "heat" or self.lying:
+                self.words.append(reason)
+            else:
+                idle.write(axes[0], reason, sweep)
+        if request.ax is not None and request.real is not None and not any(one.points for one in self.first):
+            warn(_real.note([], request.real))
+        if request.guess is None:
+            return ""
+        last = len(self.first[0].at) - 1 if self.kind == "bars" else float(self.first[0].at[-1])
+        return request.guess.draw_on(axes[0], content.x, None if self.kind == "heat" else content.y, last)
+
+    def draw(self) -> Picture | Axes:
+        """The picture, or the caller's axes."""
+        content, request = self.content, self.request
+        figure, axes = self._single() if len(self.panels) == 1 else self._grid()
+        for ax in axes:
+            for axis in (ax.xaxis, ax.yaxis):
+                axis.label.set(fontsize=11, color=style.INK)
+        if guessed := self._annotate(axes):
+            above = "\n".join(filter(None, (scales.folded(guessed, 80), axes[0].get_title("left"))))
+            pad = 6 if axes[0].get_legend() is None else 30
+            axes[0].set_title(above, loc="left", fontsize=10, color=style.INK, pad=pad)
+        if figure is None and request.title:
+            axes[0].set_title(request.title, pad=6 if axes[0].get_legend() is None else 30)
+        has_theory = request.theory and self.kind != "heat"
+        note = "" if figure is None else footnote.text(content, self.shapes, self.words, has_theory)
+        models = ", ".join(dict.fromkeys(one.result.model.name for one in content.sources))
+        caption = ": ".join(filter(None, (models, content.title())))
+        title = content.title() if request.title is None else request.title
+        is_single = len(self.panels) == 1
+        return style.finish(figure, axes[0], note, caption, title, slide=request.slide, main=is_single)
+
+
+def _by_panel(found: Sequence[Series]) -> dict[tuple[str, ...], list[Series]]:
+    """The lines of each panel. One that belongs to none stands in all."""
+    keys = dict.fromkeys(one.panel for one in found if one.panel) or [()]
+    return {key: [one for one in found if one.panel in ((), key)] for key in keys}
+
+
+def _share(axes: Sequence[Axes], name: str) -> None:
+    """Give one axis of all panels the limits that hold them all."""
+    ends = [end for ax in axes for end in getattr(ax, f"get_{name}lim")()]
+    for ax in axes:
+        ax.set(**{f"{name}lim": (min(ends), max(ends))})

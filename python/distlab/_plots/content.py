@@ -1,0 +1,242 @@
+"""What a plot shows: the lines of its results, with their names, on two common axes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+
+import numpy as np
+
+from distlab._base import style, units
+from distlab._base.checks import short
+from distlab._base.descriptors import Column, Field
+from distlab._outputs.main_columns import default_column
+from distlab._outputs.movement import Choice
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._plots import course, quantity, scales, series
+from distlab._plots.formula import NAME
+from distlab._plots.plan import Plan, make_plan
+from distlab._plots.request import Request
+from distlab._plots.scales import Scale
+from distlab._plots.series import NO_COLUMN, NO_FIELD, Series
+
+TIME = "time"
+USEFUL_WORK = ("goodput", "throughput", "success_ratio", "availability")
+
+
+@dataclass
+class Source:
+    """A result in a plot."""
+
+    name: str
+    result: Sweep | Run
+    plan: Plan = field(default_factory=Plan)
+    measured: list[str] = field(default_factory=list)  # the columns that are shown of it
+
+
+class Content:
+    """The series of `data` in the units of the axes `x` and `y`."""
+
+    def __init__(self, data: object, request: Request) -> None:
+        self.request = request
+        self.sources: list[Source] = []
+        self.choice: Choice | None = None  # if the caller named no column
+        entries = {str(name): one for name, one in data.items()} if isinstance(data, Mapping) else {"": data}
+        if not entries:
+            raise ValueError("there is nothing to draw: data is empty")
+        results = {name: _split(one) for name, one in entries.items() if not series.is_own(one)}
+        if not results:
+            request.refuse("a plot of your own numbers; xlabel= and ylabel= name its axes", "x", "y", "hue")
+        self.over_time = bool(results) and all(self._is_over_time(*one) for one in results.values())
+        self._dims = {dim for one, _ in results.values() if not isinstance(one, Run) for dim in one.dims}
+        found: list[Series] = []
+        for name, one in entries.items():
+            found += self._of_result(name, *results[name]) if name in results else [series.own(name, one)]
+        self.x_title, self.x = self._x_axis(found)
+        self.y_title, self.y = self._y_axis(found)
+        self.series = _on_one_axis([self._shown(one) for one in found])
+        self.column = next((one.column for one in found if one.column is not NO_COLUMN), NO_COLUMN)
+        is_slight = self.choice is not None and self.choice.slight and len(entries) == 1
+        self.y = self.y._replace(log=self._is_log(), from_zero=not is_slight)
+        self.x = self.x._replace(log=request.logx)
+
+    def _is_over_time(self, result: Sweep | Run, own: str | None) -> bool:
+        if not isinstance(result, Run):
+            return self.request.x == TIME and TIME not in result.dims
+        if self.request.x is not None or self.request.kind == "bars":
+            return self.request.x == TIME
+        return all(course.has(result, own or text) for _, text in self.request.columns())
+
+    def _plan(self, sweep: Sweep) -> tuple[Plan, quantity.Quantity | None]:
+        """The places of its dimensions, and what stands along x if that is none of them."""
+        x, hue, along = self.request.x, self.request.hue, None
+        if x is not None and x not in self._dims:
+            is_name = x in sweep.model.columns or x in sweep.model.metrics or x in sweep.aux
+            if is_name or "." in x or not NAME.fullmatch(x):
+                along, x = quantity.of(sweep, x), sweep.aux[x][0] if x in sweep.aux else None
+        if x is None and along is None:
+            x = next((one.plan.x for one in self.sources if one.plan.x in sweep.dims), None)
+        if not sweep.dims and x in self._dims:
+            x = None
+        hue = None if hue in self._dims and hue not in sweep.dims else hue
+        return make_plan(sweep, x, hue, panels=self.request.ax is None, longest=self.request.is_bare), along
+
+    def _default(self, source: Source) -> str:
+        result = source.result
+        if self.choice is None and source.plan.x and not isinstance(result, Run):
+            self.choice = default_column(result, source.plan.x)
+        self.choice = self.choice or Choice(result.model.headline[1])
+        return self.choice.name
+
+    def _lines(self, source: Source, text: str | None) -> Iterable[Series]:
+        result = source.result
+        if self.over_time:
+            return course.lines(result, text, self.request)
+        if isinstance(result, Run):
+            along = (
+                None if self.request.x in (None, *self._dims) else quantity.of(result, str(self.request.x))
+            )
+        else:
+            source.plan, along = self._plan(result)
+        y = quantity.of(result, self._default(source) if text is None else text)
+        source.measured += y.measured
+        if isinstance(result, Run):
+            return [series.of_point(y, along)]
+        found = series.of_sweep(result, source.plan, y, self.request.real or (), along)
+        return found if along else (one.taken(np.argsort(one.at)) for one in found)
+
+    def _of_result(self, name: str, result: Sweep | Run, own: str | None) -> list[Series]:
+        source = Source(name, result)
+        wanted = self.request.columns() if own is None else [(None, own)]
+        groups = [list(self._lines(source, text)) for _, text in wanted]
+        self.sources.append(source)
+        titles = _titles([group[0].column for group in groups])[1] if len(groups) > 1 else [""]
+        found = []
+        for k, ((given, _), title, group) in enumerate(zip(wanted, titles, groups, strict=True)):
+            for one in group:
+                whose, what = _joined(name, one.name), title if given is None else given
+                if one.x is None and whose and len(groups) > 1 and not self._dims:  # bars in groups
+                    found.append(one._replace(name=what, names=[whose]))
+                else:
+                    has_dashes = whose and 1 < len(groups) <= len(style.LINES)
+                    found.append(
+                        one._replace(name=_joined(whose, what), family=(whose, k) if has_dashes else None)
+                    )
+        return found
+
+    def _fits_units(self, found: Sequence[Series]) -> bool:
+        """The caller's own axes and numbers count on the units of the model."""
+        return self.request.ax is None and all(one.column is not NO_COLUMN for one in found)
+
+    def _x_axis(self, found: Sequence[Series]) -> tuple[str, Scale]:
+        label = self.request.xlabel
+        fields = [one.x for one in found if one.x is not None and one.x is not NO_FIELD]
+        if not fields:
+            return "", Scale(label or "")
+        first, names = fields[0], list(dict.fromkeys(one.name for one in fields))
+        numbers = [one.at for one in found if not one.names]
+        if numbers and len({one.unit for one in fields}) > 1:
+            raise ValueError(
+                f"the sweeps of a plot must have the same unit along x, unlike {', '.join(names)}"
+            )
+        titles = (units.column_title(f) if isinstance(f, Column) else units.field_title(f) for f in fields)
+        title = " or ".join(dict.fromkeys(titles))
+        if numbers:
+            values = np.concatenate(numbers) if self._fits_units(found) else None
+            return title, scales.scale_of(first, title, label, values)
+        return title, Scale(title if label is None else label)
+
+    def _y_axis(self, found: Sequence[Series]) -> tuple[str, Scale]:
+        columns = [one.column for one in found if one.column is not NO_COLUMN]
+        if not columns:
+            return "", Scale(self.request.ylabel or "")
+        if len({column.unit for column in columns}) > 1:
+            said = (f"{c.get('formula', c.name)} in {units.field_unit(c) or 'no unit'}" for c in columns)
+            raise ValueError(
+                f"the columns of a plot must have the same unit, not {', '.join(dict.fromkeys(said))}; "
+                "make a plot for each"
+            )
+        shared, title = columns[0] | {"share": all(column.share for column in columns)}, _titles(columns)[0]
+        if len(set(map(units.label_unit, columns))) > 1:
+            shared |= {"label": None}
+        values = np.concatenate([one.mean for one in found]) if self._fits_units(found) else None
+        return title, scales.scale_of(shared, title, self.request.ylabel, values)
+
+    def _shown(self, one: Series) -> Series:
+        if one.column is not NO_COLUMN:
+            one = one.converted(self.x.factor, partial(np.multiply, self.y.factor))
+        if not self.request.band:
+            one = one._replace(low=one.low * np.nan, high=one.high * np.nan)
+        return one if self.request.theory else one._replace(theory=None, typical=None)
+
+    def _is_log(self) -> bool:
+        """Useful work that collapses stays linear: a logarithmic axis would magnify the noise that is left."""
+        if self.request.logy is not None:
+            return bool(self.request.logy)
+        parts = [part for one in self.series for part in (one.mean, one.theory) if part is not None]
+        is_work = all(one.column.name.endswith(USEFUL_WORK) for one in self.series)
+        falls = any(np.any(one.mean < np.fmax.accumulate(one.mean) / 10) for one in self.series)
+        logx = self.series[0].logx if self.request.logx is None else self.request.logx
+        return scales.spans_decades(np.concatenate(parts)) and not (is_work and (falls or not logx))
+
+    def title(self) -> str:
+        """What is shown: "Goodput against arrival rate"."""
+        request, first = self.request, self.series[0]
+        what = units.split_label(self.y.label)[0] if request.ylabel else self.y_title
+        along = units.in_sentence(units.split_label(self.x.label)[0] if request.xlabel else self.x_title)
+        if self.over_time:
+            return f"{what} over time"
+        if not (what and along):
+            return what
+        if first.hue:
+            return f"{what} by {along} and {units.in_sentence(units.field_title(first.hue[0]))}"
+        return f"{what} {'by' if first.names else 'against'} {along}"
+
+
+def _joined(*names: str) -> str:
+    return ", ".join(filter(None, names))
+
+
+def _split(entry: object) -> tuple[Sweep | Run, str | None]:
+    """A result, and its own y."""
+    result, own = entry if isinstance(entry, tuple) and len(entry) == 2 else (entry, None)
+    if not (isinstance(result, Sweep | Run) and isinstance(own, str | None)):
+        raise TypeError(
+            'expected a sweep, a run, (sweep, "column"), (x values, y values) or a dict of these by name, '
+            f"got {short(entry)}"
+        )
+    return result, own
+
+
+def _titles(columns: Sequence[Column]) -> tuple[str, list[str]]:
+    """What some columns have in common, and a name for each."""
+    titles, first = [units.column_title(column) for column in columns], columns[0]
+    if len(set(titles)) == 1:
+        return titles[0], titles
+    parts = [units.base_and_part(column) for column in columns]
+    if len({base for base, _ in parts}) == 1 and all(part for _, part in parts):
+        whole = Field(name=parts[0][0], label=None if first.part == "whole" else first.label)
+        return units.field_title(whole), [part for _, part in parts]
+    if len({title.rpartition(": ")[2] for title in titles}) == 1:  # of several services
+        return titles[0].rpartition(": ")[2], [title.rpartition(": ")[0] or "overall" for title in titles]
+    return "Share" if all(column.share for column in columns) else units.quantity_name(first.unit), titles
+
+
+def _on_one_axis(found: list[Series]) -> list[Series]:
+    """A single point is a bar with its name, or beside lines of numbers a flat line."""
+    numbers = [one for one in found if not one.names]
+    if not numbers:
+        named = [one._replace(name="", names=[one.name]) if list(one.names) == [""] else one for one in found]
+        return series.joined_points(series.on_shared_names(named))
+    if any(one.names and one.x is not None for one in found):
+        raise ValueError("some of these lines have numbers along x and others names; make a plot for each")
+    at = np.concatenate([one.at for one in numbers])
+    ends, twice = np.array([np.nanmin(at), np.nanmax(at)]), np.zeros(2, int)
+    return [
+        one.taken(twice)._replace(at=ends, names=(), logx=numbers[0].logx, dots=False, real=None)
+        if one.names
+        else one
+        for one in found
+    ]

@@ -1,0 +1,120 @@
+"""The footnote of a plot: model, settings, repetitions, the meaning of the intervals, and what is missing."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from distlab._base import units
+from distlab._outputs import limits, omitted
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._plots import bands, captions
+from distlab._plots import real as _real
+from distlab._plots.content import Content, Source
+from distlab._plots.plan import dim_field
+
+SETTINGS_MAX = 5
+
+
+def _counted(count: int, what: str) -> str:
+    return f"{units.number(count)} {what}{'s' if count != 1 else ''}"
+
+
+def _settings(source: Source) -> list[str]:
+    result = source.result
+    if isinstance(result, Run):
+        return [captions.setting(name, value, result.field(name)) for name, value in result.changed.items()]
+    drawn = (source.plan.x, source.plan.hue)
+    single = {d: result.coords[d][0] for d in result.dims if len(result.coords[d]) == 1 and d not in drawn}
+    given = single | result.picked | result.changed
+    return [captions.setting(name, value, dim_field(result, name)) for name, value in given.items()]
+
+
+def _shared_settings(sources: Sequence[Source]) -> list[str]:
+    first, *others = map(_settings, sources)
+    shared = [text for text in first if all(text in one for one in others)]
+    if len(shared) > SETTINGS_MAX + 1:
+        return [*shared[:SETTINGS_MAX], f"{len(shared) - SETTINGS_MAX} more settings"]
+    return shared
+
+
+def _method(result: Sweep | Run, shape: str) -> list[str]:
+    if result.model.exact:
+        return ["exact, no interval"]
+    reps, level = (1, 0.95) if isinstance(result, Run) else (result.reps, result.confidence)
+    parts = ["one run" if isinstance(result, Run) else _counted(reps, "repetition")]
+    if shape:
+        how = "over repetitions" if reps > 1 else "from batch means"
+        parts.append(f"{shape}: {units.number(100 * level)} % interval {how}")
+    elif reps == 1 and not isinstance(result, Run):
+        parts.append("no interval with a single repetition")
+    return parts if result.seed is None else [*parts, f"seed {result.seed}"]
+
+
+def agreement(content: Content) -> str:
+    """What a hollow marker means."""
+    sizes = {(s.result.reps, s.result.confidence) for s in content.sources if isinstance(s.result, Sweep)}
+    if len(sizes) != 1:
+        return bands.AGREE
+    ((reps, confidence),) = sizes
+    share = omitted.percent(limits.other_runs(reps, confidence))
+    return f"hollow: all {reps} runs agree, but up to {share} of further runs may differ"
+
+
+def _gap_in_theory(sweep: Sweep, names: Sequence[str]) -> list[str]:
+    """Why the dashed lines have gaps: the reason at the first point without a closed form."""
+    gaps = {name: np.isnan(known) for name in names if (known := sweep.theory(name)) is not None}
+    name = next((name for name, gap in gaps.items() if gap.any()), None)
+    if name is None or all(gap.all() for gap in gaps.values()):
+        return []
+    sentence = str(sweep._at([int(gaps[name].argmax())]).why_no_theory(name)[0])
+    return [sentence[0].lower() + sentence[1:-1]]
+
+
+def _cautions(content: Content, source: Source, has_theory: bool) -> list[str]:
+    sweep, choice = source.result, content.choice
+    parts = omitted.remarks(sweep, source.measured)
+    if isinstance(sweep, Sweep):
+        if choice and choice.instead_of and source is content.sources[0]:
+            same = np.ptp(sweep.mean(choice.instead_of), axis=sweep.dims.index(source.plan.x)).max() == 0
+            parts.append(f"{source.plan.x} does not {'' if same else 'clearly '}move {choice.instead_of}")
+        if has_theory:
+            parts += _gap_in_theory(sweep, source.measured)
+        if sweep.failures:
+            parts.append(f"{_counted(len(sweep.failures), 'failed run')} left out")
+    return [f"{source.name}: {part}" if source.name else part for part in parts]
+
+
+def _missing(content: Content) -> list[str]:
+    means = np.concatenate([one.mean for one in content.series])
+    parts = []
+    if np.isnan(means).any() and not content.over_time:
+        parts.append(f"{_counted(int(np.isnan(means).sum()), 'point')} without a value")
+    if content.y.log and (means <= 0).any():
+        parts.append(f"{_counted(int((means <= 0).sum()), 'value')} of 0 or less cannot stand on a log axis")
+    if content.x.log and any((one.at <= 0).any() for one in content.series):
+        parts.append("x is not logarithmic, which needs numbers above 0")
+    if content.request.real is not None:
+        parts.append(_real.note([p for one in content.series for p in one.points], content.request.real))
+    return parts
+
+
+def text(content: Content, shapes: Sequence[str], words: Sequence[str], has_theory: bool) -> str:
+    """shapes and words: what the painter has drawn, and has to say."""
+    sources, shape = content.sources, " and ".join(dict.fromkeys(shapes))
+    parts = [one.result.model.name for one in sources]
+    if sources and not content.request.slide:
+        parts += _shared_settings(sources)
+    parts += [part for one in sources for part in _method(one.result, shape)]
+    sweeps = [(one.result, one.measured) for one in sources if isinstance(one.result, Sweep)]
+    for word in dict.fromkeys(words):
+        reasons = (limits.first_reason(*one) for one in sweeps if bands.tells_of_limits(word))
+        why = next(filter(None, reasons), "")
+        parts.append(f"{word} ({why})" if why else word)
+    if shape and any(limits.has_random_faults(sweep, name) for sweep, names in sweeps for name in names):
+        parts.append("faults strike at random, so a rare run can move a mean beyond its interval")
+    parts += _missing(content)
+    parts += [part for one in sources for part in _cautions(content, one, has_theory)]
+    return " · ".join(dict.fromkeys(parts))

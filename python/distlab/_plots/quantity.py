@@ -1,0 +1,179 @@
+"""A column or a formula at all points of a result, with its interval and its closed form, in SI units.
+
+The interval of a formula of one column is that column's, transformed. Of several columns, each moves the
+formula by its own interval, and the core's estimator adds these up as it does for a paired difference.
+"""
+
+from __future__ import annotations
+
+import itertools
+import math
+from collections.abc import Callable, Mapping
+from functools import partial
+from typing import NamedTuple
+
+import numpy as np
+
+from distlab._base import intervals, units
+from distlab._base.aliases import Array
+from distlab._base.descriptors import Column, as_column
+from distlab._inputs.distribution import distribution
+from distlab._inputs.params import decode
+from distlab._outputs import limits, merged, omitted, varied
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._plots.formula import Formula
+
+STEPS = 9  # values within an interval at which a formula is tried
+
+
+class Quantity(NamedTuple):
+    """Arrays in the shape of the sweep."""
+
+    column: Column
+    mean: Array
+    low: Array
+    high: Array
+    agree: Array  # where all runs have the same value
+    theory: Array | None = None
+    typical: Array | None = None  # of a maximum with a closed form: the mean of the runs' maxima
+    failed: Array | None = None  # of a latency: the share that it leaves out
+    failure: str = ""  # such as "requests fail"
+    remark: str = ""  # for a maximum: what it is
+    measured: tuple[str, ...] = ()  # the columns behind it
+    convert: Callable[[Array], Array] | None = None  # from its only term
+
+
+def of_column(result: Sweep | Run, name: str) -> Quantity:
+    """A column. A maximum has no limits."""
+    column = result.column(name)
+    stats = result.stats(column.name)
+    mean, low, high = (np.asarray(stats[key], float) for key in ("mean", "low", "high"))
+    found = Quantity(column, mean, low, high, np.asarray(limits.all_agree(stats, column)))
+    found = found._replace(measured=(column.name,), convert=np.asarray)
+    if rule := omitted.left_out(result.model, column.name):
+        found = found._replace(failed=omitted.failed_share(result, column.name), failure=rule.what)
+    if isinstance(result, Run):
+        return found._replace(theory=np.asarray(result.theory.get(column.name, np.nan)))
+    found = found._replace(theory=result.theory(column.name))
+    if not limits.is_extreme(result, column):
+        return found
+    if found.theory is not None and np.isfinite(found.theory).any():
+        found = found._replace(typical=result.mean(column.name, per_run=True))
+    none = np.full(mean.shape, np.nan)
+    return found._replace(low=none, high=none, remark=limits.extreme_words(column, result.reps))
+
+
+def is_setting(result: Sweep | Run, name: str) -> bool:
+    """Whether a name in a formula is a parameter or an axis. A column of the same name comes first."""
+    if name in result.model.columns or name in result.model.metrics:
+        return False
+    own = () if isinstance(result, Run) else (*result.dims, *result.aux, *result.picked)
+    return name in own or name in result.model.fields
+
+
+def describe(result: Sweep | Run, name: str) -> Column:
+    """The description of a name in a formula."""
+    return as_column(result.field(name) | {"name": name}) if is_setting(result, name) else result.column(name)
+
+
+def setting(result: Sweep | Run, name: str) -> Array:
+    """The number of a parameter at each point; of a distribution, its mean. Where it is off, NaN."""
+    field = result.field(name)
+    if isinstance(result, Run):
+        values = np.asarray(result.params[name])
+    elif name in result.dims or name in result.aux:
+        values = varied.at(result, name, np.arange(result.points)).reshape(result.shape)
+    else:
+        values = np.asarray((result.picked | result.params).get(name))
+    is_number = field.get("type") in ("double", "int", "distribution")
+    if values.dtype.kind in "fiub" and not field.choices:
+        return values.astype(float)
+    if not is_number:
+        raise ValueError(f"{name} is not a number, so it cannot stand in a formula")
+    if not isinstance(result, Run) and name not in result.params:  # its coordinates are labels
+        if name not in result.model.fields:
+            raise ValueError(f"{name} has labels instead of numbers, so it cannot stand in a formula")
+        each = [decode(result.model, field, row, result._pool) for row in result._rows]
+        values = np.array(each, object).reshape(result.shape)
+    if field.type != "distribution":
+        return values.astype(float)
+    means = [np.nan if v is None else distribution(v, unit=field.unit).mean for v in values.ravel().tolist()]
+    return np.reshape(means, values.shape)
+
+
+def of(result: Sweep | Run, text: str) -> Quantity:
+    """A column, or a formula of columns and parameters."""
+    formula = Formula(text, partial(describe, result))
+    fixed = {name: setting(result, name) for name in formula.terms if is_setting(result, name)}
+    parts = {name: of_column(result, name) for name in formula.terms if name not in fixed}
+    if formula.is_plain and parts:
+        return next(iter(parts.values()))
+    values = fixed | {name: part.mean for name, part in parts.items()}
+    mean = np.broadcast_to(formula(values), () if isinstance(result, Run) else result.shape)
+    ends = {name: _ends(formula, values, name, part) for name, part in parts.items()}
+    low = high = np.full(mean.shape, np.nan)
+    if len(parts) == 1:
+        ((low, high, _),) = ends.values()
+    elif parts and not isinstance(result, Run) and result.reps > 1:
+        low, high = _within_corners(formula, values, parts, *_together(result, mean, ends))
+    agree = np.broadcast_to(np.all([part.agree for part in parts.values()], axis=0), mean.shape)
+    found = Quantity(formula.column, mean, low, high, agree)
+    known = {name: part.theory for name, part in parts.items() if part.theory is not None}
+    if parts and len(known) == len(parts):
+        found = found._replace(theory=formula(fixed | known))
+    if typical := {name: part.typical for name, part in parts.items() if part.typical is not None}:
+        found = found._replace(typical=None if found.theory is None else formula(values | typical))
+    if len(parts) == 1 and not any(value.ndim for value in fixed.values()):
+        found = found._replace(convert=lambda real: formula(fixed | dict.fromkeys(parts, real)))
+    latency = next((part for part in parts.values() if part.failure), found)
+    remark = "; ".join(f"{units.column_title(p.column)}: {p.remark}" for p in parts.values() if p.remark)
+    measured = tuple(part.column.name for part in parts.values())
+    return found._replace(failed=latency.failed, failure=latency.failure, remark=remark, measured=measured)
+
+
+def _ends(formula: Formula, values: Mapping[str, Array], name: str, part: Quantity) -> tuple[Array, ...]:
+    """The least and the largest value of the formula within the interval of one column, and its direction.
+
+    Where it turns back in between it may have a pole, so it has no limits.
+    """
+    with np.errstate(invalid="ignore"):
+        finite = (np.where(np.isinf(end), part.mean, end) for end in (part.low, part.high))
+        tried = formula({**values, name: np.stack([part.low, *np.linspace(*finite, num=STEPS), part.high])})
+        rises, falls = (tried[1:] >= tried[:-1]).all(axis=0), (tried[1:] <= tried[:-1]).all(axis=0)
+    unknown = np.where(np.isnan(part.low) | np.isnan(part.high), np.nan, np.inf)
+    low = np.where(rises | falls, tried.min(axis=0), -unknown)
+    return low, np.where(rises | falls, tried.max(axis=0), unknown), np.where(falls, -1.0, 1.0)
+
+
+def _together(sweep: Sweep, mean: Array, ends: Mapping[str, tuple[Array, ...]]) -> tuple[Array, Array]:
+    """The limits of a formula whose columns come from the same runs."""
+    sides = {name: merged.sides(sweep, name, sweep.confidence) for name in ends}
+    low, high = np.full(mean.shape, np.nan), np.full(mean.shape, np.nan)
+    for point in np.ndindex(mean.shape):
+        moves = []
+        for name, parts in ends.items():
+            least, most, direction = (float(part[point]) for part in parts)
+            side, value = intervals.Side.of(sides[name][point]), float(mean[point])
+            width = side.interval[2] - side.interval[1]
+            slope = (most - least) / width if 0 < width < math.inf and most - least < math.inf else 1.0
+            moves.append((least - value, most - value, direction * slope * side.influence))
+        (down, up, influence), *others = moves
+        for least, most, other in others:
+            minus = intervals.Side(0.0, (0.0, -most, -least), -other)
+            total = intervals.Side(0.0, (0.0, down, up), influence)
+            found = intervals.between(
+                "difference", minus, total, intervals.Range(-math.inf), sweep.confidence
+            )
+            down, up, influence = found.low, found.high, influence + other
+        low[point], high[point] = value + down, value + up
+    return low, high
+
+
+def _within_corners(
+    formula: Formula, values: Mapping[str, Array], parts: Mapping[str, Quantity], low: Array, high: Array
+) -> tuple[Array, Array]:
+    """A formula that is not negative at any limits of its columns has no negative limit either."""
+    corners = itertools.product(*((part.low, part.high) for part in parts.values()))
+    least = np.min([formula({**values, **dict(zip(parts, one, strict=True))}) for one in corners], axis=0)
+    return np.where((least >= 0) & (low < 0) & np.isfinite(low), 0.0, low), high

@@ -1,0 +1,207 @@
+"""The axes of a plot: their labels, units, limits and ticks."""
+
+from __future__ import annotations
+
+import math
+import re
+import textwrap
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from distlab._base import style, units
+from distlab._base.aliases import Array, Axes
+from distlab._base.checks import short, warn
+from distlab._base.descriptors import Column, Field
+
+if TYPE_CHECKING:
+    from matplotlib.axis import XAxis, YAxis
+
+LOG_SPREAD = 100.0  # above this ratio of largest to smallest value, an axis of values is logarithmic
+LETTERS = 80  # that fit along x
+SECONDS = units.TIME_UNITS | {
+    "µs": 1e-6, "μs": 1e-6, "microsecond": 1e-6, "millisecond": 1e-3, "sec": 1.0, "second": 1.0,
+    "minute": 60.0, "hour": 3600.0, "day": 86400.0, "week": 604800.0, "year": 365.0 * 86400,
+}  # fmt: skip
+BYTES = units.SIZE_UNITS | {"KB": 1e3, "bit": 1 / 8, "kbit": 125.0, "Mbit": 125e3, "Gbit": 125e6}
+PARTS = {"%": 0.01, "percent": 0.01, "‰": 1e-3, "ppm": 1e-6}
+WHOLES = {"thousand": 1e3, "million": 1e6} | {str(10**k): 10.0**k for k in range(2, 10)}  # "per 1000"
+
+
+class Scale(NamedTuple):
+    """One axis."""
+
+    label: str
+    log: bool | None = None  # None: if that suits the values
+    factor: float = 1.0  # from SI to the numbers that are drawn
+    percent: bool = False  # these are fractions, which the ticks write as percentages
+    from_zero: bool = True
+
+    def text(self, value: float, digits: int = 3) -> str:
+        """A number on this axis."""
+        if self.percent:
+            near_all = math.ceil(-math.log10(1 - value)) + 1 if 0.99 < value < 1 - 1e-9 else 0
+            return style.minus(units.number(100 * value, max(digits, near_all))) + "\u202f%"
+        return style.minus(units.number(value, digits))
+
+    def from_unit(self, said: str) -> float | None:
+        """The factor from numbers in this unit to those on the axis; None if they measure something else."""
+        own = units.split_label(self.label)[1]
+        given, drawn = (readings(text) or {"": 1.0} for text in (said, "" if self.percent else own))
+        return next((size / drawn[unit] for unit, size in given.items() if unit in drawn), None)
+
+
+def _sized(word: str) -> tuple[str, float] | None:
+    for unit, sizes in (("s", SECONDS), ("byte", BYTES), ("", PARTS)):
+        for name in (word, word.removesuffix("s")):
+            if name in sizes:
+                return unit, sizes[name]
+    return None
+
+
+def readings(said: str) -> dict[str, float]:
+    """The SI units that the end of a label can mean, with its size in each: "GB/day", "ms per request"."""
+    top, *below = (part.split() or [""] for part in re.split(r"/|\bper\b|\ban?\b|\beach\b", said))
+    above, time = _sized(top[0].rstrip(",;")), _sized(below[0][0].rstrip(",;")) if below else None
+    found = dict([above]) if above else {}
+    if not above and below and (whole := WHOLES.get(below[0][0].replace(",", ""))):
+        found[""] = 1 / whole
+    if time and time[0] == "s":
+        unit, size = above or ("", 1.0)
+        found["" if unit == "s" else f"{unit or 1}/s"] = size / time[1]
+    return found
+
+
+def _typical(values: Array) -> float:
+    """The size that decides the unit of an axis: the largest, or the middle of several decades."""
+    sizes = np.abs(values[np.isfinite(values) & (values != 0)])
+    if not sizes.size:
+        return 0.0
+    low, high = float(sizes.min()), float(sizes.max())
+    return math.sqrt(low) * math.sqrt(high) if high > 1e4 * low and values.min() > 0 else high
+
+
+def scale_of(
+    field: Field | Column, title: str, label: str | None = None, values: Array | None = None
+) -> Scale:
+    """The axis of a parameter or a column. The unit at the end of a `label` converts the numbers.
+
+    With `values` (SI), another unit is taken if that of the model gives very large or very small numbers.
+    """
+    if values is not None:
+        field = field | {"display": units.fitting_display(field, _typical(values))}
+    unit, share = units.label_unit(units.in_percent(field)), units.is_share(field)
+    usual = Scale(units.with_unit(title, unit), None, units.field_factor(field), share)
+    if label is None:
+        return usual
+    if not isinstance(label, str):
+        raise TypeError(f'a label must be text such as "Lost (%)", not {short(label)}')
+    said = units.split_label(label)[1]
+    own, size = ("", PARTS["ppm"]) if field.unit == "ppm" else (field.unit or "", 1.0)
+    meant = readings(said)
+    if own in meant:
+        factor = size / meant[own]
+        if factor != 1 and any(math.isclose(factor, number) for number in field.get("factors", ())):
+            warn(
+                f"the unit in {label!r} converts the numbers; {field['formula']!r} has that factor too, so it counts once"
+            )
+            factor = 1.0
+        return Scale(label, None, factor)
+    if said and (said == own or (not own and (not meant or field.get("factors") or "_per_" in field.name))):
+        return Scale(label)
+    if meant:
+        name = field.get("formula", field.name)
+        warn(
+            f"{label!r} is not a label for {name}, whose unit is {own or 'none'}; the axis has its usual one"
+        )
+        return usual
+    return usual._replace(label=label and units.with_unit(label, unit))
+
+
+def spans_decades(values: Array) -> bool:
+    """Whether values ask for a logarithmic axis."""
+    values = values[np.isfinite(values)]
+    return bool(values.size and values.min() > 0 and values.max() > LOG_SPREAD * values.min())
+
+
+def fit_values(axis: XAxis | YAxis, scale: Scale, values: Array, choices: Sequence[str] = ()) -> None:
+    """Give the axis of the values its label, limits and ticks."""
+    name, values = axis.axis_name, values[np.isfinite(values)]
+    log = spans_decades(values) if scale.log is None else scale.log
+    axis.set_label_text(scale.label)
+    if choices:
+        axis.set_ticks(range(len(choices)), choices)
+        axis.axes.set(**{f"{name}lim": (-0.5, max(values.max(initial=0), 1) + 0.5)})
+    elif log and (values > 0).any():
+        axis.axes.set(**{f"{name}scale": "log"})
+        style.plain_log(axis, values[values > 0])
+    else:
+        style.plain_ticks(axis)
+        if values.size and values.min() >= 0 and scale.from_zero:
+            top = float(values.max()) or 1.0
+            bottom = 0 if values.min() > 0.02 * top else -0.02 * top  # a line at 0 is shown whole
+            axis.axes.set(**{f"{name}lim": (bottom, 1.08 * top)})
+    if scale.percent:
+        style.percent_ticks(axis)
+
+
+def _are_good_ticks(at: Array, log: bool, letters: int) -> bool:
+    """Whether the points of an axis are few, round and far enough apart to be its ticks."""
+    sizes = np.abs(at[at != 0])
+    if not 0 < len(at) <= 9 or sizes.min(initial=1) < 1e-4 or sizes.max(initial=1) >= style.PLAIN[1]:
+        return False
+    places, widths = np.log(at) if log else at, np.array([len(units.number(value)) for value in at])
+    needed = ((widths[1:] + widths[:-1]) / 2 + 3) / letters
+    is_round = all(math.isclose(float(f"{value:.4g}"), value) for value in at)
+    return is_round and bool(np.all(np.diff(places) >= needed * np.ptp(places)))
+
+
+def fit_places(ax: Axes, scale: Scale, at: Array, letters: int = LETTERS) -> None:
+    """Give an x axis of numbers its label and ticks."""
+    from matplotlib.ticker import LogLocator, MaxNLocator, NullLocator
+
+    at = np.unique(at[np.isfinite(at)])
+    log = bool(scale.log and at.size and at[0] > 0)
+    ax.set_xlabel(scale.label)
+    if log:
+        ax.set_xscale("log")
+        style.plain_log(ax.xaxis, at)
+        if letters < LETTERS / 2 and at[-1] > 20 * at[0]:
+            ax.xaxis.set_major_locator(LogLocator(10, numticks=4))
+    else:
+        style.plain_ticks(ax.xaxis)
+        ax.xaxis.set_major_locator(MaxNLocator("auto", steps=[1, 2, 5, 10], integer=not np.any(at % 1)))
+    if _are_good_ticks(at, log, letters):
+        ax.set_xticks(at)
+        ax.xaxis.set_minor_locator(NullLocator())
+    if scale.percent:
+        style.percent_ticks(ax.xaxis)
+
+
+def folded(name: str, width: int) -> str:
+    """A name on lines of about this many characters. Words stay whole."""
+    if "\n" in name:
+        return name
+    lines = textwrap.wrap(re.sub(r"(?<=\w)\(", " \0(", name), width, break_long_words=len(name) > 3 * width)
+    return "\n".join(lines).replace(" \0", "").replace("\0", "")
+
+
+def side_by_side(names: Sequence[str], letters: int = LETTERS) -> list[str] | None:
+    """Names folded so that they fit along x; None if they do not."""
+    width = max(2, letters // len(names))
+    found = [folded(name, width) for name in names]
+    fits = all(name.count("\n") < 3 and max(map(len, name.split("\n"))) <= width for name in found)
+    return found if fits else None
+
+
+def name_places(ax: Axes, scale: Scale, names: Sequence[str], letters: int = LETTERS) -> None:
+    """Write names along x, on several lines if necessary, or slanted if that is not enough."""
+    if upright := side_by_side(names, letters):
+        ax.set_xticks(range(len(names)), upright)
+    else:
+        every = math.ceil(3 * len(names) / letters)
+        slanted = [folded(name, 36) for name in names[::every]]
+        ax.set_xticks(range(0, len(names), every), slanted, rotation=35, ha="right", rotation_mode="anchor")
+    ax.set(xlabel=scale.label, xlim=(-0.55, len(names) - 0.45))
+    ax.grid(False, axis="x")
