@@ -275,7 +275,7 @@ class Comparison(Stored):
         return text if len(text) <= 100 else text[:97] + "..."
 
     def _repr_html_(self):
-        from distlab._pages.results import compare_html
+        from distlab._pages.comparison import compare_html
 
         return compare_html(self)
 
