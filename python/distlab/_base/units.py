@@ -30,7 +30,7 @@ _PLAIN = {"%": 0.01, "ppm": 1e-6, "k": 1e3, "M": 1e6, "G": 1e9}
 _SPELLED = {"us": "µs"}
 _ACRONYMS = {
     "cas", "cpu", "hlc", "id", "io", "lfu", "lru", "mss", "mttdl", "mttf", "mttr", "mtu", "rps", "rtt", "scv",
-    "slo", "ttl",
+    "slo", "ttl", "fifo", "lifo", "ps", "ssi", "occ", "ntp",
 }  # fmt: skip
 _QUANTITY = {"s": "Time", "1/s": "Rate", "byte": "Size", "byte/s": "Throughput"}
 _LADDERS = {

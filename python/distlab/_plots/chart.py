@@ -7,8 +7,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Literal
 
+import numpy as np
+
 from distlab._base import style
-from distlab._base.aliases import Axes, Figure
+from distlab._base.aliases import Array, Axes, Figure
 from distlab._base.checks import warn
 from distlab._base.style import Picture
 from distlab._outputs import failures, omitted
@@ -159,7 +161,7 @@ class Chart:
         brush.agree = footnote.agreement(content)
         if len(found) == 1 and not found[0].name and found[0].has_witness:
             is_exact = all(source.result.model.exact for source in content.sources)
-            found = [found[0]._replace(name="model" if is_exact else "simulation")]
+            found = [found[0]._replace(name=found[0].remark or ("model" if is_exact else "simulation"))]
         if self.kind == "bars":
             self.words += brush.bars(series.with_names(found, x.text))
         else:
@@ -175,15 +177,11 @@ class Chart:
             one.result.model.name != sources[0].result.model.name or one.measured != shown for one in sources
         ):
             return []
-        names = [found.column.name for one in sources for found in failures.of_result(one.result)[:1]]
-        if any(one.failed is not None and (one.failed >= painter.LOSSY).any() for one in self.first):
-            rule = omitted.left_out(sources[0].result.model, shown[0])
-            names.insert(0, " + ".join(rule.columns) if rule else shown[0])
+        names = _failed_columns([one.result for one in sources], shown[0])
         request = self.request
         like = Request(request.x or sources[0].plan.x or None, None, request.hue, xlabel=request.xlabel)
         like = replace(like, theory=False, band=request.band, logx=request.logx, logy=False)
         data = {one.name: one.result for one in sources}
-        names = [name for name in dict.fromkeys(names) if name not in shown]
         return [Content(data, replace(like, y=name)) for name in names[: 1 if self.kind == "heat" else 2]]
 
     def _size(self) -> tuple[float, float]:
@@ -294,6 +292,28 @@ class Chart:
         title = content.title() if request.title is None else request.title
         is_single = len(self.panels) == 1
         return style.finish(figure, axes[0], note, caption, title, slide=request.slide, main=is_single)
+
+
+def _failed_columns(results: Sequence[Sweep | Run], shown: str) -> list[str]:
+    """The most serious failure, and what a latency leaves out, unless the plot has the same numbers already."""
+
+    def amounts(name: str, good: bool) -> Array:
+        values = np.concatenate([np.ravel(result[name]) for result in results])
+        return np.nan_to_num(1 - values if good else values)
+
+    happened = [failures.of_result(result) for result in results]
+    serious = [one for one in failures.of_model(results[0].model) if any(one in some for some in happened)]
+    wanted = [(one.column.name, one.good) for one in serious[:1]]
+    if rule := omitted.left_out(results[0].model, shown):
+        most = max(rule.columns, key=lambda name: amounts(name, False).max())
+        if any(np.any(omitted.failed_share(result, shown) >= painter.LOSSY) for result in results):
+            wanted.append((most, rule.good))
+    names, seen = [], [amounts(shown, False), amounts(shown, True)]
+    for name, good in wanted:
+        if not any(np.allclose(amounts(name, good), other, rtol=0.05, atol=1e-12) for other in seen):
+            names.append(name)
+            seen.append(amounts(name, good))
+    return names
 
 
 def _by_panel(found: Sequence[Series]) -> dict[tuple[str, ...], list[Series]]:

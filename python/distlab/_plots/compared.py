@@ -19,13 +19,14 @@ from distlab._base import labels, style, units
 from distlab._base.aliases import Axes, FloatArray
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
+from distlab._outputs import omitted
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
 from distlab._plots import bands, quantity, scales, series
 from distlab._plots import heat as _heat
 from distlab._plots import real as _real
-from distlab._plots.marks import Faults, mark_faults
-from distlab._plots.painter import Painter, remarks
+from distlab._plots.marks import HARM, Faults, mark_faults
+from distlab._plots.painter import LOSSY, Painter, remarks
 from distlab._plots.plan import make_plan
 from distlab._plots.scales import Scale
 from distlab._plots.series import Series
@@ -168,6 +169,7 @@ def runs(
     if known is not None:
         ax.plot(line.at, known, color=style.INK, linewidth=1.3, zorder=4)
         labels.end(ax, float(known[-1]), "true mean", style.INK)
+    bands.write_key(ax, omitted.remarks(sweep, [name]))
     labels.note(ax, float(line.at[0]), float(rows[0, :shown].max()), "a dot is one run", style.COLOURS[0])
     share = f"{units.column_title(line.column)} (% of the closed form)" if relative else None
     across, up = scales_of(line, x, y or share)
@@ -252,7 +254,8 @@ def distribution(
         keep = (shown > 0) & (share > 1e-3)
         seen.extend(right[keep])
         ax.plot(right[keep], 100 * shown[keep], color=look.colour, linewidth=2.2, zorder=4)
-        labels.note(ax, *_middle(right[keep], 100 * shown[keep]), str(name), look.colour, weight="bold")
+        words = "\n".join(filter(None, (str(name), _failures(result, field.name))))
+        labels.note(ax, *_middle(right[keep], 100 * shown[keep]), words, look.colour, weight="bold")
     ax.set_xscale("log")
     style.plain_log(ax.xaxis, seen)
     if tail:
@@ -262,6 +265,16 @@ def distribution(
     ax.set_ylabel(f"{'Above' if tail else 'At most'} this value (%)")
     if guess is not None:
         guess.span(ax, 50.0)
+
+
+def _failures(result: Run | Sweep, metric: str) -> str:
+    """What the histogram of a run, or of the first point of a sweep, leaves out."""
+    shares = omitted.failed_share(result, metric)
+    return (
+        ""
+        if shares is None or not shares.flat[0] >= LOSSY
+        else omitted.phrase(result.model, metric, shares.flat[0])
+    )
 
 
 def _middle(x: np.ndarray, y: np.ndarray) -> tuple[float, float]:
@@ -279,6 +292,10 @@ def change(ax: Axes, before: Mapping[str, object], after: Mapping[str, object], 
     for k, (a, b) in enumerate(zip(first, second, strict=True)):
         for one, colour in ((a, style.QUIET), (b, style.COLOURS[0])):
             ax.plot(one.mean[:1], [k], "o", color=colour, markersize=8, zorder=4)
+            if one.failed is not None and one.failed[0] >= LOSSY and np.isfinite(one.mean[0]):
+                labels.note(
+                    ax, one.mean[0], k, f"{omitted.percent(one.failed[0])} of the {one.failure}", HARM
+                )
             agree = None if one.agree is None else one.agree[:1]
             mean, low, high = one.mean[:1], one.low[:1], one.high[:1]
             spreads.append(bands.Intervals(np.array([k]), mean, low, high, colour, agree=agree))
@@ -290,7 +307,8 @@ def change(ax: Axes, before: Mapping[str, object], after: Mapping[str, object], 
     labels.note(ax, float(second[0].mean[0]), 0, "after", style.COLOURS[0])
     ax.set_yticks(range(len(first)), [s.name for s in first])
     ax.set_ylim(len(first) - 0.4, -0.6)
-    ax.set_xlabel(y or units.column_label(first[0].column))
+    scale = scales_of(first[0], None, y)[1]._replace(log=False, from_zero=False)
+    scales.fit_values(ax.xaxis, scale, first[0].mean)
 
 
 def pictured(

@@ -109,10 +109,10 @@ def text(content: Content, shapes: Sequence[str], words: Sequence[str], has_theo
         parts += _shared_settings(sources)
     parts += [part for one in sources for part in _method(one.result, shape)]
     sweeps = [(one.result, one.measured) for one in sources if isinstance(one.result, Sweep)]
-    for word in dict.fromkeys(words):
-        reasons = (limits.first_reason(*one) for one in sweeps if bands.tells_of_limits(word))
-        why = next(filter(None, reasons), "")
+    for word in [word for word in words if bands.tells_of_limits(word)][:1]:
+        why = next(filter(None, (limits.first_reason(*one) for one in sweeps)), "")
         parts.append(f"{word} ({why})" if why else word)
+    parts += [word for word in words if not bands.tells_of_limits(word)]
     if shape and any(limits.has_random_faults(sweep, name) for sweep, names in sweeps for name in names):
         parts.append("faults strike at random, so a rare run can move a mean beyond its interval")
     parts += _missing(content)

@@ -61,8 +61,13 @@ def paint(
     return [*words, *painter.remarks(found), *_failures(ax, found)]
 
 
+def _cell(value: float, y: Scale) -> str:
+    """The colour bar has the unit."""
+    return y.text(value, 1 if y.percent and value < 0.01 else 2).removesuffix("\u202f%")
+
+
 def _numbers(ax: Axes, grid: Array, y: Scale, norm: Normalize, letters: int) -> None:
-    texts = {place: y.text(float(value), 2) for place, value in np.ndenumerate(grid) if not np.isnan(value)}
+    texts = {place: _cell(float(value), y) for place, value in np.ndenumerate(grid) if not np.isnan(value)}
     if (max(map(len, texts.values()), default=0) + 1) * grid.shape[1] <= letters:
         for (row, place), text in texts.items():
             is_dark = np.isfinite(grid[row, place]) and norm(grid[row, place]) < 0.55

@@ -153,6 +153,7 @@ class Painter:
             if self.lying:
                 place = {"ha": "left" if side > 0 else "right", "va": "center"}
             where = (self._xy(at, end), self._xy(0, 6 * side))
+            place["bbox"] = {"facecolor": "white", "edgecolor": "none", "pad": 0.5}
             self.ax.annotate(self.y.text(value), *where, textcoords="offset points", fontsize=9, **place)
 
     def _details(
@@ -188,7 +189,7 @@ class Painter:
                 self._plot(one.at[single], values[single], color=style.INK, zorder=5, **dash)
         for one, values in known[:1]:
             text = "closed form (dashed)" if self.naming == "ends" else "closed form"
-            if one.name and len(known) == 1 < len(found):
+            if one.name and self.letters == scales.LETTERS and len(known) == 1 < len(found):
                 text += f" of {one.name}"
             if one.typical is not None:
                 text += f"; pale: {limits.typical_name(one.column)}"
@@ -245,6 +246,7 @@ class Painter:
             worst.append((float(one.failed[k]), float(one.at[k]), float(one.mean[k]), one.failure, at.size))
         if not worst:
             return []
+        worst = list({one[:2]: one for one in sorted(worst)}.values())  # once for p50 and p99
         is_small = self.letters < scales.LETTERS / 2
         for k, (share, place, value, what, _) in enumerate(
             sorted(worst)[::-1][: 1 if is_small else NOTES_MAX]

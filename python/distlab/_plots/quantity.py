@@ -117,7 +117,7 @@ def of(result: Sweep | Run, text: str) -> Quantity:
         ((low, high, _),) = ends.values()
     elif parts and not isinstance(result, Run) and result.reps > 1:
         low, high = _within_corners(formula, values, parts, *_together(result, mean, ends))
-    agree = np.broadcast_to(np.all([part.agree for part in parts.values()], axis=0), mean.shape)
+    agree = (low < high) & np.all([part.agree | (part.low == part.high) for part in parts.values()], axis=0)
     found = Quantity(formula.column, mean, low, high, agree)
     known = {name: part.theory for name, part in parts.items() if part.theory is not None}
     if parts and len(known) == len(parts):

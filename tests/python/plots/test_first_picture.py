@@ -21,7 +21,7 @@ def ticks(picture, axis):
 def test_the_headline_is_drawn_where_the_axis_moves_it():
     s = dl.sweep("quorum.probabilistic_staleness", t=[0, 0.01, 0.05], trials=5000, reps=2)
     ax = s.plot().axes
-    assert ax.get_ylabel() == units.column_label(s.column(s.model.headline[1]))
+    assert ax.get_ylabel() == units.column_label(units.in_percent(s.column(s.model.headline[1])))
     assert np.ptp(ax.lines[0].get_ydata()) > 0
     assert ax.get_xlabel() == "Time from the acknowledgement of a write to the start of the read, t (ms)"
     assert s.main_column == s.model.main_column != s.model.headline[1]
@@ -59,7 +59,7 @@ def test_noise_is_not_a_movement():
         picture = sweeps[0].plot()
     example = dl.queueing.station.example
     assert example in str(said[0].message) and picture.clashes() == []
-    assert example.replace(" ", "") in "".join(picture.axes.texts[0].get_text().split())
+    assert example.replace(" ", "") in "".join(picture.axes.texts[-1].get_text().split())
 
 
 def test_a_negligible_movement_is_none():
@@ -71,13 +71,13 @@ def test_the_picture_names_the_switch_that_is_off():
     with pytest.warns(dl.DistlabWarning, match="has no effect"):
         s = dl.sweep("services.graph", retry_tokens=[5, 50], jobs=200, reps=2)
     with pytest.warns(dl.DistlabWarning, match="retry_tokens moves no metric: it applies only if"):
-        assert "applies only if" in " ".join(s.plot().axes.texts[0].get_text().split())
+        assert "applies only if" in " ".join(s.plot().axes.texts[-1].get_text().split())
 
 
 @pytest.mark.filterwarnings("error")
 def test_a_named_column_is_drawn_without_comment():
     s = dl.sweep(STATION, deadline=[0.01, 0.05], jobs=200, reps=2)
-    assert not s.plot(y="latency_p99").axes.texts
+    assert not s.plot(y="latency_p99", theory=False).axes.texts
 
 
 def test_a_slight_movement_fills_the_axis():
@@ -136,12 +136,12 @@ def test_print_of_a_large_sweep_is_short():
 
 
 @pytest.mark.parametrize(("count", "words"), [(5, 1), (2, 20), (7, 20), (12, 12)])
-def test_no_legend_leaves_the_figure(count, words):
+def test_no_name_leaves_the_figure(count, words):
     names = [" ".join([f"pool{k}"] * words) for k in range(count)]
     pools = dl.axis("pool", names, lambda name: {"servers": 1 + names.index(name)})
     picture = dl.sweep("queueing.analytic", pools, system="mmc", arrival_rate=[10, 50, 90]).plot()
     assert picture.clashes() == []
-    entries = picture.axes.get_legend().get_texts()[:count]
+    entries = picture.axes.texts[:count]
     assert [" ".join(entry.get_text().split()) for entry in entries] == names
 
 

@@ -14,7 +14,7 @@ from distlab import cli
 from distlab._base import units
 from distlab._live import parts
 from distlab._outputs import cells
-from distlab._plots import bands, compared, grouped
+from distlab._plots import bands, compared, grouped, painter
 
 INF = math.inf
 UNREADABLE = re.compile(r"\binf\b|\bnan\b|∞|\b0 ± 0\b", re.IGNORECASE)
@@ -122,7 +122,7 @@ def test_a_bound_does_not_drive_the_axis(losses):
 
 def test_a_zero_among_own_numbers_is_a_bound_too():
     (counts,) = compared.series_of({"": ([1, 2, 3], [9, 4, 0], [1, 1, 1e6])})
-    (drawn,) = bands.fitted([counts.intervals("black")])
+    (drawn,) = bands.fitted([painter.intervals(counts, "black")])
     assert drawn.hollow.tolist() == [False, False, True] and not drawn.above.any()
     (signed,) = compared.series_of({"": ([1, 2, 3], [-9, 4, 0], [1, 1, 5])})
     assert not signed.agree.any() and signed.low[2] == -5
@@ -143,8 +143,8 @@ def test_the_closed_form_of_a_maximum_is_drawn_with_the_mean_of_the_maxima():
     sweep = dl.sweep("services.autoscaler", target_utilisation=[0.5, 0.6, 0.7], reps=3, threads=1)
     sweep.theory = lambda name: np.array([5.0, 6.0, 7.0])
     ax = sweep.plot(y="replicas_max").axes
-    legend = [text.get_text() for text in ax.get_legend().get_texts()]
-    assert legend == ["largest seen", "mean of the runs' maxima", "closed form"]
+    names = [" ".join(text.get_text().split()) for text in ax.texts]
+    assert names == ["the largest value in 3 runs", "closed form (dashed); pale: mean of the runs' maxima"]
     assert np.allclose(ax.lines[1].get_ydata(), sweep.array["replicas_max"].mean(axis=-1))
 
 

@@ -29,16 +29,6 @@ def run():
     return dl.run(STATION, arrival_rate=80, jobs=2000, seed=1, keep="queue_length")
 
 
-class Changed:
-    """A result with some of its answers replaced."""
-
-    def __init__(self, inner, **answers):
-        self._inner, self._answers = inner, answers
-
-    def __getattr__(self, name):
-        return self._answers[name] if name in self._answers else getattr(self._inner, name)
-
-
 def bands(ax):
     return [c for c in ax.collections if isinstance(c, PolyCollection)]
 
@@ -48,8 +38,7 @@ def footnote(picture):
 
 
 def labels(ax):
-    legend = ax.get_legend()
-    return [t.get_text() for t in legend.get_texts()] if legend else []
+    return [text.get_text() for text in ax.texts if text.get_gid() == "end"]
 
 
 EVERY_PICTURE = """
@@ -77,7 +66,7 @@ def test_axes_carry_display_units(sweep):
     assert (ax.get_xlabel(), ax.get_ylabel()) == ("Arrival rate (1/s)", "Latency p99 (ms)")
     assert sweep.plot(y="latency_mean").axes.get_ylabel() == "Mean latency (ms)"
     assert sweep.plot(y=["latency_p50", "latency_p999"]).axes.get_ylabel() == "Latency (ms)"
-    assert sweep.plot(y="utilisation").axes.get_ylabel() == "Utilisation"
+    assert sweep.plot(y="utilisation").axes.get_ylabel() == "Utilisation (%)"
 
 
 def test_values_are_in_display_units(sweep):
@@ -133,7 +122,7 @@ def test_few_points_have_bars():
 def test_closed_form_is_dashed_dark_and_right(sweep):
     one = sweep.sel(servers=1)
     ax = one.plot(y="latency_mean").axes
-    assert labels(ax) == ["simulation", "closed form"]
+    assert labels(ax) == ["simulation", "closed form (dashed)"]
     dashed = [
         line
         for line in ax.lines
@@ -146,7 +135,7 @@ def test_closed_form_is_dashed_dark_and_right(sweep):
 
 def test_hues_differ_in_colour_and_marker(sweep):
     ax = sweep.plot().axes
-    assert labels(ax)[:2] == ["1", "2"] and ax.get_legend().get_title().get_text() == "Servers"
+    assert labels(ax)[:2] == ["Servers: 1", "Servers: 2"]
     first, second = (
         line for line in ax.lines if len(line.get_xdata()) == len(RATES) and not line.is_dashed()
     )
@@ -178,7 +167,7 @@ def test_notebooks_show_a_png(sweep):
     picture = sweep.plot()
     data, metadata = formatters.DisplayFormatter().format(picture)
     assert data["image/png"][:4] == b"\x89PNG" and "image/svg+xml" not in data
-    assert metadata["image/png"]["width"] == 700 and "against arrival rate" in metadata["image/png"]["alt"]
+    assert metadata["image/png"]["width"] == 860 and "by arrival rate" in metadata["image/png"]["alt"]
     picture.svg = True
     data, _ = formatters.DisplayFormatter().format(picture)
     assert data["image/svg+xml"].startswith("<?xml") and "image/png" not in data
@@ -207,7 +196,8 @@ def test_infinite_points_are_marked(sweep):
     stats = {k: v.copy() for k, v in one.stats("latency_mean").items()}
     stats["mean"][-2:] = np.inf
     stats["low"][-2:] = stats["high"][-2:] = np.nan
-    picture = pictures.plot_sweep(Changed(one, stats=lambda name: stats))
+    one.stats = lambda name: stats
+    picture = one.plot(y="latency_mean")
     assert "2 infinite points" in footnote(picture)
     marks = [line for line in picture.axes.lines if line.get_marker() == "^" and len(line.get_xdata()) == 2]
     assert np.allclose(marks[0].get_xdata(), RATES[-2:])
@@ -231,10 +221,10 @@ def test_spacing_chooses_the_scale(values, scale):
     assert s.plot(logx=scale == "linear").axes.get_xscale() != scale
 
 
-def test_more_than_two_dims_say_what_to_choose():
+def test_more_than_two_dims_on_given_axes_say_what_to_choose():
     s = dl.sweep(STATION, arrival_rate=[10, 20], servers=[1, 2], jobs=[100, 200], reps=2)
     with pytest.raises(ValueError, match=r"sweep\.sel\(jobs=100\)\.plot\(\)"):
-        s.plot()
+        s.plot(ax=Figure().add_subplot())
     assert s.sel(jobs=100).plot() and "jobs 100" in footnote(s.sel(jobs=100).plot())
 
 
@@ -258,9 +248,9 @@ def test_unknown_column_is_a_key_error(sweep):
         sweep.plot(y="latency_p98")
 
 
-def test_nothing_to_draw_along():
-    with pytest.raises(ValueError, match="a single point cannot be plotted"):
-        dl.sweep(STATION, jobs=100, reps=2).plot()
+def test_a_single_point_is_a_bar():
+    s = dl.sweep(STATION, jobs=100, reps=2)
+    assert s.plot(y="throughput").axes.patches[0].get_height() == s.mean("throughput")
 
 
 def test_run_shows_its_distribution(run):
@@ -301,7 +291,7 @@ def test_distribution_marks_its_quantiles(text):
 
 def test_forest_shows_differences_and_zero(sweep):
     c = dl.compare(sweep.sel(arrival_rate=[10.0, 80.0]), over="servers")
-    picture = c.plot()
+    picture = c.plot("latency_mean")
     ax = picture.axes
     assert ax.get_xlabel() == "Mean latency: difference from servers 1 (ms)"
     assert [t.get_text() for t in ax.get_yticklabels()] == [
