@@ -91,12 +91,17 @@ def run(
     job = job_of_row(model.for_rows(row, plan.pool), row, plan.pool, key, keep, trace, budget, token, decide)
     unused = Unused(plan, job.keep, fixed)
     result = run_of_block(Run, job, run_block(job, (0, 1, 0, 1)), row, seed, plan.mutant, (0, 0), decide)
+    _warn_after(result, plan, unused, keep)
+    return result
+
+
+def _warn_after(result: Run, plan: design.Plan, unused: Unused, keep: object) -> None:
+    """The warnings that depend on the course of the run."""
     unused.after(result._metrics)
     unused.of_account(result)
     check_presets(plan, result)
     if isinstance(keep, (str, list, tuple, dict)) and "series" in ([keep] if isinstance(keep, str) else keep):
         _check_series(result)
-    return result
 
 
 def check_presets(plan: design.Plan, result: object) -> None:
