@@ -6,23 +6,26 @@
 static const char *const dimmer_kinds[] = { DLAB_DIMMERS(DLAB_NAME_) NULL };
 
 const dlab_field dlab_dimmer_fields[] = {
-    DLAB_FIELD(dlab_dimmer, dimmer, .choices = dimmer_kinds, .group = "Brownout",
+    DLAB_FIELD(dlab_dimmer, dimmer, .choices = dimmer_kinds, .group = "Brownout", .label = "Brownout dimmer",
                .doc = "What decides whether a call gets its optional work: a fixed probability, its wait in "
                       "the queue, or the utilisation of the workers."),
     DLAB_FIELD(dlab_dimmer, optional_share, DLAB_SHARE, .dflt = 0.5, .when = "dimmer != none",
-               .doc = "Share of the work of a call that the dimmer can leave out."),
+               .label = "Optional work", .doc = "Share of the work of a call that the dimmer can leave out."),
     DLAB_FIELD(dlab_dimmer, dimmer_level, DLAB_SHARE, .when = "dimmer = fixed",
-               .doc = "Share of calls served in full."),
+               .label = "Calls served in full", .doc = "Share of calls served in full."),
     DLAB_FIELD(dlab_dimmer, dimmer_wait, DLAB_TIMER, .dflt = 0.2, .low = 0.01, .high = 1,
-               .when = "dimmer = wait", .doc = "Wait in the queue above which no call is served in full."),
+               .when = "dimmer = wait", .label = "Wait limit of the dimmer",
+               .doc = "Wait in the queue above which no call is served in full."),
     DLAB_FIELD(dlab_dimmer, dimmer_target, .dflt = 0.9, .min = 0.01, .max = 0.999, .low = 0.5, .high = 0.99,
-               .when = "dimmer = utilisation", .doc = "Utilisation that the dimmer aims at."),
+               .when = "dimmer = utilisation", .label = "Target utilisation of the dimmer",
+               .doc = "Utilisation that the dimmer aims at."),
     DLAB_FIELD(dlab_dimmer, dimmer_gain, .dflt = 1, .min = 1e-3, .max = 1e3, .low = 0.1, .high = 10,
                .log_scale = true, .when = "dimmer = utilisation",
                .doc = "Change in the share of calls served in full, per update and unit of distance from "
                       "dimmer_target."),
     DLAB_FIELD(dlab_dimmer, dimmer_interval, DLAB_TIMER, .dflt = 0.5, .low = 0.05, .high = 10,
-               .when = "dimmer = utilisation", .doc = "Time between updates."),
+               .when = "dimmer = utilisation", .label = "Time between dimmer updates",
+               .doc = "Time between updates."),
     DLAB_END,
 };
 

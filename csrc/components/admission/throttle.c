@@ -12,14 +12,15 @@ static const struct {
 
 const dlab_field dlab_throttle_fields[] = {
     DLAB_FIELD(dlab_throttle, throttle, .choices = throttle_kinds, .group = "Throttling",
+               .label = "Client throttle",
                .doc = "Rule by which callers refuse calls at random while too few succeed: Google's client "
                       "throttle or Envoy's admission control."),
     DLAB_FIELD(dlab_throttle, throttle_target, DLAB_OFF(0), .min = 0.01, .max = 1, .low = 0.3, .high = 1,
-               .when = "throttle != none",
+               .when = "throttle != none", .label = "Success target of the throttle",
                .doc = "Share of successful calls below which throttling begins. None: 0.5 (google) or 0.95 "
                       "(envoy)."),
     DLAB_FIELD(dlab_throttle, throttle_period, DLAB_OFF(0), .unit = "s", .min = 1e-3, .max = 1e6, .low = 1,
-               .high = 300, .log_scale = true, .when = "throttle != none",
+               .high = 300, .log_scale = true, .when = "throttle != none", .label = "Throttle window",
                .doc = "Time over which the throttle counts calls. None: 120 s (google) or 30 s (envoy)."),
     DLAB_END,
 };

@@ -13,36 +13,40 @@ static const char *const breakers[] = {
 #define SECONDS .unit = "s", .min = 1e-3, .max = 1e6, .log_scale = true
 #define CALLS .min = 1, .max = DLAB_BREAKER_WINDOW_MAX, .log_scale = true
 const dlab_field dlab_breaker_fields[] = {
-    DLAB_FIELD(dlab_breaker, breaker, .choices = breakers, .group = "Circuit breaker",
-               .doc =
-                   "Circuit breaker from one caller to one service, by what it looks at: the last calls, or "
-                   "the calls of the last seconds."),
+    DLAB_FIELD(
+        dlab_breaker, breaker, .choices = breakers, .group = "Circuit breaker", .label = "Circuit breaker",
+        .doc = "Circuit breaker from one caller to one service, by what it looks at: the last calls, or "
+               "the calls of the last seconds."),
     DLAB_FIELD(dlab_breaker, breaker_window, CALLS, .dflt = 100, .low = 10, .high = 1000,
-               .when = "breaker = calls", .doc = "Number of calls it looks at."),
+               .when = "breaker = calls", .label = "Calls in the breaker's window",
+               .doc = "Number of calls it looks at."),
     DLAB_FIELD(dlab_breaker, breaker_period, SECONDS, .dflt = 30, .low = 1, .high = 60,
-               .when = "breaker = time",
+               .when = "breaker = time", .label = "Time window of the breaker",
                .doc = "Time it looks back. A whole number of seconds up to 600 moves in steps of one second; "
                       "a larger one moves in 600 steps, and any other time in ten."),
     DLAB_FIELD(dlab_breaker, breaker_min_calls, CALLS, .dflt = 100, .low = 1, .high = 100,
-               .when = "breaker != none",
+               .when = "breaker != none", .label = "Fewest calls to open the breaker",
                .doc = "It opens only while its window has this many ended calls, or all of breaker_window. "
                       "Half open, it decides after this many trial calls, or after all if they are fewer."),
     DLAB_FIELD(dlab_breaker, breaker_threshold, .dflt = 0.5, .min = 1e-6, .max = 1, .low = 0.1, .high = 1,
-               .when = "breaker != none", .doc = "Share of failed calls at which it opens."),
+               .when = "breaker != none", .label = "Failure threshold of the breaker",
+               .doc = "Share of failed calls at which it opens."),
     DLAB_FIELD(dlab_breaker, breaker_wait, SECONDS, .dflt = 60, .low = 1, .high = 120,
-               .when = "breaker != none", .doc = "How long it refuses all calls once open."),
+               .when = "breaker != none", .label = "Open time of the breaker",
+               .doc = "How long it refuses all calls once open."),
     DLAB_FIELD(dlab_breaker, breaker_trials, CALLS, .dflt = 10, .low = 1, .high = 20,
-               .when = "breaker != none",
+               .when = "breaker != none", .label = "Trial calls while half-open",
                .doc = "Largest number of trial calls that then decide whether it closes."),
     DLAB_END,
 };
 
 const dlab_field dlab_slow_call_fields[] = {
     DLAB_FIELD(dlab_slow_calls, breaker_slow_call, DLAB_TIMER, .dflt = INFINITY, DLAB_OFF(INFINITY),
-               .low = 0.01, .high = 60,
+               .low = 0.01, .high = 60, .label = "Latency that counts as slow",
                .doc = "Calls that take longer count as slow. None: only failures open the breaker."),
     DLAB_FIELD(dlab_slow_calls, breaker_slow_threshold, .dflt = 1, .min = 1e-6, .max = 1, .low = 0.1,
-               .high = 1, .when = "breaker_slow_call", .doc = "Share of slow calls at which it opens."),
+               .high = 1, .when = "breaker_slow_call", .label = "Slow-call threshold of the breaker",
+               .doc = "Share of slow calls at which it opens."),
     DLAB_END,
 };
 

@@ -5,7 +5,8 @@
 #include "engine/frame/account.h"
 
 static const dlab_field columns[] = {
-    DLAB_FIELD(dlab_intervention, time, DLAB_SIMULATED, .doc = "Time at which the setting changes."),
+    DLAB_FIELD(dlab_intervention, time, DLAB_SIMULATED, .label = "Time of the change",
+               .doc = "Time at which the setting changes."),
     DLAB_FIELD(dlab_intervention, setting, .choices = DLAB_NAMES(DLAB_GRAPH_SETTINGS),
                .doc = "What changes. admit: share of new calls that are let in; the others are rejected and "
                       "not retried. retry_share: callers get a retry budget of the kind `rate`. "
@@ -13,7 +14,8 @@ static const dlab_field columns[] = {
                       "optional service that are made. Others: as the parameters."),
     DLAB_FIELD(dlab_intervention, service, .table = &dlab_topology_table,
                .doc = "The services whose setting changes. Empty: the first one."),
-    DLAB_FIELD(dlab_intervention, value, .dflt = 1, .max = 1e8, .doc = "New value of the setting."),
+    DLAB_FIELD(dlab_intervention, value, .dflt = 1, .max = 1e8, .label = "New value",
+               .doc = "New value of the setting."),
     DLAB_END,
 };
 

@@ -28,14 +28,14 @@ typedef struct dlab_end_to_end {
 /* A write takes effect at each last service of its way: a component that calls nobody, or a plain service
  * that calls nobody and stands behind a component. */
 #define DLAB_EFFECT_FIELDS(S)                                                                                \
-    DLAB_FIELD(S, effects_lost, DLAB_COUNTED,                                                                \
+    DLAB_FIELD(S, effects_lost, DLAB_COUNTED, .label = "Lost writes",                                        \
                .doc = "Acknowledged writes that are missing at the last service of their way."),             \
-        DLAB_FIELD(S, effects_duplicated, DLAB_COUNTED,                                                      \
+        DLAB_FIELD(S, effects_duplicated, DLAB_COUNTED, .label = "Duplicated writes",                        \
                    .doc = "Times that a write took effect again at the last service of its way."),           \
         DLAB_FIELD(                                                                                          \
-            S, effects_out_of_order, DLAB_COUNTED,                                                           \
+            S, effects_out_of_order, DLAB_COUNTED, .label = "Writes applied out of order",                   \
             .doc = "Writes that took effect after a write of the same key that began after their reply."),   \
-        DLAB_FIELD(S, effects_pending, DLAB_COUNTED,                                                         \
+        DLAB_FIELD(S, effects_pending, DLAB_COUNTED, .label = "Writes still in a backlog",                   \
                    .doc = "Acknowledged writes that are still in a backlog after drain_time. They can hide " \
                           "lost ones.")
 

@@ -18,25 +18,27 @@ enum { TERMS_MAX = 10000, WINDOW_MAX = 1000 };
 #define SAMPLE_MAX (INT64_C(1) << 53)
 
 const dlab_field dlab_detector_fields[] = {
-    DLAB_FIELD(dlab_detector_params, detector, .choices = DLAB_NAMES(DLAB_DETECTORS),
-               .doc =
-                   "fixed: a constant timeout; chen: adapts to the mean delay; phi: adapts to the mean and "
-                   "deviation of the intervals between arrivals."),
+    DLAB_FIELD(
+        dlab_detector_params, detector, .choices = DLAB_NAMES(DLAB_DETECTORS), .label = "Failure detector",
+        .doc = "fixed: a constant timeout; chen: adapts to the mean delay; phi: adapts to the mean and "
+               "deviation of the intervals between arrivals."),
     DLAB_FIELD(dlab_detector_params, timer_from, .choices = DLAB_NAMES(DLAB_TIMER_FROMS),
-               .when = "detector = fixed",
+               .when = "detector = fixed", .label = "Start of the timeout",
                .doc = "Start of the timeout: when a heartbeat was due, or the last arrival."),
     DLAB_FIELD(dlab_detector_params, timeout, DLAB_TIMER, .dflt = 3, .low = 0.04, .high = 10,
                .when = "detector = fixed", .doc = "How long to wait for a heartbeat."),
     DLAB_FIELD(dlab_detector_params, margin, DLAB_TIMER, .dflt = 0.5, .low = 0.01, .high = 5,
-               .when = "detector = chen", .doc = "How long to wait after the next heartbeat is expected."),
+               .when = "detector = chen", .label = "Safety margin",
+               .doc = "How long to wait after the next heartbeat is expected."),
     DLAB_FIELD(dlab_detector_params, phi, .dflt = 8, .min = 0.5, .max = 100, .low = 1, .high = 16,
-               .when = "detector = phi",
+               .when = "detector = phi", .label = "Suspicion threshold phi",
                .doc = "Suspect once a silence this long has a probability below 10^-phi."),
     DLAB_FIELD(dlab_detector_params, deviation_min, DLAB_TIME, .dflt = 0.1, .low = 0, .high = 1,
-               .when = "detector = phi", .doc = "Smallest standard deviation that is assumed."),
+               .when = "detector = phi", .label = "Smallest assumed deviation",
+               .doc = "Smallest standard deviation that is assumed."),
     DLAB_FIELD(dlab_detector_params, window, .dflt = 100, .min = 1, .max = WINDOW_MAX, .low = 10,
                .high = 1000, .log_scale = true, .when = "detector = chen|phi",
-               .doc = "Number of recent arrivals to learn from."),
+               .label = "Arrivals in the window", .doc = "Number of recent arrivals to learn from."),
     DLAB_END,
 };
 
@@ -44,13 +46,15 @@ const dlab_field dlab_detector_quality_fields[] = {
     DLAB_FIELD(dlab_detector_quality, detection_time, .unit = "s", .max = INFINITY,
                .doc = "Time from the crash to the suspicion that lasts."),
     DLAB_FIELD(dlab_detector_quality, false_suspicion, DLAB_MEASURED_SHARE,
+               .label = "Deadlines with a false suspicion",
                .doc = "Share of deadlines (a timeout after a heartbeat is due) at which the live process is "
                       "suspected."),
-    DLAB_FIELD(dlab_detector_quality, mistake_rate, DLAB_MEASURED_RATE,
+    DLAB_FIELD(dlab_detector_quality, mistake_rate, DLAB_MEASURED_RATE, .label = "Rate of false suspicions",
                .doc = "Wrong suspicions per second and observer."),
     DLAB_FIELD(dlab_detector_quality, mistake_duration, .unit = "s", .max = INFINITY,
-               .doc = "Duration of a wrong suspicion."),
+               .label = "Length of a false suspicion", .doc = "Duration of a wrong suspicion."),
     DLAB_FIELD(dlab_detector_quality, accuracy, DLAB_MEASURED_SHARE,
+               .label = "Time without a false suspicion",
                .doc = "Share of time in which an observer trusts the live process."),
     DLAB_END,
 };

@@ -10,23 +10,25 @@ enum { OPS_MAX = 100000, CLIENTS_MAX = 10000, KEYS_MAX = 10000, VALUES_MAX = 100
         __VA_ARGS__                                                                                       \
     }
 const dlab_field dlab_generator_fields[] = {
-    FIELD("generator", kind, .choices = DLAB_NAMES(DLAB_GENERATORS),
+    FIELD("generator", kind, .choices = DLAB_NAMES(DLAB_GENERATORS), .label = "Object type",
           .doc = "Type of the objects that clients use."),
     FIELD("ops", ops, .dflt = 200, .min = 1, .max = OPS_MAX, .low = 10, .high = 5000, .log_scale = true,
-          .doc = "Number of operations."),
+          .label = "Operations", .doc = "Number of operations."),
     FIELD("clients", clients, .dflt = 5, .min = 1, .max = CLIENTS_MAX, .low = 1, .high = 30,
           .doc = "Number of clients; each has one operation open at a time."),
     FIELD("keys", keys, .dflt = 5, .min = 1, .max = KEYS_MAX, .low = 1, .high = 20,
           .doc = "Number of objects; each operation picks one uniformly."),
     FIELD("values", values, .dflt = 5, DLAB_OFF(0), .min = 1, .max = VALUES_MAX, .low = 1, .high = 20,
+          .label = "Distinct values",
           .doc = "Number of distinct values written. None: each value is written once."),
-    FIELD("read_fraction", read_fraction, DLAB_SHARE, .dflt = 0.5, .doc = "Share of operations that read."),
-    FIELD("crash_fraction", crash_rate, DLAB_SHARE, .high = 0.3,
+    FIELD("read_fraction", read_fraction, DLAB_SHARE, .dflt = 0.5, .label = "Share of reads",
+          .doc = "Share of operations that read."),
+    FIELD("crash_fraction", crash_rate, DLAB_SHARE, .high = 0.3, .label = "Operations that never return",
           .doc = "Share of operations that never return; half of them take effect."),
-    FIELD("idle_ratio", think, .max = IDLE_MAX, .high = 10,
+    FIELD("idle_ratio", think, .max = IDLE_MAX, .high = 10, .label = "Think time (× operation time)",
           .doc = "Mean pause between a reply and the next call, in mean durations of an operation."),
     FIELD(
-        "bug_rate", bug_rate, DLAB_SHARE, .high = 0.1,
+        "bug_rate", bug_rate, DLAB_SHARE, .high = 0.1, .label = "Defective operations",
         .doc =
             "Share of operations with a defect: a stale read, a lost update, an element handed out twice, a "
             "lock given to two clients."),

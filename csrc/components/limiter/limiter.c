@@ -12,7 +12,7 @@
 
 #define FIELDS(default_limiter)                                                                            \
     DLAB_FIELD(dlab_rate_limit, limiter, .choices = DLAB_NAMES(DLAB_LIMITERS), .dflt = default_limiter,    \
-               .group = "Rate limit",                                                                      \
+               .group = "Rate limit", .label = "Rate limiter",                                             \
                .doc = "Rate limiting algorithm. token_bucket and gcra pass a burst at once; leaky_bucket " \
                       "delays it (NGINX); fixed_window counts per window; sliding_window estimates the "   \
                       "last window from two counters; sliding_log counts it exactly."),                    \
@@ -22,11 +22,11 @@
                           "rate_limit * rate_window requests, rounded down."),                             \
         DLAB_FIELD(dlab_rate_limit, rate_burst, .dflt = 100, .min = 1, .max = 1e6, .low = 1, .high = 1000, \
                    .log_scale = true, .when = "limiter = token_bucket|leaky_bucket|gcra",                  \
-                   .doc = "Requests admitted at once after a quiet time."),                                \
+                   .label = "Burst size", .doc = "Requests admitted at once after a quiet time."),         \
         DLAB_FIELD(dlab_rate_limit, rate_window, .unit = "s", .dflt = 1, .min = 1e-6, .max = 1e6,          \
                    .low = 0.1, .high = 60, .log_scale = true,                                              \
                    .when = "limiter = fixed_window|sliding_window|sliding_log",                            \
-                   .doc = "Time over which requests are counted.")
+                   .label = "Window of the rate limit", .doc = "Time over which requests are counted.")
 
 const dlab_field dlab_rate_limit_fields[] = { FIELDS(DLAB_LIMITER_NONE), DLAB_END };
 const dlab_field dlab_active_rate_limit_fields[] = { FIELDS(DLAB_LIMITER_TOKEN_BUCKET), DLAB_END };

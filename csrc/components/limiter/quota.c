@@ -27,12 +27,14 @@ const dlab_field dlab_quota_fields[] = {
                .when = "coordination = gossip",
                .doc = "Interval at which each node reads the counts of all others."),
     DLAB_FIELD(dlab_quota_params, central_rtt, DLAB_TIME, .dflt = 0.002, .low = 1e-4, .high = 0.1,
-               .when = "coordination = central|leased", .doc = "Round-trip time to the store."),
+               .when = "coordination = central|leased", .label = "Round-trip time to the store",
+               .doc = "Round-trip time to the store."),
     DLAB_FIELD(dlab_quota_params, lease_tokens, .dflt = 10, .min = 1, .max = 1e5, .low = 1, .high = 100,
-               .log_scale = true, .when = "coordination = leased",
+               .log_scale = true, .when = "coordination = leased", .label = "Tokens per lease",
                .doc = "Number of tokens that a node asks for at once."),
     DLAB_FIELD(dlab_quota_params, lease, DLAB_TIMER, .dflt = 1, .low = 0.01, .high = 10,
-               .when = "coordination = leased", .doc = "Time after which a node's unused tokens are lost."),
+               .when = "coordination = leased", .label = "Lease duration",
+               .doc = "Time after which a node's unused tokens are lost."),
     DLAB_END,
 };
 

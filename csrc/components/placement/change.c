@@ -16,17 +16,20 @@ enum { NODES, POINTS, LOOKUPS }; /* output tables */
 enum { LOOKUPS_KEPT = 1000 };
 
 const dlab_field dlab_change_metric_fields[] = {
-    METRIC(load_max_after, MULTIPLE, .doc = "load_max after the change."),
-    METRIC(stored_max, MULTIPLE, .doc = "Copies on the fullest node, in multiples of its fair share."),
-    METRIC(stored_max_after, MULTIPLE, .doc = "stored_max after the change."),
-    METRIC(moved_min, .max = 1,
+    METRIC(load_max_after, MULTIPLE, .label = "Busiest node afterwards (× fair share)",
+           .doc = "load_max after the change."),
+    METRIC(stored_max, MULTIPLE, .label = "Fullest node (× fair share)",
+           .doc = "Copies on the fullest node, in multiples of its fair share."),
+    METRIC(stored_max_after, MULTIPLE, .label = "Fullest node afterwards (× fair share)",
+           .doc = "stored_max after the change."),
+    METRIC(moved_min, .max = 1, .label = "Keys that must move",
            .doc =
                "Share of the keys that must move if every node has exactly its fair share before and after."),
     METRIC(copies_moved, .max = 1,
            .doc = "Share of all copies that the change sends to a node that did not have the key."),
-    METRIC(zone_colocated, .max = 1,
+    METRIC(zone_colocated, .max = 1, .label = "Keys with two copies in a zone",
            .doc = "Share of the keys with two copies in the same zone; 0 without zones."),
-    METRIC(copysets, MULTIPLE, .may_be_nan = true,
+    METRIC(copysets, MULTIPLE, .may_be_nan = true, .label = "Distinct copysets",
            .doc = "Number of different sets of nodes that hold all copies of a key; NaN if there can be more "
                   "than two million."),
     DLAB_END,
@@ -53,19 +56,19 @@ typedef struct lookups_row {
 
 static const dlab_field nodes_columns[] = {
     DLAB_FIELD(nodes_row, node, .max = INFINITY, .doc = "Number of the node."),
-    DLAB_FIELD(nodes_row, load, .max = INFINITY,
+    DLAB_FIELD(nodes_row, load, .max = INFINITY, .label = "Load (× fair share)",
                .doc = "Its load before the change, in multiples of its fair share; 0 if it joins."),
-    DLAB_FIELD(nodes_row, load_after, .max = INFINITY,
+    DLAB_FIELD(nodes_row, load_after, .max = INFINITY, .label = "Load afterwards (× fair share)",
                .doc = "Its load after the change, in multiples of its fair share; 0 if it left."),
     DLAB_FIELD(nodes_row, name, .doc = "Its name in the cluster, cut to 39 bytes."),
     DLAB_FIELD(nodes_row, zone, .doc = "Its zone; after the change if it is still there."),
-    DLAB_FIELD(nodes_row, stored, .max = INFINITY,
+    DLAB_FIELD(nodes_row, stored, .max = INFINITY, .label = "Copies stored (× fair share)",
                .doc = "Its copies before the change, in multiples of its fair share."),
-    DLAB_FIELD(nodes_row, stored_after, .max = INFINITY,
+    DLAB_FIELD(nodes_row, stored_after, .max = INFINITY, .label = "Copies stored afterwards (× fair share)",
                .doc = "Its copies after the change, in multiples of its fair share."),
-    DLAB_FIELD(nodes_row, received, .max = INFINITY,
+    DLAB_FIELD(nodes_row, received, .max = INFINITY, .label = "Keys received (%)",
                .doc = "Copies that it receives, as a share of the keys."),
-    DLAB_FIELD(nodes_row, dropped, .max = INFINITY,
+    DLAB_FIELD(nodes_row, dropped, .max = INFINITY, .label = "Keys given up (%)",
                .doc = "Copies that it gives up, as a share of the keys."),
     DLAB_END,
 };

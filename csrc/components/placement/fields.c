@@ -24,9 +24,10 @@ const dlab_field dlab_placement_fields[] = {
                .high = 100, .log_scale = true, .doc = "Number of nodes before the change."),
     DLAB_FIELD(dlab_placement_params, vnodes, .dflt = 100, .min = 1, .max = 10000, .low = 1, .high = 1000,
                .log_scale = true, .when = "algorithm = ring|maglev|bounded|chosen",
+               .label = "Points per server",
                .doc = "Virtual nodes: points of each node on the ring; maglev: table entries per node."),
     DLAB_FIELD(dlab_placement_params, load_factor, .dflt = 1.25, .min = 1, .max = 100, .low = 1.05, .high = 2,
-               .when = "algorithm = bounded",
+               .when = "algorithm = bounded", .label = "Load bound (× fair share)",
                .doc = "Most keys that a node takes, in multiples of its fair share."),
     DLAB_FIELD(dlab_placement_params, weights, .table = &weights_table,
                .doc = "Weights of the nodes; none: all are equal. Whole numbers for modulo and jump."),
@@ -36,7 +37,8 @@ const dlab_field dlab_placement_fields[] = {
                    "Zones (racks, data centres), which nodes join in turn. With more than one zone, copies "
                    "of a key are in different zones."),
     DLAB_FIELD(dlab_placement_params, replicas, .dflt = 3, .min = 1, .max = DLAB_COPIES_MAX, .low = 1,
-               .high = 5, .doc = "Number of copies of each key, on different nodes."),
+               .high = 5, .label = "Copies per key",
+               .doc = "Number of copies of each key, on different nodes."),
     DLAB_END,
 };
 

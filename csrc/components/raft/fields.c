@@ -11,51 +11,58 @@ const dlab_field dlab_raft_fields[] = {
                .doc = "How reads are served. log: as an entry of the log; read_index: after a round of "
                       "heartbeats; lease: at once, while the leader's lease lasts; local: at once by any "
                       "server, which may be stale."),
-    DLAB_FIELD(dlab_raft_params, reads_anywhere,
+    DLAB_FIELD(dlab_raft_params, reads_anywhere, .label = "Reads at any server",
                .doc = "Clients send reads to any server, which asks the leader for the commit index."),
     DLAB_FIELD(dlab_raft_params, lease_margin, .dflt = 0.1, DLAB_SHARE, .low = 0, .high = 0.5,
-               .when = "read_mode = lease",
+               .when = "read_mode = lease", .label = "Safety margin of the lease",
                .doc = "Fraction of election_timeout by which the leader's lease is shorter, to allow for "
                       "clocks that drift."),
     DLAB_FIELD(dlab_raft_params, election_timeout, TIMEOUT, .dflt = 0.15, .min = 1e-4, .low = 0.01, .high = 2,
                .group = "Elections", .doc = "Shortest election timeout."),
     DLAB_FIELD(dlab_raft_params, election_spread, TIMEOUT, .dflt = 0.15, DLAB_OFF(-1), .min = 0, .low = 0,
-               .high = 1,
+               .high = 1, .label = "Range of election timeouts",
                .doc = "Range of election timeouts: they are uniform from election_timeout to "
                       "election_timeout + election_spread. None: equal to election_timeout, as in etcd."),
     DLAB_FIELD(dlab_raft_params, timeout_restart, .choices = DLAB_NAMES(DLAB_RAFT_RESTARTS),
+               .label = "Restart of the election timeout",
                .doc = "When a server restarts its election timeout, with a new random length. heard: when it "
                       "hears from a leader or grants a vote (the Raft paper); new_term: also in a new term "
                       "and after a lost election; ticks: at the same times, but it counts whole heartbeat "
                       "intervals and keeps the length until its term or role changes (etcd)."),
     DLAB_FIELD(dlab_raft_params, heartbeat_interval, TIMEOUT, .dflt = 0.05, .min = 1e-5, .low = 0.005,
                .high = 0.5, .doc = "Time between heartbeats of the leader."),
-    DLAB_FIELD(dlab_raft_params, pre_vote, .dflt = 1,
+    DLAB_FIELD(dlab_raft_params, pre_vote, .dflt = 1, .label = "Pre-vote",
                .doc = "A server asks whether it could win an election before it increments its term."),
-    DLAB_FIELD(dlab_raft_params, check_quorum, .dflt = 1,
+    DLAB_FIELD(dlab_raft_params, check_quorum, .dflt = 1, .label = "Quorum check",
                .doc =
                    "A leader that hears from no majority steps down, and servers refuse to vote while they "
                    "hear from a leader."),
     DLAB_FIELD(dlab_raft_params, batch, .dflt = 64, .min = 1, .max = DLAB_RAFT_BATCH_MAX, .low = 1,
-               .high = 1024, .log_scale = true, .group = "Replication",
+               .high = 1024, .log_scale = true, .group = "Replication", .label = "Entry limit per append",
                .doc = "Maximum number of entries in one append."),
     DLAB_FIELD(dlab_raft_params, batch_bytes, SIZE, .dflt = 1 << 20, .low = 64, .high = 1e7,
+               .label = "Size limit per append",
                .doc = "Maximum size of one append. A larger entry is sent by itself."),
     DLAB_FIELD(dlab_raft_params, pipeline, .dflt = 8, .min = 1, .max = DLAB_RAFT_PIPELINE_MAX, .low = 1,
-               .high = 64, .log_scale = true, .doc = "Maximum number of appends in flight to one follower."),
+               .high = 64, .log_scale = true, .label = "Limit on appends in flight",
+               .doc = "Maximum number of appends in flight to one follower."),
     DLAB_FIELD(dlab_raft_params, pipeline_bytes, SIZE, .dflt = 1 << 24, .low = 64, .high = 1e8,
+               .label = "Limit on data in flight",
                .doc = "Maximum size of the appends in flight to one follower."),
     DLAB_FIELD(dlab_raft_params, uncommitted_bytes, SIZE, .dflt = 1 << 24, .low = 64, .high = 1e8,
+               .label = "Limit on uncommitted data",
                .doc = "Size of uncommitted entries above which a leader refuses commands."),
     DLAB_FIELD(dlab_raft_params, command_bytes, .unit = "byte", .log_scale = true, .dflt = 64, .min = 1,
-               .max = 1e6, .low = 16, .high = 1e5, .doc = "Size of one command."),
+               .max = 1e6, .low = 16, .high = 1e5, .label = "Command size", .doc = "Size of one command."),
     DLAB_FIELD(dlab_raft_params, log_backtrack, .choices = DLAB_NAMES(DLAB_RAFT_BACKTRACKS),
+               .label = "Log backtracking",
                .doc =
                    "How a leader finds the point where a follower's log diverges. by_term: a refused append "
                    "skips a whole term; one_by_one: it skips one entry."),
-    DLAB_FIELD(dlab_raft_params, forward,
+    DLAB_FIELD(dlab_raft_params, forward, .label = "Forwarding to the leader",
                .doc = "Followers forward commands to the leader instead of refusing them."),
     DLAB_FIELD(dlab_raft_params, storage, .choices = DLAB_NAMES(DLAB_RAFT_STORAGES), .group = "Log",
+               .label = "Storage mode",
                .doc =
                    "sync: a server waits for its disk after each command or append; batched: it also waits, "
                    "and then writes all entries that arrived meanwhile at once (etcd, ZooKeeper); async: it "
@@ -65,10 +72,10 @@ const dlab_field dlab_raft_fields[] = {
                .doc = "Number of entries that a log can hold, rounded up to a power of two. A leader "
                       "refuses commands when it has used half of the space beyond snapshot_every."),
     DLAB_FIELD(dlab_raft_params, snapshot_every, .dflt = 1000, .min = 1, .max = DLAB_RAFT_LOG_MAX, .low = 100,
-               .high = 10000, .log_scale = true,
+               .high = 10000, .log_scale = true, .label = "Entries between snapshots",
                .doc = "Number of applied entries after which a server takes a snapshot."),
     DLAB_FIELD(dlab_raft_params, chunk_bytes, .unit = "byte", .dflt = 1024, .min = 16, .max = 4096, .low = 64,
-               .high = 4096, .log_scale = true,
+               .high = 4096, .log_scale = true, .label = "Snapshot chunk size",
                .doc = "Size of the part of a snapshot that one message holds."),
     DLAB_GROUP(dlab_raft_params, initial_logs, dlab_raft_initial_logs_fields, .group = "Logs at the start"),
     DLAB_END,

@@ -14,14 +14,16 @@
 const dlab_field dlab_raft_initial_logs_fields[] = {
     DLAB_FIELD(
         dlab_raft_initial_logs, divergence, .dflt = 0, .min = 0, .max = 1 << 16, .low = 0, .high = 10000,
+        .label = "Divergent entries at the start",
         .doc = "Entries that the last voter alone has at the start: it led, wrote them and reached nobody."),
     DLAB_FIELD(dlab_raft_initial_logs, divergent_terms, .dflt = 1, .min = 1, .max = 1 << 16, .low = 1,
                .high = 64, .log_scale = true, .when = "divergence or rival_entries > 0",
+               .label = "Terms with divergent entries",
                .doc = "Terms in which it wrote them, as many in each."),
-    DLAB_FIELD(dlab_raft_initial_logs, rival_entries, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = 1 << 16,
-               .low = 0, .high = 10000, .when = "divergence or rival_entries > 0",
-               .doc =
-                   "Entries that all other voters have in their place, of terms in between. None: as many."),
+    DLAB_FIELD(
+        dlab_raft_initial_logs, rival_entries, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = 1 << 16, .low = 0,
+        .high = 10000, .when = "divergence or rival_entries > 0", .label = "Rival entries of other voters",
+        .doc = "Entries that all other voters have in their place, of terms in between. None: as many."),
     DLAB_END,
 };
 

@@ -11,27 +11,33 @@ const dlab_field dlab_raft_metric_fields[] = {
                .doc = "Time from the moment a leader appends an entry to its log until it is committed."),
     DLAB_FIELD(
         dlab_raft_metrics, unavailability, .unit = "s", .max = INFINITY, .may_be_nan = true,
+        .label = "Time unavailable",
         .doc = "Time in which a write would fail: no leader reaches a quorum, or its entries wait "
                "longer than any election timeout. The first election does not count. With local reads "
                "only: time in which no server runs. NaN without clients, or if the run ends within warmup."),
     DLAB_FIELD(dlab_raft_metrics, downtime, .unit = "s", .display = "ms", .max = INFINITY,
+               .label = "Length of a leaderless period",
                .doc = "Length of each period without a leader that runs and reaches a quorum, if it ends "
                       "before the run does."),
-    DLAB_FIELD(
-        dlab_raft_metrics, repair_time, .unit = "s", .display = "ms", .max = INFINITY, .may_be_nan = true,
-        .doc = "Time from the election of a leader until it knew that the logs of all voters agreed with "
-               "its own up to its first entry, for the first leader that got there."),
+    DLAB_FIELD(dlab_raft_metrics, repair_time, .unit = "s", .display = "ms", .max = INFINITY,
+               .may_be_nan = true, .label = "Log repair time",
+               .doc =
+                   "Time from the election of a leader until it knew that the logs of all voters agreed with "
+                   "its own up to its first entry, for the first leader that got there."),
     DLAB_FIELD(dlab_raft_metrics, two_leaders, .unit = "s", .max = INFINITY,
+               .label = "Time with several leaders",
                .doc = "Total time during which more than one server was leader."),
-    DLAB_FIELD(dlab_raft_metrics, back_offs, DLAB_COUNTED,
+    DLAB_FIELD(dlab_raft_metrics, back_offs, DLAB_COUNTED, .label = "Log backtracking steps",
                .doc = "Number of times a leader went back in its log because a follower refused an append."),
-    DLAB_FIELD(dlab_raft_metrics, divergent_entries, DLAB_COUNTED,
+    DLAB_FIELD(dlab_raft_metrics, divergent_entries, DLAB_COUNTED, .label = "Discarded log entries",
                .doc = "Entries that servers removed from their logs because the leader's log differed."),
-    DLAB_FIELD(dlab_raft_metrics, leaders, DLAB_COUNTED, .doc = "Number of times a server became leader."),
-    DLAB_FIELD(dlab_raft_metrics, terms, DLAB_COUNTED, .doc = "Highest term."),
-    DLAB_FIELD(dlab_raft_metrics, commits, DLAB_COUNTED, .doc = "Highest commit index."),
+    DLAB_FIELD(dlab_raft_metrics, leaders, DLAB_COUNTED, .label = "Leaders elected",
+               .doc = "Number of times a server became leader."),
+    DLAB_FIELD(dlab_raft_metrics, terms, DLAB_COUNTED, .label = "Highest term", .doc = "Highest term."),
+    DLAB_FIELD(dlab_raft_metrics, commits, DLAB_COUNTED, .label = "Highest commit index",
+               .doc = "Highest commit index."),
     DLAB_FIELD(
-        dlab_raft_metrics, lost, DLAB_COUNTED,
+        dlab_raft_metrics, lost, DLAB_COUNTED, .label = "Clients whose last write is lost",
         .doc =
             "Number of clients whose last acknowledged write is missing at the end from the most up-to-date "
             "log, in memory or on the disk of a stopped server."),
@@ -39,24 +45,25 @@ const dlab_field dlab_raft_metric_fields[] = {
                .doc =
                    "Reads that missed a write that had been acknowledged, to any client, before they began."),
     DLAB_FIELD(dlab_raft_metrics, leader_losses, .unit = "1/s", .display = "1/d", .max = INFINITY,
-               .may_be_nan = true,
+               .may_be_nan = true, .label = "Rate of leader losses",
                .doc =
                    "Rate at which leaders are lost, because they crash, are cut off or are taken for dead."),
-    DLAB_FIELD(dlab_raft_metrics, leaderless, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_raft_metrics, leaderless, DLAB_MEASURED_SHARE, .label = "Time without a leader",
                .doc = "Fraction of the time without a leader that runs and reaches a quorum. The first "
                       "election counts only with warmup=0."),
     DLAB_FIELD(dlab_raft_metrics, snapshots, DLAB_COUNTED,
                .doc =
                    "Number of snapshots that servers took in the whole run, including warmup and heal_time."),
-    DLAB_FIELD(dlab_raft_metrics, heal_commits, DLAB_COUNTED,
+    DLAB_FIELD(dlab_raft_metrics, heal_commits, DLAB_COUNTED, .label = "Commits after the faults end",
                .doc =
                    "Number of entries committed after the measurement, which shows progress in heal_time."),
-    DLAB_FIELD(dlab_raft_metrics, campaigns, DLAB_COUNTED,
+    DLAB_FIELD(dlab_raft_metrics, campaigns, DLAB_COUNTED, .label = "Election campaigns",
                .doc = "Number of times a follower began to ask for votes or pre-votes, in the whole run."),
     DLAB_FIELD(dlab_raft_metrics, max_backlog, .extreme = DLAB_LARGEST, DLAB_COUNTED,
+               .label = "Largest backlog of unsent entries",
                .doc = "Largest number of entries that a leader had not sent to a follower when it had just "
                       "appended one, in the whole run."),
-    DLAB_FIELD(dlab_raft_metrics, cas_failures, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_raft_metrics, cas_failures, DLAB_MEASURED_SHARE, .label = "Failed compare-and-sets",
                .doc = "Fraction of the compare-and-sets that found another value than they expected."),
     DLAB_END,
 };

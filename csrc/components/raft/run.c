@@ -8,14 +8,16 @@
 #include "engine/frame/account.h"
 
 static const dlab_field change_columns[] = {
-    DLAB_FIELD(dlab_raft_change, time, .unit = "s", .min = 0, .max = 1e6, .doc = "When."),
-    DLAB_FIELD(dlab_raft_change, ask, .choices = DLAB_NAMES(DLAB_RAFT_REQUESTS),
+    DLAB_FIELD(dlab_raft_change, time, .unit = "s", .min = 0, .max = 1e6, .label = "Time of the change",
+               .doc = "When."),
+    DLAB_FIELD(dlab_raft_change, ask, .choices = DLAB_NAMES(DLAB_RAFT_REQUESTS), .label = "Requested change",
                .doc =
                    "What the leader is asked to do. force new cluster goes to `node`, which becomes the only "
                    "voter without asking a quorum; committed entries that it lacks are lost."),
     DLAB_FIELD(dlab_raft_change, node, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = DLAB_RAFT_SERVERS_MAX - 1,
                .doc = "Which server it is about."),
     DLAB_FIELD(dlab_raft_change, voters, .dflt = -1, DLAB_OFF(-1), .min = 1, .max = 65535,
+               .label = "Bit mask of the new voters",
                .doc = "change to, force new cluster: the new voters, server i as 2^i."),
     DLAB_END,
 };
@@ -26,12 +28,12 @@ static const dlab_table changes_table = { .name = "changes",
 
 const dlab_field dlab_raft_driver_fields[] = {
     DLAB_FIELD(dlab_raft_driver_params, change_rate, .unit = "1/s", .min = 0, .max = 1000, .low = 0,
-               .high = 1, .group = "Operation",
+               .high = 1, .group = "Operation", .label = "Rate of membership changes",
                .doc = "Rate of membership changes: a random server is added, promoted or removed."),
     DLAB_FIELD(dlab_raft_driver_params, changes, .table = &changes_table,
                .doc = "Membership changes and leadership transfers that an operator requests, and when."),
     DLAB_FIELD(dlab_raft_driver_params, leader_crash, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY),
-               .min = 0, .max = 1e6, .low = 0.5, .high = 5,
+               .min = 0, .max = 1e6, .low = 0.5, .high = 5, .label = "Time of the leader's crash",
                .doc = "Time at which the leader crashes, plus up to one heartbeat interval. It restarts when "
                       "the faults end."),
     DLAB_FIELD(dlab_raft_driver_params, stale_followers, .dflt = 0, .min = 0, .max = DLAB_RAFT_SERVERS_MAX,
@@ -40,6 +42,7 @@ const dlab_field dlab_raft_driver_fields[] = {
                    "Number of followers that miss entries before leader_crash, each one more than the next, "
                    "so that logs differ."),
     DLAB_FIELD(dlab_raft_driver_params, stop_at_leader, .when = "leader_crash",
+               .label = "Stop at the next leader",
                .doc = "End the run when there is a leader again after leader_crash."),
     DLAB_FIELD(dlab_raft_driver_params, sample_interval, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 0.05, .min = 1e-4, .max = 1e3, .low = 0.01, .high = 1,
@@ -52,12 +55,15 @@ const dlab_field dlab_raft_driver_fields[] = {
 #define NUMBER .min = -1, .max = INFINITY
 static const dlab_field cluster_columns[] = {
     DLAB_FIELD(dlab_raft_sample, time, AT),
-    DLAB_FIELD(dlab_raft_sample, term, NUMBER, .doc = "The highest term of a running server."),
-    DLAB_FIELD(dlab_raft_sample, leader, NUMBER, .doc = "Who leads it; -1: nobody."),
-    DLAB_FIELD(dlab_raft_sample, commit, NUMBER, .doc = "The highest commit index."),
-    DLAB_FIELD(dlab_raft_sample, lag, NUMBER,
+    DLAB_FIELD(dlab_raft_sample, term, NUMBER, .label = "Highest term",
+               .doc = "The highest term of a running server."),
+    DLAB_FIELD(dlab_raft_sample, leader, NUMBER, .label = "Current leader",
+               .doc = "Who leads it; -1: nobody."),
+    DLAB_FIELD(dlab_raft_sample, commit, NUMBER, .label = "Highest commit index",
+               .doc = "The highest commit index."),
+    DLAB_FIELD(dlab_raft_sample, lag, NUMBER, .label = "Entries a follower lags at most",
                .doc = "Entries by which the last running follower is behind the leader."),
-    DLAB_FIELD(dlab_raft_sample, running, NUMBER, .doc = "Servers that run."),
+    DLAB_FIELD(dlab_raft_sample, running, NUMBER, .label = "Running servers", .doc = "Servers that run."),
     DLAB_END,
 };
 static const dlab_field server_columns[] = {
@@ -65,12 +71,14 @@ static const dlab_field server_columns[] = {
     DLAB_FIELD(dlab_raft_server_sample, server, NUMBER, .doc = "Which server."),
     DLAB_FIELD(dlab_raft_server_sample, term, NUMBER, .doc = "Its term."),
     DLAB_FIELD(dlab_raft_server_sample, role, .choices = DLAB_NAMES(DLAB_RAFT_ROLES), .doc = "What it is."),
-    DLAB_FIELD(dlab_raft_server_sample, commit, NUMBER, .doc = "Its commit index."),
-    DLAB_FIELD(dlab_raft_server_sample, applied, NUMBER, .doc = "Entries it has applied."),
-    DLAB_FIELD(dlab_raft_server_sample, last, NUMBER, .doc = "The last entry of its log."),
-    DLAB_FIELD(dlab_raft_server_sample, match, NUMBER,
+    DLAB_FIELD(dlab_raft_server_sample, commit, NUMBER, .label = "Commit index", .doc = "Its commit index."),
+    DLAB_FIELD(dlab_raft_server_sample, applied, NUMBER, .label = "Applied entries",
+               .doc = "Entries it has applied."),
+    DLAB_FIELD(dlab_raft_server_sample, last, NUMBER, .label = "Last log index",
+               .doc = "The last entry of its log."),
+    DLAB_FIELD(dlab_raft_server_sample, match, NUMBER, .label = "Match index",
                .doc = "How far the leader knows its log to agree; -1: nobody leads."),
-    DLAB_FIELD(dlab_raft_server_sample, next, NUMBER,
+    DLAB_FIELD(dlab_raft_server_sample, next, NUMBER, .label = "Next index",
                .doc = "The entry the leader would send it next; -1: nobody leads, or it does itself."),
     DLAB_END,
 };

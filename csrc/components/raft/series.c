@@ -8,13 +8,14 @@ const dlab_field dlab_raft_series_columns[] = {
     DLAB_FIELD(dlab_raft_series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
     DLAB_FIELD(dlab_raft_series_row, throughput, DLAB_MEASURED_RATE,
                .doc = "Operations completed per second; with local reads, only writes."),
-    DLAB_FIELD(dlab_raft_series_row, waiting, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(dlab_raft_series_row, waiting, .max = INFINITY, .may_be_nan = true, .label = "Waiting clients",
                .doc = "Mean number of clients that wait for a reply."),
     DLAB_FIELD(dlab_raft_series_row, has_leader, .max = INFINITY, .may_be_nan = true,
+               .label = "Time with a leader (%)",
                .doc = "Fraction of the time in which a server that runs is the leader."),
     DLAB_FIELD(dlab_raft_series_row, message_rate, DLAB_MEASURED_RATE, .doc = "Messages sent per second."),
     DLAB_FIELD(dlab_raft_series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
-               .doc = "Mean number of servers that are neither down nor paused."),
+               .label = "Running servers", .doc = "Mean number of servers that are neither down nor paused."),
     DLAB_END,
 };
 

@@ -23,18 +23,22 @@ static const double SLACK = 1e-9;
 
 const dlab_field dlab_retry_fields[] = {
     DLAB_FIELD(dlab_retry, max_attempts, .dflt = 3, .min = 1, .max = 100, .low = 1, .high = 5,
-               .group = "Retries", .doc = "Attempts per call, including the first; 1: no retries."),
+               .group = "Retries", .label = "Attempt limit",
+               .doc = "Attempts per call, including the first; 1: no retries."),
     DLAB_FIELD(dlab_retry, backoff, DLAB_TIME, .text = "100ms", .low = 0.001, .high = 10, .optional = true,
-               .when = MAY_RETRY, .doc = "Wait before the first retry, before jitter. None: no wait."),
+               .when = MAY_RETRY, .label = "First back-off",
+               .doc = "Wait before the first retry, before jitter. None: no wait."),
     DLAB_FIELD(dlab_retry, backoff_factor, .dflt = 2, .min = 1, .max = 10, .low = 1, .high = 4,
-               .when = "max_attempts > 2 and backoff", .doc = "Factor by which each further wait is longer."),
+               .when = "max_attempts > 2 and backoff", .label = "Back-off multiplier",
+               .doc = "Factor by which each further wait is longer."),
     DLAB_FIELD(dlab_retry, backoff_max, .unit = "s", .dflt = 10, .min = 0, .max = 1e6, .log_scale = true,
-               .low = 0.1, .high = 60, .when = MAY_RETRY " and backoff",
+               .low = 0.1, .high = 60, .when = MAY_RETRY " and backoff", .label = "Longest back-off",
                .doc = "Longest wait, before jitter."),
-    DLAB_FIELD(
-        dlab_retry, jitter, .choices = jitters, .dflt = DLAB_JITTER_FULL, .when = MAY_RETRY " and backoff",
-        .doc = "Random factor on each wait. full: 0 to 1, as in AWS SDKs and Envoy; narrow: 0.8 to 1.2, "
-               "as in gRPC."),
+    DLAB_FIELD(dlab_retry, jitter, .choices = jitters, .dflt = DLAB_JITTER_FULL,
+               .when = MAY_RETRY " and backoff", .label = "Back-off jitter",
+               .doc =
+                   "Random factor on each wait. full: 0 to 1, as in AWS SDKs and Envoy; narrow: 0.8 to 1.2, "
+                   "as in gRPC."),
     DLAB_FIELD(dlab_retry, retry_budget, .choices = budgets, .when = MAY_RETRY,
                .doc = "Limit on retries from one caller to one service. throttle: failures drain a token "
                       "bucket, and retries need more than half of it (gRPC); quota: each retry takes tokens, "
@@ -42,23 +46,24 @@ const dlab_field dlab_retry_fields[] = {
                       "attempts in progress (Envoy); rate: a share of the calls of the last 10 s (Finagle)."),
     DLAB_FIELD(dlab_retry, retry_tokens, .dflt = 10, .min = 1, .max = 1e6, .low = 5, .high = 500,
                .log_scale = true, .when = MAY_RETRY " and retry_budget = throttle|quota",
-               .doc = "Size of the token bucket, which starts full."),
+               .label = "Tokens in the retry budget", .doc = "Size of the token bucket, which starts full."),
     DLAB_FIELD(dlab_retry, retry_cost, .dflt = 1, .min = 0, .max = 1e6, .low = 1, .high = 14,
-               .when = MAY_RETRY " and retry_budget = throttle|quota",
+               .when = MAY_RETRY " and retry_budget = throttle|quota", .label = "Tokens per failure or retry",
                .doc = "Tokens that a failure (throttle) or a retry (quota) takes. With quota, a successful "
                       "retry gets them back."),
     DLAB_FIELD(dlab_retry, retry_credit, .dflt = 0.1, .min = 0, .max = 1e6, .low = 0, .high = 1,
-               .when = MAY_RETRY " and retry_budget = throttle|quota",
+               .when = MAY_RETRY " and retry_budget = throttle|quota", .label = "Tokens per success",
                .doc = "Tokens that a success adds; with quota, only that of a first attempt."),
     DLAB_FIELD(dlab_retry, retry_share, DLAB_SHARE, .dflt = 0.2,
-               .when = MAY_RETRY " and retry_budget = concurrency|rate",
+               .when = MAY_RETRY " and retry_budget = concurrency|rate", .label = "Share of retries allowed",
                .doc = "Retries allowed as a share of the attempts in progress, including retries "
                       "(concurrency), or of the calls begun (rate)."),
     DLAB_FIELD(dlab_retry, retry_rate, DLAB_RATE, .dflt = 10, .low = 0, .high = 100,
-               .when = MAY_RETRY " and retry_budget = rate",
+               .when = MAY_RETRY " and retry_budget = rate", .label = "Extra retries allowed",
                .doc = "Further retries allowed per second. Those of 10 s can be spent at once."),
     DLAB_FIELD(dlab_retry, retry_floor, .dflt = 3, .min = 0, .max = 1e6, .low = 0, .high = 10,
                .when = MAY_RETRY " and retry_budget = concurrency",
+               .label = "Concurrent retries always allowed",
                .doc = "Concurrent retries that are always allowed."),
     DLAB_END,
 };

@@ -5,7 +5,7 @@
 
 static const dlab_field bound_columns[] = {
     DLAB_FIELD(dlab_bound_row, bound, .unit = "s", .display = "ms", .min = 1e-9, .max = 1e9,
-               .doc = "Largest value that the bucket holds."),
+               .label = "Upper bound of the bucket", .doc = "Largest value that the bucket holds."),
     DLAB_END,
 };
 static const dlab_table bounds_table = { .name = "bounds",
@@ -18,20 +18,20 @@ const dlab_field dlab_sketch_fields[] = {
                .doc = "How a server summarises its latencies. hdr: a histogram with a relative error below "
                       "1 %; buckets: the fixed buckets of Prometheus; exact: all values."),
     DLAB_FIELD(dlab_sketch_params, relative_accuracy, .dflt = 0.01, .min = 1e-4, .max = 0.5, .low = 0.001,
-               .high = 0.1, .log_scale = true, .when = "sketch = ddsketch",
+               .high = 0.1, .log_scale = true, .when = "sketch = ddsketch", .label = "Relative error bound",
                .doc = "Largest relative error of a quantile, guaranteed by DDSketch."),
     DLAB_FIELD(dlab_sketch_params, bins, .dflt = 2048, .min = 2, .max = 1e6, .low = 64, .high = 4096,
-               .log_scale = true, .when = "sketch = ddsketch",
+               .log_scale = true, .when = "sketch = ddsketch", .label = "Bucket limit of DDSketch",
                .doc = "Largest number of buckets of DDSketch. If more are needed, the lowest ones are merged "
                       "and low quantiles lose their guarantee."),
     DLAB_FIELD(dlab_sketch_params, compression, .dflt = 100, .min = 10, .max = 10000, .low = 20, .high = 500,
-               .log_scale = true, .when = "sketch = tdigest",
+               .log_scale = true, .when = "sketch = tdigest", .label = "Compression of the t-digest",
                .doc = "About the largest number of centroids of a t-digest."),
     DLAB_FIELD(
         dlab_sketch_params, bounds, .table = &bounds_table, .when = "sketch = buckets",
         .doc = "Upper bounds of the fixed buckets. None: the defaults of Prometheus clients, 5 ms to 10 s."),
     DLAB_FIELD(dlab_sketch_params, bucket_ratio, .dflt = 0, DLAB_OFF(0), .min = 1.01, .max = 100, .low = 1.1,
-               .high = 4, .when = "sketch = buckets",
+               .high = 4, .when = "sketch = buckets", .label = "Ratio of bucket bounds",
                .doc = "Ratio of neighbouring bounds, from 1 us to 1000 s. None: as in `bounds`."),
     DLAB_FIELD(
         dlab_sketch_params, interpolation, .choices = DLAB_NAMES(DLAB_INTERPOLATIONS),

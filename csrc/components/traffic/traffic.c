@@ -13,24 +13,27 @@ static const int64_t longest = DLAB_TIME_MAX / 4; /* limit of a run and of a ser
 
 const dlab_field dlab_traffic_fields[] = {
     DLAB_FIELD(dlab_traffic, jobs, .dflt = 100000, .min = 1, .max = 1e8, .low = 1000, .high = 1e6,
-               .log_scale = true, .group = "Requests", .doc = "Number of requests that are due."),
+               .log_scale = true, .group = "Requests", .label = "Requests",
+               .doc = "Number of requests that are due."),
     DLAB_FIELD(dlab_traffic, arrival_rate, .unit = "1/s", .dflt = 100, .min = 1e-6, .max = 1e7, .low = 10,
                .high = 1000, .log_scale = true, .doc = "Requests due per second, at equal intervals."),
     DLAB_FIELD(dlab_traffic, service, .unit = "s", .display = "ms", .text = "exponential(10ms)", .min = 1e-8,
                .max = 1e6, .low = 1e-3, .high = 0.1, .log_scale = true, .group = "Servers",
-               .doc = "Time that a server takes for a request."),
+               .label = "Service time", .doc = "Time that a server takes for a request."),
     DLAB_FIELD(dlab_traffic, servers, .dflt = 10, .min = 1, .max = 10000, .low = 1, .high = 100,
                .log_scale = true, .doc = "Number of servers, which get the requests in turn."),
     DLAB_FIELD(dlab_traffic, slow_servers, .dflt = 1, .min = 0, .max = 10000, .low = 0, .high = 5,
                .when = "slow_factor > 1", .doc = "Number of these servers that are slower."),
     DLAB_FIELD(dlab_traffic, slow_factor, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 20,
-               .log_scale = true, .when = "slow_servers",
+               .log_scale = true, .when = "slow_servers", .label = "Slowdown of slow servers",
                .doc = "Service time of a slower server, as a multiple of the others'."),
     DLAB_FIELD(dlab_traffic, stall, .unit = "s", .dflt = 0, .min = 0, .max = 1e6, .low = 0, .high = 100,
-               .group = "Freezes", .doc = "Length of a freeze of all servers."),
+               .group = "Freezes", .label = "Length of a stall", .doc = "Length of a freeze of all servers."),
     DLAB_FIELD(dlab_traffic, stalls, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 20, .when = "stall",
+               .label = "Number of stalls",
                .doc = "Number of freezes, evenly spaced. A single one begins half-way through the run."),
     DLAB_FIELD(dlab_traffic, load, .choices = DLAB_NAMES(DLAB_SENDERS), .group = "Measurement",
+               .label = "Load model",
                .doc =
                    "How requests are sent. open: when they are due; paced: each client sends on a schedule, "
                    "and late if it still waits for a reply; skipping: instead of sending late, it skips "
@@ -38,6 +41,7 @@ const dlab_field dlab_traffic_fields[] = {
     DLAB_FIELD(dlab_traffic, clients, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 100,
                .log_scale = true, .doc = "Number of clients, which send in turn."),
     DLAB_FIELD(dlab_traffic, measure, .choices = DLAB_NAMES(DLAB_MEASURES),
+               .label = "Start of measured latency",
                .doc = "Start of a recorded latency: when the request was due, when it was sent, or when a "
                       "server began to work on it."),
     DLAB_END,

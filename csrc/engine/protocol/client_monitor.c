@@ -25,12 +25,12 @@ const dlab_field dlab_client_event_columns[] = {
 };
 
 const dlab_field dlab_staleness_fields[] = {
-    DLAB_FIELD(dlab_staleness, stale_fraction, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_staleness, stale_fraction, DLAB_MEASURED_SHARE, .label = "Stale reads",
                .doc =
                    "Fraction of reads that missed a write that had been acknowledged, to any client, before "
                    "they began. Reads without such a write do not count."),
     DLAB_FIELD(
-        dlab_staleness, lost, DLAB_COUNTED,
+        dlab_staleness, lost, DLAB_COUNTED, .label = "Lost writes",
         .doc =
             "Number of acknowledged writes that no read can return: an older write has the newer version."),
     DLAB_END,

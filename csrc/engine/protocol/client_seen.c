@@ -5,15 +5,18 @@
 
 #include "engine/containers/bisect.h"
 
-#define SEEN(m, text) DLAB_FIELD(dlab_seen, m, DLAB_MEASURED_SHARE, .doc = "Fraction of reads " text)
+#define SEEN(m, label_, text) \
+    DLAB_FIELD(dlab_seen, m, DLAB_MEASURED_SHARE, .label = label_, .doc = "Fraction of reads " text)
 const dlab_field dlab_seen_fields[] = {
-    SEEN(read_your_writes, "that missed an earlier write of the same client."),
-    SEEN(monotonic_reads, "that returned an older value than an earlier read of the same client."),
-    SEEN(monotonic_writes,
+    SEEN(read_your_writes, "Read-your-writes violations", "that missed an earlier write of the same client."),
+    SEEN(monotonic_reads, "Monotonic-read violations",
+         "that returned an older value than an earlier read of the same client."),
+    SEEN(monotonic_writes, "Monotonic-write violations",
          "that missed a write although the client had seen a later one of the same writer."),
-    SEEN(writes_follow_reads,
+    SEEN(writes_follow_reads, "Writes-follow-reads violations",
          "that missed what the writer of a value had read, although the client had seen that value."),
-    SEEN(causal, "that returned a value although something they depend on had replaced it."),
+    SEEN(causal, "Causality violations",
+         "that returned a value although something they depend on had replaced it."),
     DLAB_END,
 };
 

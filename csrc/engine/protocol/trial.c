@@ -19,16 +19,18 @@ const dlab_field dlab_trial_fields[] = {
     DLAB_GROUP(dlab_trial_params, rates, dlab_fault_rate_fields),
     DLAB_FIELD(dlab_trial_params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(dlab_trial_params, duration, .unit = "s", .dflt = 10, .min = 1e-3, .max = 1e6, .low = 1,
-               .high = 60, .group = "Run", .doc = "Simulated time with faults. Measurements end with it."),
+               .high = 60, .group = "Run", .label = "Run length",
+               .doc = "Simulated time with faults. Measurements end with it."),
     DLAB_FIELD(dlab_trial_params, warmup, DLAB_SIMULATED, .dflt = 1, .low = 0, .high = 5,
-               .doc = "Simulated time before measurements start."),
+               .label = "Warm-up time", .doc = "Simulated time before measurements start."),
     DLAB_FIELD(dlab_trial_params, heal_time, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10,
+               .label = "Fault-free time at the end",
                .doc =
                    "Simulated time without faults after duration, in which the protocol must make progress. "
                    "It is checked, but not measured unless warmup takes all of duration. 0: no such phase."),
     DLAB_FIELD(dlab_trial_params, stop_on_violation, .dflt = 1,
                .doc = "End the run at the first violation of an invariant."),
-    DLAB_FIELD(dlab_trial_params, check_history, .dflt = 1,
+    DLAB_FIELD(dlab_trial_params, check_history, .dflt = 1, .label = "History check",
                .doc = "Check whether the history that clients saw is linearizable."),
     DLAB_END,
 };
@@ -40,21 +42,24 @@ const dlab_field dlab_trial_metric_fields[] = {
                .doc = "Time from the start of an operation to its reply, including retries."),
     DLAB_FIELD(dlab_trial_metrics, read_latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Latency of reads."),
-    DLAB_FIELD(dlab_trial_metrics, success_ratio, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_trial_metrics, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful operations",
                .doc = "Fraction of operations that were completed."),
-    DLAB_FIELD(dlab_trial_metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
-    DLAB_FIELD(dlab_trial_metrics, bytes, .unit = "byte", .max = INFINITY, .doc = "Bytes sent."),
-    DLAB_FIELD(dlab_trial_metrics, is_linearizable, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_trial_metrics, messages, DLAB_COUNTED, .label = "Messages sent",
+               .doc = "Messages sent, including lost ones."),
+    DLAB_FIELD(dlab_trial_metrics, bytes, .unit = "byte", .max = INFINITY, .label = "Data sent",
+               .doc = "Bytes sent."),
+    DLAB_FIELD(dlab_trial_metrics, is_linearizable, DLAB_MEASURED_SHARE, .label = "Linearizable runs (%)",
                .doc = "1 if the history that clients saw is linearizable, 0 if not; NaN if it was not "
                       "checked, or was too hard to check."),
     DLAB_FIELD(dlab_trial_metrics, linearizable, .choices = DLAB_NAMES(DLAB_VERDICTS),
+               .label = "Linearizability verdict",
                .doc = "The verdict of `is_linearizable` as a code: 0 yes, 1 no, 2 unknown."),
-    DLAB_FIELD(dlab_trial_metrics, stuck, .max = 1,
+    DLAB_FIELD(dlab_trial_metrics, stuck, .max = 1, .label = "Runs that stay stuck (%)",
                .doc = "1 if there was no progress within heal_time after all faults had ended. Clients that "
                       "wait for a long timeout get more time, and so do Raft and Paxos. It is no "
                       "violation if loss, slow links or overload are the cause."),
     DLAB_FIELD(dlab_trial_metrics, broken_at, .unit = "s", .max = INFINITY, .may_be_nan = true,
-               .doc = "Time of the first violation."),
+               .label = "Time of the first violation", .doc = "Time of the first violation."),
     DLAB_END,
 };
 

@@ -19,15 +19,16 @@ static const char *const spreads[] = {
 
 const dlab_field dlab_clock_fields[] = {
     DLAB_FIELD(dlab_clocks, drift, .unit = "ppm", .dflt = 0, .min = -DLAB_DRIFT_MAX, .max = DLAB_DRIFT_MAX,
-               .low = 0, .high = 1000, .group = "Clocks",
+               .low = 0, .high = 1000, .group = "Clocks", .label = "Clock drift",
                .doc =
                    "Largest error of a clock's rate. Its sign only matters with clock_spread=worst, and not "
                    "for the leases of the consensus models."),
     DLAB_FIELD(
         dlab_clocks, skew, .unit = "s", .display = "ms", .dflt = 0, .min = -1e3, .max = 1e3, .low = 0,
-        .high = 1,
+        .high = 1, .label = "Clock skew",
         .doc = "Largest error of a wall clock at the start. Its sign only matters with clock_spread=worst."),
     DLAB_FIELD(dlab_clocks, clock_spread, .choices = spreads, .when = "drift or skew or sync_interval",
+               .label = "Spread of clock errors",
                .doc =
                    "random: each clock's drift and skew uniform within both bounds; worst: half of the "
                    "clocks at one end (of servers, a bare majority), the others at the other. That is the "
@@ -35,11 +36,12 @@ const dlab_field dlab_clock_fields[] = {
                    "can misorder more writes. In the consensus models, holders of leases run slow and "
                    "grantors fast; an elected holder is slow only in some runs."),
     DLAB_FIELD(dlab_clocks, sync_interval, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1e-3,
-               .max = 1e6, .low = 1, .high = 600, .log_scale = true,
+               .max = 1e6, .low = 1, .high = 600, .log_scale = true, .label = "Time between clock syncs",
                .doc = "Time between synchronisations of the wall clocks with true time. None: never, and no "
                       "error bound is claimed."),
     DLAB_FIELD(dlab_clocks, clock_error, .unit = "s", .display = "ms", .dflt = 1e-3, .min = 0, .max = 1e3,
                .low = 1e-5, .high = 0.1, .log_scale = true, .when = "sync_interval",
+               .label = "Clock error after a sync",
                .doc = "Largest error of a wall clock after a synchronisation, and the error bound that it "
                       "then claims."),
     DLAB_END,

@@ -9,16 +9,20 @@ enum { WRITES_FIRST = 16, BYTES_FIRST = 4096 };
 
 const dlab_field dlab_disk_fields[] = {
     DLAB_FIELD(dlab_disks, fsync, .unit = "s", .display = "ms", .text = "1ms", .min = 0, .max = 1e3,
-               .low = 1e-5, .high = 0.1, .log_scale = true, .group = "Disks",
+               .low = 1e-5, .high = 0.1, .log_scale = true, .group = "Disks", .label = "Time per fsync",
                .doc = "Time an fsync takes; one runs at a time."),
     DLAB_FIELD(dlab_disks, fsync_lie, .min = 0, .max = 1, .low = 0, .high = 0.1,
+               .label = "Falsely confirmed fsyncs",
                .doc = "Probability that an fsync reports success while its bytes stay volatile until a "
                       "later honest one."),
     DLAB_FIELD(dlab_disks, write_error, .min = 0, .max = 1, .low = 0, .high = 0.1,
+               .label = "Failed disk writes",
                .doc = "Probability that a write fails, reports it and leaves the disk as it was."),
     DLAB_FIELD(dlab_disks, misdirect, .min = 0, .max = 1, .low = 0, .high = 0.1,
+               .label = "Misdirected disk writes",
                .doc = "Probability that a write lands one or more sectors off and reports success."),
     DLAB_FIELD(dlab_disks, crash_corrupt, .min = 0, .max = 1, .low = 0, .high = 1,
+               .label = "Crashes that corrupt the disk",
                .doc = "Probability that a power failure flips a bit in a sector written since the last."),
     DLAB_FIELD(dlab_disks, group_commit, .dflt = 1,
                .doc = "Writes issued while an fsync runs share the next one; else each waits for its own."),
@@ -26,10 +30,10 @@ const dlab_field dlab_disk_fields[] = {
                .max = 1e15, .low = 1e4, .high = 1e9, .log_scale = true,
                .doc = "Bytes that may be written to a disk in all; more is refused as full. None: no limit."),
     DLAB_FIELD(dlab_disks, sector, .unit = "byte", .dflt = 4096, .min = 8, .max = 1 << 20, .low = 64,
-               .high = 65536, .log_scale = true,
+               .high = 65536, .log_scale = true, .label = "Sector size",
                .doc = "What the disk writes whole; a torn write ends between two of these."),
     DLAB_FIELD(
-        dlab_disks, recoverable, .dflt = 1,
+        dlab_disks, recoverable, .dflt = 1, .label = "Recoverable damage only",
         .doc = "Damage (misdirect, crash_corrupt, rot) leaves a majority of the servers an intact copy of "
                "every sector. A protocol that relies on each server's disk, such as Raft, can still violate "
                "its invariants."),

@@ -7,19 +7,21 @@
 #define RATE .unit = "1/s", .min = 0, .max = 1000, .low = 0, .high = 1
 #define LASTS .unit = "s", .min = 0, .max = 1e6, .log_scale = true, .low = 0.01, .high = 60
 const dlab_field dlab_fault_rate_fields[] = {
-    DLAB_FIELD(dlab_fault_rates, crash_rate, RATE, .group = "Faults",
+    DLAB_FIELD(dlab_fault_rates, crash_rate, RATE, .group = "Faults", .label = "Crash rate per server",
                .doc = "Rate at which each running server crashes."),
     DLAB_FIELD(dlab_fault_rates, restart, LASTS, .text = "exponential(500ms)", .when = "crash_rate",
-               .doc = "Time until a crashed server restarts."),
+               .label = "Time until a restart", .doc = "Time until a crashed server restarts."),
     DLAB_FIELD(dlab_fault_rates, crash_disk, .choices = DLAB_NAMES(DLAB_KEEPS), .when = "crash_rate",
-               .doc = "What a crash leaves on the disk."),
+               .label = "Disk state after a crash", .doc = "What a crash leaves on the disk."),
     DLAB_FIELD(dlab_fault_rates, partition_rate, RATE,
                .doc =
                    "Rate of partitions while there is none. Each cuts off a random minority of the servers."),
     DLAB_FIELD(dlab_fault_rates, partition, LASTS, .text = "exponential(500ms)", .when = "partition_rate",
-               .doc = "Duration of a partition."),
-    DLAB_FIELD(dlab_fault_rates, pause_rate, RATE, .doc = "Rate at which each running server pauses."),
+               .label = "Length of a partition", .doc = "Duration of a partition."),
+    DLAB_FIELD(dlab_fault_rates, pause_rate, RATE, .label = "Pause rate per server",
+               .doc = "Rate at which each running server pauses."),
     DLAB_FIELD(dlab_fault_rates, pause, LASTS, .text = "exponential(300ms)", .when = "pause_rate",
+               .label = "Length of a pause",
                .doc = "Duration of a pause. The server wakes up with the time at which it stopped."),
     DLAB_END,
 };

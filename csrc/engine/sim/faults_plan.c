@@ -30,28 +30,33 @@ static const char *const keeps[] = {
 #define BLANK .dflt = -1, DLAB_OFF(-1)
 static const dlab_field columns[] = {
     DLAB_FIELD(dlab_fault_row, time, .unit = "s", BLANK, .min = 0, .max = 1e9, .alias = "at",
+               .label = "Start of the fault",
                .doc = "When the (first) fault begins; blank: drawn with rate."),
-    DLAB_FIELD(dlab_fault_row, rate, .unit = "1/s", BLANK, .min = 1e-12, .max = 1e6,
+    DLAB_FIELD(dlab_fault_row, rate, .unit = "1/s", BLANK, .min = 1e-12, .max = 1e6, .label = "Fault rate",
                .doc = "Faults per second of the time without it; blank: one fault, at time."),
-    DLAB_FIELD(dlab_fault_row, kind, .choices = dlab_fault_names, .dflt = -1, .doc = "What goes wrong."),
+    DLAB_FIELD(dlab_fault_row, kind, .choices = dlab_fault_names, .dflt = -1, .label = "Kind of fault",
+               .doc = "What goes wrong."),
     DLAB_FIELD(dlab_fault_row, target, .choices = dlab_fault_targets, .alias = "node",
+               .label = "Target of the fault",
                .doc = "Whom: the node of the row, one drawn for each fault, each node by a process of its "
                       "own, whoever leads at that moment, or one that is up and does not lead."),
     DLAB_FIELD(dlab_fault_row, node, BLANK, .min = 0, .max = DLAB_NODES_MAX - 1,
                .doc = "The node; blank: the target says."),
     DLAB_FIELD(dlab_fault_row, peer, BLANK, .min = 0, .max = DLAB_NODES_MAX - 1,
                .doc = "The other end of a link; blank: all others (partial: one drawn)."),
-    DLAB_FIELD(dlab_fault_row, members, BLANK, .min = 1, .max = 0x1p62 - 512,
+    DLAB_FIELD(dlab_fault_row, members, BLANK, .min = 1, .max = 0x1p62 - 512, .label = "Bit mask of one side",
                .doc = "One side of a partition or bridge: bit i is node i; blank: a random minority (bridge: "
                       "half of the others)."),
     DLAB_FIELD(dlab_fault_row, duration, .unit = "s", .optional = true, .min = 0, .max = 1e9,
-               .alias = "lasts", .doc = "How long it lasts; blank: until the run ends."),
+               .alias = "lasts", .label = "Length of the fault",
+               .doc = "How long it lasts; blank: until the run ends."),
     DLAB_FIELD(dlab_fault_row, amount, .dflt = INFINITY, DLAB_OFF(INFINITY), .min = -1e9, .max = 1e9,
+               .label = "Size of the fault",
                .doc = "How much: a factor (slow, slow_link, disk_slow), a share (degrade, gray), seconds "
                       "(flapping, clock_jump), ppm (clock_drift) or sectors (disk_rot)."),
-    DLAB_FIELD(dlab_fault_row, message, BLANK, .min = 0, .max = UINT16_MAX,
+    DLAB_FIELD(dlab_fault_row, message, BLANK, .min = 0, .max = UINT16_MAX, .label = "Kind of message lost",
                .doc = "Kind of message that a gray node loses; blank: all kinds."),
-    DLAB_FIELD(dlab_fault_row, disk, .choices = keeps,
+    DLAB_FIELD(dlab_fault_row, disk, .choices = keeps, .label = "Disk state after a crash",
                .doc =
                    "What a crash leaves: exactly what was synced, nothing, also a random part of the rest, "
                    "or everything written."),
@@ -61,7 +66,7 @@ static const dlab_field columns[] = {
                .doc = "The peer by its name, or leader or follower."),
     DLAB_FIELD(dlab_fault_row, member_names, .optional = true, .alias = "members",
                .doc = "The members by names, numbers or roles, such as leader|follower."),
-    DLAB_FIELD(dlab_fault_row, by_hand, .dflt = 0,
+    DLAB_FIELD(dlab_fault_row, by_hand, .dflt = 0, .label = "Added by hand",
                .doc = "Added to a run afterwards, as by a click in its scene: all other faults keep their "
                       "random times and victims."),
     DLAB_END,

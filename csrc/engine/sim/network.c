@@ -27,22 +27,24 @@ static const char *const orderings[] = {
 
 static const dlab_field link_columns[] = {
     DLAB_FIELD(dlab_link_row, from, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = DLAB_NODES_MAX - 1,
-               .doc = "Sending node; blank: any."),
+               .label = "Sending node", .doc = "Sending node; blank: any."),
     DLAB_FIELD(dlab_link_row, to, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = DLAB_NODES_MAX - 1,
-               .doc = "Receiving node; blank: any."),
-    DLAB_FIELD(dlab_link_row, delay, DELAY, .doc = "One-way delay on these links; blank: the parameter."),
-    DLAB_FIELD(dlab_link_row, loss, CHANCE, .dflt = NAN, .doc = "Loss on these links; blank: the parameter."),
-    DLAB_FIELD(dlab_link_row, duplicate, CHANCE, .dflt = NAN,
+               .label = "Receiving node", .doc = "Receiving node; blank: any."),
+    DLAB_FIELD(dlab_link_row, delay, DELAY, .label = "Network delay",
+               .doc = "One-way delay on these links; blank: the parameter."),
+    DLAB_FIELD(dlab_link_row, loss, CHANCE, .dflt = NAN, .label = "Message loss",
+               .doc = "Loss on these links; blank: the parameter."),
+    DLAB_FIELD(dlab_link_row, duplicate, CHANCE, .dflt = NAN, .label = "Message duplication",
                .doc = "Duplication on these links; blank: the parameter."),
-    DLAB_FIELD(dlab_link_row, reorder, CHANCE, .dflt = NAN,
+    DLAB_FIELD(dlab_link_row, reorder, CHANCE, .dflt = NAN, .label = "Message reordering",
                .doc = "Reordering on these links; blank: the parameter."),
-    DLAB_FIELD(dlab_link_row, corrupt, CHANCE, .dflt = NAN,
+    DLAB_FIELD(dlab_link_row, corrupt, CHANCE, .dflt = NAN, .label = "Message corruption",
                .doc = "Corruption on these links; blank: the parameter."),
     DLAB_FIELD(dlab_link_row, bandwidth, BANDWIDTH, .dflt = NAN,
                .doc = "Bandwidth of each of these links; blank: the parameter."),
-    DLAB_FIELD(dlab_link_row, link_queue, QUEUE, .dflt = NAN,
+    DLAB_FIELD(dlab_link_row, link_queue, QUEUE, .dflt = NAN, .label = "Queue capacity of a link",
                .doc = "Queue of each of these links; blank: the parameter."),
-    DLAB_FIELD(dlab_link_row, ordering, .choices = orderings, .dflt = -1,
+    DLAB_FIELD(dlab_link_row, ordering, .choices = orderings, .dflt = -1, .label = "Message ordering",
                .doc = "Ordering on these links; blank: the parameter."),
     DLAB_END,
 };
@@ -55,13 +57,14 @@ const dlab_table dlab_links_table = {
 };
 
 #define TROUBLES                                                                                            \
-    DLAB_FIELD(dlab_network, loss, CHANCE, .doc = "Probability that a message is lost."),                   \
-        DLAB_FIELD(dlab_network, duplicate, CHANCE,                                                         \
+    DLAB_FIELD(dlab_network, loss, CHANCE, .label = "Message loss",                                         \
+               .doc = "Probability that a message is lost."),                                               \
+        DLAB_FIELD(dlab_network, duplicate, CHANCE, .label = "Message duplication",                         \
                    .doc = "Probability that a message arrives twice, the copy after a delay of its own."),  \
-        DLAB_FIELD(dlab_network, reorder, CHANCE,                                                           \
+        DLAB_FIELD(dlab_network, reorder, CHANCE, .label = "Message reordering",                            \
                    .doc =                                                                                   \
                        "Probability that a message takes a second delay, so that later ones overtake it."), \
-        DLAB_FIELD(dlab_network, corrupt, CHANCE,                                                           \
+        DLAB_FIELD(dlab_network, corrupt, CHANCE, .label = "Message corruption",                            \
                    .doc = "Probability that bits of a message flip on the way."),                           \
         DLAB_FIELD(dlab_network, checksum, .dflt = 1, .when = "corrupt",                                    \
                    .doc = "Corrupted messages are noticed and dropped; without, they arrive as they are."), \
@@ -69,6 +72,7 @@ const dlab_table dlab_links_table = {
                    .doc = "Bandwidth of each directed link; messages wait for the wire. None: no limit."),  \
         DLAB_FIELD(                                                                                         \
             dlab_network, link_queue, QUEUE, .dflt = INFINITY, .when = "bandwidth",                         \
+            .label = "Queue capacity of a link",                                                            \
             .doc = "A message that finds more bytes than this ahead of it at the wire is lost. None: no "   \
                    "limit."),
 #define LINKS                                                   \
@@ -76,8 +80,9 @@ const dlab_table dlab_links_table = {
                .doc = "Links that differ: rows of from, to and what is different; see dl.topology."),
 const dlab_field dlab_network_fields[] = {
     DLAB_FIELD(dlab_network, delay, DELAY, .text = "lognormal(mean=0.5ms, scv=0.1)", .group = "Network",
+               .label = "Network delay",
                .doc = "One-way delay of a message; the default makes a round trip of 1 ms."),
-    TROUBLES DLAB_FIELD(dlab_network, ordering, .choices = orderings,
+    TROUBLES DLAB_FIELD(dlab_network, ordering, .choices = orderings, .label = "Message ordering",
                         .doc =
                             "fifo: never delivered before one sent earlier on the same link, as over TCP."),
     LINKS DLAB_END,

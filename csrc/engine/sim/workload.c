@@ -31,6 +31,7 @@ const dlab_table dlab_recorded_arrivals = { .name = "arrival_times",
 const dlab_field dlab_open_workload_fields[] = {
     DLAB_FIELD(dlab_workload, interarrival, .unit = "s", .text = "exponential(1)", .min = 1e-9, .max = 1e9,
                .low = 0.1, .high = 10, .log_scale = true, .when = "not arrival_times",
+               .label = "Time between arrivals",
                .doc = "Distribution of the time between arrivals. Only its shape matters: it is scaled to "
                       "1/arrival_rate."),
     DLAB_FIELD(
@@ -38,27 +39,28 @@ const dlab_field dlab_open_workload_fields[] = {
         .doc = "Times of recorded arrivals, for example from dl.arrivals. Their gaps are repeated in this "
                "order, from a random one on, and scaled to arrival_rate. None: gaps are drawn from "
                "interarrival."),
-    DLAB_FIELD(dlab_workload, profile, .choices = profiles,
+    DLAB_FIELD(dlab_workload, profile, .choices = profiles, .label = "Load profile",
                .doc =
                    "How the arrival rate changes. ramp: it grows to peak_factor times arrival_rate in one "
                    "period; diurnal: it follows a day; bursts: bursts and calm alternate; pulse: one burst "
                    "at the end of the first period."),
     DLAB_FIELD(dlab_workload, peak_factor, .dflt = 2, .min = 1, .max = 1000, .low = 1, .high = 10,
-               .when = "profile != steady",
+               .when = "profile != steady", .label = "Peak load (× arrival rate)",
                .doc = "Highest arrival rate divided by arrival_rate. With diurnal and bursts, arrival_rate "
                       "remains the mean."),
     DLAB_FIELD(dlab_workload, period, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e7, .low = 1,
                .high = 3600, .log_scale = true, .when = "profile != steady",
+               .label = "Period of the load profile",
                .doc = "Length of the ramp or of a day, mean length of a burst and the calm after it, or the "
                       "time at which the pulse ends."),
     DLAB_FIELD(dlab_workload, burst_share, .dflt = 0.1, .min = 1e-6, .max = 0.999, .low = 0.01, .high = 0.5,
-               .when = "profile = bursts|pulse",
+               .when = "profile = bursts|pulse", .label = "Time in bursts",
                .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
     DLAB_END,
 };
 
 const dlab_field dlab_workload_fields[] = {
-    DLAB_FIELD(dlab_workload, load, .choices = loads, .group = "Load",
+    DLAB_FIELD(dlab_workload, load, .choices = loads, .group = "Load", .label = "Load model",
                .doc =
                    "How jobs arrive. open: independent of replies; closed: each client waits for a reply, "
                    "thinks and sends its next job; partly_open: sessions arrive, and each sends its jobs one "
@@ -74,7 +76,7 @@ const dlab_field dlab_workload_fields[] = {
                .max = 1e6, .low = 0.01, .high = 10, .log_scale = true, .when = "load = closed|partly_open",
                .doc = "Time between a reply and the next job of the same client."),
     DLAB_FIELD(dlab_workload, session_jobs, .dflt = 3, .min = 1, .max = 1e6, .low = 1, .high = 20,
-               .log_scale = true, .when = "load = partly_open",
+               .log_scale = true, .when = "load = partly_open", .label = "Mean jobs per session",
                .doc = "Mean number of jobs in a session, geometrically distributed."),
     DLAB_END,
 };

@@ -24,8 +24,8 @@
 #define DLAB_COUNTED .max = 9e15
 
 /* The last parameter of every model with planted bugs, see DLAB_DEFINE_BUGS. */
-#define DLAB_BUG_FIELD                                                    \
-    DLAB_FIELD(params, bug, .choices = bug_names, .group = "Planted bug", \
+#define DLAB_BUG_FIELD                                                                            \
+    DLAB_FIELD(params, bug, .choices = bug_names, .group = "Planted bug", .label = "Planted bug", \
                .doc = "A textbook mistake that the model makes on purpose.")
 
 /* Invariants that a model checks itself, without a world or a trace. The model lists them once, has a
@@ -51,13 +51,14 @@ typedef struct dlab_violations {
     DLAB_DEFINE_VIOLATION_FIELDS(LIST)
 
 /* The fields alone, for invariants that a protocol core checks (its codes begin at 0, see world.h). */
-#define DLAB_DEFINE_VIOLATION_FIELDS(LIST)                                                               \
-    static const char *const invariant_names[] = { "none", LIST(DLAB_NAME_) NULL };                      \
-    static const dlab_field violation_fields[] = {                                                       \
-        DLAB_FIELD(dlab_violations, violations, DLAB_COUNTED, .doc = "Number of invariant violations."), \
-        DLAB_FIELD(dlab_violations, broken, .choices = invariant_names,                                  \
-                   .doc = "First invariant that was violated."),                                         \
-        DLAB_END                                                                                         \
+#define DLAB_DEFINE_VIOLATION_FIELDS(LIST)                                                                   \
+    static const char *const invariant_names[] = { "none", LIST(DLAB_NAME_) NULL };                          \
+    static const dlab_field violation_fields[] = {                                                           \
+        DLAB_FIELD(dlab_violations, violations, DLAB_COUNTED, .label = "Invariant violations",               \
+                   .doc = "Number of invariant violations."),                                                \
+        DLAB_FIELD(dlab_violations, broken, .choices = invariant_names, .label = "First violated invariant", \
+                   .doc = "First invariant that was violated."),                                             \
+        DLAB_END                                                                                             \
     }
 
 /* Count one violation, and keep the first violated invariant. */
@@ -82,7 +83,7 @@ static inline void dlab_break(dlab_violations *v, int32_t invariant)
 /* The parameter `interval` of a model whose series is counted with <distlab/intervals.h>. */
 #define DLAB_INTERVAL                                                                 \
     .unit = "s", .min = 1e-6, .max = 1e9, .log_scale = true, .when = "keep = series", \
-    .doc = "Length of one interval of the series."
+    .label = "Series interval", .doc = "Length of one interval of the series."
 
 /* What every descriptor says, for a model whose tables and functions have the usual names. */
 #define DLAB_DESCRIPTOR                                                                               \

@@ -55,9 +55,11 @@ static const dlab_field param_fields[] = {
         .doc = "Number of crashes that the protocol must survive: a process waits for the messages of all "
                "but this many. None: as many as leave a majority."),
     DLAB_FIELD(params, crashed, .dflt = 0, .min = 0, .max = DLAB_BINARY_MAX - 1, .low = 0, .high = 4,
+               .label = "Crashed processes",
                .doc = "Number of processes that have crashed before the start. Process 0 crashes first."),
     DLAB_FIELD(
         params, ones, .dflt = -1, .min = 0, .max = DLAB_BINARY_MAX, DLAB_OFF(-1),
+        .label = "Processes that begin with 1",
         .doc = "Number of processes that begin with 1. Those with the lowest numbers begin with 0. None: a "
                "bare majority; method=exact then tries every combination of inputs."),
     DLAB_FIELD(params, adversary, .choices = DLAB_NAMES(DLAB_BINARY_ADVERSARIES),
@@ -67,10 +69,11 @@ static const dlab_field param_fields[] = {
                    "random: in random order; bivalent: an adversary sees everything and tries to prevent a "
                    "decision."),
     DLAB_FIELD(params, delay_max, .unit = "s", .display = "ms", .dflt = 0.01, .min = 1e-6, .max = 1e3,
-               .low = 1e-3, .high = 1, .log_scale = true, .when = SIMULATED,
+               .low = 1e-3, .high = 1, .log_scale = true, .when = SIMULATED, .label = "Longest network delay",
                .doc = "Longest delay of a message, once the network is stable."),
     DLAB_FIELD(params, gst, .unit = "s", .dflt = INFINITY, .min = 0, .max = 1e6, .low = 0, .high = 10,
                DLAB_OFF(INFINITY), .when = SIMULATED " and timeout and adversary != fair",
+               .label = "Global stabilisation time",
                .doc = "Global stabilisation time: until then, messages can be held back. None: always."),
     DLAB_FIELD(params, timeout, .unit = "s", .display = "ms", .dflt = 0, .min = 1e-6, .max = 1e6, .low = 1e-3,
                .high = 1, .log_scale = true, DLAB_OFF(0),
@@ -79,18 +82,19 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, timeout_growth, .choices = DLAB_NAMES(GROWTHS), .when = SIMULATED " and timeout",
                .doc = "Whether the timeout stays the same or doubles in every round."),
     DLAB_FIELD(params, rounds_max, .dflt = 1000, .min = 1, .max = ROUNDS_MAX, .low = 1, .high = 1e5,
-               .log_scale = true, .group = "Run", .when = SIMULATED,
+               .log_scale = true, .group = "Run", .when = SIMULATED, .label = "Round limit",
                .doc = "Number of rounds after which a run ends undecided."),
     DLAB_FIELD(params, method, .choices = DLAB_NAMES(METHODS),
                .doc =
                    "simulation: one run under the adversary; exact: search all configurations, for up to 4 "
                    "processes, or 3 with a timeout."),
     DLAB_FIELD(params, depth, .dflt = 12, .min = 0, .max = DEPTH_MAX, .low = 1, .high = 30,
-               .when = "method = exact",
+               .when = "method = exact", .label = "Search depth",
                .doc = "Number of steps for which the search follows the adversary. A step is one message "
                       "that a process receives, or a timeout."),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD, .when = SIMULATED),
     DLAB_FIELD(params, interval, DLAB_READINGS_INTERVAL, .low = 1e-4, .high = 1, .group = "Run",
+               .label = "Series interval",
                .doc = "Length of one interval of the series. None: a hundredth of the run."),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -109,26 +113,31 @@ typedef struct metrics {
 
 #define SEARCHED .may_be_nan = true
 static const dlab_field metric_fields[] = {
-    DLAB_FIELD(metrics, rounds, .max = INFINITY,
+    DLAB_FIELD(metrics, rounds, .max = INFINITY, .label = "Rounds until a decision",
                .doc = "Rounds until the first process decides; rounds_max if none does."),
-    DLAB_FIELD(metrics, decided, DLAB_MEASURED_SHARE, .doc = "Share of runs in which some process decides."),
-    DLAB_FIELD(metrics, decided_1, DLAB_MEASURED_SHARE, .doc = "Share of the decisions that are 1."),
+    DLAB_FIELD(metrics, decided, DLAB_MEASURED_SHARE, .label = "Runs with a decision (%)",
+               .doc = "Share of runs in which some process decides."),
+    DLAB_FIELD(metrics, decided_1, DLAB_MEASURED_SHARE, .label = "Decisions for 1",
+               .doc = "Share of the decisions that are 1."),
     DLAB_FIELD(metrics, latency, .unit = "s", .display = "ms", .max = INFINITY,
+               .label = "Time until a decision",
                .doc = "Time until the first process decides, in runs with a decision."),
-    DLAB_FIELD(metrics, coin_rounds, DLAB_COUNTED, .doc = "Rounds in which a coin was tossed."),
-    DLAB_FIELD(metrics, messages, DLAB_COUNTED, .doc = "Messages sent."),
+    DLAB_FIELD(metrics, coin_rounds, DLAB_COUNTED, .label = "Rounds with a coin toss",
+               .doc = "Rounds in which a coin was tossed."),
+    DLAB_FIELD(metrics, messages, DLAB_COUNTED, .label = "Messages sent", .doc = "Messages sent."),
     DLAB_FIELD(
-        metrics, bivalent_steps, SEARCHED, .max = DEPTH_MAX,
+        metrics, bivalent_steps, SEARCHED, .max = DEPTH_MAX, .label = "Steps that can stay bivalent",
         .doc = "Steps for which a scheduler can keep both decisions possible, whatever the coins show, up "
                "to `depth`. This metric and those below need method=exact."),
     DLAB_FIELD(metrics, bivalent_share, SEARCHED, .max = 1 + 1e-9,
+               .label = "Probability of staying bivalent (%)",
                .doc = "Probability that both decisions are still possible after `depth` random steps."),
-    DLAB_FIELD(metrics, bivalent_inputs, SEARCHED, .max = INFINITY,
+    DLAB_FIELD(metrics, bivalent_inputs, SEARCHED, .max = INFINITY, .label = "Bivalent input combinations",
                .doc = "Combinations of inputs from which both decisions are possible."),
-    DLAB_FIELD(metrics, dead_ends, SEARCHED, .max = INFINITY,
+    DLAB_FIELD(metrics, dead_ends, SEARCHED, .max = INFINITY, .label = "Dead ends for the adversary",
                .doc = "Configurations with both decisions possible in which every next step can settle the "
                       "decision."),
-    DLAB_FIELD(metrics, endless, SEARCHED, .max = 1,
+    DLAB_FIELD(metrics, endless, SEARCHED, .max = 1, .label = "Endless run possible (0 or 1)",
                .doc = "1 if a scheduler can prevent every decision, at least with some luck; 0 if a decision "
                       "comes with probability 1."),
     DLAB_FIELD(metrics, configurations, DLAB_COUNTED, .doc = "Number of different configurations."),
@@ -141,12 +150,14 @@ typedef struct valences_row {
     double bivalent_share;
 } valences_row;
 static const dlab_field valences_columns[] = {
-    DLAB_FIELD(valences_row, depth, .max = INFINITY, .doc = "Number of steps."),
-    DLAB_FIELD(valences_row, bivalent, .max = INFINITY,
+    DLAB_FIELD(valences_row, depth, .max = INFINITY, .label = "Steps", .doc = "Number of steps."),
+    DLAB_FIELD(valences_row, bivalent, .max = INFINITY, .label = "Bivalent configurations",
                .doc = "Configurations with both decisions possible."),
-    DLAB_FIELD(valences_row, zero, .max = INFINITY, .doc = "Configurations that can only end with 0."),
-    DLAB_FIELD(valences_row, one, .max = INFINITY, .doc = "Configurations that can only end with 1."),
-    DLAB_FIELD(valences_row, bivalent_share, .max = 1 + 1e-9,
+    DLAB_FIELD(valences_row, zero, .max = INFINITY, .label = "Configurations bound to end with 0",
+               .doc = "Configurations that can only end with 0."),
+    DLAB_FIELD(valences_row, one, .max = INFINITY, .label = "Configurations bound to end with 1",
+               .doc = "Configurations that can only end with 1."),
+    DLAB_FIELD(valences_row, bivalent_share, .max = 1 + 1e-9, .label = "Probability of staying bivalent (%)",
                .doc = "Probability that both decisions are still possible, if all steps are random."),
     DLAB_END,
 };
@@ -420,6 +431,7 @@ const dlab_model dlab_consensus_binary = {
     DLAB_THEORY,
     .name = "consensus.binary",
     .headline = "x=processes:3:8 y=rounds_mean by=protocol:ben_or|common_coin adversary=bivalent reps=200",
+    .failures = "violations 1-decided",
     .essentials = "protocol processes adversary timeout gst method",
     .varying = varying,
     .guarantees = guarantees,

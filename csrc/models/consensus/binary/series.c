@@ -6,13 +6,16 @@
 const dlab_field dlab_binary_series_columns[] = {
     DLAB_FIELD(dlab_binary_series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
     DLAB_FIELD(dlab_binary_series_row, zeros, .max = INFINITY, .may_be_nan = true,
+               .label = "Undecided processes with 0",
                .doc = "Mean number of undecided processes whose latest report is 0."),
     DLAB_FIELD(dlab_binary_series_row, ones, .max = INFINITY, .may_be_nan = true,
+               .label = "Undecided processes with 1",
                .doc = "Mean number of undecided processes whose latest report is 1."),
     DLAB_FIELD(dlab_binary_series_row, finished, .max = INFINITY, .may_be_nan = true,
-               .doc = "Mean number of processes that have decided."),
+               .label = "Decided processes", .doc = "Mean number of processes that have decided."),
     DLAB_FIELD(dlab_binary_series_row, message_rate, DLAB_MEASURED_RATE, .doc = "Messages sent per second."),
     DLAB_FIELD(dlab_binary_series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
+               .label = "Running processes",
                .doc = "Mean number of processes that are neither down nor paused."),
     DLAB_END,
 };

@@ -10,15 +10,16 @@ typedef struct series_row {
 
 static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
-    DLAB_FIELD(series_row, acquire_rate, DLAB_MEASURED_RATE,
+    DLAB_FIELD(series_row, acquire_rate, DLAB_MEASURED_RATE, .label = "Rate of successful client rounds",
                .doc = "Times per second that a client got what it wanted, as in the metric acquired."),
     DLAB_FIELD(series_row, notification_rate, DLAB_MEASURED_RATE,
                .doc = "Watch events that clients received per second."),
-    DLAB_FIELD(series_row, expiry_rate, DLAB_MEASURED_RATE, .doc = "Sessions that expired per second."),
+    DLAB_FIELD(series_row, expiry_rate, DLAB_MEASURED_RATE, .label = "Rate of session expiries",
+               .doc = "Sessions that expired per second."),
     DLAB_FIELD(series_row, message_rate, DLAB_MEASURED_RATE, .doc = "Messages sent per second."),
-    DLAB_FIELD(series_row, holders, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(series_row, holders, .max = INFINITY, .may_be_nan = true, .label = "Lock holders",
                .doc = "Mean number of clients that believe that they hold the lock, or lead."),
-    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true, .label = "Running servers",
                .doc = "Mean number of servers that are neither down nor paused."),
     DLAB_END,
 };

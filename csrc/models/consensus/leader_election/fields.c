@@ -13,14 +13,14 @@ const dlab_field dlab_leader_election_fields[] = {
                .when = "algorithm = bully|ring|hirschberg_sinclair",
                .doc = "Time a node waits for an answer; on a ring, this long for each of its nodes."),
     DLAB_FIELD(dlab_leader_election_params, ttl, DLAB_TIMER, .dflt = 10, .low = 1, .high = 60,
-               .group = "Store", .when = "algorithm = lease|lock",
+               .group = "Store", .when = "algorithm = lease|lock", .label = "Lease duration",
                .doc = "Time without a renewal after which the store gives leadership to another "
                       "node."),
     DLAB_FIELD(dlab_leader_election_params, renew, DLAB_TIMER, .dflt = 3, .low = 0.5, .high = 20,
-               .when = "algorithm = lease|lock",
+               .when = "algorithm = lease|lock", .label = "Time between renewals",
                .doc = "Time between renewals, and before an unanswered request is repeated."),
     DLAB_FIELD(dlab_leader_election_params, lease_margin, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.5,
-               .when = "algorithm = lease",
+               .when = "algorithm = lease", .label = "Safety margin of the lease",
                .doc = "Fraction of ttl by which the holder stops earlier than the store, to allow for "
                       "clocks that drift."),
     DLAB_END,
@@ -29,54 +29,62 @@ const dlab_field dlab_leader_election_fields[] = {
 #define FAILS "failure = crash|cut_off"
 #define DURATION .unit = "s", .min = 0, .max = 1e6, .log_scale = true
 const dlab_field dlab_leader_election_driver_fields[] = {
-    DLAB_FIELD(dlab_leader_election_driver_params, failure,
-               .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_FAILURES), .group = "Failure",
-               .doc =
-                   "What happens to the leader. crash: it crashes; cut_off: it keeps running, but no message "
-                   "reaches it or leaves it; cold_start: there is no leader at the start; none: nothing."),
+    DLAB_FIELD(
+        dlab_leader_election_driver_params, failure, .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_FAILURES),
+        .group = "Failure", .label = "Failure of the leader",
+        .doc = "What happens to the leader. crash: it crashes; cut_off: it keeps running, but no message "
+               "reaches it or leaves it; cold_start: there is no leader at the start; none: nothing."),
     DLAB_FIELD(dlab_leader_election_driver_params, failure_time, DURATION,
                .text = "uniform(low=20s, high=23s)", .low = 1, .high = 60, .when = FAILS,
+               .label = "Time of the failure",
                .doc = "Time at which the leader fails, if there is a leader then."),
     DLAB_FIELD(dlab_leader_election_driver_params, outage, DURATION, .optional = true, .low = 1, .high = 600,
-               .when = FAILS, .doc = "Duration of the failure. None: until the end of the run."),
+               .when = FAILS, .label = "Length of the outage",
+               .doc = "Duration of the failure. None: until the end of the run."),
     DLAB_FIELD(
         dlab_leader_election_driver_params, starters, .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_STARTERS),
         .when = "failure != none and (algorithm = bully|ring|hirschberg_sinclair or outage varies or keep = "
                 "trace)",
+        .label = "Nodes that start an election",
         .doc = "Which of the remaining nodes start an election when they notice the failure, or in a cold "
                "start."),
     DLAB_FIELD(dlab_leader_election_driver_params, detection, DURATION, .text = "1s", .low = 0.01, .high = 60,
                .group = "Detector",
                .when = "(" FAILS " or faults) and (algorithm != lease|lock or keep = trace)",
+               .label = "Detection time",
                .doc = "Time until the failure detector of a node notices a failure, or its end."),
     DLAB_FIELD(dlab_leader_election_driver_params, false_suspicion, .unit = "1/s", .max = 1e3, .high = 0.1,
+               .label = "Rate of false suspicions",
                .doc = "Rate at which the failure detector of a node suspects a healthy leader."),
     DLAB_FIELD(dlab_leader_election_driver_params, mistake, DURATION, .text = "exponential(1s)", .low = 0.1,
-               .high = 60, .when = "false_suspicion", .doc = "Duration of such a mistake."),
+               .high = 60, .when = "false_suspicion", .label = "Length of a false suspicion",
+               .doc = "Duration of such a mistake."),
     DLAB_END,
 };
 
 const dlab_field dlab_leader_election_metric_fields[] = {
-    DLAB_FIELD(dlab_leader_election_metrics, messages, DLAB_COUNTED,
+    DLAB_FIELD(dlab_leader_election_metrics, messages, DLAB_COUNTED, .label = "Messages sent",
                .doc = "Messages sent, including lost ones."),
     DLAB_FIELD(dlab_leader_election_metrics, election_messages, DLAB_COUNTED,
                .doc =
                    "Messages of elections: candidacies and answers, requests to the store and its replies."),
-    DLAB_FIELD(dlab_leader_election_metrics, announcements, DLAB_COUNTED,
+    DLAB_FIELD(dlab_leader_election_metrics, announcements, DLAB_COUNTED, .label = "Leader announcements",
                .doc = "Messages that announce the new leader. All other messages are renewals."),
     DLAB_FIELD(
         dlab_leader_election_metrics, unavailability, .unit = "s", .max = INFINITY,
+        .label = "Time without a leader",
         .doc = "Time in which most nodes cannot reach a leader: there is none, or it is paused or cut off."),
     DLAB_FIELD(dlab_leader_election_metrics, overlap, .unit = "s", .max = INFINITY,
-               .doc = "Time with two or more leaders."),
+               .label = "Time with several leaders", .doc = "Time with two or more leaders."),
     DLAB_FIELD(dlab_leader_election_metrics, downtime, .unit = "s", .display = "ms", .max = INFINITY,
+               .label = "Length of a leaderless period",
                .doc = "Length of each such period that ends before the run does."),
-    DLAB_FIELD(dlab_leader_election_metrics, churn, DLAB_COUNTED,
+    DLAB_FIELD(dlab_leader_election_metrics, churn, DLAB_COUNTED, .label = "Leader changes",
                .doc = "Number of times a node became leader, not counting the first."),
-    DLAB_FIELD(dlab_leader_election_metrics, agreed, DLAB_MEASURED_SHARE,
-               .doc =
-                   "Fraction of the nodes running at the end that follow the highest leader there is then. A "
-                   "node that waits for a lock knows only the holder it was told of."),
+    DLAB_FIELD(
+        dlab_leader_election_metrics, agreed, DLAB_MEASURED_SHARE, .label = "Nodes that agree on the leader",
+        .doc = "Fraction of the nodes running at the end that follow the highest leader there is then. A "
+               "node that waits for a lock knows only the holder it was told of."),
     DLAB_END,
 };
 

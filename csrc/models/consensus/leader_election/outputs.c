@@ -13,9 +13,10 @@ static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, leaders, .max = INFINITY, .may_be_nan = true,
                .doc = "Mean number of nodes that lead."),
     DLAB_FIELD(series_row, availability, .max = INFINITY, .may_be_nan = true,
+               .label = "Time with a leader (%)",
                .doc = "Fraction of the time in which most nodes can reach a leader."),
     DLAB_FIELD(series_row, message_rate, DLAB_MEASURED_RATE, .doc = "Messages sent per second."),
-    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true, .label = "Running nodes",
                .doc = "Mean number of nodes that are neither down nor paused."),
     DLAB_END,
 };

@@ -11,14 +11,14 @@ typedef struct series_row {
 static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Accepted writes per second."),
-    DLAB_FIELD(series_row, corruption_rate, DLAB_MEASURED_RATE,
+    DLAB_FIELD(series_row, corruption_rate, DLAB_MEASURED_RATE, .label = "Rate of corrupting writes",
                .doc = "Accepted writes per second that replaced a value their client had not read."),
-    DLAB_FIELD(series_row, holders, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(series_row, holders, .max = INFINITY, .may_be_nan = true, .label = "Lock holders",
                .doc = "Mean number of clients that have got the lock and are not done with it, even if it "
                       "has expired."),
-    DLAB_FIELD(series_row, waiting, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(series_row, waiting, .max = INFINITY, .may_be_nan = true, .label = "Waiting clients",
                .doc = "Mean number of clients that ask for the lock."),
-    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true, .label = "Running nodes",
                .doc = "Mean number of stores, clients and resources that are neither down nor paused."),
     DLAB_END,
 };

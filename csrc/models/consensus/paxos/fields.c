@@ -14,32 +14,35 @@ const dlab_field dlab_paxos_fields[] = {
     DLAB_FIELD(dlab_paxos_params, acceptors, ACCEPTORS, .dflt = 5, .high = 10,
                .doc = "Number of acceptors. In a fault plan they are numbered after the proposers."),
     DLAB_FIELD(dlab_paxos_params, phase1_quorum, ACCEPTORS, .dflt = 0, DLAB_OFF(0), .high = 10,
+               .label = "Phase 1 quorum",
                .doc = "Number of acceptors that must promise a ballot before its proposer proposes a value. "
                       "None: a majority."),
     DLAB_FIELD(dlab_paxos_params, phase2_quorum, ACCEPTORS, .dflt = 0, DLAB_OFF(0), .high = 10,
+               .label = "Phase 2 quorum",
                .doc = "Number of acceptors that must accept a value before it is chosen. None: a majority."),
     DLAB_FIELD(dlab_paxos_params, retry, .choices = DLAB_NAMES(DLAB_PAXOS_RETRIES),
+               .label = "Trigger for a new ballot",
                .doc =
                    "When a proposer gives up its ballot for a higher one. nack: when an acceptor refuses it; "
                    "eager: also when it hears that another proposer has started a higher one."),
     DLAB_FIELD(dlab_paxos_params, backoff, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.1,
-               .doc = "Wait before the higher ballot starts. None: no wait."),
+               .label = "Back-off", .doc = "Wait before the higher ballot starts. None: no wait."),
     DLAB_FIELD(
         dlab_paxos_params, timeout, DLAB_TIMER, .dflt = 0.1, .low = 0.001, .high = 1,
         .doc = "Time without a quorum, or without a heartbeat of the leader, after which a proposer starts "
                "a higher ballot."),
-    DLAB_FIELD(dlab_paxos_params, one_round_trip, .when = "protocol = cas",
+    DLAB_FIELD(dlab_paxos_params, one_round_trip, .when = "protocol = cas", .label = "One-round-trip updates",
                .doc = "An accept also asks for the promise of the next ballot, so that a proposer whose "
                       "register no other one has changed in between needs one round trip instead of two."),
     DLAB_FIELD(dlab_paxos_params, heartbeat_interval, DLAB_TIMER, .dflt = 0.02, .low = 0.005, .high = 0.5,
                .group = "Leader", .when = "protocol = multi",
                .doc = "Time between heartbeats of the leader."),
     DLAB_FIELD(dlab_paxos_params, lease, DLAB_TIMER, DLAB_OFF(0), .dflt = 0, .low = 0.05, .high = 10,
-               .when = "protocol = multi",
+               .when = "protocol = multi", .label = "Lease duration",
                .doc = "Time for which acceptors promise nothing to others after a heartbeat, so that the "
                       "leader can answer reads by itself. None: reads are entries of the log."),
     DLAB_FIELD(dlab_paxos_params, lease_margin, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 0.5,
-               .when = "protocol = multi and lease",
+               .when = "protocol = multi and lease", .label = "Safety margin of the lease",
                .doc = "Fraction of lease by which the leader stops earlier, to allow for clocks that drift."),
     DLAB_END,
 };
@@ -71,20 +74,22 @@ int dlab_paxos_params_check(const dlab_paxos_params *p, dlab_error *err)
 const dlab_field dlab_paxos_metric_fields[] = {
     DLAB_FIELD(
         dlab_paxos_metrics, rounds, .max = INFINITY, .may_be_nan = true,
+        .label = "Ballots until one succeeds",
         .doc =
             "single: number of ballots that were started, by anybody, up to the first one that succeeded."),
-    DLAB_FIELD(dlab_paxos_metrics, livelock, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_paxos_metrics, livelock, DLAB_MEASURED_SHARE, .label = "Runs without a chosen value (%)",
                .doc = "single: fraction of runs in which no value was chosen within duration."),
-    DLAB_FIELD(dlab_paxos_metrics, ballots, DLAB_COUNTED, .doc = "Number of ballots within duration."),
-    DLAB_FIELD(dlab_paxos_metrics, leaders, DLAB_COUNTED,
+    DLAB_FIELD(dlab_paxos_metrics, ballots, DLAB_COUNTED, .label = "Ballots started",
+               .doc = "Number of ballots within duration."),
+    DLAB_FIELD(dlab_paxos_metrics, leaders, DLAB_COUNTED, .label = "Leaders elected",
                .doc = "multi: number of times that a proposer became the leader."),
-    DLAB_FIELD(dlab_paxos_metrics, holes, DLAB_COUNTED,
+    DLAB_FIELD(dlab_paxos_metrics, holes, DLAB_COUNTED, .label = "Log holes filled",
                .doc = "multi: entries without a command with which new leaders filled holes in the log."),
-    DLAB_FIELD(dlab_paxos_metrics, undecided, DLAB_COUNTED,
+    DLAB_FIELD(dlab_paxos_metrics, undecided, DLAB_COUNTED, .label = "Undecided proposers",
                .doc = "single: number of proposers that have not learned the value within duration."),
-    DLAB_FIELD(dlab_paxos_metrics, timeouts, DLAB_COUNTED,
+    DLAB_FIELD(dlab_paxos_metrics, timeouts, DLAB_COUNTED, .label = "Timed-out ballots",
                .doc = "single: number of ballots that were given up because timeout had passed."),
-    DLAB_FIELD(dlab_paxos_metrics, fault_count, DLAB_COUNTED,
+    DLAB_FIELD(dlab_paxos_metrics, fault_count, DLAB_COUNTED, .label = "Injected faults",
                .doc = "Number of faults that began before the run ended."),
     DLAB_END,
 };

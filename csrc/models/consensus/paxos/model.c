@@ -60,7 +60,8 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, paxos, dlab_paxos_fields),
     DLAB_FIELD(params, stagger, DLAB_TIME, .dflt = 0, .low = 0, .high = 0.01, .group = "Paxos",
-               .when = "protocol = single", .doc = "Time between the start of one proposer and the next."),
+               .when = "protocol = single", .label = "Time between proposers' starts",
+               .doc = "Time between the start of one proposer and the next."),
     DLAB_FIELD(
         params, log_capacity, .dflt = 0, DLAB_OFF(0), .min = 2, .max = 1 << 16, .low = 64, .high = 4096,
         .log_scale = true, .when = "protocol = multi",
@@ -70,6 +71,7 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, clients, dlab_retrying_client_fields, .when = "protocol != single"),
     DLAB_GROUP(params, trial, dlab_trial_fields),
     DLAB_FIELD(params, interval, DLAB_READINGS_INTERVAL, .low = 1e-4, .high = 1, .group = "Run",
+               .label = "Series interval",
                .doc = "Length of one interval of the series. None: a hundredth of duration; with "
                       "protocol=single, half the mean delay."),
     DLAB_BUG_FIELD,
@@ -397,6 +399,7 @@ const dlab_model dlab_consensus_paxos = {
     .name = "consensus.paxos",
     .headline = "x=proposers:1:6 y=rounds by=backoff:exponential(1ms)|exponential(2ms)|exponential(10ms) "
                 "retry=eager reps=300",
+    .failures = "violations 1-is_linearizable stuck livelock undecided 1-success_ratio",
     .essentials = "protocol proposers acceptors backoff delay loss",
     .conditions = conditions,
     .varying = varying,

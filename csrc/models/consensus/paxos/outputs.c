@@ -15,10 +15,10 @@ static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, ballot_rate, DLAB_MEASURED_RATE, .doc = "Ballots started per second."),
     DLAB_FIELD(series_row, message_rate, DLAB_MEASURED_RATE, .doc = "Messages sent per second."),
     DLAB_FIELD(
-        series_row, waiting, .max = INFINITY, .may_be_nan = true,
+        series_row, waiting, .max = INFINITY, .may_be_nan = true, .label = "Waiting clients or proposers",
         .doc =
             "Mean number of clients that wait for a reply; single: of proposers that do not know the value."),
-    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true, .label = "Running nodes",
                .doc = "Mean number of proposers and acceptors that are neither down nor paused."),
     DLAB_END,
 };

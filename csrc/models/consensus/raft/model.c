@@ -43,20 +43,25 @@ typedef struct metrics {
 
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, nodes, .dflt = 5, .min = 1, .max = DLAB_RAFT_SERVERS_MAX, .low = 3, .high = 9,
-               .group = "Cluster", .doc = "Number of servers that vote at the start."),
+               .group = "Cluster", .label = "Voting servers",
+               .doc = "Number of servers that vote at the start."),
     DLAB_FIELD(params, outsiders, .dflt = 0, .min = 0, .max = DLAB_RAFT_SERVERS_MAX - 1, .low = 0, .high = 4,
+               .label = "Servers that can join",
                .doc =
                    "Number of further servers that are not members yet; changes and change_rate add them."),
     DLAB_GROUP(params, clients, dlab_retrying_client_fields),
     DLAB_FIELD(params, endpoint, .choices = DLAB_NAMES(DLAB_RAFT_ENDPOINTS), .when = "clients",
+               .label = "Server that clients ask",
                .doc = "Server that a client asks. leader: it follows redirects; follower: it stays with one "
                       "follower while that answers; any: a random server each time. With the last two, that "
                       "server forwards a write and answers when it has applied it, as in etcd."),
     DLAB_FIELD(params, client_delay, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.1, .when = "clients",
+               .label = "Network delay to clients",
                .doc = "One-way delay between clients and servers, where links has no row for them. None: "
                       "the same as delay."),
     DLAB_GROUP(params, raft, dlab_raft_fields),
     DLAB_FIELD(params, processing, DLAB_TIME, .optional = true, .low = 1e-6, .high = 1e-2, .group = "Servers",
+               .label = "Processing time",
                .doc = "Time a node takes to process a message or timer. None: no time."),
     DLAB_GROUP(params, disks, dlab_disk_fields, .group = "Disks"),
     DLAB_GROUP(params, driver, dlab_raft_driver_fields),
@@ -354,6 +359,7 @@ const dlab_model dlab_consensus_raft = {
     .name = "consensus.raft",
     .headline = "x=crash_rate:0.02:0.3 y=leaderless by=nodes:1|3|5 restart=1s duration=60 heal_time=0 "
                 "client_rate=10 reps=15",
+    .failures = "violations lost 1-is_linearizable stale_reads stuck 1-success_ratio unavailability",
     .essentials = "nodes election_timeout crash_rate delay read_mode client_rate",
     .conditions = conditions,
     .varying = varying,

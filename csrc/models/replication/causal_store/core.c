@@ -13,23 +13,25 @@ const dlab_field dlab_causal_store_fields[] = {
     DLAB_FIELD(dlab_causal_store_params, keys, .dflt = 1000, .min = 1, .max = DLAB_KEYS_MAX, .low = 10,
                .high = 10000, .log_scale = true, .doc = "Number of keys."),
     DLAB_FIELD(dlab_causal_store_params, mode, .choices = DLAB_NAMES(DLAB_CAUSAL_STORE_MODES),
-               .dflt = DLAB_CAUSAL_STORE_CAUSAL,
+               .dflt = DLAB_CAUSAL_STORE_CAUSAL, .label = "Consistency mode",
                .doc = "When a site shows a write of another site. eventual: at once; causal: when it has the "
                       "writes that this one depends on; transactions: likewise, and the keys of a page are "
                       "read at one moment."),
     DLAB_FIELD(dlab_causal_store_params, dependency, .choices = DLAB_NAMES(DLAB_CAUSAL_STORE_DEPENDENCIES),
+               .label = "Dependency tracking",
                .doc = "What a write depends on. full: all that its user has read or written before; vector: "
                       "the same, sent as one number for each site; explicit: the message that it answers; "
                       "own: the user's last write."),
     DLAB_FIELD(dlab_causal_store_params, partial_factor, .min = 0.01, .max = 1, .dflt = 1, .low = 0.2,
-               .high = 1,
+               .high = 1, .label = "Sites that store each key",
                .doc = "Fraction of the sites that store each key. The others fetch its value when a user "
                       "reads it."),
     DLAB_FIELD(dlab_causal_store_params, write_size, .unit = "byte", .min = 0, .max = 1e9, .log_scale = true,
-               .dflt = 200, .low = 10, .high = 1e5, .doc = "Size of a value."),
+               .dflt = 200, .low = 10, .high = 1e5, .label = "Value size", .doc = "Size of a value."),
     DLAB_FIELD(dlab_causal_store_params, retry_timeout, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10,
                .doc = "Time after which a site sends a write again that another site has not confirmed."),
     DLAB_FIELD(dlab_causal_store_params, op_timeout, DLAB_TIMER, .dflt = 2, .low = 0.1, .high = 60,
+               .label = "Operation timeout",
                .doc = "Time after which a user gives up an operation. Its outcome is then unknown."),
     DLAB_END,
 };

@@ -7,13 +7,16 @@
 static const dlab_field series_columns[] = {
     SERIES(time, .unit = "s", .max = INFINITY, .doc = "Beginning of the interval."),
     SERIES(throughput, DLAB_MEASURED_RATE, .doc = "Operations completed per second."),
-    SERIES(success_ratio, DLAB_MEASURED_SHARE, .doc = "Fraction of operations that were completed."),
-    SERIES(overtaken, DLAB_MEASURED_SHARE,
+    SERIES(success_ratio, DLAB_MEASURED_SHARE, .label = "Successful operations",
+           .doc = "Fraction of operations that were completed."),
+    SERIES(overtaken, DLAB_MEASURED_SHARE, .label = "Replies shown out of order",
            .doc = "Fraction of replies that a site showed before a message that they answer."),
-    SERIES(visibility, DLAB_MEASURED_TIME, .doc = "Age of the writes of other sites when a site shows them."),
-    SERIES(writes_held, DLAB_COUNTED,
+    SERIES(visibility, DLAB_MEASURED_TIME, .label = "Time until a write is visible",
+           .doc = "Age of the writes of other sites when a site shows them."),
+    SERIES(writes_held, DLAB_COUNTED, .label = "Writes held back",
            .doc = "Number of writes that all sites hold back at the end of the interval."),
-    SERIES(nodes_up, DLAB_COUNTED, .doc = "Number of sites that are neither crashed nor paused at its end."),
+    SERIES(nodes_up, DLAB_COUNTED, .label = "Running sites",
+           .doc = "Number of sites that are neither crashed nor paused at its end."),
     DLAB_END,
 };
 

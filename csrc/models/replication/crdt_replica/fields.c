@@ -8,7 +8,7 @@
 const dlab_field dlab_crdt_fields[] = {
     DLAB_FIELD(
         dlab_crdt_params, type, .choices = DLAB_NAMES(DLAB_CRDT_TYPES), .dflt = DLAB_CRDT_OR_SET,
-        .group = "Data type",
+        .group = "Data type", .label = "CRDT type",
         .doc = "g_counter: only grows; pn_counter: also shrinks; bounded_counter: a stock that cannot fall "
                "below 0; lww_register: the last writer wins; "
                "mv_register: keeps all concurrent values; g_set: elements are never removed; "
@@ -18,7 +18,7 @@ const dlab_field dlab_crdt_fields[] = {
                .doc =
                    "What replicas send each other. state: all they have; delta: what has changed since the "
                    "last confirmed message; operation: the operations of their own users."),
-    DLAB_FIELD(dlab_crdt_params, gc, .dflt = 0,
+    DLAB_FIELD(dlab_crdt_params, gc, .dflt = 0, .label = "Garbage collection",
                .doc = "Garbage collection: forget what was removed once all replicas are "
                       "known to have seen the removal."),
     DLAB_FIELD(dlab_crdt_params, replicas, .dflt = 3, .min = 1, .max = DLAB_CRDT_REPLICAS_MAX, .low = 2,
@@ -28,17 +28,20 @@ const dlab_field dlab_crdt_fields[] = {
     DLAB_FIELD(dlab_crdt_params, write_size, .unit = "byte", .min = 0, .max = 1e9, .log_scale = true,
                .dflt = 8, .low = 1, .high = 1000, .doc = "Size of an element, a value or a character."),
     DLAB_FIELD(dlab_crdt_params, stock, .dflt = 1000, .min = 0, .max = 1000000000, .low = 10, .high = 1000,
-               .log_scale = true,
+               .log_scale = true, .label = "Initial stock",
                .doc = "First value of the counter. Users decrement it only if they see "
                       "more than 0."),
     DLAB_FIELD(dlab_crdt_params, refill, DLAB_SHARE, .dflt = 0.5, .low = 0, .high = 1,
+               .label = "Threshold for sharing rights",
                .doc = "The rights to decrement the counter are split evenly at first. A replica shares "
                       "its rights with one that has less than this fraction of them. 0: never."),
     DLAB_FIELD(dlab_crdt_params, timestamps, .choices = DLAB_NAMES(TIMESTAMPS),
+               .label = "Source of timestamps",
                .doc = "Where timestamps come from. clock: the wall clock of the replica; hybrid: the same, "
                       "but always above the timestamp of the value that is replaced."),
     DLAB_FIELD(dlab_crdt_params, timestamp_step, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 1e-6, .min = 1e-9, .max = 3600, .low = 1e-6, .high = 1,
+               .label = "Timestamp resolution",
                .doc = "Resolution of timestamps. Of equal ones that of the replica with the higher number "
                       "wins."),
     DLAB_END,

@@ -52,14 +52,15 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, data, dlab_crdt_fields),
     DLAB_GROUP(params, users, dlab_crdt_user_fields),
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "50ms", .low = 1e-3, .high = 0.5, .group = "Network",
-               .doc = "One-way delay of a message between two replicas."),
-    DLAB_FIELD(params, ordering, .choices = DLAB_NAMES(DLAB_ORDERINGS),
+               .label = "Network delay", .doc = "One-way delay of a message between two replicas."),
+    DLAB_FIELD(params, ordering, .choices = DLAB_NAMES(DLAB_ORDERINGS), .label = "Message ordering",
                .doc = "fifo: never delivered before one sent earlier on the same link, as over TCP."),
     DLAB_GROUP(params, network, dlab_network_trouble_fields),
     DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
     DLAB_GROUP(params, rates, dlab_fault_rate_fields),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 30, .low = 0, .high = 60, .group = "Run",
+               .label = "Fault-free time at the end",
                .doc =
                    "Longest simulated time after the last operation, without faults, in which the replicas "
                    "become equal."),
@@ -91,7 +92,7 @@ static const dlab_when conditions[] = {
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, seen, dlab_crdt_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
-    DLAB_FIELD(metrics, stranded, DLAB_COUNTED,
+    DLAB_FIELD(metrics, stranded, DLAB_COUNTED, .label = "Stranded stock",
                .doc = "Stock of a bounded_counter that is left at the end although running replicas refused "
                       "orders for it: the smaller of what is left and what they refused."),
     DLAB_END,
@@ -292,6 +293,7 @@ const dlab_model dlab_replication_crdt_replica = {
     DLAB_THEORY,
     .name = "replication.crdt_replica",
     .headline = "x=ops:10:1000 y=metadata_bytes by=type:pn_counter|or_set|rga",
+    .failures = "violations lost_adds lost_removes oversold stranded",
     .essentials = "type propagation replicas ops remove_fraction gc",
     .conditions = conditions,
     .varying = varying,

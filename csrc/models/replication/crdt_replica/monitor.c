@@ -12,15 +12,19 @@ enum { EVENT_ASK = DLAB_EVENT_MODEL };
 
 const dlab_field dlab_crdt_user_fields[] = {
     DLAB_FIELD(dlab_crdt_users, ops, .dflt = 200, .min = 1, .max = DLAB_CRDT_OPS_MAX, .low = 10, .high = 2000,
-               .log_scale = true, .group = "Users", .doc = "Number of operations of all users together."),
+               .log_scale = true, .group = "Users", .label = "Operations",
+               .doc = "Number of operations of all users together."),
     DLAB_FIELD(dlab_crdt_users, write_rate, DLAB_RATE, .dflt = 10, .low = 1, .high = 100, .log_scale = true,
+               .label = "Write rate per replica",
                .doc = "Operations per second of the users of each replica."),
     DLAB_FIELD(dlab_crdt_users, remove_fraction, DLAB_SHARE, .dflt = 0.3, .low = 0, .high = 0.5,
+               .label = "Share of removals",
                .doc = "Fraction of operations that remove an element, or decrement a counter. Users remove "
                       "only what they see."),
     DLAB_FIELD(dlab_crdt_users, keys, .dflt = 20, .min = 1, .max = 1000000, .low = 1, .high = 1000,
-               .log_scale = true, .doc = "Number of different elements or values."),
-    DLAB_FIELD(dlab_crdt_users, zipf, DLAB_ZIPF, .dflt = 0,
+               .log_scale = true, .label = "Distinct elements",
+               .doc = "Number of different elements or values."),
+    DLAB_FIELD(dlab_crdt_users, zipf, DLAB_ZIPF, .dflt = 0, .label = "Key skew (Zipf exponent)",
                .doc =
                    "Skew of the popularity of elements: the k-th most popular one has a share proportional "
                    "to k^-zipf. 0: all alike."),
@@ -29,29 +33,32 @@ const dlab_field dlab_crdt_user_fields[] = {
 
 const dlab_field dlab_crdt_metric_fields[] = {
     DLAB_FIELD(dlab_crdt_metrics, metadata_bytes, .unit = "byte", .max = INFINITY,
+               .label = "Metadata per replica",
                .doc = "Bytes that a replica keeps at the end besides the elements that users see."),
-    DLAB_FIELD(dlab_crdt_metrics, state_bytes, .unit = "byte", .max = INFINITY,
+    DLAB_FIELD(dlab_crdt_metrics, state_bytes, .unit = "byte", .max = INFINITY, .label = "State per replica",
                .doc = "Bytes that a replica keeps at the end."),
-    DLAB_FIELD(dlab_crdt_metrics, entries, .max = INFINITY,
+    DLAB_FIELD(dlab_crdt_metrics, entries, .max = INFINITY, .label = "Entries per replica",
                .doc = "Number of entries in a replica at the end, tombstones included."),
     DLAB_FIELD(dlab_crdt_metrics, tombstones, .max = INFINITY,
                .doc = "Number of entries that are kept although they were removed."),
-    DLAB_FIELD(dlab_crdt_metrics, lost_adds, DLAB_COUNTED,
+    DLAB_FIELD(dlab_crdt_metrics, lost_adds, DLAB_COUNTED, .label = "Lost additions and writes",
                .doc = "Additions and writes that are not visible at the end, though nobody who saw them "
                       "removed or replaced them."),
-    DLAB_FIELD(dlab_crdt_metrics, lost_removes, DLAB_COUNTED,
+    DLAB_FIELD(dlab_crdt_metrics, lost_removes, DLAB_COUNTED, .label = "Lost removals",
                .doc = "Removals of elements that are visible at the end, though nobody who saw the removal "
                       "added them again. A type that cannot remove loses all; a bounded_counter those that a "
                       "replica refuses for want of rights although it sees some stock."),
-    DLAB_FIELD(dlab_crdt_metrics, oversold, DLAB_COUNTED,
+    DLAB_FIELD(dlab_crdt_metrics, oversold, DLAB_COUNTED, .label = "Oversold items",
                .doc = "How far a pn_counter fell below 0 because replicas took the same items."),
-    DLAB_FIELD(dlab_crdt_metrics, lost_fraction, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_crdt_metrics, lost_fraction, DLAB_MEASURED_SHARE, .label = "Lost operations",
                .doc = "Fraction of operations that were lost in one of these ways."),
     DLAB_FIELD(dlab_crdt_metrics, convergence_time, DLAB_MEASURED_TIME,
                .doc = "Time from the last operation until all replicas have all operations; NaN if that did "
                       "not happen."),
-    DLAB_FIELD(dlab_crdt_metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
-    DLAB_FIELD(dlab_crdt_metrics, bytes, .unit = "byte", .max = INFINITY, .doc = "Bytes sent."),
+    DLAB_FIELD(dlab_crdt_metrics, messages, DLAB_COUNTED, .label = "Messages sent",
+               .doc = "Messages sent, including lost ones."),
+    DLAB_FIELD(dlab_crdt_metrics, bytes, .unit = "byte", .max = INFINITY, .label = "Data sent",
+               .doc = "Bytes sent."),
     DLAB_END,
 };
 
@@ -60,11 +67,14 @@ typedef struct growth_row {
 } growth_row;
 static const dlab_field growth_columns[] = {
     DLAB_FIELD(growth_row, time, .unit = "s", .max = INFINITY, .doc = "Time."),
-    DLAB_FIELD(growth_row, operations, .max = INFINITY, .doc = "Number of operations so far."),
-    DLAB_FIELD(growth_row, entries, .max = INFINITY, .doc = "Entries of a replica, tombstones included."),
+    DLAB_FIELD(growth_row, operations, .max = INFINITY, .label = "Operations so far",
+               .doc = "Number of operations so far."),
+    DLAB_FIELD(growth_row, entries, .max = INFINITY, .label = "Entries per replica",
+               .doc = "Entries of a replica, tombstones included."),
     DLAB_FIELD(growth_row, tombstones, .max = INFINITY, .doc = "Removed entries that it keeps."),
-    DLAB_FIELD(growth_row, state_bytes, .unit = "byte", .max = INFINITY, .doc = "Bytes that it keeps."),
-    DLAB_FIELD(growth_row, metadata_bytes, .unit = "byte", .max = INFINITY,
+    DLAB_FIELD(growth_row, state_bytes, .unit = "byte", .max = INFINITY, .label = "State per replica",
+               .doc = "Bytes that it keeps."),
+    DLAB_FIELD(growth_row, metadata_bytes, .unit = "byte", .max = INFINITY, .label = "Metadata per replica",
                .doc = "Bytes besides the elements that users see."),
     DLAB_END,
 };

@@ -19,25 +19,26 @@ const dlab_field dlab_leader_follower_store_fields[] = {
                .high = 10000, .doc = "Size of a write in the log."),
 
     DLAB_FIELD(dlab_leader_follower_store_params, ack, .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_ACKS),
-               .group = "Acknowledgement",
+               .group = "Acknowledgement", .label = "Acknowledgement mode",
                .doc = "Which followers must confirm a write before it is acknowledged. async: none; first: "
                       "the first ack_count that are connected, in the order of their numbers; any: any "
                       "ack_count; majority: enough to form a majority with the leader; all: every one; "
                       "chain: all that are connected, and each passes the log on to the next."),
     DLAB_FIELD(dlab_leader_follower_store_params, ack_count, .dflt = 1, .min = 1,
                .max = DLAB_LEADER_FOLLOWER_STORE_FOLLOWERS_MAX, .low = 1, .high = 3,
+               .label = "Followers that must confirm",
                .doc = "Number of followers that must confirm a write."),
     DLAB_FIELD(dlab_leader_follower_store_params, ack_level,
                .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_LEVELS),
-               .dflt = DLAB_LEADER_FOLLOWER_STORE_FLUSHED,
+               .dflt = DLAB_LEADER_FOLLOWER_STORE_FLUSHED, .label = "Acknowledgement level",
                .doc = "What is confirmed. memory: the leader has the write in memory; local: the leader has "
                       "it on disk; received, flushed, applied: followers have it too, in memory, on disk or "
                       "visible to reads. The first two wait for no follower, whatever ack says."),
     DLAB_FIELD(dlab_leader_follower_store_params, ack_timeout, DLAB_TIMER, .dflt = 0, DLAB_OFF(0), .low = 0.1,
-               .high = 10,
+               .high = 10, .label = "Acknowledgement timeout",
                .doc = "Time after which the leader acknowledges writes without its followers, until one has "
                       "caught up. None: writes wait without a limit."),
-    DLAB_FIELD(dlab_leader_follower_store_params, early_reads,
+    DLAB_FIELD(dlab_leader_follower_store_params, early_reads, .label = "Reads of unacknowledged writes",
                .doc = "The leader shows a write to readers when it has it on disk, and not only when it is "
                       "acknowledged."),
     DLAB_FIELD(dlab_leader_follower_store_params, flush_interval, DLAB_TIMER, .dflt = 0.2, .low = 0.01,
@@ -45,27 +46,31 @@ const dlab_field dlab_leader_follower_store_fields[] = {
 
     DLAB_FIELD(dlab_leader_follower_store_params, apply_workers, .dflt = 1, .min = 1,
                .max = DLAB_LEADER_FOLLOWER_STORE_WORKERS_MAX, .low = 1, .high = 16, .group = "Replay",
+               .label = "Replay workers",
                .doc = "Number of writes that a follower replays at the same time. They commit in order, so a "
                       "slow one holds up those behind it."),
     DLAB_FIELD(dlab_leader_follower_store_params, apply_time, DLAB_TIME, .text = "exponential(0.9ms)",
-               .low = 1e-4, .high = 0.01, .doc = "Time a worker of a follower takes to replay a write."),
+               .low = 1e-4, .high = 0.01, .label = "Replay time per write",
+               .doc = "Time a worker of a follower takes to replay a write."),
     DLAB_FIELD(dlab_leader_follower_store_params, apply_conflicts, DLAB_SHARE, .high = 1,
+               .label = "Writes that conflict in replay",
                .doc = "Fraction of writes that cannot be replayed before all writes in front of them have "
                       "committed, because they touch the same rows."),
     DLAB_FIELD(dlab_leader_follower_store_params, slow_follower, .dflt = 1, .min = 1, .max = 1e6, .low = 1,
-               .high = 100, .log_scale = true,
+               .high = 100, .log_scale = true, .label = "Slowdown of the last follower",
                .doc = "Factor by which the last follower is slower than the others: its disk, its replay and "
                       "the links to it."),
     DLAB_FIELD(dlab_leader_follower_store_params, long_txn, DLAB_TIMER, .dflt = 0, DLAB_OFF(0), .low = 1,
-               .high = 60,
+               .high = 60, .label = "Replay time of a large transaction",
                .doc = "Time that followers take to replay one large transaction, written at stall_start. "
                       "None: there is none."),
     DLAB_FIELD(dlab_leader_follower_store_params, replay_lock, DLAB_TIMER, .dflt = 0, DLAB_OFF(0), .low = 1,
-               .high = 60,
+               .high = 60, .label = "Time that a query blocks replay",
                .doc = "Time for which a query on each follower stops replay from stall_start on. None: no "
                       "such query."),
     DLAB_FIELD(dlab_leader_follower_store_params, stall_start, DLAB_SIMULATED, .dflt = 3, .low = 1,
-               .high = 10, .doc = "Time at which long_txn is written and replay_lock begins."),
+               .high = 10, .label = "Start of the replay stall",
+               .doc = "Time at which long_txn is written and replay_lock begins."),
 
     DLAB_FIELD(dlab_leader_follower_store_params, read_routing,
                .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_ROUTINGS), .group = "Reads",
@@ -76,21 +81,25 @@ const dlab_field dlab_leader_follower_store_fields[] = {
                       "write, then any; bounded: any whose data is at most max_staleness old, else the "
                       "leader."),
     DLAB_FIELD(dlab_leader_follower_store_params, pin_time, DLAB_TIMER, .dflt = 0.5, .low = 0.01, .high = 10,
+               .label = "Time pinned to the leader",
                .doc = "Time after a write in which the session reads from the leader."),
     DLAB_FIELD(dlab_leader_follower_store_params, max_staleness, DLAB_TIMER, .dflt = 0.1, .low = 0.01,
-               .high = 10, .doc = "Age of the data above which a follower refuses a read."),
+               .high = 10, .label = "Staleness limit",
+               .doc = "Age of the data above which a follower refuses a read."),
     DLAB_FIELD(dlab_leader_follower_store_params, read_time, DLAB_TIME, .text = NULL, .optional = true,
-               .low = 1e-5, .high = 0.01,
+               .low = 1e-5, .high = 0.01, .label = "Service time of a read",
                .doc = "Time a worker takes for a read. Reads and replay then share the workers of a server. "
                       "None: reads take no time."),
     DLAB_FIELD(dlab_leader_follower_store_params, reads, .dflt = 1, .min = 0, .max = 1000, .low = 0,
-               .high = 10, .doc = "Number of reads in a session, all of the same key."),
+               .high = 10, .label = "Reads per session",
+               .doc = "Number of reads in a session, all of the same key."),
     DLAB_FIELD(dlab_leader_follower_store_params, think_time, DLAB_TIME, .text = "50ms", .low = 1e-3,
                .high = 1, .doc = "Time from the acknowledgement of a session's write to its first read."),
     DLAB_FIELD(dlab_leader_follower_store_params, read_gap, DLAB_TIME, .text = "50ms", .low = 1e-3, .high = 1,
+               .label = "Time between reads",
                .doc = "Time from the reply to a session's read to its next read."),
     DLAB_FIELD(dlab_leader_follower_store_params, op_timeout, .unit = "s", .display = "ms", .log_scale = true,
-               .dflt = 2, .min = 1e-3, .max = 1e6, .low = 1e-3, .high = 60,
+               .dflt = 2, .min = 1e-3, .max = 1e6, .low = 1e-3, .high = 60, .label = "Operation timeout",
                .doc = "Time after which a session gives up an operation. Its outcome is then unknown."),
 
     DLAB_FIELD(dlab_leader_follower_store_params, failover,
@@ -120,15 +129,16 @@ const dlab_field dlab_leader_follower_store_fields[] = {
 const dlab_field dlab_leader_follower_store_timing_fields[] = {
     DLAB_FIELD(dlab_leader_follower_store_timing, ship_level,
                .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_SHIP_LEVELS), .group = "Timing of the log",
+               .label = "Stage at which writes are sent",
                .doc = "When the leader sends a write to its followers. written: when its own fsync begins; "
                       "flushed: when that has ended; memory: at once. With ack_level=memory, an fsync "
                       "begins only every flush_interval."),
     DLAB_FIELD(dlab_leader_follower_store_timing, flush_page, .unit = "byte", DLAB_OFF(0), .min = 1,
-               .max = 1e9, .low = 512, .high = 65536, .log_scale = true,
+               .max = 1e9, .low = 512, .high = 65536, .log_scale = true, .label = "Log page size",
                .doc = "Size of a page of the log. If a page has been filled since the last periodic flush, "
                       "the next one leaves out the incomplete page. None: it writes everything."),
     DLAB_FIELD(dlab_leader_follower_store_timing, apply_delay, DLAB_TIMER, .dflt = 0, DLAB_OFF(0),
-               .low = 0.01, .high = 10,
+               .low = 0.01, .high = 10, .label = "Replay delay",
                .doc = "Age that a write must have, by the follower's clock, before it is replayed. A "
                       "follower that takes over or restarts does not wait. None: no delay."),
     DLAB_FIELD(dlab_leader_follower_store_timing, retry_delay, DLAB_TIMER, .dflt = RETRY_DELAY, .low = 0.01,

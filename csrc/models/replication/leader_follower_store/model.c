@@ -62,14 +62,17 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, store, dlab_leader_follower_store_fields),
     DLAB_GROUP(params, driver, dlab_leader_follower_store_driver_fields),
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1, .group = "Network",
-               .doc = "One-way delay of a message between two servers."),
+               .label = "Network delay", .doc = "One-way delay of a message between two servers."),
     DLAB_FIELD(params, client_delay, DLAB_TIME, .text = "0.5ms", .low = 1e-4, .high = 0.1,
+               .label = "Network delay to clients",
                .doc = "One-way delay of a message between an application and a server."),
-    DLAB_FIELD(params, loss, DLAB_SHARE, .high = 0.1, .doc = "Probability that a message is lost."),
+    DLAB_FIELD(params, loss, DLAB_SHARE, .high = 0.1, .label = "Message loss",
+               .doc = "Probability that a message is lost."),
     DLAB_FIELD(params, bandwidth, .unit = "byte/s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1,
                .max = 1e15, .low = 1e5, .high = 1e9, .log_scale = true,
                .doc = "Bandwidth of each link. None: no limit."),
     DLAB_FIELD(params, fsync, DLAB_TIME, .text = "0", .low = 1e-5, .high = 0.1, .group = "Disks",
+               .label = "Time per fsync",
                .doc =
                    "Time an fsync takes; writes issued meanwhile share the next one. 0: writes are durable "
                    "at once."),
@@ -77,53 +80,19 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, rates, dlab_fault_rate_fields),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 20, .min = 1e-3, .max = 1e6, .low = 10, .high = 600,
-               .log_scale = true, .group = "Run", .doc = "Simulated time with faults."),
-    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 2, .low = 0, .high = 10,
+               .log_scale = true, .group = "Run", .label = "Run length",
+               .doc = "Simulated time with faults."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 2, .low = 0, .high = 10, .label = "Warm-up time",
                .doc = "Simulated time before measurements start."),
     DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 0, .low = 0, .high = 30,
+               .label = "Fault-free time at the end",
                .doc = "Simulated time without faults after duration. It is not measured, but shows which "
                       "writes are lost. 0: no such phase."),
-    DLAB_FIELD(params, check_history, .dflt = 0,
+    DLAB_FIELD(params, check_history, .dflt = 0, .label = "History check",
                .doc = "Check whether the history that sessions saw is linearizable."),
     DLAB_BUG_FIELD,
     DLAB_GROUP(params, timing, dlab_leader_follower_store_timing_fields),
     DLAB_END,
-};
-
-#define WAITS "ack != async and ack_level = received|flushed|applied"
-#define FAILS "faults or crash_rate or partition_rate or pause_rate or loss"
-/* A leader can also seem lost if its heartbeats are slow, or the timeout is tight. */
-#define SUSPECTED                                                                              \
-    FAILS " or bandwidth or delay > 10ms or slow_follower > 10 or heartbeat_interval > 1s or " \
-          "failover_timeout < 2s"
-
-static const dlab_when conditions[] = {
-    DLAB_WHEN("write_size", "followers or flush_page"),
-    DLAB_WHEN("replay_lock apply_delay", "followers"),
-    DLAB_WHEN("ship_level", "followers and (ack_level = memory or fsync or " FAILS " or keep = trace)"),
-    DLAB_WHEN("ack", "ack_level = received|flushed|applied or ack = chain"),
-    DLAB_WHEN("ack_count", "ack = first|any and ack_level = received|flushed|applied"),
-    DLAB_WHEN("ack_level", "ack != async or ack_level = memory or fsync or " FAILS " or keep = trace"),
-    DLAB_WHEN("ack_timeout early_reads", WAITS),
-    DLAB_WHEN("flush_interval flush_page", "ack_level = memory"),
-    DLAB_WHEN("apply_time slow_follower delay", "followers or witnesses"),
-    DLAB_WHEN("apply_conflicts", "apply_workers > 1 or read_time or " FAILS),
-    DLAB_WHEN("stall_start", "long_txn or replay_lock"),
-    DLAB_WHEN("read_routing read_time", "reads or read_rate"),
-    DLAB_WHEN("pin_time", "read_routing = pinned and reads"),
-    DLAB_WHEN("max_staleness", "read_routing = bounded"),
-    DLAB_WHEN("think_time", "(reads and write_rate) or keep = trace|history"),
-    DLAB_WHEN("read_gap", "reads > 1 or keep = trace|history"),
-    DLAB_WHEN("failover failover_timeout fencing", SUSPECTED " or keep = trace"),
-    DLAB_WHEN("failover_timeout", "failover != none or ack = first|chain"),
-    DLAB_WHEN("retry_delay", SUSPECTED " or read_routing = token|bounded or result.success_ratio < 1"),
-    DLAB_WHEN("peak_factor period", "profile != steady"),
-    DLAB_WHEN("burst_share", "profile = bursts|pulse"),
-    DLAB_WHEN("beside_servers", "faults or partition_rate"),
-    DLAB_WHEN("skew sync_interval clock_error", "read_routing = bounded or apply_delay"),
-    DLAB_WHEN("heal_time", FAILS " or check_history or warmup >= duration or result.failovers or "
-                                 "result.success_ratio < 1 or keep = trace|history|lag"),
-    DLAB_WHEN_END,
 };
 
 static const dlab_field metric_fields[] = {
@@ -470,8 +439,9 @@ const dlab_model dlab_replication_leader_follower_store = {
     DLAB_THEORY,
     .name = "replication.leader_follower_store",
     .headline = "x=write_rate:500:1000 y=lag_p99 by=apply_workers:1|2 reads=0 reps=6",
+    .failures = "violations lost two_leaders 1-success_ratio unavailability read_your_writes monotonic_reads",
     .essentials = "followers ack read_routing write_rate apply_time crash_rate",
-    .conditions = conditions,
+    .conditions = dlab_leader_follower_store_conditions,
     .varying = dlab_leader_follower_store_varying,
     .transients = DLAB_WHENS(DLAB_WHEN("*", "profile != steady")),
     .guarantees = guarantees,

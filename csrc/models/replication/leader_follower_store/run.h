@@ -25,7 +25,7 @@ typedef struct dlab_leader_follower_store_metrics {
     double unavailability, two_leaders, fallback, utilisation;
 } dlab_leader_follower_store_metrics;
 extern const dlab_field dlab_leader_follower_store_metric_fields[];
-extern const dlab_when dlab_leader_follower_store_varying[];
+extern const dlab_when dlab_leader_follower_store_conditions[], dlab_leader_follower_store_varying[];
 
 /* The output table `lag`, behind those of a trial. */
 enum { DLAB_LEADER_FOLLOWER_STORE_LAG_TABLE = 2 };

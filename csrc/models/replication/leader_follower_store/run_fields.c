@@ -11,26 +11,28 @@ const dlab_field dlab_leader_follower_store_driver_fields[] = {
     DLAB_FIELD(dlab_leader_follower_store_driver_params, read_rate, DLAB_RATE, .dflt = 0, .low = 0,
                .high = 10000, .doc = "Sessions per second that only read."),
     DLAB_FIELD(dlab_leader_follower_store_driver_params, profile, .choices = DLAB_NAMES(DLAB_PROFILES),
+               .label = "Load profile",
                .doc =
                    "How the rate of sessions changes. ramp: it grows to peak_factor times its value in one "
                    "period; diurnal: it follows a day; bursts: bursts and calm alternate; pulse: one burst "
                    "at the end of the first period."),
     DLAB_FIELD(dlab_leader_follower_store_driver_params, peak_factor, .dflt = 2, .min = 1, .max = 1000,
-               .low = 1, .high = 10,
+               .low = 1, .high = 10, .label = "Peak load (× usual load)",
                .doc = "Highest rate of sessions divided by write_rate + read_rate. With diurnal and bursts, "
                       "the mean stays the same."),
     DLAB_FIELD(dlab_leader_follower_store_driver_params, period, .unit = "s", .dflt = 10, .min = 1e-3,
-               .max = 1e7, .low = 1, .high = 3600, .log_scale = true,
+               .max = 1e7, .low = 1, .high = 3600, .log_scale = true, .label = "Period of the load profile",
                .doc = "Length of the ramp or of a day, mean length of a burst and the calm after it, or the "
                       "time at which the pulse ends."),
     DLAB_FIELD(dlab_leader_follower_store_driver_params, burst_share, .dflt = 0.1, .min = 1e-6, .max = 0.999,
-               .low = 0.01, .high = 0.5,
+               .low = 0.01, .high = 0.5, .label = "Time in bursts",
                .doc = "Share of time spent in bursts, or share of the period that the pulse takes."),
     DLAB_FIELD(dlab_leader_follower_store_driver_params, applications, .dflt = 1, .min = 1,
                .max = DLAB_LEADER_FOLLOWER_STORE_APPLICATIONS_MAX, .low = 1, .high = 10,
                .doc =
                    "Number of applications, which share the sessions. Each remembers by itself who leads."),
     DLAB_FIELD(dlab_leader_follower_store_driver_params, beside_servers,
+               .label = "Applications beside servers",
                .doc = "Each application stands beside a server and is cut off from the others together with "
                       "it: application k beside server k, and from the first on again. Otherwise, "
                       "applications reach all servers."),
@@ -42,46 +44,57 @@ const dlab_field dlab_leader_follower_store_driver_fields[] = {
 
 const dlab_field dlab_leader_follower_store_metric_fields[] = {
     DLAB_FIELD(dlab_leader_follower_store_metrics, lag, .unit = "s", .display = "ms", .max = INFINITY,
+               .label = "Replication lag",
                .doc =
                    "Replication lag: time from when the leader accepts a write until a follower shows it."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, backlog, .max = INFINITY,
+               .label = "Writes in a follower's backlog",
                .doc = "Number of writes by which a follower is behind the leader, sampled regularly."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, write_latency, .unit = "s", .display = "ms",
                .max = INFINITY, .doc = "Latency of writes."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, staleness, .unit = "s", .display = "ms", .max = INFINITY,
+               .label = "Staleness of reads",
                .doc = "Age of the data that a read returned: time since the leader accepted the oldest write "
                       "that the answering server did not show yet; 0 if it showed all."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, stale_fraction, DLAB_MEASURED_SHARE,
+               .label = "Stale reads",
                .doc = "Fraction of reads that missed a write of their key that had been acknowledged, to any "
                       "session, before they began. Reads without such a write do not count."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, read_your_writes, DLAB_MEASURED_SHARE,
+               .label = "Read-your-writes violations",
                .doc = "Fraction of reads that missed the write of their own session."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, monotonic_reads, DLAB_MEASURED_SHARE,
+               .label = "Monotonic-read violations",
                .doc = "Fraction of reads that returned an older value than the read before in their session. "
                       "First reads do not count."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, leader_reads, DLAB_MEASURED_SHARE,
-               .doc = "Fraction of reads that the leader answered."),
+               .label = "Reads served by the leader", .doc = "Fraction of reads that the leader answered."),
     DLAB_FIELD(
-        dlab_leader_follower_store_metrics, lost, DLAB_COUNTED,
+        dlab_leader_follower_store_metrics, lost, DLAB_COUNTED, .label = "Lost writes",
         .doc = "Number of acknowledged writes that the log of the last leader does not hold. If the run ends "
                "before a failover does: those that no server holds, and the failover may lose more."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, conflicting, DLAB_COUNTED,
+               .label = "Lost writes with conflicts",
                .doc = "Lost writes whose key a later leader has written as well: to replay them would undo "
                       "newer data."),
-    DLAB_FIELD(dlab_leader_follower_store_metrics, divergent, DLAB_COUNTED,
+    DLAB_FIELD(dlab_leader_follower_store_metrics, divergent, DLAB_COUNTED, .label = "Discarded writes",
                .doc = "Writes that a leader accepted and the log of the last leader does not hold, "
                       "acknowledged or not."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, failovers, DLAB_COUNTED,
                .doc = "Number of times a server became leader."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, unavailability, .unit = "s", .max = INFINITY,
+               .label = "Time unavailable",
                .doc = "Time in which a write would fail: no leader can acknowledge it, or writes wait in "
                       "vain, for example at the old leader."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, two_leaders, .unit = "s", .max = INFINITY,
+               .label = "Time with several leaders",
                .doc = "Time during which two servers or more took writes as leaders."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, fallback, .unit = "s", .max = INFINITY,
+               .label = "Time in asynchronous fallback",
                .doc = "Time during which the leader acknowledged writes without its followers because of "
                       "ack_timeout."),
     DLAB_FIELD(dlab_leader_follower_store_metrics, utilisation, DLAB_MEASURED_SHARE,
+               .label = "Utilisation of the busiest server",
                .doc = "Fraction of time that the workers of the busiest server worked."),
     DLAB_END,
 };
@@ -92,18 +105,18 @@ static const dlab_field lag_columns[] = {
                .doc = "Time of the sample."),
     DLAB_FIELD(dlab_leader_follower_store_sample, follower, POSITION, .doc = "Server it is about."),
     DLAB_FIELD(dlab_leader_follower_store_sample, lag, .unit = "s", .display = "ms", .max = INFINITY,
-               .doc = "Age of the oldest write that it does not show yet."),
+               .label = "Replication lag", .doc = "Age of the oldest write that it does not show yet."),
     DLAB_FIELD(dlab_leader_follower_store_sample, bytes, .unit = "byte", .max = INFINITY,
-               .doc = "Size of the writes that it does not show yet."),
-    DLAB_FIELD(dlab_leader_follower_store_sample, written, POSITION,
+               .label = "Size of the backlog", .doc = "Size of the writes that it does not show yet."),
+    DLAB_FIELD(dlab_leader_follower_store_sample, written, POSITION, .label = "Log position of the leader",
                .doc = "Last position in the log of the leader."),
-    DLAB_FIELD(dlab_leader_follower_store_sample, sent, POSITION,
+    DLAB_FIELD(dlab_leader_follower_store_sample, sent, POSITION, .label = "Log position sent",
                .doc = "Last position that the leader has sent to it."),
-    DLAB_FIELD(dlab_leader_follower_store_sample, received, POSITION,
+    DLAB_FIELD(dlab_leader_follower_store_sample, received, POSITION, .label = "Log position received",
                .doc = "Last position that it has received."),
-    DLAB_FIELD(dlab_leader_follower_store_sample, flushed, POSITION,
+    DLAB_FIELD(dlab_leader_follower_store_sample, flushed, POSITION, .label = "Log position flushed",
                .doc = "Last position that it has on disk."),
-    DLAB_FIELD(dlab_leader_follower_store_sample, applied, POSITION,
+    DLAB_FIELD(dlab_leader_follower_store_sample, applied, POSITION, .label = "Log position applied",
                .doc = "Last position that it shows to reads."),
     DLAB_END,
 };
@@ -131,5 +144,41 @@ const dlab_when dlab_leader_follower_store_varying[] = {
     DLAB_WHEN("lost conflicting divergent failovers two_leaders", LEADER_IN_DOUBT),
     DLAB_WHEN("success_ratio unavailability", LEADER_IN_DOUBT " or " CLIENTS_WAIT),
     DLAB_WHEN("fallback", "ack_timeout"),
+    DLAB_WHEN_END,
+};
+
+#define WAITS "ack != async and ack_level = received|flushed|applied"
+#define FAILS "faults or crash_rate or partition_rate or pause_rate or loss"
+/* A leader can also seem lost if its heartbeats are slow, or the timeout is tight. */
+#define SUSPECTED                                                                              \
+    FAILS " or bandwidth or delay > 10ms or slow_follower > 10 or heartbeat_interval > 1s or " \
+          "failover_timeout < 2s"
+
+const dlab_when dlab_leader_follower_store_conditions[] = {
+    DLAB_WHEN("write_size", "followers or flush_page"),
+    DLAB_WHEN("replay_lock apply_delay", "followers"),
+    DLAB_WHEN("ship_level", "followers and (ack_level = memory or fsync or " FAILS " or keep = trace)"),
+    DLAB_WHEN("ack", "ack_level = received|flushed|applied or ack = chain"),
+    DLAB_WHEN("ack_count", "ack = first|any and ack_level = received|flushed|applied"),
+    DLAB_WHEN("ack_level", "ack != async or ack_level = memory or fsync or " FAILS " or keep = trace"),
+    DLAB_WHEN("ack_timeout early_reads", WAITS),
+    DLAB_WHEN("flush_interval flush_page", "ack_level = memory"),
+    DLAB_WHEN("apply_time slow_follower delay", "followers or witnesses"),
+    DLAB_WHEN("apply_conflicts", "apply_workers > 1 or read_time or " FAILS),
+    DLAB_WHEN("stall_start", "long_txn or replay_lock"),
+    DLAB_WHEN("read_routing read_time", "reads or read_rate"),
+    DLAB_WHEN("pin_time", "read_routing = pinned and reads"),
+    DLAB_WHEN("max_staleness", "read_routing = bounded"),
+    DLAB_WHEN("think_time", "(reads and write_rate) or keep = trace|history"),
+    DLAB_WHEN("read_gap", "reads > 1 or keep = trace|history"),
+    DLAB_WHEN("failover failover_timeout fencing", SUSPECTED " or keep = trace"),
+    DLAB_WHEN("failover_timeout", "failover != none or ack = first|chain"),
+    DLAB_WHEN("retry_delay", SUSPECTED " or read_routing = token|bounded or result.success_ratio < 1"),
+    DLAB_WHEN("peak_factor period", "profile != steady"),
+    DLAB_WHEN("burst_share", "profile = bursts|pulse"),
+    DLAB_WHEN("beside_servers", "faults or partition_rate"),
+    DLAB_WHEN("skew sync_interval clock_error", "read_routing = bounded or apply_delay"),
+    DLAB_WHEN("heal_time", FAILS " or check_history or warmup >= duration or result.failovers or "
+                                 "result.success_ratio < 1 or keep = trace|history|lag"),
     DLAB_WHEN_END,
 };

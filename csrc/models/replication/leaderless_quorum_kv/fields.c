@@ -9,10 +9,10 @@
 #define REPLICAS .min = 1, .max = DLAB_LEADERLESS_QUORUM_KV_REPLICAS_MAX, .low = 1, .high = 7
 const dlab_field dlab_leaderless_quorum_kv_fields[] = {
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, n, REPLICAS, .dflt = 3, .group = "Store",
-               .doc = "Number of replicas of each key."),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, r, REPLICAS, .dflt = 2,
+               .label = "Replicas per key N", .doc = "Number of replicas of each key."),
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, r, REPLICAS, .dflt = 2, .label = "Read quorum R",
                .doc = "Number of replicas whose replies a read waits for."),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, w, REPLICAS, .dflt = 2,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, w, REPLICAS, .dflt = 2, .label = "Write quorum W",
                .doc = "Number of replicas that must store a write before it is acknowledged."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, read_repair,
                .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_REPAIRS),
@@ -20,21 +20,21 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
                .doc = "What a read does about replicas that returned an old value. none: nothing; async: it "
                       "sends them the new value after replying to the client; blocking: before, and waits "
                       "until they have stored it."),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, write_back,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, write_back, .label = "Write-back on reads",
                .doc = "A read stores the value it found on w replicas before it replies, whether or not "
                       "replies differed. This makes the store linearizable if r + w > n."),
     DLAB_FIELD(
         dlab_leaderless_quorum_kv_params, timestamps,
-        .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_TIMESTAMPS),
+        .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_TIMESTAMPS), .label = "Source of timestamps",
         .doc = "Where the timestamps that order writes come from. clock: the wall clock of the coordinator; "
                "quorum: one more than the newest timestamp of r replicas, which takes another round trip."),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, read_from_all,
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, read_from_all, .label = "Reads sent to all replicas",
                .doc = "Reads ask all n replicas and use the first r replies; otherwise they ask r replicas "
                       "chosen at random, and the others only after replica_timeout."),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, write_to_all, .dflt = 1,
-               .doc =
-                   "Writes go to all n replicas; otherwise to w replicas chosen at random, and to the others "
-                   "only after replica_timeout."),
+    DLAB_FIELD(
+        dlab_leaderless_quorum_kv_params, write_to_all, .dflt = 1, .label = "Writes sent to all replicas",
+        .doc = "Writes go to all n replicas; otherwise to w replicas chosen at random, and to the others "
+               "only after replica_timeout."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, coordinator,
                .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_COORDINATORS),
                .doc =
@@ -48,33 +48,38 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
             "Time after which a coordinator takes a replica that does not answer for unavailable. Operations "
             "for which too few are left are refused at once. None: it waits."),
     DLAB_FIELD(
-        dlab_leaderless_quorum_kv_params, sloppy,
+        dlab_leaderless_quorum_kv_params, sloppy, .label = "Sloppy quorum",
         .doc = "Sloppy quorum: the next server on the ring takes the place of an unavailable replica, and "
                "counts towards r and w."),
-    DLAB_FIELD(
-        dlab_leaderless_quorum_kv_params, hint_ttl, DLAB_SIMULATED, .dflt = 10800, .low = 0, .high = 10800,
-        .doc = "How long after a replica has become unavailable hints are still kept for it: the writes "
-               "that it gets when it answers again. 0: no hints."),
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, hint_ttl, DLAB_SIMULATED, .dflt = 10800, .low = 0,
+               .high = 10800, .label = "Hint window",
+               .doc =
+                   "How long after a replica has become unavailable hints are still kept for it: the writes "
+                   "that it gets when it answers again. 0: no hints."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, handoff_interval, SECONDS, .dflt = 1, .low = 0.1, .high = 60,
+               .label = "Hinted handoff interval",
                .doc = "Time between attempts to hand hints over, and to reach unavailable servers."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, anti_entropy, SECONDS, .dflt = 600, DLAB_OFF(INFINITY),
-               .low = 1, .high = 3600,
+               .low = 1, .high = 3600, .label = "Anti-entropy interval",
                .doc = "Time between comparisons of all replicas, which repair those that are behind. A "
                       "message without a reply is repeated after replica_timeout, but a server that is "
                       "unavailable waits for the next comparison. None: never."),
 
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, conflict,
                .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_CONFLICTS), .group = "Conflicts",
+               .label = "Conflict resolution",
                .doc = "What becomes of concurrent writes of a key. lww: the last writer wins, by timestamp; "
                       "siblings: all are kept until a client has read them and writes again."),
-    DLAB_FIELD(
-        dlab_leaderless_quorum_kv_params, siblings_policy,
-        .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_POLICIES), .dflt = DLAB_LEADERLESS_QUORUM_KV_DVV,
-        .doc = "How replicas decide which sibling replaces which. vv: a version vector for each, with an "
-               "entry for each server; vv_shared: one version vector for all siblings; vv_clients: as "
-               "vv, with an entry for each client; dvv: dotted version vectors."),
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, siblings_policy,
+               .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_POLICIES),
+               .dflt = DLAB_LEADERLESS_QUORUM_KV_DVV, .label = "Versioning of siblings",
+               .doc =
+                   "How replicas decide which sibling replaces which. vv: a version vector for each, with an "
+                   "entry for each server; vv_shared: one version vector for all siblings; vv_clients: as "
+                   "vv, with an entry for each client; dvv: dotted version vectors."),
     DLAB_FIELD(
         dlab_leaderless_quorum_kv_params, context, .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_CONTEXTS),
+        .label = "Causal context of writes",
         .doc = "Which siblings a write replaces. last_reply: those in the last reply that its client got "
                "for this key (above 10,000 keys or 1000 clients, a client remembers at most 256 keys); none: "
                "it does not say, so it replaces nothing."),
@@ -83,19 +88,22 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
                .doc = "Most siblings of a key. Writes that would add one more are refused."),
 
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, write_until, SECONDS, .dflt = INFINITY, DLAB_OFF(INFINITY),
-               .low = 1, .high = 60, .group = "Writes and deletes",
+               .low = 1, .high = 60, .group = "Writes and deletes", .label = "Time at which writes stop",
                .doc = "Time after which clients only read, to see how soon replicas agree. None: never."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, delete_fraction, DLAB_SHARE, .low = 0, .high = 0.5,
+               .label = "Share of deletes",
                .doc = "Fraction of operations that are deletes. A deleted key reads as 0."),
     DLAB_FIELD(
         dlab_leaderless_quorum_kv_params, gc_grace, DLAB_SIMULATED, .dflt = 864000, .low = 1, .high = 864000,
-        .log_scale = true,
+        .log_scale = true, .label = "Tombstone lifetime",
         .doc = "Time after which replicas forget that a key was deleted. One that missed the delete until "
                "then brings the old value back."),
 
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, fsync, DLAB_TIME, .text = "0s", .low = 1e-5, .high = 0.1,
-               .group = "Disks", .doc = "Time that a write to disk takes; one runs at a time."),
+               .group = "Disks", .label = "Time per fsync",
+               .doc = "Time that a write to disk takes; one runs at a time."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, fsync_lie, DLAB_SHARE, .low = 0, .high = 0.1,
+               .label = "Falsely confirmed fsyncs",
                .doc = "Probability that a disk reports success while its bytes can still be lost."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, flush_interval, DLAB_SIMULATED, .dflt = 0, .low = 0,
                .high = 10,

@@ -10,26 +10,27 @@ enum { KEYS_RECOUNTED_MAX = 1000 };
 
 #define METRIC(m, ...) DLAB_FIELD(dlab_leaderless_quorum_kv_metrics, m, __VA_ARGS__)
 const dlab_field dlab_leaderless_quorum_kv_metric_fields[] = {
-    METRIC(stale_fraction, DLAB_MEASURED_SHARE,
+    METRIC(stale_fraction, DLAB_MEASURED_SHARE, .label = "Stale reads",
            .doc = "Fraction of reads that missed a write that had been acknowledged, to any client, before "
                   "they began. Reads without such a write do not count."),
-    METRIC(lost, DLAB_COUNTED,
+    METRIC(lost, DLAB_COUNTED, .label = "Lost writes",
            .doc = "Number of acknowledged writes that no read can return: an older write has the newer "
                   "version, or crashes "
                   "took them from all servers that had them."),
-    METRIC(staleness, .unit = "s", .display = "ms", .max = INFINITY,
+    METRIC(staleness, .unit = "s", .display = "ms", .max = INFINITY, .label = "Staleness of reads",
            .doc = "How long the value that a read returned had been out of date when the read began: since "
                   "the first newer write was acknowledged. 0 if it was up to date."),
-    METRIC(divergent_fraction, DLAB_MEASURED_SHARE,
+    METRIC(divergent_fraction, DLAB_MEASURED_SHARE, .label = "Share of divergent keys",
            .doc = "Fraction of keys whose running replicas differ, over time."),
-    METRIC(divergent_keys, DLAB_COUNTED, .doc = "Number of keys whose running replicas differ at the end."),
-    METRIC(hints, DLAB_COUNTED,
+    METRIC(divergent_keys, DLAB_COUNTED, .label = "Divergent keys at the end",
+           .doc = "Number of keys whose running replicas differ at the end."),
+    METRIC(hints, DLAB_COUNTED, .label = "Hints stored",
            .doc =
                "Hints kept for replicas that did not answer. One stands for all writes of a key until it is "
                "handed over."),
-    METRIC(resurrected, DLAB_COUNTED,
+    METRIC(resurrected, DLAB_COUNTED, .label = "Undone deletes",
            .doc = "Deletes that were undone: after gc_grace a read returned an older value."),
-    METRIC(siblings, .max = INFINITY,
+    METRIC(siblings, .max = INFINITY, .label = "Siblings per reply",
            .doc = "Number of values that a reply returns, where siblings are kept."),
     METRIC(false_siblings, DLAB_MEASURED_SHARE,
            .doc = "Share of the returned siblings that another one had replaced: its client had read them."),
@@ -39,21 +40,24 @@ const dlab_field dlab_leaderless_quorum_kv_metric_fields[] = {
 #define COLUMN(m, ...) DLAB_FIELD(leaderless_replicas_row, m, __VA_ARGS__)
 static const dlab_field replicas_columns[] = {
     COLUMN(time, .unit = "s", .max = INFINITY, .doc = "When."),
-    COLUMN(divergent, .max = INFINITY, .doc = "Keys whose running replicas differ."),
-    COLUMN(hints, .max = INFINITY, .doc = "Hints that wait for a replica to answer again."),
+    COLUMN(divergent, .max = INFINITY, .label = "Divergent keys",
+           .doc = "Keys whose running replicas differ."),
+    COLUMN(hints, .max = INFINITY, .label = "Waiting hints",
+           .doc = "Hints that wait for a replica to answer again."),
     COLUMN(tombstones, .max = INFINITY, .doc = "Deleted keys that running replicas remember, each counted."),
-    COLUMN(siblings, .max = INFINITY, .doc = "Most siblings of a key."),
+    COLUMN(siblings, .max = INFINITY, .label = "Most siblings of a key", .doc = "Most siblings of a key."),
     DLAB_END,
 };
 #undef COLUMN
 #define COLUMN(m, ...) DLAB_FIELD(dlab_leaderless_quorum_kv_visibility, m, __VA_ARGS__)
 static const dlab_field visibility_columns[] = {
-    COLUMN(age, .unit = "s", .display = "ms", .max = INFINITY,
+    COLUMN(age, .unit = "s", .display = "ms", .max = INFINITY, .label = "Time since the last write",
            .doc =
                "Time from the acknowledgement of the last write to the start of the read: at least this, and "
                "less than that of the next row."),
     COLUMN(reads, .max = INFINITY, .doc = "Number of reads."),
-    COLUMN(consistent, .max = INFINITY, .doc = "Number of them that returned this write or a newer one."),
+    COLUMN(consistent, .max = INFINITY, .label = "Up-to-date reads",
+           .doc = "Number of them that returned this write or a newer one."),
     DLAB_END,
 };
 const dlab_table dlab_leaderless_quorum_kv_tables[] = {

@@ -14,18 +14,22 @@ typedef struct events_row {
 } events_row;
 
 static const dlab_field levels_columns[] = {
-    DLAB_FIELD(dlab_merkle_sync_level_row, level, .max = INFINITY,
+    DLAB_FIELD(dlab_merkle_sync_level_row, level, .max = INFINITY, .label = "Tree level",
                .doc = "Steps from the root; the last level has the leaves."),
-    DLAB_FIELD(dlab_merkle_sync_level_row, nodes, .max = INFINITY, .doc = "Nodes of this level."),
-    DLAB_FIELD(dlab_merkle_sync_level_row, differing, .max = INFINITY, .doc = "Nodes found to differ."),
+    DLAB_FIELD(dlab_merkle_sync_level_row, nodes, .max = INFINITY, .label = "Tree nodes",
+               .doc = "Nodes of this level."),
+    DLAB_FIELD(dlab_merkle_sync_level_row, differing, .max = INFINITY, .label = "Differing tree nodes",
+               .doc = "Nodes found to differ."),
     DLAB_END,
 };
 
 static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY,
                .doc = "Time since the synchronisation began."),
-    DLAB_FIELD(series_row, bytes, .unit = "byte", .max = INFINITY, .doc = "Bytes sent so far."),
-    DLAB_FIELD(series_row, round_trips, .max = INFINITY, .doc = "Number of round trips so far."),
+    DLAB_FIELD(series_row, bytes, .unit = "byte", .max = INFINITY, .label = "Data sent so far",
+               .doc = "Bytes sent so far."),
+    DLAB_FIELD(series_row, round_trips, .max = INFINITY, .label = "Round trips so far",
+               .doc = "Number of round trips so far."),
     DLAB_FIELD(series_row, divergent_keys, .max = INFINITY, .doc = "Number of keys that still differ."),
     DLAB_END,
 };

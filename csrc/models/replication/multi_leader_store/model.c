@@ -61,12 +61,13 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, store, dlab_multi_leader_store_fields),
     DLAB_FIELD(params, write_rate, DLAB_RATE, .dflt = 100, .low = 1, .high = 1000, .log_scale = true,
-               .group = "Clients", .doc = "Writes per second of the clients of each site."),
+               .group = "Clients", .label = "Write rate per site",
+               .doc = "Writes per second of the clients of each site."),
     DLAB_FIELD(params, read_rate, DLAB_RATE, .dflt = 100, .low = 1, .high = 1000, .log_scale = true,
-               .doc = "Reads per second of the clients of each site."),
+               .label = "Read rate per site", .doc = "Reads per second of the clients of each site."),
     DLAB_FIELD(params, keys, .dflt = 1000, .min = 1, .max = DLAB_KEYS_MAX, .low = 10, .high = 10000,
                .log_scale = true, .doc = "Number of keys."),
-    DLAB_FIELD(params, zipf, DLAB_ZIPF, .dflt = 0.99,
+    DLAB_FIELD(params, zipf, DLAB_ZIPF, .dflt = 0.99, .label = "Key skew (Zipf exponent)",
                .doc = "Skew of the popularity of keys: the k-th most popular one has a share proportional to "
                       "k^-zipf. 0: all alike."),
     DLAB_FIELD(params, clients, .dflt = 60, .min = 1, .max = DLAB_CLIENTS_MAX, .low = 10, .high = 300,
@@ -75,40 +76,44 @@ static const dlab_field param_fields[] = {
                    "Number of clients, spread over the sites. Each has at most one operation in progress and "
                    "asks less often while it waits for another site."),
     DLAB_FIELD(params, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2, .min = 1e-3,
-               .max = 1e6, .low = 1e-3, .high = 60,
+               .max = 1e6, .low = 1e-3, .high = 60, .label = "Operation timeout",
                .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),
 
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "80ms", .low = 1e-3, .high = 0.5, .group = "Network",
-               .doc = "One-way delay of a message between two sites."),
+               .label = "Network delay", .doc = "One-way delay of a message between two sites."),
     DLAB_FIELD(params, client_delay, DLAB_TIME, .text = "0.5ms", .low = 1e-4, .high = 0.1,
+               .label = "Network delay to clients",
                .doc = "One-way delay of a message between a client and its site."),
     DLAB_FIELD(params, ordering, .choices = DLAB_NAMES(DLAB_ORDERINGS), .dflt = DLAB_ORDERING_FIFO,
+               .label = "Message ordering",
                .doc = "fifo: never delivered before one sent earlier on the same link, as over TCP."),
     DLAB_GROUP(params, network, dlab_network_trouble_fields),
     DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
 
     DLAB_FIELD(params, partition, .unit = "s", .min = 0, .max = 1e6, .low = 0, .high = 300, .text = "30s",
-               .group = "Faults", .doc = "Duration of a partition. 0: there is none."),
+               .group = "Faults", .label = "Length of a partition",
+               .doc = "Duration of a partition. 0: there is none."),
     DLAB_FIELD(params, partition_start, DLAB_SIMULATED, .dflt = 10, .low = 0, .high = 30,
                .doc = "Time at which the first partition begins."),
     DLAB_FIELD(params, partition_rate, .unit = "1/s", .min = 0, .max = 1000, .low = 0, .high = 0.1,
                .doc = "Rate of further partitions while there is none. 0: only the first one."),
-    DLAB_FIELD(params, cut, .choices = DLAB_NAMES(CUTS),
+    DLAB_FIELD(params, cut, .choices = DLAB_NAMES(CUTS), .label = "Kind of partition",
                .doc =
                    "What a partition cuts. sites: the last cut_sites sites from the others; link: only the "
                    "link between sites 0 and 1."),
     DLAB_FIELD(params, cut_sites, .dflt = 1, .min = 1, .max = DLAB_MULTI_LEADER_STORE_SITES_MAX - 1, .low = 1,
-               .high = 4, .doc = "Number of sites that a partition cuts off."),
+               .high = 4, .label = "Sites cut off", .doc = "Number of sites that a partition cuts off."),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
 
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 10, .high = 600,
-               .log_scale = true, .group = "Run",
+               .log_scale = true, .group = "Run", .label = "Run length",
                .doc = "Simulated time in which clients write and faults are injected."),
-    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 1, .low = 0, .high = 10,
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 1, .low = 0, .high = 10, .label = "Warm-up time",
                .doc =
                    "Simulated time before measurements start. Conflicts and lost writes are counted from the "
                    "beginning."),
     DLAB_FIELD(params, heal_time, DLAB_SIMULATED, .dflt = 10, .low = 0, .high = 30,
+               .label = "Fault-free time at the end",
                .doc = "Longest simulated time after duration, without writes and faults, in which the sites "
                       "become equal."),
     DLAB_FIELD(params, sample_interval, DLAB_TIMER, .dflt = 0.5, DLAB_OFF(INFINITY), .low = 0.1, .high = 10,
@@ -116,26 +121,11 @@ static const dlab_field param_fields[] = {
                       "None: never."),
     DLAB_FIELD(params, stop_on_violation, .dflt = 1,
                .doc = "End the run at the first violation of an invariant."),
-    DLAB_FIELD(params, check_history, .dflt = 0,
+    DLAB_FIELD(params, check_history, .dflt = 0, .label = "History check",
                .doc = "Check whether the history that clients saw is linearizable, and which guarantees "
                       "its sessions got."),
     DLAB_BUG_FIELD,
     DLAB_END,
-};
-
-static const dlab_when conditions[] = {
-    DLAB_WHEN("site_topology home_* read_from site_timeout delay partition* cut*", "sites > 1"),
-    DLAB_WHEN("timestamps",
-              "skew or drift or sync_interval or timestamp_step > 1us or faults or keep = trace"),
-    DLAB_WHEN("home_keys read_from", "home_fraction"),
-    DLAB_WHEN("home_keys", "home_fraction < 1"),
-    DLAB_WHEN("read_from", "read_rate"),
-    DLAB_WHEN("ordering", "delay varies or client_delay varies or reorder or duplicate or links or faults"),
-    DLAB_WHEN("partition_* cut*", "partition"),
-    DLAB_WHEN("cut_sites", "cut = sites"),
-    DLAB_WHEN("stop_on_violation", "result.violations"),
-    DLAB_WHEN("check_history", "resolution != counter"),
-    DLAB_WHEN_END,
 };
 
 static const dlab_field metric_fields[] = {
@@ -471,8 +461,9 @@ const dlab_model dlab_replication_multi_leader_store = {
     DLAB_THEORY,
     .name = "replication.multi_leader_store",
     .headline = "x=partition:0:30 y=conflict_keys by=write_rate:10|30|100 read_rate=0 duration=45 reps=3",
+    .failures = "violations lost stuck 1-success_ratio",
     .essentials = "sites resolution partition write_rate keys home_fraction",
-    .conditions = conditions,
+    .conditions = dlab_multi_leader_store_conditions,
     .varying = dlab_multi_leader_store_varying,
     .guarantees = guarantees,
     .omissions = DLAB_OMISSIONS({ .times = "latency read_latency write_latency", .what = "operations fail" }),

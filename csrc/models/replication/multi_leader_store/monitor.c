@@ -11,28 +11,30 @@ typedef dlab_multi_leader_store_written written_key;
 
 #define METRIC(m, ...) DLAB_FIELD(dlab_multi_leader_store_metrics, m, __VA_ARGS__)
 const dlab_field dlab_multi_leader_store_metric_fields[] = {
-    METRIC(conflicts, DLAB_COUNTED,
+    METRIC(conflicts, DLAB_COUNTED, .label = "Conflicting writes",
            .doc = "Writes that met a write of another site to the same key, where neither knew of the other. "
                   "Each counts once."),
-    METRIC(conflict_keys, DLAB_COUNTED, .doc = "Number of keys with at least one conflict."),
-    METRIC(lost, DLAB_COUNTED,
+    METRIC(conflict_keys, DLAB_COUNTED, .label = "Keys with conflicts",
+           .doc = "Number of keys with at least one conflict."),
+    METRIC(lost, DLAB_COUNTED, .label = "Lost writes",
            .doc = "Number of accepted writes on which the values at the end do not build. A counter that "
                   "each client "
                   "reads, raises by 1 and writes back would be too low by this number."),
-    METRIC(writes, DLAB_COUNTED, .doc = "Number of accepted writes."),
-    METRIC(stale_fraction, DLAB_MEASURED_SHARE,
+    METRIC(writes, DLAB_COUNTED, .label = "Accepted writes", .doc = "Number of accepted writes."),
+    METRIC(stale_fraction, DLAB_MEASURED_SHARE, .label = "Stale reads",
            .doc = "Fraction of reads that missed a write that had been acknowledged, to any client, before "
                   "they began. Reads without such a write do not count."),
-    METRIC(lag, .unit = "s", .display = "ms", .max = INFINITY,
+    METRIC(lag, .unit = "s", .display = "ms", .max = INFINITY, .label = "Replication lag",
            .doc = "Time from a write until another site has it or a later one that replaced it. A write "
                   "counts once for each other site that gets it."),
-    METRIC(divergent_fraction, DLAB_MEASURED_SHARE,
+    METRIC(divergent_fraction, DLAB_MEASURED_SHARE, .label = "Share of divergent keys",
            .doc = "Fraction of keys whose sites show different values, over time."),
     METRIC(convergence_time, DLAB_MEASURED_TIME,
            .doc =
                "Time from the end of all writes and faults until all sites are equal. NaN if heal_time was "
                "too short."),
-    METRIC(siblings, .max = INFINITY, .doc = "Number of different values that a read returns."),
+    METRIC(siblings, .max = INFINITY, .label = "Values per read",
+           .doc = "Number of different values that a read returns."),
     DLAB_END,
 };
 
@@ -43,17 +45,22 @@ typedef struct sites_row {
 #define COLUMN(m, ...) DLAB_FIELD(sites_row, m, __VA_ARGS__)
 static const dlab_field sites_columns[] = {
     COLUMN(time, .unit = "s", .max = INFINITY, .doc = "When."),
-    COLUMN(divergent, .max = INFINITY, .doc = "Keys whose sites show different values."),
-    COLUMN(waiting, .max = INFINITY, .doc = "Writes that another site lacks, each counted once for each."),
-    COLUMN(siblings, .max = INFINITY, .doc = "Keys for which a site holds several values."),
+    COLUMN(divergent, .max = INFINITY, .label = "Divergent keys",
+           .doc = "Keys whose sites show different values."),
+    COLUMN(waiting, .max = INFINITY, .label = "Writes still to be delivered",
+           .doc = "Writes that another site lacks, each counted once for each."),
+    COLUMN(siblings, .max = INFINITY, .label = "Keys with siblings",
+           .doc = "Keys for which a site holds several values."),
     DLAB_END,
 };
 #undef COLUMN
 #define COLUMN(m, ...) DLAB_FIELD(dlab_multi_leader_store_availability, m, __VA_ARGS__)
 static const dlab_field availability_columns[] = {
     COLUMN(site, .max = INFINITY, .doc = "Site of the clients."),
-    COLUMN(completed, .max = INFINITY, .doc = "Operations that were completed."),
-    COLUMN(failed, .max = INFINITY, .doc = "Operations that were refused, or got no reply in time."),
+    COLUMN(completed, .max = INFINITY, .label = "Completed operations",
+           .doc = "Operations that were completed."),
+    COLUMN(failed, .max = INFINITY, .label = "Failed operations",
+           .doc = "Operations that were refused, or got no reply in time."),
     DLAB_END,
 };
 const dlab_table dlab_multi_leader_store_tables[] = {

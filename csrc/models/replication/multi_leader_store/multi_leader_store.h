@@ -125,7 +125,7 @@ typedef struct dlab_multi_leader_store_params {
     double home_fraction, timestamp_step, site_timeout;
 } dlab_multi_leader_store_params;
 extern const dlab_field dlab_multi_leader_store_fields[];
-extern const dlab_when dlab_multi_leader_store_varying[];
+extern const dlab_when dlab_multi_leader_store_conditions[], dlab_multi_leader_store_varying[];
 
 /* Planted bugs. */
 typedef struct dlab_multi_leader_store_bugs {

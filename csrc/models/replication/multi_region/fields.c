@@ -6,21 +6,22 @@
 #include "engine/containers/sort.h"
 #include "models/replication/multi_region/internal.h"
 
-#define RTT(m, doc_)                                                                                         \
-    DLAB_FIELD(dlab_multi_region_place, m, .unit = "s", .display = "ms", .dflt = -1, DLAB_OFF(-1), .min = 0, \
-               .max = 10, .low = 0, .high = 0.4, .doc = doc_)
+#define RTT(k, doc_)                                                                                     \
+    DLAB_FIELD(dlab_multi_region_place, rtt_##k, .unit = "s", .display = "ms", .dflt = -1, DLAB_OFF(-1), \
+               .min = 0, .max = 10, .low = 0, .high = 0.4, .label = "Round-trip time to region " #k,     \
+               .doc = doc_)
 static const dlab_field geography_columns[] = {
     DLAB_FIELD(dlab_multi_region_place, name, .doc = "Name of the region."),
     DLAB_FIELD(dlab_multi_region_place, users, .dflt = 1, .min = 0, .max = 1e9, .low = 0, .high = 100,
                .doc = "Users of this region, as a share or a number; only the proportions count."),
-    RTT(rtt_0, "Round trip to the first region. None: as in the other direction."),
-    RTT(rtt_1, "Round trip to the second region."),
-    RTT(rtt_2, "Round trip to the third region."),
-    RTT(rtt_3, "Round trip to the fourth region."),
-    RTT(rtt_4, "Round trip to the fifth region."),
-    RTT(rtt_5, "Round trip to the sixth region."),
-    RTT(rtt_6, "Round trip to the seventh region."),
-    RTT(rtt_7, "Round trip to the eighth region."),
+    RTT(0, "Round trip to the first region. None: as in the other direction."),
+    RTT(1, "Round trip to the second region."),
+    RTT(2, "Round trip to the third region."),
+    RTT(3, "Round trip to the fourth region."),
+    RTT(4, "Round trip to the fifth region."),
+    RTT(5, "Round trip to the sixth region."),
+    RTT(6, "Round trip to the seventh region."),
+    RTT(7, "Round trip to the eighth region."),
     DLAB_END,
 };
 const dlab_table dlab_multi_region_geography_table = {
@@ -39,49 +40,56 @@ const dlab_field dlab_multi_region_fields[] = {
         .doc = "Your regions: names, users and round trips. By default Virginia, Ireland, Tokyo, Sao Paulo, "
                "Sydney and Oregon, with equally many users."),
     DLAB_FIELD(dlab_multi_region_params, rtt_scale, .dflt = 1, .min = 0, .max = 100, .low = 0.5, .high = 2,
-               .doc = "Factor on all round trips between regions."),
-    DLAB_FIELD(
-        dlab_multi_region_params, pattern, .choices = DLAB_NAMES(DLAB_MULTI_REGION_PATTERNS), .group = "Data",
-        .doc = "Who answers. single_home: one region; read_local: one region takes writes, each answers "
-               "reads; home_per_key: the region to which a key belongs; active_active: each region, the "
-               "later write wins; quorum: a majority of regions."),
+               .label = "Factor on round-trip times", .doc = "Factor on all round trips between regions."),
+    DLAB_FIELD(dlab_multi_region_params, pattern, .choices = DLAB_NAMES(DLAB_MULTI_REGION_PATTERNS),
+               .group = "Data", .label = "Deployment pattern",
+               .doc =
+                   "Who answers. single_home: one region; read_local: one region takes writes, each answers "
+                   "reads; home_per_key: the region to which a key belongs; active_active: each region, the "
+                   "later write wins; quorum: a majority of regions."),
     DLAB_FIELD(dlab_multi_region_params, home, .dflt = 0, .min = 0, .max = DLAB_MULTI_REGION_REGIONS_MAX - 1,
-               .low = 0, .high = 2, .doc = "Number of the region that takes writes, from 0."),
+               .low = 0, .high = 2, .label = "Home region",
+               .doc = "Number of the region that takes writes, from 0."),
     DLAB_FIELD(dlab_multi_region_params, locality, DLAB_SHARE, .dflt = 0.9, .low = 0, .high = 1,
+               .label = "Operations kept to local keys",
                .doc =
                    "Fraction of operations on keys that belong to the user's own region. The others are on "
                    "any key."),
     DLAB_FIELD(
         dlab_multi_region_params, sync_copies, .dflt = 0, .min = 0, .max = DLAB_MULTI_REGION_REGIONS_MAX - 1,
-        .low = 0, .high = 2,
+        .low = 0, .high = 2, .label = "Synchronous copies",
         .doc = "Number of other regions that must have a write before its home acknowledges it, as long as "
                "that many are up. 0: replication is asynchronous."),
     DLAB_FIELD(dlab_multi_region_params, async_lag, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 0.2, .min = 0, .max = 3600, .low = 0.01, .high = 10,
+               .label = "Delay of asynchronous replication",
                .doc = "Time from an asynchronous write until it is sent to the other regions."),
 
     DLAB_FIELD(dlab_multi_region_params, detect, .unit = "s", .dflt = 60, .min = 0.1, .max = 1e5, .low = 5,
-               .high = 300, .log_scale = true, .group = "Failover",
+               .high = 300, .log_scale = true, .group = "Failover", .label = "Detection timeout",
                .doc = "Time without a heartbeat after which a region counts as lost."),
     DLAB_FIELD(dlab_multi_region_params, failover_success, DLAB_SHARE, .dflt = 0.95, .low = 0, .high = 1,
+               .label = "Successful automatic failovers",
                .doc = "Probability that an automatic failover of the data works. Else operators do it."),
     DLAB_FIELD(dlab_multi_region_params, manual_failover, .unit = "s", .dflt = 1800, .min = 0, .max = 1e6,
-               .low = 60, .high = 7200, .log_scale = true,
+               .low = 60, .high = 7200, .log_scale = true, .label = "Time for a manual failover",
                .doc = "Time that operators take for a failover when the automatic one has failed."),
     DLAB_FIELD(dlab_multi_region_params, failback_delay, .unit = "s", .dflt = 60, DLAB_OFF(INFINITY),
                .min = 0, .max = 1e6, .low = 0, .high = 600,
                .doc = "Time after which a region that has come back gets its keys back. None: never."),
     DLAB_FIELD(dlab_multi_region_params, dns_ttl, .unit = "s", .dflt = 60, .min = 0, .max = 1e6, .low = 5,
-               .high = 300, .log_scale = true,
+               .high = 300, .log_scale = true, .label = "DNS TTL",
                .doc = "Time for which users keep a DNS answer, and go on to a lost region."),
     DLAB_FIELD(dlab_multi_region_params, ttl_ignored, DLAB_SHARE, .dflt = 0.05, .low = 0, .high = 0.3,
+               .label = "Users who ignore the TTL",
                .doc = "Fraction of users whose software never asks the DNS again."),
     DLAB_FIELD(dlab_multi_region_params, headroom, .dflt = 1.5, DLAB_OFF(INFINITY), .min = 0.01, .max = 1e6,
-               .low = 1, .high = 3,
+               .low = 1, .high = 3, .label = "Region capacity (× own load)",
                .doc =
                    "Requests that a region can serve, as a multiple of those of its own users. What is above "
                    "is refused. A region without users is as large as the largest one. None: no limit."),
     DLAB_FIELD(dlab_multi_region_params, reroute, .choices = DLAB_NAMES(DLAB_MULTI_REGION_REROUTES),
+               .label = "Rerouting of users",
                .doc =
                    "Where the DNS sends the users of a lost region. nearest: to the region nearest to them; "
                    "spread: evenly to all that are left."),

@@ -66,17 +66,17 @@ static const dlab_field param_fields[] = {
                .log_scale = true, .group = "Users",
                .doc = "Number of users in all regions together. Each has at most one operation in progress."),
     DLAB_FIELD(params, client_rate, .unit = "1/s", .dflt = 100, .min = 1e-3, .max = 1e7, .low = 10,
-               .high = 2000, .log_scale = true,
+               .high = 2000, .log_scale = true, .label = "Offered load",
                .doc = "Operations per second of all users together while nothing fails."),
     DLAB_FIELD(params, write_fraction, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 1,
-               .doc = "Fraction of operations that are writes."),
+               .label = "Share of writes", .doc = "Fraction of operations that are writes."),
     DLAB_FIELD(params, keys, .dflt = 500, .min = 1, .max = DLAB_KEYS_MAX, .low = 10, .high = 2000,
                .log_scale = true, .doc = "Number of keys. They belong to the regions in turn."),
-    DLAB_FIELD(params, zipf, DLAB_ZIPF, .dflt = 0,
+    DLAB_FIELD(params, zipf, DLAB_ZIPF, .dflt = 0, .label = "Key skew (Zipf exponent)",
                .doc = "Skew of the popularity of keys: the k-th most popular one has a share proportional to "
                       "k^-zipf. 0: all alike."),
     DLAB_FIELD(params, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2, .min = 1e-3,
-               .max = 1e6, .low = 0.5, .high = 60,
+               .max = 1e6, .low = 0.5, .high = 60, .label = "Operation timeout",
                .doc = "Time after which a user gives up an operation. Its outcome is then unknown."),
 
     DLAB_FIELD(
@@ -86,13 +86,15 @@ static const dlab_field param_fields[] = {
                "never."),
 
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "0.5ms", .low = 1e-4, .high = 0.01, .group = "Network",
+               .label = "Network delay within a region",
                .doc = "One-way delay of a message within a region. Between regions half the round trip comes "
                       "on top."),
     DLAB_GROUP(params, network, dlab_network_trouble_fields),
     DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
 
     DLAB_FIELD(params, outage, DLAB_SIMULATED, .text = "300s", .low = 0, .high = 3600,
-               .group = "Loss of a region", .doc = "Time for which a region is lost. 0: none is."),
+               .group = "Loss of a region", .label = "Length of the outage",
+               .doc = "Time for which a region is lost. 0: none is."),
     DLAB_FIELD(params, outage_start, DLAB_SIMULATED, .dflt = 60, .low = 0, .high = 300,
                .doc = "Time at which the region is lost."),
     DLAB_FIELD(params, outage_kind, .choices = DLAB_NAMES(OUTAGES),
@@ -102,23 +104,25 @@ static const dlab_field param_fields[] = {
                .max = DLAB_MULTI_REGION_REGIONS_MAX - 1, .low = 0, .high = 2,
                .doc = "Number of the region that is lost, from 0. None: any, all equally likely."),
     DLAB_FIELD(params, gray_loss, DLAB_SHARE, .dflt = 0.5, .low = 0, .high = 1,
+               .label = "Message loss in a gray failure",
                .doc = "Fraction of its messages that a gray region loses."),
     DLAB_FIELD(
         params, region_mttf, .unit = "s", .display = "h", .dflt = 7.2e6, .min = 1, .max = 1e12, .low = 3.6e6,
-        .high = 3.6e8, .log_scale = true,
+        .high = 3.6e8, .log_scale = true, .label = "Mean time to a region's failure",
         .doc = "Mean time until a region is lost, for availability. If lost_region is a number, only that "
                "region ever is."),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
 
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 600, .min = 1e-3, .max = 1e6, .low = 60, .high = 3600,
-               .log_scale = true, .group = "Run", .doc = "Simulated time."),
-    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 60,
+               .log_scale = true, .group = "Run", .label = "Run length", .doc = "Simulated time."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 60, .label = "Warm-up time",
                .doc = "Simulated time before measurements start."),
     DLAB_FIELD(params, interval, .unit = "s", .dflt = 5, .min = 1e-3, .max = 1e6, .low = 1, .high = 60,
-               .log_scale = true, .doc = "Length of one interval of the series, the output table timeline."),
+               .log_scale = true, .label = "Series interval",
+               .doc = "Length of one interval of the series, the output table timeline."),
     DLAB_FIELD(params, stop_on_violation, .dflt = 1,
                .doc = "End the run at the first violation of an invariant."),
-    DLAB_FIELD(params, check_history, .dflt = 0,
+    DLAB_FIELD(params, check_history, .dflt = 0, .label = "History check",
                .doc = "Check whether the history that users saw is linearizable."),
     DLAB_BUG_FIELD,
     DLAB_END,
@@ -449,6 +453,7 @@ const dlab_model dlab_replication_multi_region = {
     .headline = "x=rtt_scale:0.5:2 y=latency_mean "
                 "by=pattern:single_home|read_local|home_per_key|active_active|quorum write_fraction=0.4 "
                 "outage=0 duration=30 reps=5",
+    .failures = "violations lost 1-success_ratio downtime conflicts",
     .essentials = "pattern regions write_fraction outage detect dns_ttl",
     .conditions = conditions,
     .varying = varying,

@@ -8,14 +8,14 @@
 #define METRIC(m, ...) DLAB_FIELD(dlab_multi_region_metrics, m, __VA_ARGS__)
 const dlab_field dlab_multi_region_metric_fields[] = {
     METRIC(write_latency, .unit = "s", .display = "ms", .max = INFINITY, .doc = "Latency of writes."),
-    METRIC(stale_fraction, DLAB_MEASURED_SHARE,
+    METRIC(stale_fraction, DLAB_MEASURED_SHARE, .label = "Stale reads",
            .doc = "Fraction of reads that missed a write that had been acknowledged, to any client, before "
                   "they began. Reads without such a write do not count."),
-    METRIC(lost, DLAB_COUNTED,
+    METRIC(lost, DLAB_COUNTED, .label = "Lost writes",
            .doc = "Number of acknowledged writes that were gone after a failover (the recovery point). With "
                   "active_active: "
                   "those that only the lost region had."),
-    METRIC(conflicts, DLAB_COUNTED,
+    METRIC(conflicts, DLAB_COUNTED, .label = "Conflicting writes",
            .doc =
                "Writes that met a write of another region to the same key, where neither knew of the other. "
                "Each counts once."),
@@ -23,15 +23,15 @@ const dlab_field dlab_multi_region_metric_fields[] = {
            .doc =
                "Time from the loss of a region until an affected user is served again (the recovery time). "
                "Users who are not served until the end count with the time so far."),
-    METRIC(downtime, .unit = "s", .max = INFINITY,
+    METRIC(downtime, .unit = "s", .max = INFINITY, .label = "Mean downtime per user",
            .doc = "Time without service after the loss of a region, for an average user: operations fail, or "
                   "need retries for more than 2 s."),
-    METRIC(availability, .max = 1,
+    METRIC(availability, .max = 1, .label = "Long-term availability",
            .doc =
                "Fraction of time in which an average user is served over the years, if regions are lost as "
                "region_mttf says."),
     METRIC(
-        overload, DLAB_MEASURED_SHARE,
+        overload, DLAB_MEASURED_SHARE, .label = "Operations refused in overload",
         .doc =
             "Fraction of operations that a region refused, at least once, because it was at its capacity."),
     DLAB_END,
@@ -43,7 +43,8 @@ static const dlab_field users_columns[] = {
           .doc = "Where the users are."),
     USERS(read_latency, DLAB_MEASURED_TIME, .doc = "Latency of their reads."),
     USERS(write_latency, DLAB_MEASURED_TIME, .doc = "Latency of their writes."),
-    USERS(success_ratio, DLAB_MEASURED_SHARE, .doc = "Fraction of their operations that were completed."),
+    USERS(success_ratio, DLAB_MEASURED_SHARE, .label = "Successful operations",
+          .doc = "Fraction of their operations that were completed."),
     USERS(downtime, .unit = "s", .max = INFINITY, .may_be_nan = true,
           .doc = "Time without service after the loss of a region."),
     DLAB_END,
@@ -53,8 +54,9 @@ static const dlab_field timeline_columns[] = {
     NOW(time, .unit = "s", .max = INFINITY, .doc = "Beginning of the interval."),
     NOW(region, .table = &dlab_multi_region_geography_table, .max = DLAB_MULTI_REGION_REGIONS_MAX,
         .doc = "Where the users are."),
-    NOW(success_ratio, DLAB_MEASURED_SHARE, .doc = "Fraction of their operations that were completed."),
-    NOW(served, DLAB_MEASURED_RATE, .doc = "Completed operations per second."),
+    NOW(success_ratio, DLAB_MEASURED_SHARE, .label = "Successful operations",
+        .doc = "Fraction of their operations that were completed."),
+    NOW(served, DLAB_MEASURED_RATE, .label = "Throughput", .doc = "Completed operations per second."),
     NOW(latency, DLAB_MEASURED_TIME, .doc = "Latency of these operations."),
     DLAB_END,
 };

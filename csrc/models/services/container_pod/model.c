@@ -162,6 +162,7 @@ const dlab_model dlab_services_container_pod = {
     DLAB_DESCRIPTOR,
     .name = "services.container_pod",
     .headline = "x=arrival_rate:20:160 y=latency_p99 by=cpu_quota:1|2 reps=10",
+    .failures = "violations 1-success_ratio overload_kills oom_kills",
     .essentials = "pattern arrival_rate app_cpu cpu_quota hops memory_limit",
     .varying = varying,
     .transients = DLAB_WHENS(DLAB_WHEN("latency added_latency", DLAB_LOAD_CHANGES)),

@@ -77,11 +77,12 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, options, dlab_service_option_fields),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(params, jobs, .dflt = 100000, .min = 1, .max = 1e10, .low = 1000, .high = 1e6,
-               .log_scale = true, .group = "Measurement", .doc = "Number of requests."),
+               .log_scale = true, .group = "Measurement", .label = "Requests", .doc = "Number of requests."),
     DLAB_FIELD(params, warmup_fraction, .dflt = 0.1, .max = 0.99, .high = 0.5,
+               .label = "Share of warm-up requests",
                .doc = "Share of `jobs` at the start that is simulated but not measured."),
     DLAB_FIELD(params, interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
-               .log_scale = true,
+               .log_scale = true, .label = "Series interval",
                .doc = "Length of the intervals in the output tables of load, and for recovery_time."),
     DLAB_GROUP(params, requests, dlab_request_option_fields),
     DLAB_FIELD(params, interventions, .table = &dlab_intervention_table, .group = "Interventions",
@@ -96,6 +97,7 @@ static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, calls, dlab_call_metric_fields),
     DLAB_GROUP(metrics, end_to_end, dlab_end_to_end_fields),
     DLAB_FIELD(metrics, oldest_fallback, .extreme = DLAB_LARGEST, .unit = "s", .max = INFINITY,
+               .label = "Age of the oldest fallback",
                .doc = "Age of the oldest copy that was used as a fallback in the whole run; 0 if none was."),
     DLAB_END,
 };
@@ -373,6 +375,8 @@ const dlab_model dlab_services_graph = {
     .headline = "x=arrival_rate:10:60 y=goodput by=retry_budget:none|throttle reps=40 "
                 "topology=name=web,calls=api,service=1ms;name=api,calls=db,service=1ms;"
                 "name=db,workers=1,timeout=200ms faults=kind=pause,node=db,at=1s,lasts=2s jobs=3000",
+    .failures = "violations effects_lost 1-is_linearizable 1-success_ratio effects_pending recovery_time "
+                "effects_duplicated effects_out_of_order",
     .essentials = "topology arrival_rate workers timeout max_attempts faults",
     .conditions = dlab_services_graph_conditions,
     .varying = dlab_services_graph_varying,

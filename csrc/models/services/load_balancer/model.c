@@ -187,6 +187,7 @@ const dlab_model dlab_services_load_balancer = {
     .name = "services.load_balancer",
     .headline = "x=offered_load:0.5:0.9 y=latency_p99 "
                 "by=balancer:random|round_robin|power_of_d|shortest_queue reps=6",
+    .failures = "violations 1-success_ratio false_ejections",
     .essentials = "balancer offered_load servers service health_check faults",
     .varying = varying,
     .transients = transients,

@@ -29,22 +29,22 @@ static const dlab_field param_fields[] = {
                .high = 1e4, .log_scale = true, .group = "Load",
                .doc = "Requests per second, at all nodes together."),
     DLAB_GROUP(params, workload, dlab_open_workload_fields),
-    DLAB_FIELD(params, node_zipf, DLAB_ZIPF, .when = "nodes > 1",
+    DLAB_FIELD(params, node_zipf, DLAB_ZIPF, .when = "nodes > 1", .label = "Node skew (Zipf exponent)",
                .doc = "Zipf exponent of the nodes' shares of the requests; 0: equal shares."),
-    DLAB_FIELD(params, pinned_share, DLAB_SHARE, .when = "nodes > 1",
+    DLAB_FIELD(params, pinned_share, DLAB_SHARE, .when = "nodes > 1", .label = "Requests pinned to one node",
                .doc = "Share of requests that always go to the first node; the rest follow node_zipf."),
     DLAB_FIELD(params, tenants, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 100, .log_scale = true,
                .group = "Tenants", .doc = "Number of tenants that send requests."),
-    DLAB_FIELD(params, tenant_zipf, DLAB_ZIPF, .when = "tenants > 1",
+    DLAB_FIELD(params, tenant_zipf, DLAB_ZIPF, .when = "tenants > 1", .label = "Tenant skew (Zipf exponent)",
                .doc = "Zipf exponent of the tenants' shares of the requests; 0: equal shares."),
-    DLAB_FIELD(params, per_tenant, .max = 1, .when = "tenants > 1",
+    DLAB_FIELD(params, per_tenant, .max = 1, .when = "tenants > 1", .label = "Limit per tenant",
                .doc = "Whether each tenant has its own limit of rate_limit, instead of one limit for all."),
     DLAB_FIELD(params, duration, DLAB_SIMULATED, .dflt = 10, .low = 5, .high = 60, .group = "Measurement",
-               .doc = "Simulated time, including the warm-up."),
-    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 2, .low = 0, .high = 4,
+               .label = "Run length", .doc = "Simulated time, including the warm-up."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 2, .low = 0, .high = 4, .label = "Warm-up time",
                .doc = "Time at the start that is simulated but not measured."),
     DLAB_FIELD(params, interval, .unit = "s", .dflt = 0.1, .min = 1e-3, .max = 1e6, .low = 0.01, .high = 1,
-               .log_scale = true, .when = "keep = load",
+               .log_scale = true, .when = "keep = load", .label = "Series interval",
                .doc = "Length of the intervals in the output table of load."),
     DLAB_FIELD(params, faults, DLAB_FAULTS_FIELD),
     DLAB_FIELD(params, fail_open, .max = 1, .when = "faults and coordination = central|leased",
@@ -57,29 +57,33 @@ static const dlab_field param_fields[] = {
 /* peak_burst and peak_admitted are measured against these two, whatever the limiter is. */
 static const dlab_when conditions[] = { DLAB_WHEN_INSTEAD("rate_limit rate_window", ""), DLAB_WHEN_END };
 
-#define RATES(S)                                                                         \
-    DLAB_FIELD(S, admitted, DLAB_MEASURED_RATE, .doc = "Admitted requests per second."), \
-        DLAB_FIELD(S, offered, DLAB_MEASURED_RATE, .doc = "Requests per second.")
+#define RATES(S)                                                              \
+    DLAB_FIELD(S, admitted, DLAB_MEASURED_RATE, .label = "Admitted requests", \
+               .doc = "Admitted requests per second."),                       \
+        DLAB_FIELD(S, offered, DLAB_MEASURED_RATE, .label = "Offered load", .doc = "Requests per second.")
 
 static const dlab_field metric_fields[] = {
     RATES(metrics),
-    DLAB_FIELD(metrics, rejected, DLAB_MEASURED_SHARE, .doc = "Share of requests that are rejected."),
+    DLAB_FIELD(metrics, rejected, DLAB_MEASURED_SHARE, .label = "Rejected requests",
+               .doc = "Share of requests that are rejected."),
     DLAB_FIELD(
-        metrics, overshoot, .max = INFINITY, .may_be_nan = true,
+        metrics, overshoot, .max = INFINITY, .may_be_nan = true, .label = "Excess admissions (%)",
         .doc = "Excess of admitted requests over what a single limiter admits, as a share of the latter."),
     DLAB_FIELD(
-        metrics, false_rejects, DLAB_MEASURED_SHARE,
+        metrics, false_rejects, DLAB_MEASURED_SHARE, .label = "Shortfall in admissions",
         .doc = "Shortfall of admitted requests from what a single limiter admits, as a share of the latter."),
     DLAB_FIELD(metrics, peak_admitted, .extreme = DLAB_LARGEST, DLAB_COUNTED,
+               .label = "Most admissions in a window",
                .doc = "Most requests admitted under one limit in any span of rate_window."),
     DLAB_FIELD(
         metrics, peak_burst, .extreme = DLAB_LARGEST, .max = INFINITY,
+        .label = "Largest burst above the limit",
         .doc = "Most requests admitted under one limit beyond rate_limit * t, in a span of any length t."),
     DLAB_FIELD(metrics, added_latency, DLAB_MEASURED_TIME,
                .doc = "Time that an admitted request waits for the store or in a leaky bucket."),
     DLAB_FIELD(metrics, message_rate, DLAB_MEASURED_RATE,
                .doc = "Messages per second between nodes, or to and from the store."),
-    DLAB_FIELD(metrics, fairness, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, fairness, DLAB_MEASURED_SHARE, .label = "Fairness (0 to 1)",
                .doc =
                    "Jain's index of the tenants' admitted requests, relative to their max-min fair shares."),
     DLAB_GROUP(metrics, invariants, violation_fields),
@@ -189,6 +193,7 @@ const dlab_model dlab_services_rate_limiter = {
     .name = "services.rate_limiter",
     .headline =
         "x=arrival_rate:300:3000 y=admitted by=coordination:local|split|central pinned_share=0.5 reps=3",
+    .failures = "violations overshoot false_rejects",
     .essentials = "arrival_rate rate_limit coordination nodes limiter rate_burst",
     .varying = varying,
     .transients = DLAB_WHENS(DLAB_WHEN("added_latency", DLAB_LOAD_CHANGES)),
