@@ -196,6 +196,7 @@ const dlab_model dlab_batch_dag = {
     .conditions = conditions,
     .omissions = DLAB_OMISSIONS(
         { .times = "latency", .what = "tasks are given up", .counted = "the items that leave a last stage" }),
+    .failures = "violations wrong_keys lost duplicates failed_jobs 1-success_ratio",
     .title = "Batch jobs: work queues, stages and stragglers",
     .doc =
         "A dispatcher hands the tasks of a job to a pool of workers. Stages copy, filter, split, shard and "

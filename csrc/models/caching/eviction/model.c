@@ -37,21 +37,23 @@ typedef dlab_eviction_metrics metrics;
 typedef dlab_curve_row curve_row;
 
 static const dlab_field param_fields[] = {
-    DLAB_FIELD(params, policy, .choices = DLAB_NAMES(POLICIES), .group = "Cache",
+    DLAB_FIELD(params, policy, .choices = DLAB_NAMES(POLICIES), .group = "Cache", .label = "Eviction policy",
                .doc =
                    "Which key is evicted. Two policies are yardsticks: min knows all future requests, and "
                    "popular stores only the most popular keys. Three are Redis's: sampled_lru, whose clock "
                    "ticks once a second, sampled_lfu, and noeviction, which drops only expired entries."),
     DLAB_FIELD(params, capacity, .dflt = 1000, .min = 1, .max = 1e10, .low = 10, .high = 1e4,
-               .log_scale = true, .when = "not memory", .doc = "Number of keys that the cache holds."),
+               .log_scale = true, .when = "not memory", .label = "Cache capacity in keys",
+               .doc = "Number of keys that the cache holds."),
     DLAB_FIELD(params, memory, .unit = "byte", DLAB_OFF(0), .min = 1, .max = 1e15, .low = 1e5, .high = 1e9,
-               .log_scale = true, .when = "object_size or requests.size",
+               .log_scale = true, .when = "object_size or requests.size", .label = "Cache memory",
                .doc = "Bytes that the cache holds, for objects with sizes."),
     DLAB_FIELD(params, ttl, .unit = "s", DLAB_OFF(INFINITY), .dflt = INFINITY, .min = 1e-6, .max = 1e9,
                .low = 0.1, .high = 100, .log_scale = true,
                .doc = "Time to live: an entry expires this long after it was stored."),
     DLAB_FIELD(params, lru_samples, .dflt = DLAB_CACHE_SAMPLES, .min = 1, .max = 64, .low = 1, .high = 10,
-               .when = "policy = sampled_lru|sampled_lfu", .doc = "Random keys examined for each eviction."),
+               .when = "policy = sampled_lru|sampled_lfu", .label = "Keys sampled per eviction",
+               .doc = "Random keys examined for each eviction."),
     DLAB_GROUP(params, demand, dlab_demand_fields),
     DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults",
                .doc = "Crashes of the cache, which is node 0. All requests miss until it restarts, empty."),
@@ -73,21 +75,24 @@ static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, miss_ratio, .max = 1, .doc = "Share of the requests that go to the origin."),
     DLAB_FIELD(metrics, byte_hit_ratio, .max = 1,
                .doc = "Share of the requested bytes that the cache delivers; hit_ratio without sizes."),
-    DLAB_FIELD(metrics, origin_rate, DLAB_MEASURED_RATE, .doc = "Requests per second that go to the origin."),
+    DLAB_FIELD(metrics, origin_rate, DLAB_MEASURED_RATE, .label = "Load on the origin",
+               .doc = "Requests per second that go to the origin."),
     DLAB_FIELD(metrics, misses, DLAB_COUNTED, .doc = "Number of requests that go to the origin."),
     DLAB_FIELD(metrics, cold_misses, DLAB_COUNTED, .doc = "Misses that are the first request for their key."),
-    DLAB_FIELD(metrics, expired, DLAB_COUNTED, .doc = "Misses that found an expired entry."),
+    DLAB_FIELD(metrics, expired, DLAB_COUNTED, .label = "Misses on expired entries",
+               .doc = "Misses that found an expired entry."),
     DLAB_FIELD(metrics, evictions, DLAB_COUNTED, .doc = "Number of entries removed to make room."),
     DLAB_FIELD(metrics, eviction_rate, DLAB_MEASURED_RATE, .doc = "Evictions per second: the cache's churn."),
     DLAB_FIELD(metrics, eviction_age, .max = INFINITY, .may_be_nan = true,
+               .label = "Mean eviction age in requests",
                .doc = "Mean number of requests between the last request for a key and its eviction."),
-    DLAB_FIELD(metrics, evicted_unused, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, evicted_unused, DLAB_MEASURED_SHARE, .label = "Entries evicted without a hit",
                .doc = "Share of the evicted entries that never had a hit."),
     DLAB_END,
 };
 
 static const dlab_field curve_columns[] = {
-    DLAB_FIELD(curve_row, capacity, .max = INFINITY,
+    DLAB_FIELD(curve_row, capacity, .max = INFINITY, .label = "Cache capacity",
                .doc = "Keys, or bytes if memory is set. A row holds up to the capacity of the next one."),
     DLAB_FIELD(curve_row, miss_ratio, .max = 1, .doc = "Share of the requests that miss."),
     DLAB_FIELD(curve_row, byte_miss_ratio, .max = 1, .doc = "Share of the requested bytes that miss."),

@@ -170,6 +170,7 @@ const dlab_model dlab_caching_tier = {
     .omissions = DLAB_OMISSIONS({ .times = "read_latency write_latency",
                                   .what = "requests fail or are late",
                                   .counted = "those that get a reply" }),
+    .failures = "violations lost 1-success_ratio stale_keys stale_fraction",
     .title = "Caches in front of an origin",
     .doc = "Reads and writes pass one or more levels of caches, which may be sharded, on their way to an "
            "origin with limited capacity. Compares cache-aside, read-through, write-through, write-behind "

@@ -53,33 +53,39 @@ static const dlab_field param_fields[] = {
           .doc = "A recorded history, in the form of the output table history; in Python also dl.table(h) of "
                  "any History of transactions, such as run.history. None: one is made up."),
     PARAM(generator, .choices = DLAB_NAMES(DLAB_TRANSACTION_KINDS), .group = "Made-up history",
+          .label = "Data type",
           .doc = "Type of the keys. A read of a list shows the order of its writes; for registers it is "
                  "searched."),
     PARAM(store, .choices = level_names, .dflt = DLAB_ISOLATION_STRONG_SNAPSHOT_ISOLATION,
-          .doc = "Isolation level that the made-up store keeps."),
+          .label = "Isolation level of the store", .doc = "Isolation level that the made-up store keeps."),
     PARAM(transaction_count, .dflt = 250, .min = 1, .max = TRANSACTIONS_MAX, .low = 2, .high = 5000,
-          .log_scale = true, .doc = "Number of transactions."),
+          .log_scale = true, .label = "Transactions", .doc = "Number of transactions."),
     PARAM(clients, .dflt = 10, .min = 1, .max = CLIENTS_MAX, .low = 1, .high = 30,
           .doc = "Number of clients; each has one transaction open at a time."),
     PARAM(keys, .dflt = 10, .min = 1, .max = KEYS_MAX, .low = 1, .high = 100,
           .doc = "Number of keys in use at a time. A fresh list replaces one after 32 appends."),
     PARAM(max_ops, .dflt = 4, .min = 1, .max = OPS_MAX, .low = 1, .high = 10,
+          .label = "Most steps per transaction",
           .doc = "Largest number of steps of a transaction; the number is uniform from 1."),
-    PARAM(read_fraction, DLAB_SHARE, .dflt = 0.5, .doc = "Share of the steps that read."),
-    PARAM(predicate_fraction, DLAB_SHARE,
+    PARAM(read_fraction, DLAB_SHARE, .dflt = 0.5, .label = "Share of reads",
+          .doc = "Share of the steps that read."),
+    PARAM(predicate_fraction, DLAB_SHARE, .label = "Predicate reads and inserts",
           .doc = "Share of the steps that select by a predicate or insert a row."),
-    PARAM(fail_fraction, DLAB_SHARE, .high = 0.3,
+    PARAM(fail_fraction, DLAB_SHARE, .high = 0.3, .label = "Transactions that abort",
           .doc = "Share of the transactions that abort on their own."),
-    PARAM(crash_fraction, DLAB_SHARE, .high = 0.3,
+    PARAM(crash_fraction, DLAB_SHARE, .high = 0.3, .label = "Transactions of unknown outcome",
           .doc = "Share of the transactions whose outcome stays unknown."),
-    PARAM(planted, .choices = anomaly_names, .doc = "Anomalies of which a textbook case is added."),
+    PARAM(planted, .choices = anomaly_names, .label = "Planted anomalies",
+          .doc = "Anomalies of which a textbook case is added."),
     PARAM(level, .choices = level_names, .dflt = DLAB_ISOLATION_SERIALIZABLE, .group = "Check",
-          .doc = "Isolation level that the history is held against."),
-    PARAM(realtime, .dflt = 1, .doc = "Whether cycles and levels that depend on real time are checked."),
-    PARAM(max_cycle, .dflt = 8, .min = 2, .max = 256, .low = 2, .high = 16,
+          .label = "Isolation level checked", .doc = "Isolation level that the history is held against."),
+    PARAM(realtime, .dflt = 1, .label = "Real-time checks",
+          .doc = "Whether cycles and levels that depend on real time are checked."),
+    PARAM(max_cycle, .dflt = 8, .min = 2, .max = 256, .low = 2, .high = 16, .label = "Longest cycle counted",
           .doc = "Length up to which cycles are counted. Verdicts take cycles of any length into account."),
     PARAM(
         search_steps, DLAB_OFF(0), .min = 1, .max = 1e15, .low = 100, .high = 1e8, .log_scale = true,
+        .label = "Search step limit",
         .doc =
             "Steps of each of the two searches for one level, after which its verdict is unknown. None: 2e7 "
             "plus 200 for each read and write, and four times that for the second search."),
@@ -95,32 +101,35 @@ static const dlab_when conditions[] = {
 };
 
 #define FOUND .max = INFINITY, .may_be_nan = true
-#define FOUND_FIELD(code, name_, label, meaning)                                 \
+#define FOUND_FIELD(code, name_, term, meaning)                                  \
     { .name = name_,                                                             \
       .offset = offsetof(metrics, found) + DLAB_ANOMALY_##code * sizeof(double), \
       .type = DLAB_TYPE_OF(metrics, anomalies),                                  \
       FOUND,                                                                     \
-      .doc = "Cases of " label ": " meaning "." },
+      .label = "Anomalies of type " term,                                        \
+      .doc = "Cases of " term ": " meaning "." },
 #define METRIC(m, ...) DLAB_FIELD(metrics, m, __VA_ARGS__)
 static const dlab_field metric_fields[] = {
-    METRIC(passed, DLAB_MEASURED_SHARE, .doc = "Share of the histories that satisfy `level`."),
-    METRIC(undecided, DLAB_MEASURED_SHARE,
+    METRIC(passed, DLAB_MEASURED_SHARE, .label = "Histories that pass",
+           .doc = "Share of the histories that satisfy `level`."),
+    METRIC(undecided, DLAB_MEASURED_SHARE, .label = "Undecided histories",
            .doc = "Share of the histories whose verdict on `level` is unknown."),
-    METRIC(strongest, .choices = strongest_names,
+    METRIC(strongest, .choices = strongest_names, .label = "Strongest level satisfied",
            .doc = "Strongest level that the history satisfies; of several, the last in this list."),
     METRIC(anomalies, FOUND,
            .doc = "Cases of all anomalies together. One that was neither found nor ruled out is NaN in its "
                   "own column."),
     DLAB_ANOMALIES(FOUND_FIELD) /* each with its comma */
-    METRIC(cycle_length, FOUND, .doc = "Transactions in the cycle that refutes `level`; NaN: there is none."),
-    METRIC(committed, DLAB_COUNTED, .doc = "Transactions that committed."),
+    METRIC(cycle_length, FOUND, .label = "Length of the refuting cycle",
+           .doc = "Transactions in the cycle that refutes `level`; NaN: there is none."),
+    METRIC(committed, DLAB_COUNTED, .label = "Committed transactions", .doc = "Transactions that committed."),
     METRIC(dependencies, DLAB_COUNTED, .doc = "Pairs of transactions with a ww, wr or rw edge between them."),
     METRIC(false_alarms, DLAB_MEASURED_SHARE,
            .doc = "Share of the levels that the made-up store keeps and that fail the check."),
-    METRIC(missed, DLAB_MEASURED_SHARE,
+    METRIC(missed, DLAB_MEASURED_SHARE, .label = "Missed violations",
            .doc = "Share of the levels that a planted anomaly breaks and that pass the check."),
     METRIC(
-        disagreements, DLAB_MEASURED_SHARE,
+        disagreements, DLAB_MEASURED_SHARE, .label = "Disagreements with brute force",
         .doc =
             "Share of the verdicts that differ from trying every order; for up to 6 made-up transactions."),
     DLAB_END,
@@ -128,10 +137,12 @@ static const dlab_field metric_fields[] = {
 
 static const char *const refuting_names[] = { "none", DLAB_ANOMALIES(ANOMALY_NAME) NULL };
 static const dlab_field levels_columns[] = {
-    DLAB_FIELD(levels_row, level, .choices = level_names, .doc = "Isolation level."),
+    DLAB_FIELD(levels_row, level, .choices = level_names, .label = "Isolation level",
+               .doc = "Isolation level."),
     DLAB_FIELD(levels_row, verdict, .choices = DLAB_NAMES(DLAB_VERDICTS),
                .doc = "Whether the history satisfies it."),
-    DLAB_FIELD(levels_row, anomaly, .choices = refuting_names, .doc = "Anomaly that refutes it."),
+    DLAB_FIELD(levels_row, anomaly, .choices = refuting_names, .label = "Refuting anomaly",
+               .doc = "Anomaly that refutes it."),
     DLAB_END,
 };
 
@@ -197,6 +208,7 @@ const dlab_model dlab_check_isolation = {
     .essentials = "store level transaction_count clients keys planted",
     .varying = varying,
     .conditions = conditions,
+    .failures = "1-passed missed false_alarms disagreements",
     .title = "Which anomalies an isolation level lets through",
     .doc =
         "Clients run transactions on a store that keeps one isolation level. Their history, or one that was "

@@ -50,7 +50,7 @@ static const dlab_field param_fields[] = {
         .doc = "A recorded history, as stores keep it in their output table history. None: one is made up."),
     DLAB_GROUP(params, made, dlab_replica_store_fields, .group = "Made-up history"),
     DLAB_FIELD(params, guarantees, .choices = guarantee_names, .group = "Check", .dflt = DLAB_ALL_GUARANTEES,
-               .doc = "Guarantees that the history is held against."),
+               .label = "Guarantees checked", .doc = "Guarantees that the history is held against."),
     DLAB_FIELD(params, version_order, .choices = DLAB_NAMES(DLAB_VERSION_ORDERS),
                .doc = "How to tell the older of two values. real_time: it was there before the other one was "
                       "asked for; "
@@ -60,7 +60,7 @@ static const dlab_field param_fields[] = {
         .doc =
             "For how long a read may return a value that was replaced; copies must agree after this time."),
     DLAB_FIELD(params, versions_bound, DLAB_OFF(0), .dflt = 0, .min = 1, .max = 1e9, .low = 1, .high = 100,
-               .doc = "How many newer values a read may miss."),
+               .label = "Bound on missed versions", .doc = "How many newer values a read may miss."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -73,26 +73,38 @@ static const dlab_when conditions[] = {
     DLAB_WHEN_END,
 };
 
+#define LABEL_READ_YOUR_WRITES "Read-your-writes violations"
+#define LABEL_MONOTONIC_READS "Monotonic-reads violations"
+#define LABEL_MONOTONIC_WRITES "Monotonic-writes violations"
+#define LABEL_WRITES_FOLLOW_READS "Writes-follow-reads violations"
+#define LABEL_PRAM "PRAM violations"
+#define LABEL_CAUSAL "Causality violations"
+#define LABEL_CAUSAL_CONVERGENCE "Causal convergence violations"
+#define LABEL_CAUSAL_MEMORY "Causal memory violations"
+#define LABEL_BOUNDED_STALENESS "Bounded staleness violations"
+#define LABEL_CONVERGENCE "Convergence violations"
 #define BROKEN_SHARE(code, name_, guarantee)                                            \
     { .name = name_,                                                                    \
       .offset = offsetof(metrics, broken) + DLAB_GUARANTEE_##code * sizeof(dlab_ratio), \
       .type = DLAB_RATIO,                                                               \
       DLAB_MEASURED_SHARE,                                                              \
+      .label = LABEL_##code,                                                            \
       .doc = "Share of the operations concerned that break the guarantee that " guarantee "." },
 
 static const dlab_field metric_fields[] = {
-    DLAB_GUARANTEES(BROKEN_SHARE) DLAB_FIELD(metrics, violations, DLAB_COUNTED,
-                                             .doc = "Number of operations that break any of the guarantees."),
-    DLAB_FIELD(metrics, strongest, .choices = DLAB_NAMES(LEVELS),
+    DLAB_GUARANTEES(BROKEN_SHARE)
+        DLAB_FIELD(metrics, violations, DLAB_COUNTED, .label = "Operations that break a guarantee",
+                   .doc = "Number of operations that break any of the guarantees."),
+    DLAB_FIELD(metrics, strongest, .choices = DLAB_NAMES(LEVELS), .label = "Strongest level satisfied",
                .doc = "Strongest level that no operation breaks: none, session_guarantees, pram, causal, "
                       "causal_convergence or causal_memory."),
-    DLAB_FIELD(metrics, stale_fraction, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, stale_fraction, DLAB_MEASURED_SHARE, .label = "Stale reads",
                .doc = "Share of reads that return a value which was certainly replaced before."),
     DLAB_FIELD(metrics, staleness, DLAB_MEASURED_TIME,
                .doc = "Time since the value that a read returned was replaced; 0 for the newest value."),
     DLAB_FIELD(metrics, versions_behind, .max = INFINITY, .may_be_nan = true,
-               .doc = "Number of newer values that a read missed."),
-    DLAB_FIELD(metrics, missed, DLAB_MEASURED_SHARE,
+               .label = "Versions missed per read", .doc = "Number of newer values that a read missed."),
+    DLAB_FIELD(metrics, missed, DLAB_MEASURED_SHARE, .label = "Missed causality violations",
                .doc = "Share of reads that broke causality in the made-up store and pass the check."),
     DLAB_FIELD(metrics, false_alarms, DLAB_MEASURED_SHARE,
                .doc = "Share of reads that kept causality in the made-up store and fail the check."),
@@ -165,6 +177,7 @@ const dlab_model dlab_check_session = {
     .essentials = "routing delivery sites delay think_time guarantees",
     .varying = DLAB_WHENS(DLAB_WHEN("*", "not history")),
     .conditions = conditions,
+    .failures = "violations missed false_alarms",
     .title = "What users of a replicated store see: session guarantees and causal consistency",
     .doc = "Clients read and write at a few sites that copy each other's writes. The history of what they "
            "saw, or one "

@@ -136,6 +136,7 @@ const dlab_model dlab_messaging_event_store = {
                              DLAB_WHEN("lag read_latency", "rebuild_in_place")),
     .guarantees = guarantees,
     .omissions = DLAB_OMISSIONS({ .times = "latency", .what = "commands fail" }),
+    .failures = "violations overdrafts duplicates divergent_fraction 1-success_ratio read_your_writes",
     .title = "Event sourcing, projections and checkpoints",
     .doc = "Commands load an aggregate from its snapshot and events, and append with an expected version. "
            "Projections apply the events later, and each user reads what they wrote. Shows load times, "

@@ -183,6 +183,7 @@ const dlab_model dlab_messaging_idempotent_consumer = {
     .varying = varying,
     .transients = DLAB_WHENS(DLAB_WHEN("added_latency", "duplicate or reorder or crash_probability")),
     .guarantees = guarantees,
+    .failures = "violations lost double_effects wrong_accounts false_drops mismatches",
     .title = "A consumer that must apply each command once",
     .doc = "Deposits arrive twice, late or at two workers at once, and workers crash between their steps. "
            "The consumer relies on idempotent operations, on versions, or on keys in a table, a Bloom "

@@ -203,6 +203,7 @@ const dlab_model dlab_messaging_outbox_relay = {
         "crash_rate and (crashing = sink or (crashing = relay and pattern = polling|log_tailing))")),
     .transients = DLAB_WHENS(DLAB_WHEN("*", "snapshot_mode != never")),
     .guarantees = guarantees,
+    .failures = "violations lost_events ghost_events divergent_keys misread sink_duplicates regressions",
     .title = "Dual writes, the outbox and change data capture",
     .doc = "Changes go to a database, and their events through a broker to a sink. Writers publish the "
            "events themselves, or a relay polls an outbox table, or a connector copies the table and tails "

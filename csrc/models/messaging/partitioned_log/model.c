@@ -66,10 +66,12 @@ static const dlab_field param_fields[] = {
             "isolation, transaction_timeout, transaction_scan, hang_for, delay and duration."),
     DLAB_GROUP(params, processor, dlab_processor_fields, .when = PROCESSOR),
     DLAB_FIELD(params, explored, .choices = DLAB_NAMES(EXPLORED), .group = "Search",
+               .label = "Protocol explored",
                .doc = "The protocol that a search of schedules looks at. In replication, operations are "
                       "batches, and timeouts end sessions or remove followers from the ISR."),
     DLAB_BUG_FIELD,
     DLAB_FIELD(params, uncaught_errors, .when = CLUSTER, .group = "Failing records",
+               .label = "Consumer crash on errors",
                .doc =
                    "A failed attempt crashes the consumer, as an uncaught exception of a deserializer does."),
     DLAB_END,
@@ -438,6 +440,8 @@ const dlab_model dlab_messaging_partitioned_log = {
         { .times = "watermark_delay end_to_end consumer_wait visibility_delay",
           .what = "records are not acknowledged",
           .counted = "those that arrive" }),
+    .failures = "violations records_lost records_skipped effects_lost records_duplicated "
+                "reprocessed effects_repeated 1-success_ratio",
     .title = "A partitioned log like Kafka",
     .doc = "Producers write batches to the partitions of a topic, with the semantics of Apache Kafka 4.1. "
            "Each partition has a leader, in-sync replicas and a high watermark. Brokers crash, lag and lose "

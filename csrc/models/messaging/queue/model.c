@@ -180,6 +180,7 @@ const dlab_model dlab_messaging_queue = {
                                 { .times = "response_time",
                                   .what = "messages get no confirmation or reply",
                                   .counted = "the others" }),
+    .failures = "violations lost duplicates good_dead_letters 1-success_ratio",
     .title = "Message queues, topics and dead letters",
     .doc = "A broker hands each message to one of several consumers and delivers it again unless it is "
            "acknowledged in time. The model counts how often each message took effect. Faults (crash, pause, "

@@ -123,6 +123,7 @@ const dlab_model dlab_messaging_schema_evolution = {
     .conditions = conditions,
     .varying = varying,
     .guarantees = guarantees,
+    .failures = "violations wrong_values undecodable replay_wrong_values replay_undecodable failed_lookups",
     .title = "Schema evolution with a registry",
     .doc =
         "An Avro record changes, a registry accepts or rejects each version, and producers and consumers are "

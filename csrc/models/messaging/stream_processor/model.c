@@ -182,6 +182,7 @@ const dlab_model dlab_messaging_stream_processor = {
     .conditions = conditions,
     .varying = varying,
     .guarantees = guarantees,
+    .failures = "violations mismatches duplicates wrong_fraction dropped_fraction results_withheld",
     .title = "Windows, watermarks and joins in event time",
     .doc = "A job reads events that arrive out of order from a partitioned log. It counts them in tumbling, "
            "hopping, sliding or session windows, joins them with a stream or a table, or follows a funnel. A "

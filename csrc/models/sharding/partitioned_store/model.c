@@ -144,6 +144,7 @@ const dlab_model dlab_sharding_partitioned_store = {
     .transients = transients,
     .omissions =
         DLAB_OMISSIONS({ .times = "latency read_latency write_latency scan_latency lookup_latency" }),
+    .failures = "violations lost served_twice stale_reads 1-success_ratio",
     .title = "Hot shards, scatter and migration",
     .doc =
         "Reads, writes, scans and index lookups go to a store that is sharded by hash, by range or by a "

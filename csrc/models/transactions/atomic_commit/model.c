@@ -191,6 +191,7 @@ const dlab_model dlab_transactions_atomic_commit = {
     .omissions = DLAB_OMISSIONS({ .times = "latency completion_time",
                                   .what = "transactions do not commit",
                                   .counted = "the others" }),
+    .failures = "violations inconsistent unresolved blocked_transactions",
     .title = "Atomic commit: two phases, three phases, or consensus",
     .doc =
         "Coordinators get several databases to commit or abort each transaction together, by two-phase "

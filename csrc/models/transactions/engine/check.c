@@ -86,7 +86,7 @@ static uint32_t add_findings(dlab_engine_metrics *m, const dlab_isolation_result
     uint32_t found = 0, bit = 1;
     for (int k = 0; k < DLAB_ANOMALY_COUNT; k++) counts[k] = (uint64_t)r->anomaly[k].count;
     counts[DLAB_ANOMALY_LOST_UPDATE] = lost;
-#define X(name, code, doc)                              \
+#define X(name, code, label, doc)                       \
     m->name += (double)counts[DLAB_ANOMALY_##code];     \
     found |= counts[DLAB_ANOMALY_##code] > 0 ? bit : 0; \
     bit <<= 1;

@@ -26,19 +26,28 @@ typedef struct dlab_engine_workload {
     double backoff_max;
 } dlab_engine_workload;
 
-/* X(metric, anomaly of the checker, what is counted). */
-#define ENGINE_ANOMALIES(X)                                                                             \
-    X(g0, G0, "Write cycles (G0): transactions that overwrote each other.")                             \
-    X(g1a, G1A, "Aborted reads (G1a): reads of what was rolled back.")                                  \
-    X(g1b, G1B, "Intermediate reads (G1b): reads of a version that its writer went on to change.")      \
-    X(g1c, G1C, "Circular information flow (G1c): transactions that each saw a write of the other.")    \
-    X(g_single, G_SINGLE, "Cycles with one missed write (G-single), such as read skew.")                \
-    X(g_nonadjacent, G_NONADJACENT, "Cycles with several missed writes, no two in a row (long fork).")  \
-    X(g2_item, G2_ITEM, "Write skew (G2-item): cycles with two missed writes in a row.")                \
-    X(g2, G2, "Write skew through a phantom (G2): one of the missed writes is an insert into a range.") \
-    X(lost_update, LOST_UPDATE, "Lost updates: writes over a version newer than the one read before.")  \
-    X(non_repeatable_read, NON_REPEATABLE_READ, "Transactions that read two versions of one row.")      \
-    X(fractured_read, FRACTURED_READ, "Transactions that saw one write of another and missed a second.")
+/* X(metric, anomaly of the checker, label, what is counted). */
+#define ENGINE_ANOMALIES(X)                                                                     \
+    X(g0, G0, "Write cycles, G0", "Write cycles (G0): transactions that overwrote each other.") \
+    X(g1a, G1A, "Aborted reads, G1a", "Aborted reads (G1a): reads of what was rolled back.")    \
+    X(g1b, G1B, "Intermediate reads, G1b",                                                      \
+      "Intermediate reads (G1b): reads of a version that its writer went on to change.")        \
+    X(g1c, G1C, "Circular information flow, G1c",                                               \
+      "Circular information flow (G1c): transactions that each saw a write of the other.")      \
+    X(g_single, G_SINGLE, "Cycles of class G-single",                                           \
+      "Cycles with one missed write (G-single), such as read skew.")                            \
+    X(g_nonadjacent, G_NONADJACENT, "Long forks, G-nonadjacent",                                \
+      "Cycles with several missed writes, no two in a row (long fork).")                        \
+    X(g2_item, G2_ITEM, "Write skew, G2-item",                                                  \
+      "Write skew (G2-item): cycles with two missed writes in a row.")                          \
+    X(g2, G2, "Phantom write skew, G2",                                                         \
+      "Write skew through a phantom (G2): one of the missed writes is an insert into a range.") \
+    X(lost_update, LOST_UPDATE, "Lost updates",                                                 \
+      "Lost updates: writes over a version newer than the one read before.")                    \
+    X(non_repeatable_read, NON_REPEATABLE_READ, "Non-repeatable reads",                         \
+      "Transactions that read two versions of one row.")                                        \
+    X(fractured_read, FRACTURED_READ, "Fractured reads",                                        \
+      "Transactions that saw one write of another and missed a second.")
 
 #define ENGINE_INVARIANTS(X) X(ISOLATION, "isolation")
 enum { INVARIANT_NONE, ENGINE_INVARIANTS(DLAB_INVARIANT_CODE) };
@@ -51,7 +60,7 @@ typedef struct dlab_engine_metrics {
         validation_aborts, timestamp_aborts, uncertainty_restarts;
     dlab_ratio false_aborts, stale_fraction, serializable, strict_serializable;
     double anomalies;
-#define X(name, code, doc) double name;
+#define X(name, code, label, doc) double name;
     ENGINE_ANOMALIES(X)
 #undef X
     int64_t interleavings, conflict_serializable, admitted, anomalous;

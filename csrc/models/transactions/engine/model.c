@@ -48,14 +48,14 @@ typedef struct params {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, db, dlab_db_fields),
     DLAB_GROUP(params, workload, dlab_engine_workload_fields, .when = "not script"),
-    DLAB_FIELD(params, check_history, .dflt = 1, .group = "Checks and scripts",
+    DLAB_FIELD(params, check_history, .dflt = 1, .group = "Checks and scripts", .label = "History check",
                .doc = "Check the history of the workload for anomalies. That of a script is always checked."),
     DLAB_FIELD(params, script, .optional = true,
                .doc =
                    "Transactions to run instead of the workload, such as 'r1[x] r2[x] w1[x] w2[x]'. r reads, "
                    "w writes, u reads for update, r1[a..c] selects the written rows of a range, c1 commits "
                    "and a1 aborts. Without c or a, a transaction commits with its last step."),
-    DLAB_FIELD(params, interleave, .choices = DLAB_NAMES(ORDERS),
+    DLAB_FIELD(params, interleave, .choices = DLAB_NAMES(ORDERS), .label = "Interleavings to run",
                .doc =
                    "Orders in which the steps of the script are run. all: every order that keeps the steps "
                    "of each transaction in sequence; written: only the one given."),
@@ -88,7 +88,7 @@ static int run_workload(const params *p, dlab_db *db, dlab_engine_metrics *m)
         return db->ctx->err.code;
     dlab_engine_count(db, m);
     if (p->check_history) return dlab_engine_check(db, ranges, m, &found);
-#define X(name, code, doc) m->name = NAN;
+#define X(name, code, label, doc) m->name = NAN;
     ENGINE_ANOMALIES(X)
 #undef X
     m->anomalies = NAN;
@@ -299,6 +299,7 @@ const dlab_model dlab_transactions_engine = {
                          .complement = true,
                          .what = "long transactions fail",
                          .counted = "those that commit" }),
+    .failures = "violations lost_update anomalies 1-success_ratio stale_fraction",
     .title = "Isolation levels and concurrency control",
     .doc = "Clients run transactions on a database with one or several shards, which keeps them apart by "
            "locks, snapshots, validation or timestamps. The model measures throughput, waits and aborts, and "

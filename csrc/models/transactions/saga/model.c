@@ -180,6 +180,7 @@ const dlab_model dlab_transactions_saga = {
           .what = "sagas are stuck",
           .counted = "those that end" },
         { .times = "completion_time", .what = "sagas do not complete", .counted = "the others" }),
+    .failures = "violations torn imbalance stuck_sagas unfinished aborted_reads uninformed_fraction",
     .title = "Sagas and asynchronous workflows",
     .doc =
         "A saga runs its steps one after another, and compensates them if one is refused. An orchestrator "

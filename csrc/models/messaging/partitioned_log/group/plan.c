@@ -3,16 +3,20 @@
 #include "models/messaging/partitioned_log/group/internal.h"
 
 static const dlab_field columns[] = {
-    DLAB_FIELD(dlab_consumers_step, time, .unit = "s", .max = 1e7, .doc = "When the step is taken."),
+    DLAB_FIELD(dlab_consumers_step, time, .unit = "s", .max = 1e7, .label = "Time of the change",
+               .doc = "When the step is taken."),
     DLAB_FIELD(dlab_consumers_step, change, .choices = DLAB_NAMES(DLAB_PLAN_CHANGES),
+               .label = "Kind of change",
                .doc = "consumers, poll_records, max_deliveries: set to value. service, arrival_rate: value "
                       "times the parameter. hot_partition: target gets this share of new records, besides "
                       "its own. poison: the next record of target always fails. restart: a consumer "
                       "restarts. skip: consumers jump to the end of a partition."),
     DLAB_FIELD(dlab_consumers_step, target, .dflt = -1, DLAB_OFF(-1), .max = DLAB_LOG_PARTITIONS_MAX - 1,
+               .label = "Affected consumer or partition",
                .doc = "The consumer (service, restart) or partition (hot_partition, poison, skip), counted "
                       "from 0. None: all."),
-    DLAB_FIELD(dlab_consumers_step, value, .dflt = 1, .max = 1e6, .doc = "The new number, factor or share."),
+    DLAB_FIELD(dlab_consumers_step, value, .dflt = 1, .max = 1e6, .label = "New value",
+               .doc = "The new number, factor or share."),
     DLAB_END,
 };
 const dlab_table dlab_consumers_plan = { .name = "group_plan",

@@ -10,7 +10,7 @@ const char *const dlab_processor_crash_points[] = {
 };
 
 const dlab_field dlab_processor_fields[] = {
-    PARAM(sink, .choices = DLAB_NAMES(DLAB_PROCESSOR_SINKS),
+    PARAM(sink, .choices = DLAB_NAMES(DLAB_PROCESSOR_SINKS), .label = "Sink type",
           .doc = "Where the processor writes: a topic, a mail server, a store that ignores repeats, or a "
                  "database whose own transaction commits before the broker's, commits after it, or also "
                  "stores the offset. With commit = before, the broker's commit always comes first."),
@@ -20,20 +20,22 @@ const dlab_field dlab_processor_fields[] = {
           .doc =
               "Where the processor crashes, once: while a request is under way, or after its reply. It does "
               "not crash at a request that it never makes, such as a database's commit with another sink."),
-    PARAM(crash_record, .max = 1e6, .high = 10,
+    PARAM(crash_record, .max = 1e6, .high = 10, .label = "Offset of the crash",
           .doc = "Offset of the record or batch to which crash_point applies."),
-    PARAM(zombie, .doc = "At crash_point the processor hangs for hang_for instead, and a standby takes over "
-                         "after consumer_restart. In a search, the takeover is an operation."),
+    PARAM(zombie, .label = "Zombie processor",
+          .doc = "At crash_point the processor hangs for hang_for instead, and a standby takes over "
+                 "after consumer_restart. In a search, the takeover is an operation."),
     DLAB_END,
 };
 
 const dlab_field dlab_processor_metric_fields[] = {
-    METRIC(effects, DLAB_COUNTED, .group = "Processor",
+    METRIC(effects, DLAB_COUNTED, .group = "Processor", .label = "Records that took effect",
            .doc = "Number of input records that took effect in the sink."),
     METRIC(effects_lost, DLAB_COUNTED, .doc = "Number of input records that were passed without an effect."),
     METRIC(effects_repeated, DLAB_COUNTED, .doc = "Number of effects beyond the first of each input record."),
-    METRIC(interruptions, DLAB_COUNTED, .doc = "Number of times that the processor crashed or hung."),
-    METRIC(effect_rate, DLAB_MEASURED_RATE,
+    METRIC(interruptions, DLAB_COUNTED, .label = "Processor crashes and hangs",
+           .doc = "Number of times that the processor crashed or hung."),
+    METRIC(effect_rate, DLAB_MEASURED_RATE, .label = "Processor throughput",
            .doc = "Input records that took effect per second, while there was input."),
     DLAB_END,
 };
