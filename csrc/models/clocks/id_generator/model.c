@@ -71,11 +71,11 @@ typedef struct series_row {
 static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Ids issued per second."),
-    DLAB_FIELD(series_row, inversions, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(series_row, inversions, DLAB_MEASURED_SHARE, .label = "IDs out of order",
                .doc = "Share of the ids that sort before an id issued earlier."),
-    DLAB_FIELD(series_row, duplicates, DLAB_COUNTED,
+    DLAB_FIELD(series_row, duplicates, DLAB_COUNTED, .label = "Duplicate IDs so far",
                .doc = "Number of ids up to its end that equal an earlier one."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running generators",
                .doc = "Number of generators that the fault plan leaves running at its end."),
     DLAB_END,
 };
@@ -252,4 +252,5 @@ const dlab_model dlab_clocks_id_generator = {
     .check = check,
     .warn = warn,
     .steps = steps,
+    .failures = "duplicates",
 };

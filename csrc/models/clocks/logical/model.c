@@ -23,15 +23,18 @@ DLAB_DEFINE_VIOLATION_FIELDS(CLOCKS_LOGICAL_INVARIANTS);
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, computation, dlab_computation_fields),
     DLAB_FIELD(params, scheme, .choices = DLAB_NAMES(DLAB_SCHEMES), .group = "Timestamps",
+               .label = "Timestamp scheme",
                .doc = "Which timestamps the metrics assess: those of Lamport clocks, vector clocks, hybrid "
                       "logical clocks (HLC) or wall clocks. The events are the same."),
     DLAB_FIELD(
         params, vector, .choices = DLAB_NAMES(DLAB_VECTORS), .when = "scheme = vector",
+        .label = "Vector clock encoding",
         .doc = "What a message carries of a vector clock. full: a counter for each process; sparse: those "
                "that are not 0, with their ids; changes: those changed since the last message to the "
                "same process; pruned: the latest vector_entries, the others are forgotten."),
     DLAB_FIELD(params, vector_entries, .dflt = 10, .min = 1, .max = DLAB_PROCESSES_MAX, .low = 1, .high = 32,
-               .when = "scheme = vector and vector = pruned", .doc = "Number of entries that are kept."),
+               .when = "scheme = vector and vector = pruned", .label = "Vector entries kept",
+               .doc = "Number of entries that are kept."),
     DLAB_GROUP(params, versions, dlab_versions_fields),
     DLAB_FIELD(
         params, faults,
@@ -41,39 +44,43 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_FIELD(params, stamp_gap, DLAB_OFF(0), .min = 1, .max = DLAB_LOGICAL_EVENTS_MAX, .low = 1,
                .high = 100, .log_scale = true, .group = "Pairs of events", .when = "scheme = lamport",
+               .label = "Gap between Lamport timestamps",
                .doc = "Difference between the Lamport timestamps of the pairs that causal_at_gap examines. "
                       "None: it is not measured."),
     DLAB_END,
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_FIELD(metrics, false_order, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, false_order, DLAB_MEASURED_SHARE, .label = "Ordered pairs that are concurrent",
                .doc = "Share of the pairs of events put in order by their timestamps that are concurrent."),
-    DLAB_FIELD(metrics, missed_concurrency, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, missed_concurrency, DLAB_MEASURED_SHARE, .label = "Concurrent pairs put in order",
                .doc = "Share of the concurrent pairs that timestamps put in order."),
-    DLAB_FIELD(metrics, false_concurrency, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, false_concurrency, DLAB_MEASURED_SHARE, .label = "Causal pairs left unordered",
                .doc = "Share of the pairs of cause and effect that timestamps do not put in order."),
-    DLAB_FIELD(metrics, reversed, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, reversed, DLAB_MEASURED_SHARE, .label = "Causal pairs in reverse order",
                .doc = "Share of the pairs of cause and effect that timestamps put in reverse order."),
-    DLAB_FIELD(metrics, concurrent, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, concurrent, DLAB_MEASURED_SHARE, .label = "Concurrent pairs of events",
                .doc = "Share of all pairs of events that are concurrent."),
-    DLAB_FIELD(metrics, broken_snapshots, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, broken_snapshots, DLAB_MEASURED_SHARE, .label = "Inconsistent snapshots",
                .doc = "Share of snapshots, one at each event's timestamp, that contain an effect but not its "
                       "cause. Not defined for vectors."),
     DLAB_FIELD(metrics, bytes_per_message, .unit = "byte", .max = INFINITY, .may_be_nan = true,
+               .label = "Timestamp size per message",
                .doc = "Size of the timestamp on a message: 8 bytes for each number."),
-    DLAB_FIELD(metrics, messages, DLAB_COUNTED, .doc = "Messages sent."),
+    DLAB_FIELD(metrics, messages, DLAB_COUNTED, .label = "Messages sent", .doc = "Messages sent."),
     DLAB_FIELD(metrics, hlc_lead, .unit = "s", .display = "ms", .max = INFINITY,
+               .label = "HLC lead over the wall clock",
                .doc = "How far a hybrid clock is ahead of its process's wall clock, at each event."),
     DLAB_FIELD(metrics, hlc_counter, .max = INFINITY,
                .doc = "Counter of the hybrid timestamp of each event."),
     DLAB_FIELD(metrics, clock_difference_max, .extreme = DLAB_LARGEST, .unit = "s", .display = "ms",
-               .max = INFINITY, .doc = "Largest difference between two wall clocks during the run."),
-    DLAB_FIELD(metrics, refused, DLAB_MEASURED_SHARE,
+               .max = INFINITY, .label = "Largest clock difference",
+               .doc = "Largest difference between two wall clocks during the run."),
+    DLAB_FIELD(metrics, refused, DLAB_MEASURED_SHARE, .label = "Refused messages",
                .doc = "Share of the received messages that were refused because of max_offset."),
     DLAB_GROUP(metrics, versions, dlab_versions_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
-    DLAB_FIELD(metrics, causal_at_gap, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, causal_at_gap, DLAB_MEASURED_SHARE, .label = "Causal pairs at the timestamp gap",
                .doc = "Share of the pairs of events whose Lamport timestamps differ by stamp_gap in which "
                       "one happened before the other."),
     DLAB_END,
@@ -106,19 +113,21 @@ static const dlab_field processes_columns[] = {
     DLAB_FIELD(processes_row, clock_offset, .unit = "s", .display = "ms", .min = -INFINITY, .max = INFINITY,
                .doc = "How far its wall clock is ahead of true time at its last event."),
     DLAB_FIELD(processes_row, hlc_lead, .unit = "s", .display = "ms", .max = INFINITY,
+               .label = "Largest HLC lead",
                .doc = "How far its hybrid clock was ahead of its wall clock, at most."),
-    DLAB_FIELD(processes_row, refused, .max = INFINITY, .doc = "Number of its messages that others refused."),
+    DLAB_FIELD(processes_row, refused, .max = INFINITY, .label = "Messages that others refused",
+               .doc = "Number of its messages that others refused."),
     DLAB_END,
 };
 
 static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Events per second."),
-    DLAB_FIELD(series_row, hlc_lead, DLAB_MEASURED_TIME,
+    DLAB_FIELD(series_row, hlc_lead, DLAB_MEASURED_TIME, .label = "HLC lead over the wall clock",
                .doc = "How far a hybrid clock is ahead of its wall clock, at each event."),
-    DLAB_FIELD(series_row, queue_length, DLAB_COUNTED,
+    DLAB_FIELD(series_row, queue_length, DLAB_COUNTED, .label = "Messages not yet received",
                .doc = "Number of messages that are under way or wait to be received at its end."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running processes",
                .doc = "Number of processes that the fault plan leaves running at its end."),
     DLAB_END,
 };
@@ -240,4 +249,5 @@ const dlab_model dlab_clocks_logical = {
     .check = check,
     .warn = warn,
     .steps = steps,
+    .failures = "violations lost_writes reversed broken_snapshots false_concurrency refused",
 };

@@ -13,7 +13,7 @@ const dlab_field dlab_versions_fields[] = {
                "process."),
     VERSIONS_PARAM(
         siblings_policy, .choices = DLAB_NAMES(DLAB_VERSION_POLICIES), .dflt = DLAB_VERSIONS_DVV,
-        .when = "clients",
+        .when = "clients", .label = "Versioning scheme",
         .doc = "How replicas decide which version replaces which. vv: a version vector for each version, "
                "with an entry for each process; vv_shared: one version vector for all siblings; "
                "vv_clients: as vv, with an entry for each client; dvv: dotted version vectors."),
@@ -22,12 +22,13 @@ const dlab_field dlab_versions_fields[] = {
 
 #define METRIC(m, ...) DLAB_FIELD(dlab_versions_metrics, m, __VA_ARGS__)
 const dlab_field dlab_versions_metric_fields[] = {
-    METRIC(siblings, .max = INFINITY, .doc = "Number of versions that a get returns, after the first write."),
-    METRIC(false_siblings, DLAB_MEASURED_SHARE,
+    METRIC(siblings, .max = INFINITY, .label = "Versions per read",
+           .doc = "Number of versions that a get returns, after the first write."),
+    METRIC(false_siblings, DLAB_MEASURED_SHARE, .label = "Obsolete versions returned",
            .doc = "Share of the returned versions that another returned version had replaced."),
     METRIC(lost_writes, DLAB_MEASURED_SHARE,
            .doc = "Share of the writes that were replaced by a write whose client had not read them."),
-    METRIC(context_bytes, .unit = "byte", .max = INFINITY, .may_be_nan = true,
+    METRIC(context_bytes, .unit = "byte", .max = INFINITY, .may_be_nan = true, .label = "Version vector size",
            .doc = "Size of the version vector that a get returns for the next put: 16 bytes an entry."),
     DLAB_END,
 };

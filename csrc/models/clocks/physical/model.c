@@ -26,11 +26,12 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, discipline, dlab_physical_fields),
     DLAB_GROUP(params, order, dlab_order_fields),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 3600, .min = 1e-3, .max = 1e6, .low = 1000, .high = 1e5,
-               .log_scale = true, .group = "Run", .doc = "Simulated time."),
-    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 100, .high = 1000,
+               .log_scale = true, .group = "Run", .label = "Run length", .doc = "Simulated time."),
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 100, .high = 1000, .label = "Warm-up time",
                .doc = "Simulated time before measurements start."),
     DLAB_FIELD(params, sample_interval, .unit = "s", .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1,
-               .high = 60, .log_scale = true, .doc = "Time between two readings of all clocks."),
+               .high = 60, .log_scale = true, .label = "Time between clock readings",
+               .doc = "Time between two readings of all clocks."),
     DLAB_FIELD(params, faults,
                DLAB_PLAN_FIELD(
                    "Crashes, pauses, isolation, and jumps and drifts of clocks. A node that is down or "
@@ -40,18 +41,19 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_FIELD(metrics, offset, DLAB_MEASURED_TIME, .doc = "Distance of a clock from true time."),
-    DLAB_FIELD(metrics, error_bound, DLAB_MEASURED_TIME,
+    DLAB_FIELD(metrics, offset, DLAB_MEASURED_TIME, .label = "Clock error",
+               .doc = "Distance of a clock from true time."),
+    DLAB_FIELD(metrics, error_bound, DLAB_MEASURED_TIME, .label = "Claimed error bound",
                .doc = "Largest distance from true time that a node claims for its clock."),
-    DLAB_FIELD(metrics, out_of_bound, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, out_of_bound, DLAB_MEASURED_SHARE, .label = "Readings outside the error bound",
                .doc = "Share of readings that are further from true time than the node claims."),
-    DLAB_FIELD(metrics, clock_difference, DLAB_MEASURED_TIME,
+    DLAB_FIELD(metrics, clock_difference, DLAB_MEASURED_TIME, .label = "Spread between clocks",
                .doc = "Difference between the two clocks that are furthest apart, at one time."),
-    DLAB_FIELD(metrics, sync_error, DLAB_MEASURED_TIME,
+    DLAB_FIELD(metrics, sync_error, DLAB_MEASURED_TIME, .label = "Clock error after a sync",
                .doc = "Distance from true time right after a synchronisation."),
-    DLAB_FIELD(metrics, correction, DLAB_MEASURED_TIME,
+    DLAB_FIELD(metrics, correction, DLAB_MEASURED_TIME, .label = "Clock correction per sync",
                .doc = "Distance by which a synchronisation moves a clock."),
-    DLAB_FIELD(metrics, round_trip, DLAB_MEASURED_TIME,
+    DLAB_FIELD(metrics, round_trip, DLAB_MEASURED_TIME, .label = "Round trip to the time server",
                .doc = "Measured round trip to the time server; half of it enters the error bound."),
     DLAB_GROUP(metrics, order, dlab_order_metric_fields),
     DLAB_GROUP(metrics, invariants, violation_fields),
@@ -62,8 +64,9 @@ static const dlab_field clocks_columns[] = {
     DLAB_FIELD(clocks_row, time, .unit = "s", .max = INFINITY, .doc = "True time."),
     DLAB_FIELD(clocks_row, node, .max = INFINITY, .doc = "Number of the node."),
     DLAB_FIELD(clocks_row, offset, .unit = "s", .display = "ms", .min = -INFINITY, .max = INFINITY,
-               .doc = "How far its clock is ahead of true time."),
-    DLAB_FIELD(clocks_row, error_bound, DLAB_MEASURED_TIME, .doc = "Largest error that the node claims."),
+               .label = "Clock offset", .doc = "How far its clock is ahead of true time."),
+    DLAB_FIELD(clocks_row, error_bound, DLAB_MEASURED_TIME, .label = "Claimed error bound",
+               .doc = "Largest error that the node claims."),
     DLAB_END,
 };
 
@@ -189,4 +192,5 @@ const dlab_model dlab_clocks_physical = {
     .bugs = bugs,
     .check = check,
     .steps = steps,
+    .failures = "violations lost_updates inversions out_of_bound",
 };

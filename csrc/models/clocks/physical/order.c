@@ -11,29 +11,31 @@ enum { UPTIME_MAX = 1000000 }; /* s */
 const dlab_field dlab_order_fields[] = {
     DLAB_FIELD(
         dlab_order_params, write_gap, DLAB_TIME, .optional = true, .text = "exponential(100ms)", .low = 1e-3,
-        .high = 1, .group = "Writes",
+        .high = 1, .group = "Writes", .label = "Time between writes",
         .doc = "Time between the end of a write to the key and the start of the next one. None: no writes."),
     DLAB_FIELD(dlab_order_params, replication, DLAB_TIME, .optional = true, .low = 1e-3, .high = 0.1,
-               .when = "write_gap",
+               .when = "write_gap", .label = "Replication time",
                .doc = "Time until a write is replicated; a commit-wait runs at the same time."),
     DLAB_FIELD(dlab_order_params, commit_wait, .when = "write_gap",
                .doc = "Whether a write takes the latest possible current time as its timestamp, and ends "
                       "only when that time has certainly passed."),
     DLAB_FIELD(dlab_order_params, wait_factor, .dflt = 2, .min = 0, .max = 10, .high = 2,
-               .when = "write_gap and commit_wait",
+               .when = "write_gap and commit_wait", .label = "Commit wait (× error bound)",
                .doc = "Length of the commit-wait in error bounds; less than the full wait of 2 does not keep "
                       "the order."),
     DLAB_END,
 };
 
 const dlab_field dlab_order_metric_fields[] = {
-    DLAB_FIELD(dlab_order_metrics, inversions, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_order_metrics, inversions, DLAB_MEASURED_SHARE, .label = "Writes stamped out of order",
                .doc =
                    "Share of successive writes by different nodes whose timestamps are in the wrong order."),
     DLAB_FIELD(dlab_order_metrics, lost_updates, DLAB_MEASURED_SHARE,
                .doc = "Share of writes that are lost because an earlier write has a higher timestamp."),
-    DLAB_FIELD(dlab_order_metrics, latency, DLAB_MEASURED_TIME, .doc = "Duration of a write."),
-    DLAB_FIELD(dlab_order_metrics, throughput, DLAB_MEASURED_RATE, .doc = "Writes of the key per second."),
+    DLAB_FIELD(dlab_order_metrics, latency, DLAB_MEASURED_TIME, .label = "Write latency",
+               .doc = "Duration of a write."),
+    DLAB_FIELD(dlab_order_metrics, throughput, DLAB_MEASURED_RATE, .label = "Write throughput",
+               .doc = "Writes of the key per second."),
     DLAB_END,
 };
 

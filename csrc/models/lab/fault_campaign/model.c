@@ -18,7 +18,8 @@ static const dlab_bug bugs[] = { FAULT_CAMPAIGN_BUGS(DLAB_BUG_ROW){ NULL, NULL, 
 
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, subject, .text = "services.graph(jobs=100, workers=1, queue=2, max_attempts=1)",
-               .group = "Subject", .doc = "Model to experiment on, with its parameters."),
+               .group = "Subject", .label = "Model under test",
+               .doc = "Model to experiment on, with its parameters."),
     DLAB_GROUP(params, hypothesis, dlab_hypothesis_fields),
     DLAB_GROUP(params, procedure, dlab_procedure_fields),
     DLAB_FIELD(
@@ -28,31 +29,33 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(
         params, designs, .table = &dlab_designs_table,
         .doc = "Variants of the subject, each of which gets every experiment. None: the subject as it is."),
-    DLAB_FIELD(params, gate, .choices = DLAB_NAMES(DLAB_GATES),
+    DLAB_FIELD(params, gate, .choices = DLAB_NAMES(DLAB_GATES), .label = "Readiness gate",
                .doc =
                    "Standard experiments that are added to yours: for services, or for replicated clusters."),
     DLAB_FIELD(params, pass_score, DLAB_SHARE, .dflt = 1, .when = "result.gate_score < 1",
-               .doc = "Score that a design needs to pass the gate."),
+               .label = "Score needed to pass", .doc = "Score that a design needs to pass the gate."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
 
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, first, dlab_finding_fields),
-    DLAB_FIELD(metrics, is_confirmed, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, is_confirmed, DLAB_MEASURED_SHARE, .label = "Hypothesis confirmed",
                .doc = "1 if the hypothesis of the first experiment holds, 0 if it was refuted or the "
                       "experiment aborted; NaN if it is inconclusive or untested."),
-    DLAB_FIELD(metrics, significant, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, significant, DLAB_MEASURED_SHARE, .label = "Significant experiments",
                .doc = "Share of the experiments with a significant effect: the power, or in an A/A test the "
                       "false alarms."),
-    DLAB_FIELD(metrics, refuted, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, refuted, DLAB_MEASURED_SHARE, .label = "Refuted hypotheses",
                .doc = "Share of the experiments that refuted their hypothesis."),
-    DLAB_FIELD(metrics, aborted, DLAB_MEASURED_SHARE, .doc = "Share of the experiments that were aborted."),
+    DLAB_FIELD(metrics, aborted, DLAB_MEASURED_SHARE, .label = "Aborted experiments",
+               .doc = "Share of the experiments that were aborted."),
     DLAB_FIELD(metrics, gate_score, DLAB_MEASURED_SHARE,
                .doc = "Weighted share of the hypotheses that hold."),
-    DLAB_FIELD(metrics, gate_passed, DLAB_MEASURED_SHARE, .doc = "Share of the designs that pass the gate."),
+    DLAB_FIELD(metrics, gate_passed, DLAB_MEASURED_SHARE, .label = "Designs that pass the gate",
+               .doc = "Share of the designs that pass the gate."),
     DLAB_FIELD(metrics, total_harmed, .min = -INFINITY, .max = INFINITY, .may_be_nan = true,
-               .doc = "Sum of `harmed` over all experiments."),
+               .label = "Requests harmed in all experiments", .doc = "Sum of `harmed` over all experiments."),
     DLAB_END,
 };
 
@@ -69,9 +72,12 @@ static const dlab_field matrix_columns[] = {
 static const dlab_field scores_columns[] = {
     DLAB_FIELD(scores_row, design, DLAB_COUNTED, .doc = "Number of the design."),
     DLAB_FIELD(scores_row, design_name, .doc = "Name of the design."),
-    DLAB_FIELD(scores_row, score, .max = 1, .doc = "Weighted share of the hypotheses that hold."),
-    DLAB_FIELD(scores_row, blockers, DLAB_COUNTED, .doc = "Number of required hypotheses that do not hold."),
-    DLAB_FIELD(scores_row, passed, .doc = "Whether it reaches `pass_score` without a blocker."),
+    DLAB_FIELD(scores_row, score, .max = 1, .label = "Gate score",
+               .doc = "Weighted share of the hypotheses that hold."),
+    DLAB_FIELD(scores_row, blockers, DLAB_COUNTED, .label = "Unmet required hypotheses",
+               .doc = "Number of required hypotheses that do not hold."),
+    DLAB_FIELD(scores_row, passed, .label = "Gate passed",
+               .doc = "Whether it reaches `pass_score` without a blocker."),
     DLAB_END,
 };
 
@@ -181,4 +187,5 @@ const dlab_model dlab_lab_fault_campaign = {
     .warn_inner = warn_inner,
     .steps = steps,
     DLAB_THEORY,
+    .failures = "violating_runs refuted aborted",
 };

@@ -36,7 +36,7 @@ typedef struct move_row {
 } move_row;
 
 static const dlab_field move_columns[] = {
-    DLAB_FIELD(move_row, time, DLAB_SIMULATED,
+    DLAB_FIELD(move_row, time, DLAB_SIMULATED, .label = "Earliest start of the move",
                .doc =
                    "Earliest time at which the move begins. It waits for the page and for the move before."),
     DLAB_FIELD(move_row, action, .optional = true, .doc = "Name of one of the playbook's actions."),
@@ -65,17 +65,19 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, difficulty, .dflt = 1, .min = 1, .max = 3,
                .doc = "2 adds subtler faults, decoys in the log and skewed clocks; 3 has more of them, and "
                       "some signals are missing."),
-    DLAB_FIELD(params, noise, .dflt = 0.05, DLAB_SHARE, .high = 0.5,
+    DLAB_FIELD(params, noise, .dflt = 0.05, DLAB_SHARE, .high = 0.5, .label = "Telemetry noise",
                .doc = "Relative standard deviation of a metric at difficulty 1; 1.5 times that at 2, twice "
                       "that at 3."),
     DLAB_FIELD(params, actions, .dflt = 5, .max = DLAB_DRILL_MOVES_MAX, .high = 8, .group = "Player",
-               .doc = "Number of moves that may be made, including probes."),
-    DLAB_FIELD(params, policy, .choices = DLAB_NAMES(DLAB_DRILL_POLICIES),
+               .label = "Moves allowed", .doc = "Number of moves that may be made, including probes."),
+    DLAB_FIELD(params, policy, .choices = DLAB_NAMES(DLAB_DRILL_POLICIES), .label = "Player",
                .doc = "Who plays. reference: the playbook's triage, from telemetry only; given: `moves`, "
                       "`cause` and `place`; random: guesses; none: nobody; oracle: reads the full trace."),
     DLAB_FIELD(params, moves, .table = &moves_table, .when = "policy = given", .doc = "The moves."),
-    DLAB_FIELD(params, cause, .optional = true, .when = "policy = given", .doc = "The diagnosed cause."),
-    DLAB_FIELD(params, place, .optional = true, .when = "policy = given", .doc = "The diagnosed place."),
+    DLAB_FIELD(params, cause, .optional = true, .when = "policy = given", .label = "Diagnosed cause",
+               .doc = "The diagnosed cause."),
+    DLAB_FIELD(params, place, .optional = true, .when = "policy = given", .label = "Diagnosed place",
+               .doc = "The diagnosed place."),
     DLAB_BUG_FIELD,
     DLAB_END,
 };
@@ -89,25 +91,27 @@ typedef struct metrics {
 } metrics;
 
 static const dlab_field metric_fields[] = {
-    DLAB_FIELD(metrics, score, .max = 100,
+    DLAB_FIELD(metrics, score, .max = 100, .label = "Drill score (0 to 100)",
                .doc = "25 points for the cause, 15 for its place, 30 times harm_averted, and 30 times the "
                       "share of the time after the page that was left at mitigation. With L acknowledged "
                       "writes lost, the sum shrinks by the share L / (2 L + 20)."),
-    DLAB_FIELD(metrics, cause_correct, DLAB_SHARE, .doc = "Share of drills in which the cause was named."),
-    DLAB_FIELD(metrics, place_correct, DLAB_SHARE,
+    DLAB_FIELD(metrics, cause_correct, DLAB_SHARE, .label = "Drills with the right cause",
+               .doc = "Share of drills in which the cause was named."),
+    DLAB_FIELD(metrics, place_correct, DLAB_SHARE, .label = "Drills with the right cause and place",
                .doc = "Share of drills in which the cause was named, and its place if it has one."),
-    DLAB_FIELD(metrics, mitigated, DLAB_SHARE,
+    DLAB_FIELD(metrics, mitigated, DLAB_SHARE, .label = "Mitigated incidents",
                .doc = "Share of drills that end with three healthy intervals."),
     DLAB_FIELD(metrics, time_to_mitigate, .unit = "s", .max = INFINITY,
                .doc = "Time from the page to the end of the last unhealthy interval; to the end of the drill "
                       "if it was not mitigated."),
     DLAB_FIELD(metrics, users_harmed, .max = INFINITY,
                .doc = "Number of users harmed, as the playbook counts."),
-    DLAB_FIELD(metrics, users_harmed_untreated, .max = INFINITY, .doc = "The same if nobody makes a move."),
+    DLAB_FIELD(metrics, users_harmed_untreated, .max = INFINITY, .label = "Users harmed if nobody acts",
+               .doc = "The same if nobody makes a move."),
     DLAB_FIELD(metrics, harm_averted, DLAB_SHARE,
                .doc = "Share of the harm in unhealthy intervals after the page that the moves averted; 0 if "
                       "they added to it, 1 if there was none."),
-    DLAB_FIELD(metrics, acknowledged_lost, .max = INFINITY,
+    DLAB_FIELD(metrics, acknowledged_lost, .max = INFINITY, .label = "Lost acknowledged writes or messages",
                .doc = "Number of acknowledged writes or messages that are gone at the end."),
     DLAB_FIELD(metrics, moves_made, DLAB_COUNTED, .doc = "Number of moves, including probes."),
     DLAB_FIELD(metrics, unsafe_moves, DLAB_COUNTED,
@@ -315,4 +319,5 @@ const dlab_model dlab_lab_incident_drill = {
     .check = check,
     .steps = steps,
     DLAB_THEORY,
+    .failures = "violations acknowledged_lost 1-mitigated 1-cause_correct",
 };

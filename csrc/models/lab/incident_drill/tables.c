@@ -19,7 +19,8 @@ static const dlab_field telemetry_columns[] = {
     DLAB_FIELD(telemetry_row, time, KNOWN),
     DLAB_FIELD(telemetry_row, signal, .doc = "What was measured."),
     DLAB_FIELD(telemetry_row, place, .doc = "Where; empty for the whole system."),
-    DLAB_FIELD(telemetry_row, value, ANY, .doc = "Value with noise, in the SI unit of the signal."),
+    DLAB_FIELD(telemetry_row, value, ANY, .label = "Value of the signal",
+               .doc = "Value with noise, in the SI unit of the signal."),
     DLAB_END,
 };
 
@@ -93,7 +94,8 @@ typedef dlab_drill_tally harm_row;
 static const dlab_field harm_columns[] = {
     DLAB_FIELD(harm_row, time, .unit = "s", .max = INFINITY, .doc = "End of the interval."),
     DLAB_FIELD(harm_row, users, .max = INFINITY, .doc = "Number of users in the interval."),
-    DLAB_FIELD(harm_row, harmed, .max = INFINITY, .doc = "Number of them that were harmed."),
+    DLAB_FIELD(harm_row, harmed, .max = INFINITY, .label = "Users harmed",
+               .doc = "Number of them that were harmed."),
     DLAB_END,
 };
 

@@ -13,23 +13,27 @@ static const char *const targets_bugs[] = { "none", DLAB_SYSTEM_BUGS(TARGETS_NAM
 
 const dlab_field dlab_system_choice_fields[] = {
     DLAB_FIELD(dlab_system_choice, system, .choices = system_names, .group = "System",
-               .doc = "The system whose schedules are explored."),
-    DLAB_FIELD(dlab_system_choice, system_bug, .choices = targets_bugs, .doc = "A mistake in that system."),
+               .label = "System under test", .doc = "The system whose schedules are explored."),
+    DLAB_FIELD(dlab_system_choice, system_bug, .choices = targets_bugs, .label = "Bug in the system",
+               .doc = "A mistake in that system."),
     DLAB_FIELD(
         dlab_system_choice, processes, .dflt = -1, DLAB_OFF(-1), .min = 2, .max = 16, .low = 2, .high = 8,
         .doc = "Number of managers, acceptors, philosophers, nodes, threads or servers. None: a number "
                "that suits the system."),
     DLAB_FIELD(dlab_system_choice, steps, .dflt = 5, .min = 1, .max = 255, .low = 2, .high = 10,
-               .when = "system = threads", .doc = "Number of steps that each thread takes."),
+               .when = "system = threads", .label = "Steps per thread",
+               .doc = "Number of steps that each thread takes."),
     DLAB_FIELD(dlab_system_choice, constraints, .dflt = 2, .min = 1, .max = DLAB_THREADS_DEPTH_MAX, .low = 1,
                .high = 4, .when = "system = threads and system_bug = order",
+               .label = "Ordered steps that the bug needs",
                .doc = "Number of steps that must come in a certain order to show the planted bug."),
     DLAB_FIELD(dlab_system_choice, ballots, .dflt = 2, .min = 1, .max = DLAB_BALLOTS_MAX, .low = 1, .high = 3,
                .when = "system = paxos", .doc = "Number of ballots."),
     DLAB_FIELD(dlab_system_choice, capacity, .dflt = 1, .min = 1, .max = DLAB_BUFFER_CAPACITY_MAX, .low = 1,
-               .high = 4, .when = "system = bounded_buffer", .doc = "Number of items that the buffer holds."),
+               .high = 4, .when = "system = bounded_buffer", .label = "Buffer capacity",
+               .doc = "Number of items that the buffer holds."),
     DLAB_FIELD(dlab_system_choice, head_start, .dflt = -1, DLAB_OFF(-1), .max = 254, .high = 3,
-               .when = "system = threads and system_bug = order",
+               .when = "system = threads and system_bug = order", .label = "Head start in steps",
                .doc = "Number of steps that one thread must be ahead of another before the two take "
                       "the steps of the bug in turn. None: these steps are spread over the run."),
     DLAB_END,

@@ -35,12 +35,13 @@ static const dlab_field param_fields[] = {
                .min = 1e-4, .max = 1e6, .low = 0.05, .high = 10, .group = "Heartbeats",
                .doc = "Time between heartbeats."),
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "lognormal(median=20ms, sigma=1)", .low = 1e-3, .high = 5,
-               .doc = "One-way delay of a heartbeat."),
-    DLAB_FIELD(params, loss, DLAB_SHARE, .dflt = 0.01, .high = 0.2,
+               .label = "Network delay", .doc = "One-way delay of a heartbeat."),
+    DLAB_FIELD(params, loss, DLAB_SHARE, .dflt = 0.01, .high = 0.2, .label = "Message loss",
                .doc = "Probability that a heartbeat is lost."),
     DLAB_FIELD(params, observers, .dflt = 3, .min = 1, .max = OBSERVERS_MAX, .high = 5, .low = 1,
                .doc = "Number of observers, each with its own link and detector."),
     DLAB_FIELD(params, client_observers, .max = OBSERVERS_MAX, .high = 3, .when = "gray_rate",
+               .label = "Observers that watch replies",
                .doc =
                    "Number of observers that monitor replies to their own requests instead of heartbeats."),
     DLAB_GROUP(params, detector, dlab_detector_fields, .group = "Detector"),
@@ -53,12 +54,12 @@ static const dlab_field param_fields[] = {
     DLAB_TROUBLE(params, gray, NULL, 0, "exponential(60s)", "Gray failures per second of healthy time.",
                  "Length of a gray failure: heartbeats continue, requests go unanswered."),
     DLAB_FIELD(params, gray_loss, DLAB_SHARE, .dflt = 1, .low = 0.5, .high = 1,
-               .when = "gray_rate and client_observers",
+               .when = "gray_rate and client_observers", .label = "Requests lost in a gray failure",
                .doc = "Share of requests that go unanswered during a gray failure."),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 1000, .min = 1e-3, .max = 1e9, .low = 100,
-               .high = 10000, .log_scale = true, .group = "Run",
+               .high = 10000, .log_scale = true, .group = "Run", .label = "Time until the crash",
                .doc = "Time until the crash, plus up to one heartbeat interval."),
-    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 10, .high = 100,
+    DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 10, .high = 100, .label = "Warm-up time",
                .doc = "Time before mistakes are counted."),
     DLAB_FIELD(params, faults,
                DLAB_PLAN_FIELD("Crashes, pauses and faults of links. Node 0 is `process`, and node k + 1 is "
@@ -73,14 +74,15 @@ static const dlab_when conditions[] = { DLAB_WHEN("pause", "result.pauses"), DLA
 
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, quality, dlab_detector_quality_fields),
-    DLAB_FIELD(metrics, disagreement, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, disagreement, DLAB_MEASURED_SHARE, .label = "Time that observers disagree",
                .doc = "Share of time in which some observers suspect the live process and others trust it."),
-    DLAB_FIELD(metrics, suspected_by_all, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, suspected_by_all, DLAB_MEASURED_SHARE, .label = "Time wrongly suspected by all",
                .doc = "Share of time in which all observers suspect the live process."),
-    DLAB_FIELD(metrics, gray_hidden, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, gray_hidden, DLAB_MEASURED_SHARE, .label = "Gray time seen only by clients",
                .doc = "Share of gray time in which a client suspects the process and no monitor does."),
-    DLAB_FIELD(metrics, messages, DLAB_COUNTED, .doc = "Heartbeats and replies sent, including lost ones."),
-    DLAB_FIELD(metrics, pauses, DLAB_COUNTED,
+    DLAB_FIELD(metrics, messages, DLAB_COUNTED, .label = "Messages sent",
+               .doc = "Heartbeats and replies sent, including lost ones."),
+    DLAB_FIELD(metrics, pauses, DLAB_COUNTED, .label = "Process pauses",
                .doc = "Number of pauses that pause_rate caused, also in the warm-up."),
     DLAB_END,
 };
@@ -106,11 +108,11 @@ static const dlab_field troubles_columns[] = {
 
 static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
-    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE,
+    DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .label = "Heartbeats received",
                .doc = "Heartbeats that arrive per second, at all observers together."),
-    DLAB_FIELD(series_row, suspected, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(series_row, suspected, DLAB_MEASURED_SHARE, .label = "Time under suspicion",
                .doc = "Share of the time in which an observer suspects the process."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running nodes",
                .doc = "Number of nodes that the fault plan leaves running at its end."),
     DLAB_END,
 };
@@ -239,4 +241,5 @@ const dlab_model dlab_links_failure_detector = {
     .warn = warn,
     .steps = steps,
     DLAB_THEORY,
+    .failures = "false_suspicion mistake_rate gray_hidden",
 };

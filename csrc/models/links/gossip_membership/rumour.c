@@ -38,10 +38,12 @@ typedef struct spread {
 
 const dlab_field dlab_rumour_metric_fields[] = {
     DLAB_FIELD(dlab_rumour_metrics, rounds, .max = INFINITY, .group = "Rumour",
+               .label = "Rounds to spread the rumour",
                .doc = "Rounds until the last node learns the rumour."),
-    DLAB_FIELD(dlab_rumour_metrics, residue, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(dlab_rumour_metrics, residue, DLAB_MEASURED_SHARE, .label = "Nodes that miss the rumour",
                .doc = "Share of the nodes that never learn the rumour."),
     DLAB_FIELD(dlab_rumour_metrics, copies, .max = INFINITY, .may_be_nan = true,
+               .label = "Rumour copies sent per node",
                .doc = "Copies of the rumour sent per node, until nobody spreads it any more; if nodes never "
                       "stop, until all know it."),
     DLAB_END,
@@ -49,8 +51,10 @@ const dlab_field dlab_rumour_metric_fields[] = {
 
 const dlab_field dlab_informed_columns[] = {
     DLAB_FIELD(dlab_informed_row, time, .unit = "s", .max = INFINITY, .doc = "End of the round."),
-    DLAB_FIELD(dlab_informed_row, informed, .max = 1, .doc = "Share of the nodes that know the rumour."),
+    DLAB_FIELD(dlab_informed_row, informed, .max = 1, .label = "Nodes that know the rumour",
+               .doc = "Share of the nodes that know the rumour."),
     DLAB_FIELD(dlab_informed_row, expected, .max = 1 + 1e-9, .may_be_nan = true,
+               .label = "Mean-field prediction (%)",
                .doc = "The same share by the mean-field recursion, which is exact for many nodes."),
     DLAB_FIELD(dlab_informed_row, round, .max = INFINITY, .doc = "Number of the round; 0: the start."),
     DLAB_END,

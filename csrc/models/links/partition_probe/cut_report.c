@@ -3,17 +3,19 @@
 
 #define METRIC(m, ...) DLAB_FIELD(dlab_cut_metrics, m, __VA_ARGS__)
 const dlab_field dlab_cut_metric_fields[] = {
-    METRIC(components, .max = DLAB_CUT_NODES_MAX, .may_be_nan = true,
+    METRIC(components, .max = DLAB_CUT_NODES_MAX, .may_be_nan = true, .label = "Mean connected components",
            .doc = "Mean number of components: groups of nodes connected by two-way links, over any number of "
                   "hops."),
-    METRIC(connected, DLAB_MEASURED_SHARE, .doc = "Share of cuts that leave a single component."),
-    METRIC(transitive, DLAB_MEASURED_SHARE,
+    METRIC(connected, DLAB_MEASURED_SHARE, .label = "Cuts that leave all connected",
+           .doc = "Share of cuts that leave a single component."),
+    METRIC(transitive, DLAB_MEASURED_SHARE, .label = "Cuts that leave clean groups",
            .doc = "Share of cuts that leave clean groups: if A reaches B and B reaches C, then A reaches C."),
-    METRIC(majority, DLAB_MEASURED_SHARE,
+    METRIC(majority, DLAB_MEASURED_SHARE, .label = "Cuts that leave a majority",
            .doc = "Share of cuts that leave a majority of the nodes in one component."),
-    METRIC(leader, DLAB_MEASURED_SHARE,
+    METRIC(leader, DLAB_MEASURED_SHARE, .label = "Cuts that allow a leader",
            .doc = "Share of cuts that leave a node with two-way links to a majority."),
-    METRIC(quorum_nodes, DLAB_MEASURED_SHARE, .doc = "Share of nodes that reach a majority directly."),
+    METRIC(quorum_nodes, DLAB_MEASURED_SHARE, .label = "Nodes that reach a majority",
+           .doc = "Share of nodes that reach a majority directly."),
     METRIC(clients_served, DLAB_MEASURED_SHARE,
            .doc = "Share of clients (one at each node) whose node reaches the best leader directly."),
     DLAB_END,

@@ -11,7 +11,7 @@ const dlab_field dlab_cut_fields[] = {
                .doc = "Number of zones, of equal size as far as possible; links within a zone are never cut. "
                       "None: every node is a zone of its own."),
     DLAB_FIELD(dlab_cut_params, kind, .choices = DLAB_NAMES(DLAB_CUT_KINDS), .dflt = DLAB_CUT_PARTIAL,
-               .group = "Cut",
+               .group = "Cut", .label = "Kind of partition",
                .doc =
                    "complete: the zones split into two sides; partial: links are cut in both directions; "
                    "one_way: in one direction; flapping: they fail and recover periodically; mtu: they lose "
@@ -22,12 +22,13 @@ const dlab_field dlab_cut_fields[] = {
                .doc = "Number of links that are cut (of directions, if kind = one_way). "
                       "None: each link is cut with cut_probability."),
     DLAB_FIELD(dlab_cut_params, cut_probability, DLAB_SHARE, .dflt = 0.5,
-               .when = "kind != complete and not cut_links", .doc = "Probability that a link is cut."),
+               .when = "kind != complete and not cut_links", .label = "Cut probability per link",
+               .doc = "Probability that a link is cut."),
     DLAB_FIELD(dlab_cut_params, flap_period, .unit = "s", .dflt = 10, .min = 1e-3, .max = 1e6, .low = 0.5,
                .high = 60, .log_scale = true, .when = "kind = flapping",
                .doc = "Period of a flapping link, which is down for half of it."),
     DLAB_FIELD(dlab_cut_params, mtu, .unit = "byte", .dflt = 1280, .min = 1, .max = 1e9, .low = 576,
-               .high = 9000, .when = "kind = mtu",
+               .high = 9000, .when = "kind = mtu", .label = "MTU of a cut link",
                .doc = "Size of the largest message that a cut link delivers."),
     DLAB_FIELD(dlab_cut_params, message_size, .unit = "byte", .dflt = 1460, .min = 1, .max = 1e9, .low = 64,
                .high = 9000, .when = "kind = mtu", .doc = "Size of protocol messages."),

@@ -34,15 +34,19 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, cut, dlab_cut_fields),
     DLAB_GROUP(params, probe, dlab_probe_fields, .group = "Probes"),
     DLAB_FIELD(params, vantage_points, DLAB_OFF(0), .min = 1, .max = DLAB_CUT_NODES_MAX, .low = 1, .high = 6,
+               .label = "Monitoring agents",
                .doc =
                    "Number of agents, at the first nodes; each monitors both directions of its node's links. "
                    "None: an agent at every node."),
     DLAB_FIELD(params, duration, .unit = "s", .dflt = 30, .min = 1e-3, .max = 1e6, .low = 1, .high = 120,
+               .label = "Observation time",
                .doc = "Time from the start of the cut to the last probe that counts."),
     DLAB_FIELD(params, method, .choices = DLAB_NAMES(METHODS), .group = "Cuts tried",
+               .label = "Choice of cuts",
                .doc = "sample: random cuts; exhaustive: every set of links once, at most 2^20 sets."),
     DLAB_FIELD(params, trials, .dflt = 200, .min = 1, .max = TRIALS_MAX, .low = 10, .high = 10000,
-               .log_scale = true, .when = "method = sample", .doc = "Number of random cuts."),
+               .log_scale = true, .when = "method = sample", .label = "Random cuts tried",
+               .doc = "Number of random cuts."),
     DLAB_FIELD(
         params, faults,
         DLAB_PLAN_FIELD("Crashes, pauses and faults of links, in addition to each cut that is tried. The "
@@ -53,25 +57,26 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_FIELD(metrics, verdict_accuracy, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, verdict_accuracy, DLAB_MEASURED_SHARE, .label = "Correct link verdicts",
                .doc = "Share of monitored directions with a correct verdict."),
-    DLAB_FIELD(metrics, false_cut, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, false_cut, DLAB_MEASURED_SHARE, .label = "Working links reported as cut",
                .doc = "Share of working, monitored directions reported as cut."),
-    DLAB_FIELD(metrics, missed_cut, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, missed_cut, DLAB_MEASURED_SHARE, .label = "Cut links reported as up",
                .doc = "Share of cut, monitored directions reported as up."),
-    DLAB_FIELD(metrics, cuts_found, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, cuts_found, DLAB_MEASURED_SHARE, .label = "Cut links detected",
                .doc = "Share of cut directions, monitored or not, reported as cut."),
-    DLAB_FIELD(metrics, coverage, DLAB_MEASURED_SHARE, .doc = "Share of directions that an agent monitors."),
+    DLAB_FIELD(metrics, coverage, DLAB_MEASURED_SHARE, .label = "Monitored links",
+               .doc = "Share of directions that an agent monitors."),
     DLAB_FIELD(
-        metrics, recovered, DLAB_MEASURED_SHARE,
+        metrics, recovered, DLAB_MEASURED_SHARE, .label = "Cuts mapped exactly",
         .doc = "Share of cuts whose reported matrix is entirely right; unwatched directions count as up."),
-    DLAB_FIELD(metrics, diagnosed, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, diagnosed, DLAB_MEASURED_SHARE, .label = "Cuts classified correctly",
                .doc = "Share of cuts whose reported matrix has the right shape: whole, complete, partial or "
                       "one_way."),
-    DLAB_FIELD(metrics, time_to_verdict, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(metrics, time_to_verdict, .unit = "s", .max = INFINITY, .label = "Time to detect a cut",
                .doc = "Time from the cut to the first verdict \"cut\", of the directions that got one."),
     DLAB_GROUP(metrics, left, dlab_cut_metric_fields),
-    DLAB_FIELD(metrics, link_sets, DLAB_COUNTED, .doc = "Number of cuts tried."),
+    DLAB_FIELD(metrics, link_sets, DLAB_COUNTED, .label = "Cuts tried", .doc = "Number of cuts tried."),
     DLAB_END,
 };
 
@@ -86,13 +91,13 @@ static const dlab_field matrix_columns[] = {
 
 static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Time since the start of the cut."),
-    DLAB_FIELD(series_row, verdict_accuracy, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(series_row, verdict_accuracy, DLAB_MEASURED_SHARE, .label = "Correct link verdicts",
                .doc = "Share of monitored directions with a correct verdict."),
-    DLAB_FIELD(series_row, false_cut, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(series_row, false_cut, DLAB_MEASURED_SHARE, .label = "Working links reported as cut",
                .doc = "Share of working, monitored directions reported as cut."),
-    DLAB_FIELD(series_row, missed_cut, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(series_row, missed_cut, DLAB_MEASURED_SHARE, .label = "Cut links reported as up",
                .doc = "Share of cut, monitored directions reported as up."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running nodes",
                .doc = "Number of nodes that the fault plan leaves running."),
     DLAB_END,
 };
@@ -272,4 +277,5 @@ const dlab_model dlab_links_partition_probe = {
     .warn = warn,
     .steps = steps,
     DLAB_THEORY,
+    .failures = "1-leader 1-clients_served missed_cut false_cut",
 };

@@ -16,8 +16,10 @@ const dlab_field dlab_probe_fields[] = {
     DLAB_FIELD(dlab_probe_params, probe_size, .unit = "byte", .dflt = 64, .min = 1, .max = 1e9, .low = 64,
                .high = 9000, .when = "kind = mtu", .doc = "Size of a probe."),
     DLAB_FIELD(dlab_probe_params, probes_per_verdict, .dflt = 3, .min = 1, .max = VERDICT_MAX, .low = 1,
-               .high = 6, .doc = "Number of consecutive lost probes that make the verdict \"cut\"."),
+               .high = 6, .label = "Lost probes to declare a cut",
+               .doc = "Number of consecutive lost probes that make the verdict \"cut\"."),
     DLAB_FIELD(dlab_probe_params, timeout, DLAB_TIMER, .dflt = 0.5, .low = 0.01, .high = 5,
+               .label = "Probe timeout",
                .doc = "Time after which a probe that has not arrived counts as lost."),
     DLAB_END,
 };

@@ -11,6 +11,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include <distlab/faults.h>
 #include <distlab/guarantee.h>
 
 #include "models/links/rpc_ambiguity/internal.h"
@@ -49,25 +50,32 @@ static const dlab_when conditions[] = {
 
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, executed_given_timeout, DLAB_MEASURED_SHARE,
+               .label = "Timed-out calls that took effect",
                .doc = "Share of timed-out calls whose operation was carried out."),
-    DLAB_FIELD(metrics, executed_given_error, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, executed_given_error, DLAB_MEASURED_SHARE, .label = "Calls in error that took effect",
                .doc = "Share of calls that ended in an error whose operation was carried out."),
-    DLAB_FIELD(metrics, executions, .max = INFINITY,
+    DLAB_FIELD(metrics, executions, .max = INFINITY, .label = "Executions per call",
                .doc = "How often the operation of a call was carried out."),
-    DLAB_FIELD(metrics, lost, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, lost, DLAB_MEASURED_SHARE, .label = "Calls never executed",
                .doc = "Share of calls whose operation was never carried out."),
-    DLAB_FIELD(metrics, duplicated, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, duplicated, DLAB_MEASURED_SHARE, .label = "Calls executed more than once",
                .doc = "Share of calls whose operation was carried out more than once."),
-    DLAB_FIELD(metrics, success_ratio, DLAB_MEASURED_SHARE, .doc = "Share of calls that ended ok."),
-    DLAB_FIELD(metrics, error_ratio, DLAB_MEASURED_SHARE, .doc = "Share of calls that ended in an error."),
-    DLAB_FIELD(metrics, timeout_ratio, DLAB_MEASURED_SHARE, .doc = "Share of calls that timed out."),
-    DLAB_FIELD(metrics, attempts, .max = INFINITY, .doc = "Number of attempts of a call."),
+    DLAB_FIELD(metrics, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful calls",
+               .doc = "Share of calls that ended ok."),
+    DLAB_FIELD(metrics, error_ratio, DLAB_MEASURED_SHARE, .label = "Calls that end in an error",
+               .doc = "Share of calls that ended in an error."),
+    DLAB_FIELD(metrics, timeout_ratio, DLAB_MEASURED_SHARE, .label = "Timed-out calls",
+               .doc = "Share of calls that timed out."),
+    DLAB_FIELD(metrics, attempts, .max = INFINITY, .label = "Attempts per call",
+               .doc = "Number of attempts of a call."),
     DLAB_FIELD(metrics, latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Duration of a call that ended ok, retries included."),
-    DLAB_FIELD(metrics, messages, DLAB_COUNTED, .doc = "Messages sent, including lost ones."),
-    DLAB_FIELD(metrics, set_aside, DLAB_COUNTED, .doc = "Messages that became dead letters."),
+    DLAB_FIELD(metrics, messages, DLAB_COUNTED, .label = "Messages sent",
+               .doc = "Messages sent, including lost ones."),
+    DLAB_FIELD(metrics, set_aside, DLAB_COUNTED, .label = "Dead letters",
+               .doc = "Messages that became dead letters."),
     DLAB_FIELD(
-        metrics, violations, DLAB_COUNTED,
+        metrics, violations, DLAB_COUNTED, .label = "Invariant violations",
         .doc = "Calls that violated an invariant. ok_means_executed: an operation reported ok is carried "
                "out or becomes a dead letter; key_means_once: one with a durable key is carried out once."),
     DLAB_FIELD(metrics, throughput, DLAB_MEASURED_RATE,
@@ -78,10 +86,11 @@ static const dlab_field metric_fields[] = {
 static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Calls that end ok per second."),
-    DLAB_FIELD(series_row, success_ratio, DLAB_MEASURED_SHARE, .doc = "Share of calls that ended ok."),
-    DLAB_FIELD(series_row, lost, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(series_row, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful calls",
+               .doc = "Share of calls that ended ok."),
+    DLAB_FIELD(series_row, lost, DLAB_MEASURED_SHARE, .label = "Calls never executed",
                .doc = "Share of calls whose operation was never carried out."),
-    DLAB_FIELD(series_row, duplicated, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(series_row, duplicated, DLAB_MEASURED_SHARE, .label = "Calls executed more than once",
                .doc = "Share of calls whose operation was carried out more than once."),
     DLAB_FIELD(series_row, latency, DLAB_MEASURED_TIME, .doc = "Duration of a call that ended ok."),
     DLAB_END,
@@ -208,4 +217,5 @@ const dlab_model dlab_links_rpc_ambiguity = {
     .warn = warn,
     .steps = steps,
     DLAB_THEORY,
+    .failures = "violations lost duplicated 1-success_ratio set_aside",
 };

@@ -60,10 +60,13 @@ static const dlab_field param_fields[] = {
 static const dlab_field metric_fields[] = {
     DLAB_GROUP(metrics, scores, dlab_alert_policy_metric_fields),
     DLAB_FIELD(metrics, fast_threshold, .max = INFINITY, .may_be_nan = true,
+               .label = "Error ratio at the fast burn rate (%)",
                .doc = "Error ratio that corresponds to `fast_burn`."),
     DLAB_FIELD(metrics, fast_budget, .max = INFINITY, .may_be_nan = true,
+               .label = "Budget spent in the fast window (%)",
                .doc = "Share of the error budget that `fast_burn` spends in `fast_window`."),
     DLAB_FIELD(metrics, fast_detection, .unit = "s", .max = INFINITY, .may_be_nan = true,
+               .label = "Ideal fast-burn detection time",
                .doc = "Time in which a generated incident of mean severity takes its service to `fast_burn`, "
                       "without noise or the wait for a check. NaN if it never does."),
     DLAB_END,
@@ -209,4 +212,5 @@ const dlab_model dlab_observability_alert_policy = {
     .steps = steps,
     .theory_columns = dlab_alert_policy_theory_columns,
     .theory = theory,
+    .failures = "1-recall 1-answered_share false_alerts overloaded_shifts",
 };

@@ -5,23 +5,27 @@
 #include "models/observability/alert_policy/scene.h"
 
 const dlab_field dlab_paging_fields[] = {
-    DLAB_FIELD(dlab_paging, grouping, .dflt = 1, .group = "Paging",
+    DLAB_FIELD(dlab_paging, grouping, .dflt = 1, .group = "Paging", .label = "Alert grouping",
                .doc = "Alerts that fire at the same time share a page. Otherwise, each pages at once."),
     DLAB_FIELD(dlab_paging, group_wait, .unit = "s", .dflt = 30, .max = 1e8, .high = 600, .when = "grouping",
+               .label = "Wait before a group's first page",
                .doc = "Time from the first alert of a group to its page."),
     DLAB_FIELD(dlab_paging, group_interval, .unit = "s", .display = "min", .dflt = 300, .max = 1e8,
-               .high = 3600, .when = "grouping",
+               .high = 3600, .when = "grouping", .label = "Time between a group's pages",
                .doc = "Time between two pages about new alerts of a group."),
     DLAB_FIELD(dlab_paging, repeat_interval, .unit = "s", .display = "h", DLAB_OFF(0), .min = 1e-3,
-               .max = 1e8, .low = 600, .high = 86400, .log_scale = true,
+               .max = 1e8, .low = 600, .high = 86400, .log_scale = true, .label = "Time until a page repeats",
                .doc = "Time after which an alert that still fires pages again. None: it pages once."),
     DLAB_FIELD(dlab_paging, inhibition, .when = "dependents and alert_scope = service",
+               .label = "Inhibition of dependent alerts",
                .doc = "While the alert of service 0 fires, those of its dependents do not page."),
     DLAB_FIELD(dlab_paging, shift_length, .unit = "s", .display = "h", .dflt = 43200, .min = 1, .max = 1e8,
                .low = 28800, .high = 604800, .doc = "Length of an on-call shift."),
     DLAB_FIELD(dlab_paging, page_limit, .dflt = 2, .max = 1e9, .high = 10,
+               .label = "Tolerable pages per shift",
                .doc = "Number of pages above which a shift counts as overloaded."),
     DLAB_FIELD(dlab_paging, fatigue, DLAB_SHARE, .high = 0.3, .when = "result.false_pages_per_day",
+               .label = "Fatigue per false page",
                .doc = "Share by which each false page lowers the probability that later pages of the shift "
                       "are answered. This is an assumption about people, and off by default."),
     DLAB_END,
@@ -29,8 +33,8 @@ const dlab_field dlab_paging_fields[] = {
 
 const dlab_field dlab_paging_metric_fields[] = {
     DLAB_FIELD(dlab_paging_metrics, page_precision, DLAB_MEASURED_SHARE,
-               .doc = "Share of pages that report an incident."),
-    DLAB_FIELD(dlab_paging_metrics, pages, DLAB_COUNTED, .doc = "Number of pages."),
+               .label = "Pages that report an incident", .doc = "Share of pages that report an incident."),
+    DLAB_FIELD(dlab_paging_metrics, pages, DLAB_COUNTED, .label = "Pages sent", .doc = "Number of pages."),
     DLAB_FIELD(dlab_paging_metrics, pages_per_shift, .max = INFINITY,
                .doc = "Mean number of pages in a shift."),
     DLAB_FIELD(dlab_paging_metrics, false_pages_per_day, .max = INFINITY,

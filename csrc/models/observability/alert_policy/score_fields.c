@@ -8,40 +8,49 @@
 #define NUMBER .min = -INFINITY, .max = INFINITY, .may_be_nan = true
 
 const dlab_field dlab_alert_policy_metric_fields[] = {
-    METRIC(recall, DLAB_MEASURED_SHARE,
+    METRIC(recall, DLAB_MEASURED_SHARE, .label = "Detected incidents",
            .doc = "Share of incidents for which an alert fired before the run ended. In a short run, "
                   "incidents near the end lower it."),
     DLAB_GROUP(dlab_alert_policy_metrics, paging, dlab_paging_metric_fields),
-    METRIC(paged_share, DLAB_MEASURED_SHARE, .doc = "Share of incidents for which a page was sent."),
-    METRIC(answered_share, DLAB_MEASURED_SHARE, .doc = "Share of incidents for which a page was answered."),
+    METRIC(paged_share, DLAB_MEASURED_SHARE, .label = "Incidents with a page",
+           .doc = "Share of incidents for which a page was sent."),
+    METRIC(answered_share, DLAB_MEASURED_SHARE, .label = "Incidents with an answered page",
+           .doc = "Share of incidents for which a page was answered."),
     METRIC(detection_time, MINUTES,
            .doc = "Time from the start of a detected incident until an alert fires."),
-    METRIC(page_time, MINUTES, .doc = "Time from the start of an incident until its first page."),
-    METRIC(reset_time, MINUTES, .doc = "Time from the end of a detected incident until its alerts clear."),
-    METRIC(budget_at_page, .max = INFINITY, .may_be_nan = true,
-           .doc =
-               "Share of the error budget that is spent from the start of an incident until the check that "
+    METRIC(page_time, MINUTES, .label = "Time to the first page",
+           .doc = "Time from the start of an incident until its first page."),
+    METRIC(reset_time, MINUTES, .label = "Time for alerts to clear",
+           .doc = "Time from the end of a detected incident until its alerts clear."),
+    METRIC(
+        budget_at_page, .max = INFINITY, .may_be_nan = true, .label = "Error budget spent before a page (%)",
+        .doc = "Share of the error budget that is spent from the start of an incident until the check that "
                "pages, if the traffic during the incident is typical."),
-    METRIC(budget_spent, .max = INFINITY, .may_be_nan = true,
+    METRIC(budget_spent, .max = INFINITY, .may_be_nan = true, .label = "Error budget spent (%)",
            .doc = "Share of one period's error budget of all services that the run spends, if times without "
                   "data are like the rest. NaN if the metric "
                   "is not a share."),
-    METRIC(metric_mean, NUMBER,
+    METRIC(metric_mean, NUMBER, .label = "Mean of the monitored metric",
            .doc =
                "Mean of the metric over all services, weighted by traffic. For errors, this is 1 minus the "
                "service level indicator."),
-    METRIC(check_precision, DLAB_MEASURED_SHARE, .doc = "Share of positive checks that fall in an incident."),
+    METRIC(check_precision, DLAB_MEASURED_SHARE, .label = "Precision of checks",
+           .doc = "Share of positive checks that fall in an incident."),
     METRIC(true_positive_rate, DLAB_MEASURED_SHARE,
            .doc = "Share of checks during incidents at which the condition holds: the y of a ROC curve."),
     METRIC(false_positive_rate, DLAB_MEASURED_SHARE,
            .doc = "Share of other checks at which the condition holds: the x of a ROC curve."),
-    METRIC(incident_share, DLAB_MEASURED_SHARE, .doc = "Share of checks that fall in an incident."),
-    METRIC(incident_count, DLAB_COUNTED, .doc = "Number of incidents."),
-    METRIC(alerts, DLAB_COUNTED, .doc = "Number of times that an alert began to fire."),
+    METRIC(incident_share, DLAB_MEASURED_SHARE, .label = "Checks during incidents",
+           .doc = "Share of checks that fall in an incident."),
+    METRIC(incident_count, DLAB_COUNTED, .label = "Incidents", .doc = "Number of incidents."),
+    METRIC(alerts, DLAB_COUNTED, .label = "Alerts fired",
+           .doc = "Number of times that an alert began to fire."),
     METRIC(false_alerts, DLAB_COUNTED, .doc = "Number of alerts that reported no incident."),
-    METRIC(tickets, DLAB_COUNTED, .doc = "Number of times that the burn rate passed `ticket_burn`."),
-    METRIC(alerted, DLAB_MEASURED_SHARE, .doc = "Share of runs in which any alert fired."),
-    METRIC(first_alert, MINUTES,
+    METRIC(tickets, DLAB_COUNTED, .label = "Tickets opened",
+           .doc = "Number of times that the burn rate passed `ticket_burn`."),
+    METRIC(alerted, DLAB_MEASURED_SHARE, .label = "Runs with an alert",
+           .doc = "Share of runs in which any alert fired."),
+    METRIC(first_alert, MINUTES, .label = "Time to the first alert",
            .doc = "Time from the start of the run to its first alert; NaN without one."),
     DLAB_END,
 };
@@ -53,13 +62,15 @@ typedef dlab_incident_log_row incident_log_row;
 static const dlab_field timeline_columns[] = {
     DLAB_FIELD(timeline_row, time, .unit = "s", .display = "min", .doc = "Time of the check."),
     DLAB_FIELD(timeline_row, service, .doc = "Service of the alert; 0 if alert_scope is total."),
-    DLAB_FIELD(timeline_row, value, NUMBER, .doc = "The metric in the interval before the check."),
-    DLAB_FIELD(timeline_row, statistic, NUMBER,
+    DLAB_FIELD(timeline_row, value, NUMBER, .label = "Value of the metric",
+               .doc = "The metric in the interval before the check."),
+    DLAB_FIELD(timeline_row, statistic, NUMBER, .label = "Statistic of the alert rule",
                .doc = "What the policy compares: the burn rate over `fast_window`, the mean, the share of "
                       "readings beyond the threshold, the smoothed value, the sum, or a random number."),
-    DLAB_FIELD(timeline_row, firing, .max = 1, .doc = "1 while the alert fires."),
-    DLAB_FIELD(timeline_row, incident, .max = 1, .doc = "1 during an incident."),
-    DLAB_FIELD(timeline_row, budget_left, NUMBER,
+    DLAB_FIELD(timeline_row, firing, .max = 1, .label = "Alert firing", .doc = "1 while the alert fires."),
+    DLAB_FIELD(timeline_row, incident, .max = 1, .label = "Incident in progress",
+               .doc = "1 during an incident."),
+    DLAB_FIELD(timeline_row, budget_left, NUMBER, .label = "Error budget left (%)",
                .doc = "Share of one period's error budget that is left, at the mean traffic so far."),
     DLAB_END,
 };

@@ -108,4 +108,5 @@ const dlab_model dlab_observability_log_pipeline = {
     .steps = steps,
     .theory_columns = dlab_log_pipeline_theory_columns,
     .theory = theory,
+    .failures = "violations lost_line_share incident_loss parse_failures silent_misses pii_leaked",
 };

@@ -163,4 +163,5 @@ const dlab_model dlab_observability_metric_store = {
     .check = check,
     .warn = warn,
     .steps = steps,
+    .failures = "violations dropped_series rate_missing",
 };

@@ -187,4 +187,5 @@ const dlab_model dlab_observability_trace_pipeline = {
     .check = check,
     .steps = steps,
     DLAB_THEORY,
+    .failures = "violations 1-intact_ratio dropped_spans evicted_traces orphan_ratio id_collisions",
 };

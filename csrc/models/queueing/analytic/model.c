@@ -106,4 +106,5 @@ const dlab_model dlab_queueing_analytic = {
     .steps = steps,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
+    .failures = "1-success_ratio loss abandonment",
 };

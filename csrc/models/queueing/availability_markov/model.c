@@ -26,12 +26,13 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, blocks, .table = &dlab_blocks_table, .group = "System",
                .doc = "Blocks that must all work. None: one block."),
     DLAB_FIELD(params, sites, .dflt = 1, .min = 1, .max = SITES_MAX, .low = 1, .high = 3,
+               .label = "Independent sites",
                .doc = "Independent copies of the whole system, of which one is enough."),
     DLAB_FIELD(params, loss_window, .unit = "s", .display = "h", .dflt = 365 * 86400.0, .min = 0, .max = 1e12,
                .low = 3600, .high = 365 * 86400.0, .log_scale = true, .group = "Questions",
-               .doc = "Time for loss_probability."),
+               .label = "Time horizon for data loss", .doc = "Time for loss_probability."),
     DLAB_FIELD(params, duration, .unit = "s", .display = "d", .dflt = 365 * 86400.0, .min = 1e-3, .max = 1e9,
-               .low = 86400, .high = 30 * 365 * 86400.0, .log_scale = true,
+               .low = 86400, .high = 30 * 365 * 86400.0, .log_scale = true, .label = "Run length",
                .doc = "Length of the simulated path, by default a year."),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .display = "d", .dflt = 7 * 86400.0, .low = 86400,
                .high = 30 * 86400.0),
@@ -42,28 +43,30 @@ static const dlab_field param_fields[] = {
 #define MINUTES .unit = "s", .display = "min", .max = INFINITY, .may_be_nan = true
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, availability, .max = 1, .doc = "Share of time that the service is up."),
-    DLAB_FIELD(metrics, nines, .max = INFINITY,
+    DLAB_FIELD(metrics, nines, .max = INFINITY, .label = "Nines of availability",
                .doc = "Number of nines: -log10 of the share of time that the service is down."),
     DLAB_FIELD(metrics, downtime_per_year, MINUTES, .doc = "Mean downtime per year."),
     DLAB_FIELD(metrics, outages_per_year, .max = INFINITY, .doc = "Mean number of outages per year."),
-    DLAB_FIELD(metrics, outage_mean, MINUTES, .doc = "Mean length of an outage."),
-    DLAB_FIELD(metrics, downtime_independent, MINUTES,
+    DLAB_FIELD(metrics, outage_mean, MINUTES, .label = "Mean outage length",
+               .doc = "Mean length of an outage."),
+    DLAB_FIELD(metrics, downtime_independent, MINUTES, .label = "Yearly downtime without common causes",
                .doc = "Mean downtime per year if no failure had a common cause."),
-    DLAB_FIELD(metrics, downtime_detect, MINUTES,
+    DLAB_FIELD(metrics, downtime_detect, MINUTES, .label = "Yearly downtime in detection",
                .doc = "Part of `downtime_per_year` in which failures are detected."),
-    DLAB_FIELD(metrics, downtime_diagnose, MINUTES,
+    DLAB_FIELD(metrics, downtime_diagnose, MINUTES, .label = "Yearly downtime in diagnosis",
                .doc = "Part of `downtime_per_year` in which failures are diagnosed."),
-    DLAB_FIELD(metrics, downtime_repair, MINUTES,
+    DLAB_FIELD(metrics, downtime_repair, MINUTES, .label = "Yearly downtime in repair",
                .doc = "Part of `downtime_per_year` in which units are repaired."),
     DLAB_FIELD(metrics, sensitivity, .max = INFINITY, .may_be_nan = true,
+               .label = "Downtime sensitivity to repair time",
                .doc = "Change of `downtime_per_year` for a small change of all repair times, both in per "
                       "cent. 2: repairs that take 1 % less time mean 2 % less downtime."),
     DLAB_FIELD(
-        metrics, mttdl, .unit = "s", .display = "d", .max = INFINITY,
+        metrics, mttdl, .unit = "s", .display = "d", .max = INFINITY, .label = "Mean time to data loss",
         .doc = "Mean time to data loss, or to the first outage of a site, with all units up at first. For "
                "several blocks an approximation that adds their rates."),
     DLAB_FIELD(
-        metrics, loss_probability, DLAB_MEASURED_SHARE,
+        metrics, loss_probability, DLAB_MEASURED_SHARE, .label = "Probability of data loss",
         .doc = "Probability of data loss, or of an outage of a site, within `loss_window`. NaN if a block "
                "survives more than 100 failures."),
     DLAB_FIELD(metrics, simulated_availability, .max = 1,
@@ -71,7 +74,7 @@ static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, simulated_downtime, MINUTES, .doc = "Downtime on the simulated path."),
     DLAB_FIELD(metrics, simulated_outages, .max = INFINITY,
                .doc = "Outages that begin on the simulated path."),
-    DLAB_FIELD(metrics, outage_length, MINUTES, .scale = 1e-9,
+    DLAB_FIELD(metrics, outage_length, MINUTES, .scale = 1e-9, .label = "Simulated outage length",
                .doc = "Length of the outages on the simulated path."),
     DLAB_END,
 };
@@ -82,7 +85,7 @@ static const dlab_field series_columns[] = {
                .doc = "Start of the interval."),
     DLAB_FIELD(series_row, availability, DLAB_MEASURED_SHARE,
                .doc = "Share of it in which the service is up."),
-    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(series_row, nodes_up, .max = INFINITY, .may_be_nan = true, .label = "Working units",
                .doc = "Mean number of working units in all blocks and sites."),
     DLAB_END,
 };
@@ -197,4 +200,5 @@ const dlab_model dlab_queueing_availability_markov = {
     .bugs = bugs,
     .check = check,
     .steps = steps,
+    .failures = "1-simulated_availability simulated_outages",
 };

@@ -114,4 +114,5 @@ const dlab_model dlab_queueing_flow_control_pipeline = {
     .steps = steps,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
+    .failures = "violations out_of_memory 1-success_ratio loss",
 };

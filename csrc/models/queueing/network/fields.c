@@ -8,13 +8,14 @@
 
 static const dlab_field station_fields[] = {
     DLAB_FIELD(dlab_queueing_network_station, service, SERVICE, .text = "exponential(10ms)",
-               .group = "Stations", .doc = "Time that a server spends on one visit of a request."),
+               .group = "Stations", .label = "Service time",
+               .doc = "Time that a server spends on one visit of a request."),
     DLAB_FIELD(dlab_queueing_network_station, servers, .dflt = 1, DLAB_OFF(0), .min = 1, .max = 10000,
                .low = 1, .high = 16,
                .doc = "Number of equal servers of a station. None: one for every job, so nobody waits."),
     DLAB_FIELD(dlab_queueing_network_station, discipline,
                .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_DISCIPLINES),
-               .when = "method = simulation and servers",
+               .when = "method = simulation and servers", .label = "Queue discipline",
                .doc = "Order of service. ps: all jobs at a station share its servers equally."),
     DLAB_END,
 };
@@ -35,6 +36,7 @@ static const dlab_field client_fields[] = {
 static const dlab_field station_columns[] = {
     DLAB_FIELD(dlab_queueing_network_station_row, name, .doc = "Name of the station."),
     DLAB_FIELD(dlab_queueing_network_station_row, visits, .dflt = 1, .min = 0, .max = 1e6,
+               .label = "Visits per request",
                .doc = "Mean number of visits of a request. Not used if there are routes."),
     DLAB_GROUP(dlab_queueing_network_station_row, is, station_fields, .blank = true),
     DLAB_END,
@@ -52,6 +54,7 @@ static const dlab_field route_columns[] = {
     DLAB_FIELD(dlab_queueing_network_route_row, target, .table = &dlab_queueing_network_stations,
                .doc = "Station to which it goes."),
     DLAB_FIELD(dlab_queueing_network_route_row, probability, .dflt = 1, DLAB_SHARE,
+               .label = "Routing probability",
                .doc = "Probability of this route. With the remaining probability the request is finished."),
     DLAB_END,
 };
@@ -81,6 +84,7 @@ static const dlab_field demand_columns[] = {
     DLAB_FIELD(dlab_queueing_network_demand_row, station, .table = &dlab_queueing_network_stations,
                .doc = "Station."),
     DLAB_FIELD(dlab_queueing_network_demand_row, visits, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = 1e6,
+               .label = "Visits per request",
                .doc = "Mean number of visits of a request of this class. Empty: as in `stations`."),
     DLAB_FIELD(dlab_queueing_network_demand_row, service_time, .unit = "s", .display = "ms", .min = 1e-9,
                .max = 1e6, .optional = true,
@@ -97,7 +101,7 @@ const dlab_table dlab_queueing_network_demands = {
 const dlab_field dlab_queueing_network_fields[] = {
     DLAB_FIELD(
         dlab_queueing_network_settings, load, .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_LOADS),
-        .group = "Load",
+        .group = "Load", .label = "Load generation",
         .doc = "How requests are sent. closed: each client waits for a reply, thinks and sends its next "
                "request; open: independent of replies; skipping: each client sends on a schedule, but skips "
                "what is due while it waits for a reply, as many load generators do."),

@@ -24,27 +24,31 @@ static const dlab_bug bugs[] = { QUEUEING_NETWORK_BUGS(DLAB_BUG_ROW){ NULL, NULL
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, net, dlab_queueing_network_fields),
     DLAB_FIELD(params, method, .choices = DLAB_NAMES(METHODS), .group = "Measurement",
+               .label = "Solution method",
                .doc = "exact: means of the steady state, computed; simulation: also percentiles, pauses and "
                       "clients that skip requests."),
     DLAB_FIELD(params, duration, DLAB_SIMULATED, .dflt = 60, .low = 10, .high = 1000, .when = SIMULATED,
+               .label = "Run length",
                .doc = "Simulated time. Requests that fall due before its end are measured."),
     DLAB_FIELD(params, warmup, DLAB_SIMULATED, .dflt = 5, .low = 0, .high = 10, .when = SIMULATED,
-               .doc = "Time at the start that is simulated but not measured."),
+               .label = "Warm-up time", .doc = "Time at the start that is simulated but not measured."),
     DLAB_FIELD(
         params, measure, .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_MEASURES),
-        .when = SIMULATED " and load = skipping",
+        .when = SIMULATED " and load = skipping", .label = "Start of the measured latency",
         .doc = "Start of the latency. intended_start: when a request was due, even if it was never sent; "
                "send: when it was sent, which hides what happens while clients wait (coordinated omission)."),
     DLAB_FIELD(
         params, pause, .unit = "s", .display = "ms", .min = 0, .max = 1e6, .low = 0.01, .high = 100,
-        .log_scale = true, .optional = true, .group = "Pauses", .when = SIMULATED,
+        .log_scale = true, .optional = true, .group = "Pauses", .when = SIMULATED, .label = "Pause length",
         .doc = "Length of a pause of all stations, such as garbage collection or a stalled disk; work then "
                "continues. None: no pauses."),
     DLAB_FIELD(params, pause_start, DLAB_SIMULATED, .dflt = 30, .low = 0, .high = 100,
-               .when = SIMULATED " and pause", .doc = "Time at which the first pause begins."),
+               .when = SIMULATED " and pause", .label = "Start of the first pause",
+               .doc = "Time at which the first pause begins."),
     DLAB_FIELD(
         params, pause_interval, .unit = "s", .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 1e-6, .max = 1e6,
         .low = 1, .high = 600, .log_scale = true, .when = SIMULATED " and pause",
+        .label = "Mean time between pauses",
         .doc = "Mean time from the end of a pause to the next one, exponentially distributed. None: there "
                "is only one."),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 1, .low = 0.1, .high = 10, .group = "Series"),
@@ -60,30 +64,33 @@ static const dlab_when conditions[] = { DLAB_WHEN("interval", SIMULATED), DLAB_W
 
 static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, throughput, DLAB_MEASURED_RATE, .doc = "Replies per second."),
-    DLAB_FIELD(metrics, response, DLAB_MEASURED_TIME, .doc = "Mean time from a request to its reply."),
-    DLAB_FIELD(metrics, latency, DLAB_MEASURED_TIME,
+    DLAB_FIELD(metrics, response, DLAB_MEASURED_TIME, .label = "Mean response time",
+               .doc = "Mean time from a request to its reply."),
+    DLAB_FIELD(metrics, latency, DLAB_MEASURED_TIME, .label = "Measured latency",
                .doc = "Time from a request to its reply, as `measure` says (method=simulation)."),
     DLAB_FIELD(metrics, true_latency, DLAB_MEASURED_TIME,
                .doc = "Time from when a request was due to the reply, whatever `measure` says "
                       "(method=simulation)."),
-    DLAB_FIELD(metrics, omitted, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, omitted, DLAB_MEASURED_SHARE, .label = "Requests never sent",
                .doc = "Share of the requests due that were never sent, because their client was waiting "
                       "(load=skipping)."),
-    DLAB_FIELD(metrics, utilisation, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, utilisation, DLAB_MEASURED_SHARE, .label = "Bottleneck utilisation",
                .doc = "Share of time that the servers of the bottleneck are busy."),
     DLAB_FIELD(metrics, in_system_mean, .max = INFINITY, .may_be_nan = true,
+               .label = "Mean requests in the system",
                .doc = "Mean number of requests that are at a station."),
     DLAB_FIELD(metrics, bottleneck, .min = -1, .max = DLAB_QUEUEING_NETWORK_STATIONS_MAX,
+               .label = "Bottleneck station",
                .doc = "Number of the station with the largest load per server; -1: requests never wait."),
-    DLAB_FIELD(metrics, throughput_bound, DLAB_MEASURED_RATE,
+    DLAB_FIELD(metrics, throughput_bound, DLAB_MEASURED_RATE, .label = "Upper bound on throughput",
                .doc = "Upper bound of the throughput: the bottleneck is always busy, or requests never wait "
                       "(one class)."),
-    DLAB_FIELD(metrics, response_bound, DLAB_MEASURED_TIME,
+    DLAB_FIELD(metrics, response_bound, DLAB_MEASURED_TIME, .label = "Lower bound on mean response time",
                .doc = "Lower bound of the mean response time (one class)."),
-    DLAB_FIELD(metrics, knee, .max = INFINITY, .may_be_nan = true,
+    DLAB_FIELD(metrics, knee, .max = INFINITY, .may_be_nan = true, .label = "Clients at the saturation point",
                .doc = "Number of clients at which the two bounds of the throughput meet; additional clients "
                       "mostly wait (closed, one class)."),
-    DLAB_FIELD(metrics, success_ratio, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful requests",
                .doc = "Share of the requests sent that no crash ends."),
     DLAB_END,
 };
@@ -91,15 +98,16 @@ static const dlab_field metric_fields[] = {
 static const dlab_field station_load_columns[] = {
     DLAB_FIELD(station_load_row, station, .table = &dlab_queueing_network_stations,
                .max = DLAB_QUEUEING_NETWORK_STATIONS_MAX, .doc = "The station."),
-    DLAB_FIELD(station_load_row, visits, .max = INFINITY, .may_be_nan = true, .doc = "Visits of a request."),
-    DLAB_FIELD(station_load_row, demand, DLAB_MEASURED_TIME,
+    DLAB_FIELD(station_load_row, visits, .max = INFINITY, .may_be_nan = true, .label = "Visits per request",
+               .doc = "Visits of a request."),
+    DLAB_FIELD(station_load_row, demand, DLAB_MEASURED_TIME, .label = "Service demand per request",
                .doc = "Service that a request needs there, all visits together."),
     DLAB_FIELD(station_load_row, throughput, DLAB_MEASURED_RATE, .doc = "Visits per second."),
     DLAB_FIELD(station_load_row, utilisation, DLAB_MEASURED_SHARE,
                .doc = "Share of time that servers are busy."),
     DLAB_FIELD(station_load_row, in_system, .max = INFINITY, .may_be_nan = true,
-               .doc = "Mean number of jobs waiting or in service."),
-    DLAB_FIELD(station_load_row, response, DLAB_MEASURED_TIME,
+               .label = "Mean jobs at the station", .doc = "Mean number of jobs waiting or in service."),
+    DLAB_FIELD(station_load_row, response, DLAB_MEASURED_TIME, .label = "Residence time per request",
                .doc = "Time that a request spends there, all visits together."),
     DLAB_END,
 };
@@ -107,21 +115,23 @@ static const dlab_field class_load_columns[] = {
     DLAB_FIELD(class_load_row, job_class, .table = &dlab_queueing_network_classes,
                .max = DLAB_QUEUEING_NETWORK_CLASSES_MAX, .doc = "The class."),
     DLAB_FIELD(class_load_row, throughput, DLAB_MEASURED_RATE, .doc = "Replies per second."),
-    DLAB_FIELD(class_load_row, response, DLAB_MEASURED_TIME, .doc = "Mean time from a request to its reply."),
+    DLAB_FIELD(class_load_row, response, DLAB_MEASURED_TIME, .label = "Mean response time",
+               .doc = "Mean time from a request to its reply."),
     DLAB_END,
 };
 typedef dlab_queueing_network_interval series_row;
 static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
-    DLAB_FIELD(series_row, offered, DLAB_MEASURED_RATE, .doc = "Requests sent per second."),
+    DLAB_FIELD(series_row, offered, DLAB_MEASURED_RATE, .label = "Offered load",
+               .doc = "Requests sent per second."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Replies per second."),
-    DLAB_FIELD(series_row, success_ratio, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(series_row, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful requests",
                .doc = "Share of the requests that end in the interval with a reply."),
     DLAB_FIELD(series_row, latency, DLAB_MEASURED_TIME,
                .doc = "Time from sending to the reply, for the replies of the interval."),
-    DLAB_FIELD(series_row, in_system, DLAB_COUNTED,
+    DLAB_FIELD(series_row, in_system, DLAB_COUNTED, .label = "Requests in the system",
                .doc = "Requests in the network at the end of the interval."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED,
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running stations",
                .doc = "Stations that are neither crashed nor paused at the end of the interval."),
     DLAB_END,
 };
@@ -317,4 +327,5 @@ const dlab_model dlab_queueing_network = {
     .steps = steps,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
+    .failures = "1-success_ratio omitted",
 };

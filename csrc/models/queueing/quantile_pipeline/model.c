@@ -31,24 +31,25 @@ DLAB_DEFINE_BUGS(BUGS);
 
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, traffic, dlab_traffic_fields),
-    DLAB_FIELD(params, corrected,
+    DLAB_FIELD(params, corrected, .label = "Coordinated omission correction",
                .doc =
                    "Whether a recorded latency longer than a client's interval between requests adds those "
                    "that the client left out, as HdrHistogram does. For load=skipping."),
     DLAB_GROUP(params, sketch, dlab_sketch_fields),
     DLAB_FIELD(params, quantile, .dflt = 0.99, .min = 0, .max = 1, .low = 0.5, .high = 0.9999,
-               .group = "Dashboard", .doc = "Quantile that is shown; 0.99: the p99."),
-    DLAB_FIELD(params, aggregation, .choices = DLAB_NAMES(DLAB_AGGREGATIONS),
-               .doc =
-                   "How the sketches of all servers and windows become one quantile. merge: the quantile of "
-                   "the merged sketches; average, max: the mean or the largest of their quantiles."),
+               .group = "Dashboard", .label = "Quantile shown",
+               .doc = "Quantile that is shown; 0.99: the p99."),
+    DLAB_FIELD(
+        params, aggregation, .choices = DLAB_NAMES(DLAB_AGGREGATIONS), .label = "Aggregation of sketches",
+        .doc = "How the sketches of all servers and windows become one quantile. merge: the quantile of "
+               "the merged sketches; average, max: the mean or the largest of their quantiles."),
     DLAB_FIELD(params, scrape_interval, .unit = "s", .dflt = 60, .min = 1e-3, .max = 1e6, .low = 5,
                .high = 300, DLAB_OFF(INFINITY), .log_scale = true,
                .doc =
                    "Length of the windows for which servers report a sketch. None: one for the whole run."),
     DLAB_FIELD(params, deadline, .unit = "s", .display = "ms", .dflt = INFINITY, DLAB_OFF(INFINITY),
                .min = 1e-9, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true,
-               .doc = "Latency objective (SLO). None: no objective."),
+               .label = "Latency objective", .doc = "Latency objective (SLO). None: no objective."),
     DLAB_FIELD(
         params, faults, .table = &dlab_faults_table, .group = "Faults",
         .doc =
@@ -65,33 +66,37 @@ static const dlab_when conditions[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_FIELD(metrics, shown_quantile, DLAB_MEASURED_TIME, .doc = "Quantile that the dashboard shows."),
-    DLAB_FIELD(metrics, true_quantile, DLAB_MEASURED_TIME,
+    DLAB_FIELD(metrics, shown_quantile, DLAB_MEASURED_TIME, .label = "Quantile on the dashboard",
+               .doc = "Quantile that the dashboard shows."),
+    DLAB_FIELD(metrics, true_quantile, DLAB_MEASURED_TIME, .label = "True latency quantile",
                .doc = "Exact quantile of the time that users wait."),
-    DLAB_FIELD(metrics, quantile_low, DLAB_MEASURED_TIME,
+    DLAB_FIELD(metrics, quantile_low, DLAB_MEASURED_TIME, .label = "True quantile, lower limit",
                .doc =
                    "Lower end of the 95 % confidence interval of the true quantile, from its rank. NaN: too "
                    "few requests."),
-    DLAB_FIELD(metrics, quantile_high, DLAB_MEASURED_TIME,
+    DLAB_FIELD(metrics, quantile_high, DLAB_MEASURED_TIME, .label = "True quantile, upper limit",
                .doc =
                    "Upper end of the 95 % confidence interval of the true quantile. NaN: too few requests."),
     DLAB_FIELD(metrics, quantile_error, .min = -1, .max = INFINITY, .may_be_nan = true,
+               .label = "Error of the shown quantile (%)",
                .doc = "Relative error of the shown quantile: -0.5 means that it is half the true one."),
-    DLAB_FIELD(metrics, rank_error, .min = -1, .max = 1, .may_be_nan = true,
+    DLAB_FIELD(metrics, rank_error, .min = -1, .max = 1, .may_be_nan = true, .label = "Rank error (%)",
                .doc =
                    "Share of the users' latencies up to the shown quantile, minus the quantile asked for."),
     DLAB_FIELD(metrics, merge_error, .min = -1, .max = INFINITY, .may_be_nan = true,
+               .label = "Error from aggregation (%)",
                .doc = "Relative difference between the shown quantile and that of a single sketch that saw "
                       "every recorded latency."),
     DLAB_FIELD(metrics, sketch_bytes, .unit = "byte", .max = INFINITY, .may_be_nan = true,
-               .doc = "Size of the sketch that a server reports for a window."),
-    DLAB_FIELD(metrics, recorded, DLAB_MEASURED_SHARE,
+               .label = "Sketch size", .doc = "Size of the sketch that a server reports for a window."),
+    DLAB_FIELD(metrics, recorded, DLAB_MEASURED_SHARE, .label = "Recorded requests",
                .doc = "Share of the requests due that were recorded."),
-    DLAB_FIELD(metrics, late, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, late, DLAB_MEASURED_SHARE, .label = "Requests that miss the objective",
                .doc = "Share of the requests due whose users wait longer than the deadline."),
-    DLAB_FIELD(metrics, late_windows, DLAB_MEASURED_SHARE,
+    DLAB_FIELD(metrics, late_windows, DLAB_MEASURED_SHARE, .label = "Windows that miss the objective",
                .doc = "Share of the windows that show a quantile above the deadline. NaN: no deadline."),
-    DLAB_FIELD(metrics, latency, .unit = "s", .display = "ms", .max = INFINITY, .doc = "Recorded latency."),
+    DLAB_FIELD(metrics, latency, .unit = "s", .display = "ms", .max = INFINITY, .label = "Recorded latency",
+               .doc = "Recorded latency."),
     DLAB_FIELD(metrics, true_latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Time that users wait, from when their request was due to the reply."),
     DLAB_END,
@@ -99,10 +104,11 @@ static const dlab_field metric_fields[] = {
 
 static const dlab_field windows_columns[] = {
     DLAB_FIELD(windows_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the window."),
-    DLAB_FIELD(windows_row, replies, .max = INFINITY, .doc = "Latencies recorded in it."),
-    DLAB_FIELD(windows_row, shown_quantile, DLAB_MEASURED_TIME,
+    DLAB_FIELD(windows_row, replies, .max = INFINITY, .label = "Recorded latencies",
+               .doc = "Latencies recorded in it."),
+    DLAB_FIELD(windows_row, shown_quantile, DLAB_MEASURED_TIME, .label = "Quantile on the dashboard",
                .doc = "Quantile that the dashboard shows for it; NaN if nothing was recorded."),
-    DLAB_FIELD(windows_row, true_quantile, DLAB_MEASURED_TIME,
+    DLAB_FIELD(windows_row, true_quantile, DLAB_MEASURED_TIME, .label = "True latency quantile",
                .doc = "Exact quantile of the users' latencies whose requests were due in it."),
     DLAB_END,
 };
@@ -227,4 +233,5 @@ const dlab_model dlab_queueing_quantile_pipeline = {
     .check = check,
     .warn = warn,
     .steps = steps,
+    .failures = "late 1-recorded",
 };

@@ -47,7 +47,7 @@ typedef struct metrics {
 
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, station, dlab_station_fields),
-    DLAB_FIELD(params, method, .choices = methods,
+    DLAB_FIELD(params, method, .choices = methods, .label = "Simulation method",
                .doc = "auto: the exact recursion where it applies, else events. The results are the same."),
     DLAB_FIELD(params, faults, .table = &dlab_faults_table, .group = "Faults",
                .doc = "Faults of the kinds crash, pause and slow; node i is server i. A crash loses the job "
@@ -227,4 +227,5 @@ const dlab_model dlab_queueing_station = {
     .steps = steps,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
+    .failures = "1-success_ratio loss drop_ratio abandonment",
 };

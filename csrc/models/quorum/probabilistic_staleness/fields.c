@@ -9,31 +9,36 @@
 
 const dlab_field dlab_probabilistic_staleness_fields[] = {
     DLAB_FIELD(dlab_probabilistic_staleness_params, n, REPLICAS, .dflt = 3, .group = "Quorums",
-               .doc = "Number of replicas of each key."),
-    DLAB_FIELD(dlab_probabilistic_staleness_params, r, REPLICAS, .dflt = 1,
+               .label = "Replicas per key", .doc = "Number of replicas of each key."),
+    DLAB_FIELD(dlab_probabilistic_staleness_params, r, REPLICAS, .dflt = 1, .label = "Read quorum",
                .doc = "Number of replicas whose replies a read waits for."),
-    DLAB_FIELD(dlab_probabilistic_staleness_params, w, REPLICAS, .dflt = 1,
+    DLAB_FIELD(dlab_probabilistic_staleness_params, w, REPLICAS, .dflt = 1, .label = "Write quorum",
                .doc = "Number of replicas that must store a write before it is acknowledged."),
-    DLAB_FIELD(dlab_probabilistic_staleness_params, read_from_all,
+    DLAB_FIELD(dlab_probabilistic_staleness_params, read_from_all, .label = "Reads sent to all replicas",
                .doc = "Reads ask all n replicas and use the first r replies, as in Riak; otherwise they ask "
                       "only r replicas, as in Cassandra."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, t, .unit = "s", .display = "ms", .dflt = 0, .min = 0,
-               .max = 1e6, .low = 0, .high = 0.1, .group = "Question",
+               .max = 1e6, .low = 0, .high = 0.1, .group = "Question", .label = "Time from write to read",
                .doc = "Time from the acknowledgement of a write to the start of the read."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, k, .dflt = 1, .min = 1, .max = 1000, .low = 1, .high = 10,
+               .label = "Recent versions accepted",
                .doc = "Number of latest versions that within_k accepts."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, latencies,
                .choices = DLAB_NAMES(DLAB_PROBABILISTIC_STALENESS_LATENCIES), .group = "Delays",
+               .label = "Latency profile",
                .doc = "Delays of the replicas: those given below, or fits to production data of LinkedIn "
                       "(solid-state or hard disks) and Yammer, published in 2012."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, write_delay, DELAY, .text = "exponential(10ms)",
+               .label = "Write delay to a replica",
                .doc = "Time until a write has reached a replica and can be read there."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, ack_delay, DELAY, .text = "exponential(10ms)",
+               .label = "Acknowledgement delay",
                .doc = "Time from then on until the replica's confirmation is back."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, read_delay, DELAY, .text = "exponential(10ms)",
+               .label = "Read delay to a replica",
                .doc = "Time until a read has reached a replica and sees its value."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, response_delay, DELAY, .text = "exponential(10ms)",
-               .doc = "Time from then on until the replica's reply is back."),
+               .label = "Read reply delay", .doc = "Time from then on until the replica's reply is back."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, write_round_trip, DELAY, .optional = true,
                .doc =
                    "Time that one replica takes to confirm a write, if only the whole is measured. Replaces "
@@ -42,30 +47,34 @@ const dlab_field dlab_probabilistic_staleness_fields[] = {
                .doc = "Time that one replica takes to answer a read, if only the whole is measured. Replaces "
                       "read_delay and response_delay."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, outbound_share, DLAB_SHARE, .dflt = 0.5,
+               .label = "Outbound part of a round trip",
                .doc =
                    "Share of a measured round trip after which the replica has the write, or sees the value "
                    "that it returns."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, region_delay, DLAB_TIME, .dflt = 0, .low = 0, .high = 0.1,
+               .label = "Delay between regions",
                .doc =
                    "Additional one-way delay between regions. Each replica is then in a region of its own, "
                    "and each write and each read comes from a random region."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, trials, .dflt = 100000, .min = 1, .max = 1e10,
                .low = 1000, .high = 1e6, .log_scale = true, .group = "Measurement",
-               .doc = "Number of simulated writes, each followed by one read."),
+               .label = "Simulated writes", .doc = "Number of simulated writes, each followed by one read."),
     DLAB_FIELD(dlab_probabilistic_staleness_params, interval, DLAB_INTERVAL, .display = "ms", .dflt = 1e-3,
                .low = 1e-4, .high = 0.1),
     DLAB_END,
 };
 
 const dlab_field dlab_probabilistic_staleness_metric_fields[] = {
-    DLAB_FIELD(dlab_probabilistic_staleness_metrics, consistent, .max = 1,
+    DLAB_FIELD(dlab_probabilistic_staleness_metrics, consistent, .max = 1, .label = "Consistent reads",
                .doc = "Probability that a read that starts t after the acknowledgement returns the write."),
-    DLAB_FIELD(dlab_probabilistic_staleness_metrics, stale_fraction, .max = 1,
+    DLAB_FIELD(dlab_probabilistic_staleness_metrics, stale_fraction, .max = 1, .label = "Stale reads",
                .doc = "Share of these reads that return an older version."),
     DLAB_FIELD(dlab_probabilistic_staleness_metrics, within_k, .max = 1,
+               .label = "Reads within k versions, worst case",
                .doc = "Probability that a read returns one of the k latest versions if each write stays on w "
                       "random replicas: the worst case, in which writes spread no further."),
     DLAB_FIELD(dlab_probabilistic_staleness_metrics, visible_after, MEASURED_LATENCY,
+               .label = "Time until a write is visible",
                .doc = "Time after the acknowledgement from which on a read returns the write. Its 99.9 % "
                       "quantile is the t for which 99.9 % of reads are consistent."),
     DLAB_FIELD(dlab_probabilistic_staleness_metrics, read_latency, MEASURED_LATENCY,
@@ -75,33 +84,38 @@ const dlab_field dlab_probabilistic_staleness_metric_fields[] = {
     DLAB_END,
 };
 
-#define QUANTILE(column, share, what)                                          \
-    DLAB_FIELD(dlab_probabilistic_staleness_setting, column, MEASURED_LATENCY, \
+#define QUANTILE(column, heading, share, what)                                                   \
+    DLAB_FIELD(dlab_probabilistic_staleness_setting, column, MEASURED_LATENCY, .label = heading, \
                .doc = share " quantile of " what ".")
 
 static const dlab_field setting_columns[] = {
     DLAB_FIELD(dlab_probabilistic_staleness_setting, r, .min = 1, .max = DLAB_PROBABILISTIC_STALENESS_LISTED,
-               .doc = "Replies of a read."),
+               .label = "Read quorum", .doc = "Replies of a read."),
     DLAB_FIELD(dlab_probabilistic_staleness_setting, w, .min = 1, .max = DLAB_PROBABILISTIC_STALENESS_LISTED,
-               .doc = "Confirmations of a write."),
-    DLAB_FIELD(dlab_probabilistic_staleness_setting, consistent, .max = 1,
+               .label = "Write quorum", .doc = "Confirmations of a write."),
+    DLAB_FIELD(dlab_probabilistic_staleness_setting, consistent, .max = 1, .label = "Consistent reads",
                .doc = "Probability that a read that starts t after the acknowledgement returns the write."),
-    QUANTILE(visible_after_p99, "99 %", "the time after which a read returns the write"),
-    QUANTILE(visible_after_p999, "99.9 %", "the time after which a read returns the write"),
-    QUANTILE(read_latency_p50, "50 %", "the latency of reads"),
-    QUANTILE(read_latency_p99, "99 %", "the latency of reads"),
-    QUANTILE(read_latency_p999, "99.9 %", "the latency of reads"),
-    QUANTILE(write_latency_p50, "50 %", "the latency of writes"),
-    QUANTILE(write_latency_p99, "99 %", "the latency of writes"),
-    QUANTILE(write_latency_p999, "99.9 %", "the latency of writes"),
+    QUANTILE(visible_after_p99, "Time until a write is visible, p99", "99 %",
+             "the time after which a read returns the write"),
+    QUANTILE(visible_after_p999, "Time until a write is visible, p99.9", "99.9 %",
+             "the time after which a read returns the write"),
+    QUANTILE(read_latency_p50, "Read latency, p50", "50 %", "the latency of reads"),
+    QUANTILE(read_latency_p99, "Read latency, p99", "99 %", "the latency of reads"),
+    QUANTILE(read_latency_p999, "Read latency, p99.9", "99.9 %", "the latency of reads"),
+    QUANTILE(write_latency_p50, "Write latency, p50", "50 %", "the latency of writes"),
+    QUANTILE(write_latency_p99, "Write latency, p99", "99 %", "the latency of writes"),
+    QUANTILE(write_latency_p999, "Write latency, p99.9", "99.9 %", "the latency of writes"),
     DLAB_END,
 };
 
 #define MOMENT(m, ...) DLAB_FIELD(dlab_probabilistic_staleness_moment, m, __VA_ARGS__)
 static const dlab_field moment_columns[] = {
-    MOMENT(time, MEASURED_LATENCY, .doc = "Time from the acknowledgement of a write to the start of a read."),
-    MOMENT(consistent, .max = 1, .doc = "Probability that such a read returns the write."),
-    MOMENT(stale_fraction, .max = 1, .doc = "Probability that it returns an older version."),
+    MOMENT(time, MEASURED_LATENCY, .label = "Time from write to read",
+           .doc = "Time from the acknowledgement of a write to the start of a read."),
+    MOMENT(consistent, .max = 1, .label = "Consistent reads",
+           .doc = "Probability that such a read returns the write."),
+    MOMENT(stale_fraction, .max = 1, .label = "Stale reads",
+           .doc = "Probability that it returns an older version."),
     DLAB_END,
 };
 

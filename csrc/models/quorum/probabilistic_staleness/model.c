@@ -119,4 +119,5 @@ const dlab_model dlab_quorum_probabilistic_staleness = {
     .bugs = bugs,
     .check = check,
     .steps = steps,
+    .failures = "stale_fraction",
 };

@@ -51,6 +51,7 @@ const dlab_table dlab_quorums_table = {
 #define VOTES .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_QUORUM_VOTES_MAX, .low = 1, .high = 9
 const dlab_field dlab_quorum_fields[] = {
     DLAB_FIELD(dlab_quorum_params, system, .choices = DLAB_NAMES(DLAB_QUORUM_SYSTEMS), .group = "Quorums",
+               .label = "Quorum system",
                .doc = "majority: most of the votes; grid: write a column and one node of each other column, "
                       "read one of each; tree: a path, with detours around failed nodes; hierarchical: a "
                       "majority in a majority of the zones."),
@@ -61,7 +62,8 @@ const dlab_field dlab_quorum_fields[] = {
     DLAB_FIELD(dlab_quorum_params, write_quorum, VOTES,
                .doc = "Votes that a write needs. None: more than half."),
     DLAB_FIELD(dlab_quorum_params, first_votes, .dflt = 1, .min = 0, .max = DLAB_QUORUM_VOTES_MAX, .low = 1,
-               .high = 3, .doc = "Votes of the first node, where the others have 1."),
+               .high = 3, .label = "Votes of the first node",
+               .doc = "Votes of the first node, where the others have 1."),
     DLAB_FIELD(dlab_quorum_params, witnesses, .dflt = 0, .min = 0, .max = DLAB_QUORUM_NODES_MAX - 1, .low = 0,
                .high = 3,
                .doc =
@@ -69,7 +71,7 @@ const dlab_field dlab_quorum_fields[] = {
                    "also needs a full replica. In a system of a, b and c, one witness is c."),
     DLAB_FIELD(
         dlab_quorum_params, rows, .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_QUORUM_NODES_MAX, .low = 1,
-        .high = 5,
+        .high = 5, .label = "Rows of the grid",
         .doc =
             "Nodes in a column of the grid. The last column may have fewer. None: the grid is as square as "
             "possible."),
@@ -86,10 +88,10 @@ const dlab_field dlab_quorum_fields[] = {
     DLAB_FIELD(dlab_quorum_params, zone_availability, DLAB_SHARE, .dflt = 1, .low = 0.99, .high = 1,
                .doc = "Probability that a zone is up. If it is down, so are all of its nodes."),
     DLAB_FIELD(dlab_quorum_params, read_fraction, DLAB_SHARE, .dflt = 0.5, .group = "Load and latency",
-               .doc = "Share of reads among the operations."),
-    DLAB_FIELD(dlab_quorum_params, read_capacity, CAPACITY, .dflt = 1000,
+               .label = "Share of reads", .doc = "Share of reads among the operations."),
+    DLAB_FIELD(dlab_quorum_params, read_capacity, CAPACITY, .dflt = 1000, .label = "Read capacity per node",
                .doc = "Reads per second that a node can serve if it does nothing else."),
-    DLAB_FIELD(dlab_quorum_params, write_capacity, CAPACITY, .dflt = 1000,
+    DLAB_FIELD(dlab_quorum_params, write_capacity, CAPACITY, .dflt = 1000, .label = "Write capacity per node",
                .doc = "Writes per second that a node can serve if it does nothing else."),
     DLAB_FIELD(dlab_quorum_params, reply_time, REPLY_TIME, .text = "exponential(10ms)",
                .doc = "Time until the reply of a node arrives. All nodes are asked at once."),

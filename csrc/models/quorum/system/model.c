@@ -67,33 +67,35 @@ static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, write_availability, .max = 1, .doc = "Probability that writes are possible."),
     DLAB_FIELD(metrics, downtime_per_year, .unit = "s", .display = "min", .max = INFINITY,
                .doc = "Mean time per year in which reads or writes are impossible."),
-    DLAB_FIELD(metrics, read_availability_min, .max = 1,
+    DLAB_FIELD(metrics, read_availability_min, .max = 1, .label = "Worst-case read availability",
                .doc = "Probability that a read finds the last write, whichever write quorum holds it."),
-    DLAB_FIELD(metrics, reads_meet_writes, .max = 1,
+    DLAB_FIELD(metrics, reads_meet_writes, .max = 1, .label = "Read and write quorums overlap (%)",
                .doc =
                    "Every read quorum has a node in common with every write quorum, so that a read notices "
                    "the last write."),
-    DLAB_FIELD(metrics, reads_find_last_write, .max = 1,
+    DLAB_FIELD(metrics, reads_find_last_write, .max = 1, .label = "Quorums overlap in a full replica (%)",
                .doc =
                    "Every read quorum has a full replica in common with every write quorum. If not, a read "
                    "that meets the last write only at a witness has to wait for a current copy."),
-    DLAB_FIELD(metrics, writes_meet_writes, .max = 1,
+    DLAB_FIELD(metrics, writes_meet_writes, .max = 1, .label = "Write quorums overlap (%)",
                .doc = "Every two write quorums have a node in common, so that two sides of a cut cannot both "
                       "write."),
     DLAB_FIELD(metrics, resilience, .min = -1, .max = DLAB_QUORUM_NODES_MAX,
+               .label = "Node failures tolerated",
                .doc = "Number of further nodes that can fail, whichever they are, while reads and writes go "
                       "on. -1: they are impossible already."),
     DLAB_FIELD(metrics, zone_resilience, .min = -1, .max = DLAB_QUORUM_NODES_MAX,
+               .label = "Zone failures tolerated",
                .doc = "Number of zones that can fail, whichever they are, while reads and writes go on. -1: "
                       "they are impossible already."),
     DLAB_FIELD(metrics, read_quorum_size, .max = DLAB_QUORUM_NODES_MAX,
-               .doc = "Nodes in the smallest read quorum."),
+               .label = "Nodes in the smallest read quorum", .doc = "Nodes in the smallest read quorum."),
     DLAB_FIELD(metrics, write_quorum_size, .max = DLAB_QUORUM_NODES_MAX,
-               .doc = "Nodes in the smallest write quorum."),
-    DLAB_FIELD(metrics, load, .max = 1 + 1e-9,
+               .label = "Nodes in the smallest write quorum", .doc = "Nodes in the smallest write quorum."),
+    DLAB_FIELD(metrics, load, .max = 1 + 1e-9, .label = "Operations on the busiest node (%)",
                .doc = "Share of the operations that the busiest node takes part in, with the best mix of "
                       "quorums."),
-    DLAB_FIELD(metrics, capacity, DLAB_MEASURED_RATE,
+    DLAB_FIELD(metrics, capacity, DLAB_MEASURED_RATE, .label = "Maximum throughput",
                .doc = "Operations per second until a node is busy all of the time, with the best mix of "
                       "quorums. 0 if nodes_down leaves no quorum."),
     DLAB_FIELD(metrics, read_latency_p50, DLAB_MEASURED_TIME,
@@ -105,7 +107,7 @@ static const dlab_field metric_fields[] = {
                .doc = "Median time until a write quorum has replied."),
     DLAB_FIELD(metrics, write_latency_p99, DLAB_MEASURED_TIME,
                .doc = "99th percentile of the time until a write quorum has replied."),
-    DLAB_FIELD(metrics, cost, .max = INFINITY,
+    DLAB_FIELD(metrics, cost, .max = INFINITY, .label = "Cost of all nodes",
                .doc = "Price of all nodes. With `quorums`, those that are in none of them cost nothing."),
     DLAB_END,
 };
@@ -120,7 +122,7 @@ static const dlab_field quorums_columns[] = {
                .doc = "read or write."),
     DLAB_FIELD(quorums_row, members, .choices = dlab_quorum_letters,
                .doc = "Nodes of the quorum, none of which can be left out."),
-    DLAB_FIELD(quorums_row, share, .max = 1 + 1e-9,
+    DLAB_FIELD(quorums_row, share, .max = 1 + 1e-9, .label = "Operations that use the quorum (%)",
                .doc = "Share of these operations that use it, in the mix with the highest capacity."),
     DLAB_END,
 };
@@ -288,4 +290,5 @@ const dlab_model dlab_quorum_system = {
     .check = check,
     .warn = warn,
     .steps = steps,
+    .failures = "1-writes_meet_writes 1-reads_meet_writes",
 };
