@@ -102,7 +102,7 @@ _GROUPS = {
         "Running": "run sweep plot show explore compare load",
         "Values": "axis table fault faults topology setup",
         "Distributions": "constant uniform exponential lognormal pareto mixture empirical",
-        "Results": "Run Sweep Comparison Scene Trace Model plots DistlabWarning",
+        "Results": "Run Sweep Comparison Scene Trace Model DistlabWarning",
     },
     "Studies": {
         "Questions": "whatif solve sensitivity optimise sample failure_region readiness_gate",
@@ -110,6 +110,7 @@ _GROUPS = {
         "Single subjects": "whatif_kafka check_schemas quorums search_quorums formulas",
         "Incidents": "Drill score_policy drill_checklist",
         "Large sweeps": "estimate grow join Token",
+        "Special pictures": "plots",
         "Models as parameters": "changes run_setup",
         "More distributions": "normal gamma erlang weibull hyperexponential bimodal distribution",
     },

@@ -260,6 +260,7 @@ DISTRIBUTIONS = {
     "bimodal",
     "mixture",
 }
+ANNOTATED = ("plot",)  # functions whose own annotations serve
 HAVE_NONE = ("Any", "_Keep", "_Budget", "_Precision", "_Progress")
 WIDTH = 110
 
@@ -272,7 +273,7 @@ def package(families: list[str]) -> str:
     values = {n: getattr(distlab, n) for n in names}
     parts = [HEAD]
     for name, value in sorted(values.items(), key=lambda item: (_module(item[1]), item[0])):
-        if inspect.isclass(value):
+        if inspect.isclass(value) or name in ANNOTATED:
             parts.append(f"from {_module(value)} import {name} as {name}\n")
         elif inspect.ismodule(value):
             parts.append(f"from distlab import {name} as {name}\n")
@@ -280,7 +281,7 @@ def package(families: list[str]) -> str:
     parts += ["\n", ALIASES, "\n__version__: str\n"]
     parts += [f"{family}: _{family.capitalize()}\n" for family in families]
     parts += [_wrap("__all__ = [", list(names)), "\n"]
-    parts += [_function(n, v) for n, v in values.items() if inspect.isfunction(v)]
+    parts += [_function(n, v) for n, v in values.items() if inspect.isfunction(v) and n not in ANNOTATED]
     parts += [_callable(n, v) for n, v in values.items() if n in DISTRIBUTIONS and not inspect.isfunction(v)]
     return "".join(parts)
 

@@ -13,7 +13,7 @@ typedef struct dlab_trouble_params {
 } dlab_trouble_params;
 
 /* The two fields for member m of struct S, with their group, defaults and descriptions. */
-#define DLAB_TROUBLE(S, m, heading, usual_rate, usual_length, rate_doc, length_doc)                      \
+#define DLAB_TROUBLE(S, m, noun, heading, usual_rate, usual_length, rate_doc, length_doc)                \
     { .name = #m "_rate",                                                                                \
       .offset = offsetof(S, m.rate),                                                                     \
       .type = DLAB_DOUBLE,                                                                               \
@@ -22,11 +22,12 @@ typedef struct dlab_trouble_params {
       .high = 0.1,                                                                                       \
       .group = (heading),                                                                                \
       .dflt = (usual_rate),                                                                              \
+      .label = noun " rate",                                                                             \
       .doc = (rate_doc) },                                                                               \
     {                                                                                                    \
         .name = #m, .offset = offsetof(S, m.length), .type = DLAB_DISTRIBUTION, .unit = "s", .max = 1e6, \
         .low = 0.01, .high = 600, .log_scale = true, .text = (usual_length), .when = #m "_rate",         \
-        .doc = (length_doc)                                                                              \
+        .label = noun " length", .doc = (length_doc)                                                     \
     }
 
 typedef struct dlab_trouble {

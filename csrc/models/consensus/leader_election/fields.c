@@ -78,7 +78,7 @@ const dlab_field dlab_leader_election_metric_fields[] = {
                .label = "Time with several leaders", .doc = "Time with two or more leaders."),
     DLAB_FIELD(dlab_leader_election_metrics, downtime, .unit = "s", .display = "ms", .max = INFINITY,
                .label = "Length of a leaderless period",
-               .doc = "Length of each such period that ends before the run does."),
+               .doc = "Length of each period without a leader that ends before the run does."),
     DLAB_FIELD(dlab_leader_election_metrics, churn, DLAB_COUNTED, .label = "Leader changes",
                .doc = "Number of times a node became leader, not counting the first."),
     DLAB_FIELD(
