@@ -30,7 +30,12 @@ _PLAIN = {"%": 0.01, "ppm": 1e-6, "k": 1e3, "M": 1e6, "G": 1e9}
 _SPELLED = {"us": "µs"}
 _ACRONYMS = {
     "cas", "cpu", "hlc", "id", "io", "lfu", "lru", "mss", "mttdl", "mttf", "mttr", "mtu", "rps", "rtt", "scv",
-    "slo", "ttl", "fifo", "lifo", "ps", "ssi", "occ", "ntp",
+    "slo", "ttl", "fifo", "lifo", "ps", "ssi", "occ", "ntp", "aimd", "iblt", "rga", "pct", "pn", "ewma",
+}  # fmt: skip
+_PROPER = {
+    "ben_or": "Ben-Or", "bloom": "Bloom", "go_back_n": "Go-Back-N", "lamport": "Lamport", "merkle": "Merkle",
+    "hirschberg_sinclair": "Hirschberg–Sinclair", "or_set": "OR-Set", "paxos": "Paxos", "poisson": "Poisson",
+    "s3_fifo": "S3-FIFO",
 }  # fmt: skip
 _QUANTITY = {"s": "Time", "1/s": "Rate", "byte": "Size", "byte/s": "Throughput"}
 _LADDERS = {
@@ -89,13 +94,13 @@ def quantity_name(unit: str | None) -> str:
 
 def words(name: str) -> str:
     """`arrival_rate` as words: "arrival rate"; acronyms are in capitals."""
-    return " ".join(map(_word, name.split("_")))
+    return _PROPER.get(name) or " ".join(map(_word, name.split("_")))
 
 
 def _word(word: str) -> str:
     if word in _ACRONYMS:
         return word.upper()
-    return word[:-1].upper() + "s" if word[:-1] in _ACRONYMS and word[-1] == "s" else word
+    return word[:-1].upper() + "s" if word[:-1] in _ACRONYMS and word[-1] == "s" else _PROPER.get(word, word)
 
 
 def title(name: str) -> str:

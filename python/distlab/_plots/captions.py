@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
@@ -20,12 +21,12 @@ CONSTANT = re.compile(r"constant\(value=([-+.\de]+)\)")
 
 
 def setting(name: str, value: Any, field: Field) -> str:
-    """A parameter and its value: "outage 0 s", "faults: crash db at 1 s"."""
+    """A parameter and its value: "outage: 0 s", "faults: crash db at 1 s"."""
     if _is_plan(field) and isinstance(value, np.ndarray):
         return f"faults: {_plan(value, field)}"
     if field.get("type") == "distribution" and (constant := CONSTANT.fullmatch(str(value))):
         value = float(constant[1])
-    return f"{units.in_sentence(units.field_title(field | {'name': name}))} {value_name(value, field)}"
+    return f"{units.in_sentence(units.field_title(field | {'name': name}))}: {value_name(value, field)}"
 
 
 def value_name(value: Any, field: Field, unit: bool = True) -> str:
@@ -35,7 +36,10 @@ def value_name(value: Any, field: Field, unit: bool = True) -> str:
     if isinstance(value, str) and value in field.choices:
         return units.words(value)
     if unit and isinstance(value, float):
-        field = field | {"display": units.fitting_display(field, abs(value))}
+        is_slow = field.unit == "1/s" and not field.display and 0 < value < 1e-4
+        handy = field | {"display": "1/d" if is_slow else units.fitting_display(field, abs(value))}
+        number = value * units.field_factor(handy)
+        field = handy if math.isclose(float(f"{number:.5g}"), number) else field
     return units.value_text(value, units.in_percent(field), 6, unit)
 
 

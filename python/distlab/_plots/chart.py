@@ -7,16 +7,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Literal
 
-import numpy as np
-
 from distlab._base import style
-from distlab._base.aliases import Array, Axes, Figure
+from distlab._base.aliases import Axes, Figure
 from distlab._base.checks import warn
 from distlab._base.style import Picture
-from distlab._outputs import failures, omitted
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import course, footnote, heat, idle, painter, sampled, scales, series
+from distlab._plots import companions, course, footnote, heat, idle, painter, sampled, scales, series
 from distlab._plots import real as _real
 from distlab._plots.content import TIME, Content
 from distlab._plots.painter import Painter
@@ -168,22 +165,6 @@ class Chart:
             self.words += brush.lines(found)
         self.shapes += ["whiskers"] if self.kind == "bars" and brush.shapes else brush.shapes
 
-    def _companions(self) -> list[Content]:
-        """What went wrong in a sweep, for further panels: a bare plot must not look healthier than it was."""
-        if not self.request.is_bare or self.content.over_time or len(self.content.sources) == 0:
-            return []
-        sources, shown = self.content.sources, self.content.sources[0].measured
-        if any(
-            one.result.model.name != sources[0].result.model.name or one.measured != shown for one in sources
-        ):
-            return []
-        names = _failed_columns([one.result for one in sources], shown[0])
-        request = self.request
-        like = Request(request.x or sources[0].plan.x or None, None, request.hue, xlabel=request.xlabel)
-        like = replace(like, theory=False, band=request.band, logx=request.logx, logy=False)
-        data = {one.name: one.result for one in sources}
-        return [Content(data, replace(like, y=name)) for name in names[: 1 if self.kind == "heat" else 2]]
-
     def _size(self) -> tuple[float, float]:
         """Of a single panel with its names."""
         if self.lying:
@@ -198,7 +179,7 @@ class Chart:
 
     def _single(self) -> tuple[Figure | None, list[Axes]]:
         """One panel, and below it its companions."""
-        others, (width, height) = self._companions(), self._size()
+        (width, height), others = self._size(), companions.of(self.content)[: 1 if self.kind == "heat" else 2]
         if others:
             strip = height - 1.3 if self.lying or self.kind == "heat" else STRIP
             ratios = [height - 1.3] + [strip] * len(others)
@@ -211,7 +192,7 @@ class Chart:
             if self.kind == "heat":
                 heat.colour_bar([ax], content.y)
             elif figure is not None and not self.lying:
-                ax.set_ylabel(scales.folded(ax.get_ylabel(), 34 if ax is axes[0] else 18))
+                ax.set_ylabel(scales.folded(ax.get_ylabel(), 38 if ax is axes[0] else 18))
             if ax is not axes[-1] and not self.lying:
                 ax.set_xlabel("")
                 ax.tick_params(labelbottom=False)
@@ -222,6 +203,7 @@ class Chart:
 
     def _grid(self) -> tuple[Figure, list[Axes]]:
         """Small panels with the same axes: a third dimension from left to right, a fourth downwards."""
+        self.words += map(companions.in_words, companions.of(self.content))
         count, keys = len(self.panels), list(self.panels)
         across = len({key[-1] for key in keys})
         if across > 6 or (across > 3 and len(keys[0]) == 1):
@@ -285,35 +267,15 @@ class Chart:
             axes[0].set_title(above, loc="left", fontsize=10, color=style.INK, pad=pad)
         if figure is None and request.title:
             axes[0].set_title(request.title, pad=6 if axes[0].get_legend() is None else 30)
+        if logs := [name for name in "xy" if getattr(axes[0], f"get_{name}scale")() == "log"]:
+            self.words.append(f"logarithmic {' and '.join(logs)}")
         has_theory = request.theory and self.kind != "heat"
         note = "" if figure is None else footnote.text(content, self.shapes, self.words, has_theory)
         models = ", ".join(dict.fromkeys(one.result.model.name for one in content.sources))
         caption = ": ".join(filter(None, (models, content.title())))
-        title = content.title() if request.title is None else request.title
+        title = content.title(self.kind == "heat") if request.title is None else request.title
         is_single = len(self.panels) == 1
         return style.finish(figure, axes[0], note, caption, title, slide=request.slide, main=is_single)
-
-
-def _failed_columns(results: Sequence[Sweep | Run], shown: str) -> list[str]:
-    """The most serious failure, and what a latency leaves out, unless the plot has the same numbers already."""
-
-    def amounts(name: str, good: bool) -> Array:
-        values = np.concatenate([np.ravel(result[name]) for result in results])
-        return np.nan_to_num(1 - values if good else values)
-
-    happened = [failures.of_result(result) for result in results]
-    serious = [one for one in failures.of_model(results[0].model) if any(one in some for some in happened)]
-    wanted = [(one.column.name, one.good) for one in serious[:1]]
-    if rule := omitted.left_out(results[0].model, shown):
-        most = max(rule.columns, key=lambda name: amounts(name, False).max())
-        if any(np.any(omitted.failed_share(result, shown) >= painter.LOSSY) for result in results):
-            wanted.append((most, rule.good))
-    names, seen = [], [amounts(shown, False), amounts(shown, True)]
-    for name, good in wanted:
-        if not any(np.allclose(amounts(name, good), other, rtol=0.05, atol=1e-12) for other in seen):
-            names.append(name)
-            seen.append(amounts(name, good))
-    return names
 
 
 def _by_panel(found: Sequence[Series]) -> dict[tuple[str, ...], list[Series]]:

@@ -181,8 +181,8 @@ class Content:
         logx = self.series[0].logx if self.request.logx is None else self.request.logx
         return scales.spans_decades(np.concatenate(parts)) and not (is_work and (falls or not logx))
 
-    def title(self) -> str:
-        """What is shown: "Goodput against arrival rate"."""
+    def title(self, both: bool = False) -> str:
+        """What is shown: "Goodput against arrival rate". both: the second dimension has an axis too."""
         request, first = self.request, self.series[0]
         what = units.split_label(self.y.label)[0] if request.ylabel else self.y_title
         along = units.in_sentence(units.split_label(self.x.label)[0] if request.xlabel else self.x_title)
@@ -190,9 +190,9 @@ class Content:
             return f"{what} over time"
         if not (what and along):
             return what
-        if first.hue:
-            return f"{what} by {along} and {units.in_sentence(units.field_title(first.hue[0]))}"
-        return f"{what} {'by' if first.names else 'against'} {along}"
+        if first.hue and both:
+            along += f" and {units.in_sentence(units.field_title(first.hue[0]))}"
+        return f"{what}, by {along}" if first.names else f"{what} against {along}"
 
 
 def _joined(*names: str) -> str:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Literal
 import numpy as np
 from numpy.typing import ArrayLike
 
-from distlab._base import labels, style, verbatim
+from distlab._base import labels, style, units, verbatim
 from distlab._base.aliases import Array, Axes
 from distlab._outputs import limits, omitted
 from distlab._plots import bands, scales
@@ -29,7 +29,7 @@ MARKED = 40  # up to here each point of a line has a marker
 NUMBERED = 24  # up to here each bar has its number
 LOSSY = 0.01  # a latency that leaves out this share of the requests is marked
 NOTES_MAX = 3  # lines that have their share of failures written beside them
-NAME_WIDTH = 26  # characters
+NAME_WIDTH, SHORT_NAME = 26, 22  # characters
 DASHED, DOTTED = (0, (4, 2.5)), (0, (1, 2))
 DIAMOND: dict[str, Any] = {"marker": "D", "ms": 7, "mfc": "white", "mew": 1.6, "linestyle": "none"}
 GID = "series"
@@ -57,11 +57,12 @@ class Painter:
         if names:
             found = _side_by_side(found, min(0.14 * len(found), 0.7))[0]
         looks, spreads = _looks(found, len(earlier)), []
-        for one, look in zip(found, looks, strict=True):
+        for one, look, covered in zip(found, looks, _covered(found), strict=True):
             joined = not names and len(one.at) > 1
-            self._line(one, look if joined else look._replace(line="none"))
+            self._line(one, look if joined else look._replace(line="none"), covered)
             band = joined and (len(one.at) > self.few or not one.dots)
             spreads.append(intervals(one, look.colour, band, look.marker))
+        self._name_lines(found, looks)
         before = np.concatenate([np.empty((0, 2)), *(np.asarray(line.get_xydata()) for line in earlier)])
         words = self._details(found, [look.colour for look in looks], spreads, before[:, 1])
         if names:
@@ -121,8 +122,8 @@ class Painter:
         elif self.naming == "legend" and key and text not in self.ax.get_legend_handles_labels()[1]:
             self.ax.plot([], [], color=colour, label=verbatim.label(text), **key)
 
-    def _line(self, one: Series, look: style.Look) -> None:
-        """It has a gap where a value is not known."""
+    def _line(self, one: Series, look: style.Look, covered: int) -> None:
+        """It has a gap where a value is not known. It is wider for each line by which it is covered."""
         mean, joined = _finite(one.mean), look.line != "none"
         marked = not joined or (one.dots and len(one.at) <= MARKED)
         alone = None if marked else _alone(mean)
@@ -131,7 +132,7 @@ class Painter:
             mean,
             color=look.colour,
             linestyle=look.line,
-            linewidth=2.2 if len(one.at) <= 200 else 1.4,
+            linewidth=(2.2 if len(one.at) <= 200 else 1.4) + 2.4 * covered,
             drawstyle="steps-post" if one.steps else "default",
             marker=look.marker if alone is None or alone.any() else "",
             markevery=alone,
@@ -144,7 +145,20 @@ class Painter:
         )
         if one.typical is not None:
             self._plot(one.at, one.typical, color=look.colour, alpha=0.35, linewidth=4, zorder=3)
-        self._name(mean, one.name, look.colour)
+
+    def _name_lines(self, found: Sequence[Series], looks: Sequence[style.Look]) -> None:
+        """Long names such as "Balancing policy: random" have their heading once, above them."""
+        names, ends = [one.name for one in found], np.array([_end(one.mean) for one in found])
+        headings = {f"{units.field_title(one.hue[0])}: " if one.hue else "" for one in found}
+        heading = headings.pop()
+        is_shared = heading and not headings and all(name.startswith(heading) for name in names)
+        if self.naming == "ends" and is_shared and max(map(len, names)) > SHORT_NAME:
+            names = [name.removeprefix(heading) for name in names]
+        else:
+            heading = ""
+        for name, end, look in zip(names, ends, looks, strict=True):
+            self._name(np.array([end]), name, look.colour)
+        self._name(np.sort(ends), heading.strip(), style.QUIET)
 
     def _numbers(self, one: Series, ends: Array) -> None:
         for at, value, end in zip(one.at, one.mean, ends, strict=True):
@@ -174,7 +188,7 @@ class Painter:
         words = bands.finish(self.ax, drawn, across=self.lying, agree=self.agree)
         if self.naming == "legend":
             style.legend(self.ax)
-        return [*words, *remarks(found), *self._infinite(found, colours), *self._failures(found)]
+        return [*words, *remarks(found), *self._infinite(found, colours), *self._failures(found, colours)]
 
     def _closed_forms(self, found: Sequence[Series]) -> None:
         """Dark dashed lines on top, with one name. A value without a neighbour is a single dash."""
@@ -189,10 +203,12 @@ class Painter:
                 self._plot(one.at[single], values[single], color=style.INK, zorder=5, **dash)
         for one, values in known[:1]:
             text = "closed form (dashed)" if self.naming == "ends" else "closed form"
-            if one.name and self.letters == scales.LETTERS and len(known) == 1 < len(found):
+            if one.name and not one.hue and len(known) == 1 < len(found):
                 text += f" of {one.name}"
             if one.typical is not None:
                 text += f"; pale: {limits.typical_name(one.column)}"
+            if one.hue:  # not between the names of lines and their heading
+                values = np.minimum(values, _end(one.mean) * (1 - 1e-4))
             self._name(values, text, style.INK, **(dash if one.names else {"ls": DASHED, "lw": 1.2}))
 
     def _measurements(self, found: Sequence[Series], colours: list[ColorType]) -> None:
@@ -230,33 +246,33 @@ class Painter:
         words = [f"△ {count} infinite point{'s' if count != 1 else ''}"] if count else []
         return words + (["△ no steady value: it grows with the length of the run"] if growing else [])
 
-    def _failures(self, found: Sequence[Series]) -> list[str]:
+    def _failures(self, found: Sequence[Series], colours: list[ColorType]) -> list[str]:
         """Rings around the latencies that leave requests out, and a cross where they leave out all."""
-        worst = []
+        worst, words = {}, []
         edge = self.ax.get_yaxis_transform() if self.lying else self.ax.get_xaxis_transform()
-        for one in found:
+        ring: dict[str, Any] = {"facecolors": "none", "edgecolors": HARM, "linewidths": 1.1, "zorder": 6}
+        for one, colour in zip(found, colours, strict=True):
             if one.failed is None or not (lossy := one.failed >= LOSSY).any():
                 continue
             seen, size = lossy & np.isfinite(one.mean), 120 if len(one.at) <= MARKED and one.dots else 30
-            ring: dict[str, Any] = {"facecolors": "none", "edgecolors": HARM, "linewidths": 1.1, "zorder": 6}
-            self.ax.scatter(*self._xy(one.at[seen], one.mean[seen]), size, **ring)
             if (at := one.at[lossy & ~seen]).size:
                 self._plot(at, np.full(at.size, 0.975), marker="x", ls="none", color=HARM, transform=edge)
-            k = int(np.where(seen if seen.any() else lossy, one.failed, 0).argmax())
-            worst.append((float(one.failed[k]), float(one.at[k]), float(one.mean[k]), one.failure, at.size))
-        if not worst:
-            return []
-        worst = list({one[:2]: one for one in sorted(worst)}.values())  # once for p50 and p99
+                words.append(f"×: no value, as the {one.failure}")
+            if seen.any():
+                self.ax.scatter(*self._xy(one.at[seen], one.mean[seen]), size, **ring)
+                words.append(
+                    f"red ring: over {omitted.percent(LOSSY)} of the {one.failure}, and are not counted"
+                )
+                k = int(np.where(seen, one.failed, 0).argmax())
+                ink = HARM if len(found) == 1 or colour == style.INK else colour
+                worst[float(one.failed[k]), float(one.at[k])] = one.mean[k], one.failure, ink
         is_small = self.letters < scales.LETTERS / 2
-        for k, (share, place, value, what, _) in enumerate(
-            sorted(worst)[::-1][: 1 if is_small else NOTES_MAX]
-        ):
+        for k, (share, place) in enumerate(sorted(worst, reverse=True)[: 1 if is_small else NOTES_MAX]):
+            value, what, ink = worst[share, place]
             what = what.partition(" ")[2] if k or is_small else f"of the {what}"
-            if np.isfinite(value):
-                text = scales.folded(f"{omitted.percent(share)} {what}", NAME_WIDTH)
-                labels.note(self.ax, *self._xy(place, value), text, HARM)
-        words = f"red ring: over {omitted.percent(LOSSY)} of the {worst[0][3]}, and are not counted"
-        return [words + ("; ×: none is left" if any(one[4] for one in worst) else "")]
+            text = scales.folded(f"{omitted.percent(share)} {what}", NAME_WIDTH)
+            labels.note(self.ax, *self._xy(place, value), text, ink)
+        return list(dict.fromkeys(words))
 
 
 def intervals(one: Series, colour: ColorType, band: bool = False, marker: str = "o") -> bands.Intervals:
@@ -272,6 +288,23 @@ def remarks(found: Sequence[Series]) -> list[str]:
 
 def _finite(values: Array) -> Array:
     return np.where(np.isfinite(values), values, np.nan)
+
+
+def _end(values: Array) -> float:
+    """The height of a line's name. Lines that meet at their ends keep the order of their courses."""
+    known = values[np.isfinite(values)]
+    return float(known[-1] + 1e-9 * known.mean()) if known.size else np.nan
+
+
+def _covered(found: Sequence[Series]) -> list[int]:
+    """For each line, by how many later ones it is hidden all along; at most 2."""
+
+    def same(one: Series, other: Series) -> bool:
+        return np.array_equal(one.at, other.at) and np.allclose(
+            one.mean, other.mean, 0.003, 0, equal_nan=True
+        )
+
+    return [min(2, sum(same(one, other) for other in found[k + 1 :])) for k, one in enumerate(found)]
 
 
 def _alone(values: Array) -> Array:

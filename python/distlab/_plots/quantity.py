@@ -9,7 +9,7 @@ from __future__ import annotations
 import itertools
 import math
 from collections.abc import Callable, Mapping
-from functools import partial
+from functools import partial, reduce
 from typing import NamedTuple
 
 import numpy as np
@@ -17,6 +17,7 @@ import numpy as np
 from distlab._base import intervals, units
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Column, as_column
+from distlab._base.intervals import Side
 from distlab._inputs.distribution import distribution
 from distlab._inputs.params import decode
 from distlab._outputs import limits, merged, omitted, varied
@@ -154,20 +155,27 @@ def _together(sweep: Sweep, mean: Array, ends: Mapping[str, tuple[Array, ...]]) 
         moves = []
         for name, parts in ends.items():
             least, most, direction = (float(part[point]) for part in parts)
-            side, value = intervals.Side.of(sides[name][point]), float(mean[point])
+            side, value = Side.of(sides[name][point]), float(mean[point])
             width = side.interval[2] - side.interval[1]
             slope = (most - least) / width if 0 < width < math.inf and most - least < math.inf else 1.0
-            moves.append((least - value, most - value, direction * slope * side.influence))
-        (down, up, influence), *others = moves
-        for least, most, other in others:
-            minus = intervals.Side(0.0, (0.0, -most, -least), -other)
-            total = intervals.Side(0.0, (0.0, down, up), influence)
-            found = intervals.between(
-                "difference", minus, total, intervals.Range(-math.inf), sweep.confidence
-            )
-            down, up, influence = found.low, found.high, influence + other
+            moves.append(Side(0.0, (0.0, least - value, most - value), direction * slope * side.influence))
+        _, down, up = reduce(partial(_added, sweep.confidence), moves).interval
         low[point], high[point] = value + down, value + up
     return low, high
+
+
+def _added(confidence: float, one: Side, other: Side) -> Side:
+    """The sum of two errors. Both come from the same runs, so no pair of runs can drift apart."""
+    _, least, most = other.interval
+    if any(not np.nan_to_num(side.influence).any() for side in (one, other)):  # a bound shares no scatter
+        down, up = -math.hypot(one.interval[1], least), math.hypot(one.interval[2], most)
+    else:
+        minus, anything = (
+            Side(0.0, (0.0, -most, -least), -other.influence),
+            intervals.Range(-math.inf, varies=False),
+        )
+        _, down, up, *_ = intervals.between("difference", minus, one, anything, confidence)
+    return Side(0.0, (0.0, down, up), one.influence + other.influence)
 
 
 def _within_corners(

@@ -86,8 +86,8 @@ class Request:
                 )
             try:
                 value = _core.quantity(level, column.unit or "") if isinstance(level, str) else float(level)
-            except ValueError as error:
-                raise ValueError(f"the level {name!r}: {error}") from None
+            except (KeyError, ValueError) as error:
+                raise ValueError(f"the level {name!r}: {error.args[0]}") from None
             found[str(name)] = value * scale.factor
         return found
 

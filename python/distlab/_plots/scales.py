@@ -159,7 +159,7 @@ def _are_good_ticks(at: Array, log: bool, letters: int) -> bool:
 
 def fit_places(ax: Axes, scale: Scale, at: Array, letters: int = LETTERS) -> None:
     """Give an x axis of numbers its label and ticks."""
-    from matplotlib.ticker import LogLocator, MaxNLocator, NullLocator
+    from matplotlib.ticker import LogLocator, MaxNLocator
 
     at = np.unique(at[np.isfinite(at)])
     log = bool(scale.log and at.size and at[0] > 0)
@@ -174,7 +174,6 @@ def fit_places(ax: Axes, scale: Scale, at: Array, letters: int = LETTERS) -> Non
         ax.xaxis.set_major_locator(MaxNLocator("auto", steps=[1, 2, 5, 10], integer=not np.any(at % 1)))
     if _are_good_ticks(at, log, letters):
         ax.set_xticks(at)
-        ax.xaxis.set_minor_locator(NullLocator())
     if scale.percent:
         style.percent_ticks(ax.xaxis)
 
@@ -184,6 +183,9 @@ def folded(name: str, width: int) -> str:
     if "\n" in name:
         return name
     lines = textwrap.wrap(re.sub(r"(?<=\w)\(", " \0(", name), width, break_long_words=len(name) > 3 * width)
+    if len(lines) > 1 and len(lines[-1]) < 5 and " " in lines[-2]:  # a unit does not stand alone
+        lines[-2], _, word = lines[-2].rpartition(" ")
+        lines[-1] = f"{word} {lines[-1]}"
     return "\n".join(lines).replace(" \0", "").replace("\0", "")
 
 

@@ -23,7 +23,7 @@ def test_the_headline_is_drawn_where_the_axis_moves_it():
     ax = s.plot().axes
     assert ax.get_ylabel() == units.column_label(units.in_percent(s.column(s.model.headline[1])))
     assert np.ptp(ax.lines[0].get_ydata()) > 0
-    assert ax.get_xlabel() == "Time from the acknowledgement of a write to the start of the read, t (ms)"
+    assert ax.get_xlabel() == "Time from write to read (ms)"
     assert s.main_column == s.model.main_column != s.model.headline[1]
 
 
@@ -170,4 +170,4 @@ def test_faults_and_constants_are_described():
     assert ticks(alike.plot(y="goodput"), "xaxis") == ["table 0", "table 1"]
     fixed = dl.sweep("services.graph", arrival_rate=[20, 40], faults=plans[1], service=0.002, **shop)
     note = fixed.plot(y="goodput").figure.get_supxlabel()
-    assert "faults: crash db at 1 s" in note and "service 2 ms" in note
+    assert "faults: crash db at 1 s" in note and "service time: 2 ms" in note

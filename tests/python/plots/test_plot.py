@@ -87,7 +87,7 @@ def test_band_is_the_interval(sweep):
 
 def test_footnote_says_what_the_band_is(sweep):
     note = footnote(sweep.plot())
-    for words in (STATION, "4 repetitions", "95 % interval over repetitions", "jobs 2000", "seed 1"):
+    for words in (STATION, "4 repetitions", "95 % interval over repetitions", "jobs: 2000", "seed 1"):
         assert words in note.replace("\n", " · "), note
 
 
@@ -167,7 +167,7 @@ def test_notebooks_show_a_png(sweep):
     picture = sweep.plot()
     data, metadata = formatters.DisplayFormatter().format(picture)
     assert data["image/png"][:4] == b"\x89PNG" and "image/svg+xml" not in data
-    assert metadata["image/png"]["width"] == 860 and "by arrival rate" in metadata["image/png"]["alt"]
+    assert metadata["image/png"]["width"] == 860 and "against arrival rate" in metadata["image/png"]["alt"]
     picture.svg = True
     data, _ = formatters.DisplayFormatter().format(picture)
     assert data["image/svg+xml"].startswith("<?xml") and "image/png" not in data
@@ -225,7 +225,7 @@ def test_more_than_two_dims_on_given_axes_say_what_to_choose():
     s = dl.sweep(STATION, arrival_rate=[10, 20], servers=[1, 2], jobs=[100, 200], reps=2)
     with pytest.raises(ValueError, match=r"sweep\.sel\(jobs=100\)\.plot\(\)"):
         s.plot(ax=Figure().add_subplot())
-    assert s.sel(jobs=100).plot() and "jobs 100" in footnote(s.sel(jobs=100).plot())
+    assert s.sel(jobs=100).plot() and "jobs: 100" in footnote(s.sel(jobs=100).plot())
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,74 @@
+"""What went wrong in a sweep, for panels below a bare plot: it must not look healthier than it was."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._outputs import failures, omitted
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._plots.content import Content
+from distlab._plots.painter import LOSSY
+from distlab._plots.request import Request
+
+ALIKE = 0.06  # of their height, within which two curves have the same shape
+NEARLY_ALL = 0.9  # a share that stays above this has an axis that does not start at 0
+
+
+def _amounts(results: Sequence[Sweep | Run], name: str, good: bool = False) -> Array:
+    values = np.concatenate([np.ravel(result[name]) for result in results])
+    return np.asarray(np.nan_to_num(1 - values if good else values))
+
+
+def _alike(one: Array, other: Array) -> bool:
+    return bool(other.max() > 0 and np.allclose(one / one.max(), other / other.max(), 0, ALIKE))
+
+
+def _columns(results: Sequence[Sweep | Run], shown: str) -> list[str]:
+    """The most serious failure and what a latency leaves out, unless a failure of that shape is shown."""
+    model, happened = results[0].model, [failures.of_result(result) for result in results]
+    serious = [one for one in failures.of_model(model) if any(one in some for some in happened)]
+    wanted = [(one.column.name, one.good) for one in serious[:1]]
+    rule = omitted.left_out(model, shown)
+    if rule and any((rule.share([one[name] for name in rule.columns]) >= LOSSY).any() for one in results):
+        wanted.append((max(rule.columns, key=lambda name: _amounts(results, name).max()), rule.good))
+    seen = [_amounts(results, shown, one.good) for one in serious if one.column.name == shown]
+    names = []
+    for name, good in wanted:
+        amounts = _amounts(results, name, good)
+        if not any(_alike(amounts, other) for other in seen):
+            names.append(name)
+            seen.append(amounts)
+    return names
+
+
+def _values(content: Content) -> Array:
+    return np.concatenate([one.mean for one in content.series])
+
+
+def of(content: Content) -> list[Content]:
+    """The failures along the same axis."""
+    request, sources = content.request, content.sources
+    kinds = {(one.result.model.name, *one.measured) for one in sources}
+    if not request.is_bare or content.over_time or len(kinds) != 1 or not sources[0].measured:
+        return []
+    is_shared = all(one.plan.x in ("", sources[0].plan.x) for one in sources)
+    x = request.x or (sources[0].plan.x if is_shared else None) or None
+    like = Request(x, None, request.hue, xlabel=request.xlabel, band=request.band, logx=request.logx)
+    data = {one.name: one.result for one in sources}
+    names = _columns(list(data.values()), sources[0].measured[0])
+    found = [Content(data, replace(like, y=name, theory=False, logy=False)) for name in names]
+    for one in found:
+        one.y = one.y._replace(from_zero=not (one.y.percent and np.nanmin(_values(one)) > NEARLY_ALL))
+    return [one for one in found if len(one.series) == len(content.series)]
+
+
+def in_words(content: Content) -> str:
+    """Such as "Lost writes: 0 to 12", for a picture that has no room for the panel."""
+    values = _values(content)
+    ends = dict.fromkeys(content.y.text(float(end(values))) for end in (np.nanmin, np.nanmax))
+    return f"{content.y_title if content.y.percent else content.y.label}: {' to '.join(ends)}"

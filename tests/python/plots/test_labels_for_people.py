@@ -1,0 +1,29 @@
+"""The labels of all models' parameters and columns."""
+
+from collections import Counter
+
+import pytest
+
+import distlab as dl
+from distlab._base import units
+
+
+@pytest.mark.parametrize("model", list(dl.models()), ids=lambda model: model.name)
+def test_labels_are_short_words_that_differ(model):
+    for labels in (
+        [units.axis_label(units.in_percent(field)) for field in model.fields],
+        [units.column_label(units.in_percent(column)) for column in model.columns],
+    ):
+        assert [label for label, count in Counter(labels).items() if count > 1] == []
+        assert [label for label in labels if "_" in label or len(label) > 60 or "ean mean" in label] == []
+
+
+def test_a_share_is_in_per_cent_and_an_index_is_not():
+    assert (
+        units.column_label(units.in_percent(dl.consensus.raft.column("leaderless")))
+        == "Time without a leader (%)"
+    )
+    assert units.axis_label(dl.sharding.hash_placement.field("vnodes")) == "Points per server"
+    index = {"name": "fairness", "type": "double", "min": 0, "max": 1}
+    assert units.axis_label(units.in_percent(index)) == "Fairness (%)"
+    assert units.axis_label(units.in_percent(index | {"label": "Fairness (0 to 1)"})) == "Fairness (0 to 1)"
