@@ -252,4 +252,5 @@ const dlab_model dlab_caching_eviction = {
     .check = check,
     .warn = warn,
     .steps = steps,
+    .course = "windows.hit_ratio",
 };

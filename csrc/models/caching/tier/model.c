@@ -189,4 +189,5 @@ const dlab_model dlab_caching_tier = {
     .small = "operations=3 timeouts=2",
     .recipes = recipes,
     .adapter = &adapter,
+    .course = "load.offered|origin_rate load.hit_ratio|success_ratio load.stale_fraction purge@purge_at",
 };

@@ -253,4 +253,5 @@ const dlab_model dlab_clocks_id_generator = {
     .warn = warn,
     .steps = steps,
     .failures = "duplicates",
+    .course = "series.throughput series.duplicates series.inversions",
 };

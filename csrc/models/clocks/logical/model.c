@@ -250,4 +250,5 @@ const dlab_model dlab_clocks_logical = {
     .warn = warn,
     .steps = steps,
     .failures = "violations lost_writes reversed broken_snapshots false_concurrency refused",
+    .course = "series.throughput series.hlc_lead_max series.queue_length",
 };

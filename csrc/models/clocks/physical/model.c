@@ -193,4 +193,5 @@ const dlab_model dlab_clocks_physical = {
     .check = check,
     .steps = steps,
     .failures = "violations lost_updates inversions out_of_bound",
+    .course = "clocks.offset clocks.error_bound",
 };

@@ -464,4 +464,5 @@ const dlab_model dlab_consensus_binary = {
     .small = "processes=3",
     .recipes = recipes,
     .conditions = conditions,
+    .course = "series.zeros|ones series.finished series.message_rate",
 };

@@ -291,4 +291,5 @@ const dlab_model dlab_consensus_coordination_service = {
     .target = target,
     .small = "nodes=1 clients=1 session_timeout=2 tick_time=1",
     .recipes = recipes,
+    .course = "series.acquire_rate series.holders series.expiry_rate",
 };

@@ -300,4 +300,5 @@ const dlab_model dlab_consensus_leader_election = {
     .warn = warn,
     .steps = steps,
     .theory = theory,
+    .course = "series.availability series.leaders series.message_rate",
 };

@@ -429,4 +429,5 @@ const dlab_model dlab_consensus_paxos = {
     .target = target,
     .small = "clients=1 keys=1 acceptors=3 operations=2 timeouts=0",
     .recipes = recipes,
+    .course = "series.throughput series.ballot_rate series.waiting",
 };

@@ -282,5 +282,5 @@ const dlab_model dlab_lab_schedule_explorer = {
     .target = target,
     .check = check,
     .conditions = conditions,
-    .failures = "violations 1-is_safe failure_ratio",
+    .failures = "violations failure_ratio",
 };

@@ -243,4 +243,5 @@ const dlab_model dlab_links_failure_detector = {
     .steps = steps,
     DLAB_THEORY,
     .failures = "false_suspicion mistake_rate gray_hidden",
+    .course = "series.suspected series.throughput",
 };

@@ -278,4 +278,5 @@ const dlab_model dlab_links_partition_probe = {
     .steps = steps,
     DLAB_THEORY,
     .failures = "1-leader 1-clients_served missed_cut false_cut",
+    .course = "series.verdict_accuracy series.false_cut|missed_cut",
 };

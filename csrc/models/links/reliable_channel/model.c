@@ -264,4 +264,5 @@ const dlab_model dlab_links_reliable_channel = {
     .steps = steps,
     DLAB_THEORY,
     .failures = "violations lone_attack",
+    .course = "series.send_rate|throughput series.in_flight",
 };

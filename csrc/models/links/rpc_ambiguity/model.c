@@ -218,4 +218,5 @@ const dlab_model dlab_links_rpc_ambiguity = {
     .steps = steps,
     DLAB_THEORY,
     .failures = "violations lost duplicated 1-success_ratio set_aside",
+    .course = "series.success_ratio series.lost|duplicated series.latency_p99",
 };

@@ -151,4 +151,5 @@ const dlab_model dlab_messaging_event_store = {
     .check = check,
     .warn = warn,
     .steps = steps,
+    .course = "series.offered|throughput series.queue_length series.conflict_fraction|stale_fraction",
 };

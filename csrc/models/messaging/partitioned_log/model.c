@@ -462,4 +462,6 @@ const dlab_model dlab_messaging_partitioned_log = {
     .small = "operations=1 crashes=1 timeouts=1 consumers=2",
     .recipes = recipes,
     .adapter = &adapter,
+    .course = "series.throughput group_series.consumer_lag series.isr_min power_loss@power_loss_at "
+              "dependency_down@dependency_fails_at+dependency_outage",
 };

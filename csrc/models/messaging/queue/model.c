@@ -198,4 +198,6 @@ const dlab_model dlab_messaging_queue = {
     .adapter = &dlab_queue_adapter,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
+    .course = "load.offered|goodput load.backlog|dead_letters load.latency_p99 broker_crash@broker_crash_at "
+              "dependency_down@dependency_fails_at+dependency_outage",
 };

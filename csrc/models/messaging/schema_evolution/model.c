@@ -144,4 +144,6 @@ const dlab_model dlab_messaging_schema_evolution = {
     .warn = warn,
     .steps = steps,
     DLAB_THEORY,
+    .course = "progress.wrong_values|undecodable progress.new_producers|new_consumers "
+              "registry_down@registry_outage_at+registry_outage",
 };

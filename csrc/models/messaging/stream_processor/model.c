@@ -202,4 +202,5 @@ const dlab_model dlab_messaging_stream_processor = {
     .warn = warn,
     .steps = steps,
     DLAB_THEORY,
+    .course = "series.offered|throughput series.queue_length series.result_rate crash@crash_at",
 };

@@ -213,4 +213,5 @@ const dlab_model dlab_observability_alert_policy = {
     .theory_columns = dlab_alert_policy_theory_columns,
     .theory = theory,
     .failures = "1-recall 1-answered_share false_alerts overloaded_shifts",
+    .course = "timeline.value timeline.firing timeline.budget_left",
 };

@@ -96,4 +96,5 @@ const dlab_model dlab_observability_incident_process = {
     .steps = steps,
     .theory_columns = dlab_incident_process_theory_columns,
     .theory = theory,
+    .course = "timeline.open_incidents timeline.actions_open",
 };

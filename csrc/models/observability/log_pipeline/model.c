@@ -109,4 +109,5 @@ const dlab_model dlab_observability_log_pipeline = {
     .theory_columns = dlab_log_pipeline_theory_columns,
     .theory = theory,
     .failures = "violations lost_line_share incident_loss parse_failures silent_misses pii_leaked",
+    .course = "timeline.written|lost|delivered timeline.buffered store_down@backend_down_at+backend_down_for",
 };

@@ -164,4 +164,5 @@ const dlab_model dlab_observability_metric_store = {
     .warn = warn,
     .steps = steps,
     .failures = "violations dropped_series rate_missing",
+    .course = "head.dropped_series|active_series head.memory",
 };

@@ -188,4 +188,5 @@ const dlab_model dlab_observability_trace_pipeline = {
     .steps = steps,
     DLAB_THEORY,
     .failures = "violations 1-intact_ratio dropped_spans evicted_traces orphan_ratio id_collisions",
+    .course = "series.intact_ratio series.dropped_spans series.kept_ratio",
 };

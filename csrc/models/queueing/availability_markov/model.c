@@ -201,4 +201,5 @@ const dlab_model dlab_queueing_availability_markov = {
     .check = check,
     .steps = steps,
     .failures = "1-simulated_availability simulated_outages",
+    .course = "series.availability series.nodes_up",
 };

@@ -157,4 +157,5 @@ const dlab_model dlab_queueing_capacity_plan = {
     .check = check,
     .steps = steps,
     .failures = "simulated_miss_probability",
+    .course = "series.peak_low|peak_high|peak_median series.shortfall",
 };

@@ -169,4 +169,5 @@ const dlab_model dlab_queueing_fanout_latency = {
     .check = check,
     .warn = warn,
     .steps = steps,
+    .course = "series.success_ratio series.latency_p99",
 };

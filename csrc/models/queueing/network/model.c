@@ -328,4 +328,5 @@ const dlab_model dlab_queueing_network = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .failures = "1-success_ratio omitted",
+    .course = "series.offered|throughput series.in_system series.latency_p99",
 };

@@ -234,4 +234,5 @@ const dlab_model dlab_queueing_quantile_pipeline = {
     .warn = warn,
     .steps = steps,
     .failures = "late 1-recorded",
+    .course = "windows.true_quantile|shown_quantile windows.replies",
 };

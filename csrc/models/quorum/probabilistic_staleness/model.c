@@ -120,4 +120,5 @@ const dlab_model dlab_quorum_probabilistic_staleness = {
     .check = check,
     .steps = steps,
     .failures = "stale_fraction",
+    .course = "series.stale_fraction",
 };

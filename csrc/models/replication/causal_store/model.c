@@ -384,4 +384,5 @@ const dlab_model dlab_replication_causal_store = {
     .target = target,
     .small = "sites=2 keys=2 timeouts=0 operations=3 in_flight=6",
     .recipes = recipes,
+    .course = "series.throughput series.writes_held series.visibility_p99",
 };

@@ -466,4 +466,5 @@ const dlab_model dlab_replication_leader_follower_store = {
     .small = "timeouts=1 operations=1 in_flight=6 followers=2 keys=1 ack=majority fencing=off reads=0",
     .recipes = recipes,
     .adapter = &adapter,
+    .course = "lag.applied lag.lag",
 };

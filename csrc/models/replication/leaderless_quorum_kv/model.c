@@ -484,4 +484,5 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
              "read_repair=none replica_timeout=none hint_ttl=0 anti_entropy=none timeouts=0 operations=3",
     .recipes = recipes,
     .adapter = &adapter,
+    .course = "replicas.divergent replicas.hints",
 };

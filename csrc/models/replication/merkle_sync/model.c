@@ -239,4 +239,5 @@ const dlab_model dlab_replication_merkle_sync = {
     .bugs = bugs,
     .check = check,
     .steps = steps,
+    .course = "series.divergent_keys series.bytes",
 };

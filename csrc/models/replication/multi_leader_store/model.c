@@ -487,4 +487,5 @@ const dlab_model dlab_replication_multi_leader_store = {
     .target = target,
     .small = "sites=2 clients=2 keys=1 timeouts=0 operations=2 cut_sites=1",
     .recipes = recipes,
+    .course = "sites.divergent sites.waiting",
 };

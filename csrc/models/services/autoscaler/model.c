@@ -169,4 +169,5 @@ const dlab_model dlab_services_autoscaler = {
     .check = check,
     .warn = warn,
     .steps = steps,
+    .course = "fleet.offered|capacity|goodput fleet.backlog fleet.replicas",
 };

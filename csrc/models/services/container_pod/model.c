@@ -185,4 +185,5 @@ const dlab_model dlab_services_container_pod = {
     .warn = warn,
     .steps = steps,
     DLAB_THEORY,
+    .course = "series.offered|throughput series.latency_p99 series.in_system",
 };

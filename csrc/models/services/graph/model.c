@@ -413,4 +413,5 @@ const dlab_model dlab_services_graph = {
     .steps = steps,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
+    .course = "load.offered|attempts|goodput load.latency_p99 service_load.queue_length",
 };

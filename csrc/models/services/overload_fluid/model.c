@@ -157,4 +157,5 @@ const dlab_model dlab_services_overload_fluid = {
     .outputs = outputs,
     .bugs = bugs,
     .check = check,
+    .course = "response.offered|attempts|goodput",
 };

@@ -217,4 +217,5 @@ const dlab_model dlab_services_rate_limiter = {
     .check = check,
     .warn = warn,
     .steps = steps,
+    .course = "load.offered|admitted",
 };

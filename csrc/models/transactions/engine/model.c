@@ -318,4 +318,5 @@ const dlab_model dlab_transactions_engine = {
     .check = check,
     .steps = steps,
     DLAB_THEORY,
+    .course = "series.throughput series.abort_fraction series.queue_length",
 };
