@@ -176,6 +176,7 @@ class Distribution:
     def plot(self, ax: Axes | None = None, **style: Any) -> Picture | Axes:
         """Plot the cumulative distribution function, or with tail=True the tail above it.
 
+        ``title`` and ``slide`` are as in ``dl.plot``.
         Returns a Picture, or the axes if ``ax`` is given. Needs the notebooks extra.
         """
         from distlab._plots.pictures import plot_distribution

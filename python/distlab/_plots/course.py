@@ -1,17 +1,58 @@
 """The course of a result over time."""
 
+from __future__ import annotations
 
-def has(result, y):
-    return False
+from collections.abc import Mapping
+
+from distlab import _core
+from distlab._base.aliases import Axes
+from distlab._base.checks import warn
+from distlab._base.style import Picture
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._plots import faults, marks, mean_course, terms, whole_run
+from distlab._plots.request import Request
+from distlab._plots.series import Series
+from distlab._plots.stack import Stack
 
 
-def lines(result, y, request):
-    raise NotImplementedError
+def has(result: Run | Sweep, y: str | None) -> bool:
+    """Whether the series of a result have this column or formula. None: any."""
+    try:
+        mean_course.parse(result, terms.default(result.model) if y is None else y)
+    except (KeyError, ValueError):
+        return False
+    return True
 
 
-def mark(ax, results, factor):
-    return []
+def lines(result: Run | Sweep, y: str | None, request: Request) -> list[Series]:
+    """A column or a formula over time, in SI units."""
+    request.refuse("a plot over time", "real")
+    if request.kind == "bars":
+        raise ValueError('a plot over time has lines or kind="heat", not bars')
+    return mean_course.lines(result, terms.default(result.model) if y is None else y, request)
 
 
-def overview(result, request):
-    return None
+def mark(ax: Axes, results: Mapping[str, Run | Sweep], factor: float) -> list[str]:
+    """Shade the faults on an axis with `factor` units in a second. Returns words for the footnote."""
+    spans, words = faults.of_results(results, ax.get_xlim()[1] / factor)
+    marks.mark_faults(ax, [span.scaled(factor) for span in spans])
+    return words
+
+
+def overview(result: Run | Sweep, request: Request) -> Picture | Axes | None:
+    """The picture of a run or a single point if no column is named. None leaves it to the usual chart."""
+    if request.x not in (None, "time") or request.kind is not None or request.guess is not None:
+        return None
+    can_repeat = isinstance(result, Run) or not result.model.written
+    if request.ax is None and terms.series_of(result.model) and can_repeat:
+        try:
+            stack = Stack(result)
+        except _core.BudgetError as error:
+            if request.x:
+                raise
+            warn(f"the course over time is not shown, because the run cannot be repeated: {error}")
+        else:
+            if stack.has_story or (request.x and stack.panels):
+                return stack.draw(request)
+    return whole_run.plot(result, None, request) if isinstance(result, Run) and not request.x else None

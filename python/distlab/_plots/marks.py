@@ -11,7 +11,8 @@ from distlab._base.aliases import Axes
 from distlab._outputs.run import Run
 
 HARM = "#c2352d"
-DRAWN_MAX = 200
+DRAWN_MAX, EDGED_MAX = 200, 12  # faults that are shaded, and that also have a line where they begin
+NODES_MAX = 2  # of one kind of fault, that are named
 
 
 class FaultSpan(NamedTuple):
@@ -20,6 +21,16 @@ class FaultSpan(NamedTuple):
     name: str
     begin: float
     end: float
+    node: str = ""
+
+    @property
+    def label(self) -> str:
+        """Such as "db: slow"."""
+        return f"{self.node}: {self.name}" if self.node else self.name
+
+    def scaled(self, factor: float) -> FaultSpan:
+        """With its times in another unit."""
+        return self._replace(begin=factor * self.begin, end=factor * self.end)
 
 
 Faults = (
@@ -27,7 +38,7 @@ Faults = (
 )  # or by name, in the unit of the axis
 
 
-def mark_faults(ax: Axes, faults: Faults) -> None:
+def mark_faults(ax: Axes, faults: Faults, named: bool = True) -> None:
     """Shade the time of each fault, and name each kind once. The axis has its label and its limits."""
     if isinstance(faults, Mapping):
         spans = [FaultSpan(name, *(at if isinstance(at, tuple) else (at, at))) for name, at in faults.items()]
@@ -35,18 +46,43 @@ def mark_faults(ax: Axes, faults: Faults) -> None:
         spans = faults
     else:
         scale = units.factor("s", ax.get_xlabel().rpartition("(")[2].rstrip(")"))
-        spans = [FaultSpan(name, scale * begin, scale * end) for name, begin, end in faults._fault_spans()]
+        spans = [span.scaled(scale) for span in faults._fault_spans()]
     (left, right), top = ax.get_xlim(), ax.get_ylim()[1]
     spans = [span for span in dict.fromkeys(spans) if span.end >= left and span.begin <= right]
     if len(spans) > DRAWN_MAX:
-        labels.note(ax, left, top, f"{len(spans):,} faults, too many to mark", HARM)
+        if named:
+            labels.note(ax, left, top, f"over {DRAWN_MAX} faults, too many to mark", HARM)
         return
-    named = set()
-    for name, begin, end in spans:
-        ax.axvline(begin, color=HARM, linewidth=1, linestyle=(0, (3, 2)), zorder=1)
-        if math.isfinite(end) and end > begin:
-            ax.axvspan(begin, end, color=HARM, alpha=0.09, linewidth=0, zorder=1)
-        if name not in named:
-            labels.note(ax, max(begin, left), top, name, HARM)
-            named.add(name)
+    for span in spans:
+        if len(spans) <= EDGED_MAX or span.end - span.begin < (right - left) / 300:
+            alpha = 1 if len(spans) <= EDGED_MAX else 0.25
+            ax.axvline(span.begin, color=HARM, linewidth=1, linestyle=(0, (3, 2)), alpha=alpha, zorder=1)
+    for endless, alpha in ((False, 0.09), (True, 0.05)):
+        for begin, end in _stretches([span for span in spans if math.isinf(span.end) == endless]):
+            ax.axvspan(begin, min(end, right), color=HARM, alpha=alpha, linewidth=0, zorder=1)
+    for text, begin in names(spans).items() if named else ():
+        labels.note(ax, max(begin, left), top, text, HARM)
     ax.set_xlim(left, right)
+
+
+def _stretches(spans: list[FaultSpan]) -> list[tuple[float, float]]:
+    """The times to shade. Many faults that overlap are joined, so that they do not hide the lines."""
+    found: list[tuple[float, float]] = []
+    for begin, end in sorted({(span.begin, span.end) for span in spans if span.end > span.begin}):
+        if found and begin <= found[-1][1] and len(spans) > 3:
+            found[-1] = found[-1][0], max(end, found[-1][1])
+        else:
+            found.append((begin, end))
+    return found
+
+
+def names(spans: list[FaultSpan]) -> dict[str, float]:
+    """The names of some faults, each with its first time."""
+    found: dict[str, float] = {}
+    for kind in dict.fromkeys(span.name for span in spans):
+        alike = [span for span in spans if span.name == kind]
+        nodes = {span.node for span in alike}
+        for span in alike:
+            is_clear = len(nodes) == 1 or len(alike) <= NODES_MAX
+            found.setdefault(span.label if is_clear else f"{len(nodes)} nodes: {kind}", span.begin)
+    return found

@@ -7,13 +7,12 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from distlab._base import style, units
+from distlab._base import units
 from distlab._base.aliases import Axes
 from distlab._base.descriptors import Field
 from distlab._outputs.block import quotients
 
 if TYPE_CHECKING:
-    from distlab._base.style import Picture
     from distlab._outputs.run import Run
 
 
@@ -88,10 +87,3 @@ def paint(
         ax.set_ylabel(units.axis_label(grid.key))
     ax.set_title(title, loc="left", fontsize=11, weight="bold")
     ax.figure.colorbar(image, ax=ax, label=note or units.axis_label(grid.field), pad=0.02)
-
-
-def plot(run: Run, column: str | None, ax: Axes | None, note: str) -> Picture | Axes:
-    """The same as a picture of a run."""
-    figure, ax = style.canvas(ax)
-    paint(ax, run, column)
-    return style.finish(figure, ax, note, f"{run.model.name}: {units.words(str(column))} over time")

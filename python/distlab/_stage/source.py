@@ -11,13 +11,14 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array, JsonObject
+from distlab._inputs import component_settings, recipe, setup
 from distlab._inputs import design as _design
 from distlab._inputs import params as _params
-from distlab._inputs import recipe
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.literal import literal
 from distlab._inputs.model import Model
 from distlab._plots.marks import FaultSpan
+from distlab._stage import spans
 from distlab._stage.design import path_of
 from distlab._stage.recording import Recording, read
 
@@ -149,13 +150,24 @@ class ModelRun:
         return True
 
     def fault_spans(self) -> list[FaultSpan]:
-        """The faults of its plan as they happened. The run is simulated again for that."""
-        if path_of(self.model.name) is None:
-            return []
-        recording = self.record(Request((0, math.inf), 1, "")).recording  # it has all faults in any case
-        faults = recording.tables["faults"]
-        kinds = [recording.texts[int(text)].split()[0].replace("_", " ") for text in faults["text"]]
-        return list(map(FaultSpan, kinds, faults["time"].tolist(), faults["end"].tolist()))
+        """Its faults as they happened, in order. The run is simulated again for that."""
+        found = []
+        if path_of(self.model.name) is not None:
+            out = self._simulate(scene=(0, math.inf, 1, ""))  # it has all faults in any case
+            found = spans.recorded(read(out["scene"]))
+        begun = {round(span.begin, 6) for span in found}
+        found += [s for s in self._set_faults() if round(s.begin, 6) not in begun]
+        return sorted(found, key=lambda span: span.begin)
+
+    def _set_faults(self) -> list[FaultSpan]:
+        """The faults at times that its parameters give, or those of a component."""
+        found = list(spans.of_parameters(self.model, self.params()))
+        for name in self.model.components:
+            (text,) = component_settings.texts_of(self.model, name, name, self.row.reshape(1), self.pool)
+            model, row, pool = setup.read(text)
+            inner = ModelRun(model, np.array(row), pool, self.key, self.seed)
+            found += [span._replace(node=name) for span in spans.of_parameters(model, inner.params())]
+        return found
 
     def params(self) -> dict[str, Plain]:
         """All parameters."""

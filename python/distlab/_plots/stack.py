@@ -1,0 +1,167 @@
+"""A run, or a single point, over time: the panels of its model's `course`, one above the other."""
+
+from __future__ import annotations
+
+from functools import partial
+
+import numpy as np
+
+from distlab._base import labels, style, units
+from distlab._base.aliases import Axes
+from distlab._base.style import Picture
+from distlab._outputs import failures
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._plots import faults, marks, mean_course, readings, scales, story, terms
+from distlab._plots.painter import Painter
+from distlab._plots.request import Request
+from distlab._plots.series import Series
+
+WIDTH, MAIN, STRIP, FRAME = 8.6, 2.2, 1.55, 1.4  # inches
+LINES_MAX = 5  # of nodes or services in a panel
+
+
+def _of_component(result: Run | Sweep, spans: list[marks.FaultSpan]) -> list[list[str]]:
+    """A panel for each component, the struck ones first: that of a failure, or else its second one."""
+    found = []
+    for name, (model, *_) in result.model.components.items():
+        is_struck = any(f"{span.node} ".startswith(f"{name} ") for span in spans)
+        happened = failures.of_result(result.component(name)) if isinstance(result, Run) else []
+        panels, endings = terms.panels(model), tuple(f".{one.column.name}" for one in happened)
+        telling = [panel for panel in panels if any(column.endswith(endings) for column in panel)]
+        for panel in telling[:1] or panels[1:2] or panels:
+            found.append((not is_struck, not happened, [f"{name}.{column}" for column in panel]))
+    return [panel for *_, panel in sorted(found, key=lambda one: one[:2])]
+
+
+def _without_twins(lines: list[Series]) -> list[Series]:
+    """Lines that would cover each other are one line with both names."""
+    found: dict[bytes, Series] = {}
+    for one in lines:
+        if twin := found.get(key := one.at.tobytes() + one.mean.tobytes()):
+            found[key] = twin._replace(name=f"{twin.name}\n= {units.in_sentence(one.name)}")
+        else:
+            found[key] = one
+    return list(found.values())
+
+
+def _movement(one: Series) -> float:
+    return float(np.ptp(one.mean[np.isfinite(one.mean)]))
+
+
+def _prominence(one: Series) -> float:
+    return _movement(one) + float(np.nanmax(np.abs(one.mean)))
+
+
+class Stack:
+    """The lines of the panels in SI units, and the faults."""
+
+    def __init__(self, result: Run | Sweep) -> None:
+        self.result = result
+        self.spans, self.words = faults.of_results({"": result})
+        self.has_faults = bool(self.spans or self.words)
+        names = terms.panels(result.model)
+        names[1:1] = _of_component(result, self.spans)
+        courses = [[mean_course.Course(result, name) for name in panel] for panel in names]
+        mean_course.read(result, [course for panel in courses for course in panel])
+        self.panels = [lines for lines in map(self._lines, courses) if lines]
+        self.growing = story.growing([one for lines in self.panels for one in lines])
+        others = [lines for lines in self.panels[1:] if any(map(_movement, lines))]
+        self.panels = (self.panels[:1] + others)[: terms.PANELS_MAX]
+
+    @property
+    def has_story(self) -> bool:
+        """Whether something happened, and the series are long enough to show it."""
+        is_long = any(one.at.size > 2 for lines in self.panels for one in lines)
+        return is_long and bool(self.has_faults or self.growing or failures.of_result(self.result))
+
+    def _lines(self, courses: list[mean_course.Course]) -> list[Series]:
+        found = []
+        for course in courses:
+            lines = [one for one in course.lines(0) if np.isfinite(one.mean).any()]
+            if len(lines) > LINES_MAX:
+                title = units.in_sentence(units.column_title(course.formula.column))
+                course.remarks.append(f"{title}: the {LINES_MAX} of {len(lines)} lines that stand out most")
+                lines = sorted(lines, key=_prominence, reverse=True)[:LINES_MAX]
+            title = units.column_title(course.first.column) if len(courses) > 1 else ""
+            self.words += course.remarks
+            found += [one._replace(name=", ".join(filter(None, (one.name, title)))) for one in lines]
+        return found
+
+    def _paint(self, ax: Axes, lines: list[Series], x: scales.Scale, request: Request) -> list[str]:
+        column, titles = lines[0].column, {units.column_title(one.column) for one in lines}
+        title = titles.pop()
+        if titles:
+            owner = column.name.rpartition(".")[0]
+            title = units.quantity_name(column.unit) if column.unit else "Share" if column.share else "Number"
+            title, column = f"{owner}: {title}" if owner else title, column | {"label": None}
+        values = np.concatenate([one.mean for one in lines])
+        y = scales.scale_of(column, title, request.ylabel, values)
+        y = y._replace(label=scales.folded(y.label, 17), log=bool(request.logy))
+        shown = [one.converted(x.factor, partial(np.multiply, y.factor)) for one in _without_twins(lines)]
+        if not request.band:
+            shown = [one._replace(low=one.low * np.nan, high=one.high * np.nan) for one in shown]
+        brush = Painter(ax, x, y, levels=request.heights(column, y))
+        words = brush.lines(shown)
+        for text in [text for text in ax.texts if text.get_gid() == "note"]:
+            text.remove()  # the failures of one interval would seem to contradict the title
+        if not (y.log or y.percent or column.unit or np.any(np.nan_to_num(values) % 1)):
+            ax.locator_params(axis="y", integer=True)
+        ax.yaxis.label.set(fontsize=11, color=style.INK)
+        if brush.shapes and isinstance(self.result, Sweep):
+            words.insert(0, f"band: {units.number(100 * self.result.confidence)} % interval")
+        _name_gap(ax, shown[0])
+        return words
+
+    def _title(self, phrases: list[str]) -> str:
+        if phrases:
+            return story.title(self.result, phrases)
+        if self.spans:
+            return story.of_faults(self.spans)
+        return "The mean course over time" if readings.reps_of(self.result) > 1 else "The run over time"
+
+    def draw(self, request: Request) -> Picture | Axes:
+        """`ylabel`, `levels` and `logy` are about the first panel."""
+        request.refuse("the plot of one point over time", "hue", "real")
+        heights = [MAIN, *[STRIP] * (len(self.panels) - 1)] if self.panels[1:] else [MAIN + STRIP / 2]
+        figure, axes = style.panels((WIDTH, FRAME + sum(heights)), len(heights), 1, height_ratios=heights)
+        at = np.concatenate([one.at for lines in self.panels for one in lines])
+        x = scales.scale_of(mean_course.TIME, "Time", request.xlabel, at.max(keepdims=True))._replace(
+            log=request.logx
+        )
+        words = []
+        for ax, lines in zip(axes, self.panels, strict=True):
+            words += self._paint(ax, lines, x, request if ax is axes[0] else Request(band=request.band))
+            scales.fit_places(ax, x, x.factor * (at[at > 0] if x.log else np.linspace(0, at.max(), 97)))
+            ax.set_xlim(x.factor * at[at > 0].min() if x.log else 0, 1.01 * x.factor * at.max() or 1)
+            if ax is axes[0] and self.spans and not request.logy:
+                _make_headroom(ax)
+            marks.mark_faults(ax, [span.scaled(x.factor) for span in self.spans], named=ax is axes[0])
+            if ax is not axes[-1]:
+                ax.set_xlabel("")
+                ax.tick_params(labelbottom=False)
+        axes[-1].xaxis.label.set(fontsize=11, color=style.INK)
+        figure.align_ylabels(axes)
+        phrases = [*story.failed(self.result), *self.growing]
+        title = self._title(phrases) if request.title is None else request.title
+        words += [*self.words, *story.untold(phrases, title), *story.cautions(self.result)]
+        if warmup := self.result.params.get("warmup"):
+            words.append(f"the lines include the warm-up of {units.quantity(warmup, 's')}")
+        note = story.note(self.result, request.slide, *words)
+        caption = f"{self.result.model.name} over time: {self._title(phrases)}"
+        return style.finish(figure, axes[0], note, caption, title, slide=request.slide, main=True)
+
+
+def _make_headroom(ax: Axes) -> None:
+    """For the names of the faults. It gets no ticks, which could go beyond 100 %."""
+    low, high = ax.get_ylim()
+    ax.set_yticks([tick for tick in ax.get_yticks() if low <= tick <= high])
+    ax.set_ylim(low, high + 0.14 * (high - low))
+
+
+def _name_gap(ax: Axes, one: Series) -> None:
+    """Say why a latency has no line for a long time."""
+    if one.failed is not None and np.mean(gap := (one.failed == 1) & np.isnan(one.mean)) > 0.3:
+        labels.note(
+            ax, float(np.median(one.at[gap])), 0.6 * ax.get_ylim()[1], "all requests fail", marks.HARM
+        )

@@ -1,0 +1,136 @@
+"""What happened in a run, or at a single point, in the words of a title and of a footnote."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.descriptors import Field
+from distlab._engine import model_notices
+from distlab._outputs import failures, omitted
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._plots import captions, marks, readings
+from distlab._plots.plan import dim_field
+from distlab._plots.series import Series
+
+TOLD_MAX, SETTINGS_MAX = 3, 5
+TITLE_MAX = 72  # characters, beyond which no third failure is told
+WAITING = ("queue_length", "backlog", "in_system", "consumer_lag")  # the vocabulary's names
+LONG_QUEUE = 20
+
+
+def _violation(result: Run | Sweep) -> str:
+    if isinstance(result, Sweep):
+        each = result.array["violations"]
+        return f"an invariant is violated in {np.sum(each > 0)} of {np.sum(each >= 0)} runs"
+    name = vars(result).get("broken")  # of a cluster
+    if name is None and "broken" in result.model.columns and result.column("broken").choices:
+        name = int(result["broken"]) and units.words(result.column("broken").choices[int(result["broken"])])
+    return f"the invariant “{name}” is violated" if name else "an invariant is violated"
+
+
+def _outcome(title: str, holds: bool) -> str:
+    """The label of a column that is 0 or 1 in each run is about many runs: "linearizable runs"."""
+    if title.endswith(" runs"):
+        return f"the run is {'' if holds else 'not '}{title.removesuffix(' runs')}"
+    if title.startswith("runs with ") and holds:
+        return f"the run has {title.removeprefix('runs with ')}"
+    return (
+        f"{title}: {int(holds)} of 1" if "runs" in title.split() else f"{title}: {'yes' if holds else 'no'}"
+    )
+
+
+def _phrase(result: Run | Sweep, failure: failures.Failure) -> str:
+    column, value = failure.column, float(result[failure.column.name])
+    title = units.in_sentence(units.column_title(column))
+    if column.name == "violations":
+        return _violation(result)
+    if column.name == "success_ratio":
+        rules = (omitted.left_out(result.model, name) for name in result.model.columns.names)
+        if rule := next((rule for rule in rules if rule and rule.columns == (column.name,)), None):
+            return f"{omitted.percent(1 - value)} of the {rule.what}"
+        if title.startswith("successful "):
+            return f"{omitted.percent(1 - value)} of the {title.removeprefix('successful ')} do not succeed"
+    if isinstance(result, Run) and result.model._range(column.name).outcome:
+        return _outcome(title, bool(value))
+    if column.name == "recovery_time" and "recovered" in result.model.columns and result["recovered"] < 1:
+        return "no recovery" if result["recovered"] == 0 else "not every run recovers"
+    if units.is_share(column):
+        return f"{title}: {omitted.percent(value)}"
+    shown = column | {"display": units.fitting_display(column, value)}
+    return f"{title}: {units.value_text(value, shown, 9 if value.is_integer() else 3)}"
+
+
+def failed(result: Run | Sweep) -> list[str]:
+    """What went wrong, the most serious first: "74 % of the requests fail"."""
+    happened = sorted(failures.of_result(result), key=lambda one: one.column.name != "violations")
+    return [_phrase(result, failure) for failure in happened]
+
+
+def growing(lines: Sequence[Series]) -> list[str]:
+    """Of the first queue that is longer in each fifth of the run than before, and far longer in the end."""
+    for one in lines:
+        values = one.mean[np.isfinite(one.mean)]
+        if one.column.metric not in WAITING or values.size < 10:
+            continue
+        parts = np.array_split(values, 5)
+        rises = np.diff([part.mean() for part in parts])
+        if rises.min() > 0.2 * rises.mean() > 0 and parts[-1].min() > max(2 * parts[0].max(), LONG_QUEUE):
+            return ["the backlog keeps growing"]
+    return []
+
+
+def of_faults(spans: list[marks.FaultSpan]) -> str:
+    """The title of a result without failures. It claims no more than that there were faults."""
+    names = list(marks.names(spans))
+    if len(spans) != 1:
+        return f"The course with faults ({'; '.join(names[:TOLD_MAX])}{'; …' if names[TOLD_MAX:] else ''})"
+    (span,), time = spans, Field(name="time", unit="s")
+    begin, end = (captions.value_name(float(f"{at:.4g}"), time) for at in (span.begin, span.end))
+    when = f"from {begin} to {end}" if span.begin < span.end < math.inf else f"at {begin}"
+    return f"The course with a fault ({span.label} {when})"
+
+
+def title(result: Run | Sweep, phrases: Sequence[str]) -> str:
+    """As many as fit. The footnote has the others."""
+    told = list(phrases[:TOLD_MAX])
+    while len(told) > 2 and len("; ".join(told)) > TITLE_MAX:
+        told.pop()
+    text = "; ".join(told)
+    if text and result.model.components and result["success_ratio"] == 1:
+        text += ", although every request succeeds"
+    return text[:1].upper() + text[1:]
+
+
+def untold(phrases: Sequence[str], heading: str) -> list[str]:
+    """Those that are not in the title."""
+    return [phrase for phrase in phrases if phrase.lower() not in heading.lower()]
+
+
+def cautions(result: Run | Sweep) -> list[str]:
+    """What the model says of these settings, such as that there is no steady state."""
+    if result.model.written or (isinstance(result, Run) and type(result) is not Run):
+        return []
+    said = model_notices.of_rows(result.model, readings.settings(result), result._pool)
+    return [notice.sentence for notice in said if notice.kind == "model"]
+
+
+def note(result: Run | Sweep, slide: bool, *more: str) -> str:
+    """The footnote: model, settings and runs."""
+    if isinstance(result, Run):
+        given = [captions.setting(name, value, result.field(name)) for name, value in result.changed.items()]
+        runs = "one run"
+    else:
+        every = (result.picked | result.changed).items()
+        given = [captions.setting(name, value, dim_field(result, name)) for name, value in every]
+        runs = f"mean of {result.reps} repetitions" if result.reps > 1 else "one run"
+        runs += f" ({len(result.failures)} failed, and left out)" if result.failures else ""
+    if len(given) > SETTINGS_MAX + 1:
+        given[SETTINGS_MAX:] = [f"{len(given) - SETTINGS_MAX} more settings"]
+    method = "exact" if result.model.exact else f"{runs}, seed {result.seed}"
+    parts = [result.model.name, *(() if slide else given), method, *" · ".join(more).split(" · ")]
+    return " · ".join(dict.fromkeys(filter(None, parts)))

@@ -1,0 +1,105 @@
+"""What a name means over time: a column of a series, perhaps of one service or of a component."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from distlab._base.checks import suggestion
+from distlab._base.descriptors import Column, Field, TableSchema, as_column
+from distlab._inputs import cells
+from distlab._inputs.model import Model
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._plots import readings
+
+NUMBERS = ("double", "int", "bool", "ratio", "histogram", "estimate")
+PANELS_MAX = 3
+
+
+class Term(NamedTuple):
+    """A column of a series."""
+
+    output: str
+    column: Column
+    row: str = ""  # the name or number of one key
+
+    @property
+    def shown(self) -> Column:
+        """The column with its service or component in its name."""
+        owner = self.row or self.output.rpartition(".")[0]
+        return self.column | {"name": f"{owner}.{self.column.name}"} if owner else self.column
+
+
+def series_of(model: Model) -> list[str]:
+    """The names of its series, the main one first."""
+    names = [name for name in model.outputs.names if model.outputs[name].series]
+    return sorted(names, key=lambda name: ("." in name, name != model._output_name("series")))
+
+
+def columns_of(output: TableSchema) -> dict[str, Column]:
+    """The columns of a series that can be drawn."""
+    numbers = {c.name for c in output.columns[1:] if c.type in NUMBERS} - set(output.key_columns)
+    return {c.name: c for c in output.expanded or map(as_column, output.columns) if c.metric in numbers}
+
+
+def key_of(output: TableSchema) -> Field | None:
+    """The column that says which node or service a row is about."""
+    return next((c for c in output.columns if c.name in output.key_columns), None)
+
+
+def key_names(result: Run | Sweep, output: str, point: int) -> list[str]:
+    """The names of the keys 0, 1, ... of a series, as far as they have any."""
+    key = key_of(result.model.outputs[output])
+    if key is None or "." in output:
+        return []
+    for table in result.model.fields:
+        if table.type == "table" and table.table.name == key.rows_of:
+            return cells.names_of(table, readings.settings(result)[table.name][point], result._pool)
+    return list(key.choices)
+
+
+def _row(result: Run | Sweep, output: str, place: str) -> str | None:
+    """The key that the part of a name before the column selects. Empty: all. None: it is another series."""
+    owner = output.rpartition(".")[0]
+    if place in (owner, f"{owner}.model") or result.model._output_name(place) == output:
+        return ""
+    row = place.removeprefix(f"{output}.")
+    if not (row and result.model.outputs[output].key_columns) or (owner and row == place):
+        return None
+    points = range(len(readings.settings(result)))
+    return row if row.isdecimal() or any(row in key_names(result, output, p) for p in points) else None
+
+
+def find(result: Run | Sweep, name: str) -> Term:
+    """Such as "goodput", "load.latency_p99" or "db.queue_length". A series means its first column."""
+    model, (place, _, key) = result.model, name.rpartition(".")
+    every = {output: columns_of(model.outputs[output]) for output in series_of(model)}
+    if not every:
+        raise ValueError(f"{model.name} has no series, so it cannot be plotted over time")
+    known: list[str] = []
+    for output, columns in every.items():
+        if (row := _row(result, output, place)) is not None:
+            if column := columns.get(key) or columns.get(f"{key}_mean"):
+                return Term(output, column, row)
+            known += [column.metric for column in columns.values()]
+    if every.get(output := model._output_name(name)):
+        return Term(output, next(iter(every[output].values())))
+    if not known:
+        place, key, known = "", place, [*every, *(n for one in every for n in key_names(result, one, 0) if n)]
+    known = list(dict.fromkeys(known))
+    hint = suggestion(key, known) or f"; expected one of {', '.join(known)}"
+    raise ValueError(f"{place or model.name} has no {key!r} over time{hint}")
+
+
+def panels(model: Model) -> list[list[str]]:
+    """The columns in each panel of the picture of a run; see `course` in dlab_model."""
+    words = [word.partition(".") for word in (model._about.course or "").split() if "@" not in word]
+    if words:
+        return [[f"{output}.{name}" for name in names.split("|")] for output, _, names in words]
+    every = ((output, c) for output in series_of(model) for c in columns_of(model.outputs[output]).values())
+    return [[name] for name in dict.fromkeys(f"{output}.{c.metric}" for output, c in every)][:PANELS_MAX]
+
+
+def default(model: Model) -> str:
+    """The column that is drawn if none is named: the last of the first panel."""
+    return next((panel[-1] for panel in panels(model)), "series")

@@ -1,0 +1,144 @@
+"""One result of a run in one axes: the distribution of a histogram, a kept series, or bars."""
+
+from __future__ import annotations
+
+import math
+
+import numpy as np
+
+from distlab._base import style, units
+from distlab._base.aliases import Axes, Figure
+from distlab._base.descriptors import Column
+from distlab._base.style import Picture
+from distlab._outputs import failures, omitted
+from distlab._outputs.run import Run
+from distlab._plots import cumulative, over_time, scales, story
+from distlab._plots.marks import HARM, mark_faults
+from distlab._plots.request import Request
+
+UNUSED = ("x", "hue", "kind", "levels", "real", "guess")
+
+
+def histograms(run: Run) -> list[str]:
+    """The names of its histogram metrics."""
+    return [metric.name for metric in run.model.metrics if metric.type == "histogram"]
+
+
+def plot(run: Run, what: str | None, request: Request, tail: bool = False) -> Picture | Axes:
+    """By default the first histogram or kept series that is not empty; without any, bars."""
+    if what is None:
+        filled = [name for name in histograms(run) if np.any(run.histogram(name)[1])]
+        what = next(iter(filled + [name for name, rows in run.series.items() if len(rows)]), None)
+    if what is not None and what in histograms(run):
+        return _histogram(run, what, request, tail)
+    if tail:
+        raise ValueError("tail=True needs a histogram metric with values, such as latency")
+    return _bars(run, request) if what is None else _series(run, what, request)
+
+
+def _finish(
+    run: Run, request: Request, figure: Figure | None, ax: Axes, shown: str, *words: str
+) -> Picture | Axes:
+    """The title tells what went wrong, or else what is `shown`."""
+    if figure is None and request.title:
+        ax.set_title(request.title)
+    phrases = story.failed(run)
+    title = (story.title(run, phrases) or shown) if request.title is None else request.title
+    note = story.note(run, request.slide, *words, *story.untold(phrases, title), *story.cautions(run))
+    caption = f"{run.model.name}: {units.in_sentence(shown)}"
+    return style.finish(figure, ax, note, caption, title, slide=request.slide)
+
+
+def _histogram(run: Run, name: str, request: Request, tail: bool) -> Picture | Axes:
+    request.refuse("the plot of a distribution", *UNUSED, "logy")
+    (edges, counts), field = run.histogram(name), run.model.metrics[name]
+    lost = "" if run.unrecorded else omitted.phrase(run.model, name, omitted.failed_share(run, name))
+    total = float(np.sum(counts))
+    if total == 0:
+        raise ValueError(f"the histogram {name!r} of this run is empty" + (lost and f": {lost}"))
+    figure, ax = style.canvas(request.ax)
+    x = scales.scale_of(field | {"share": False}, units.field_title(field), request.xlabel)
+    below = np.concatenate([[0.0], np.cumsum(np.asarray(counts, float))]) / total
+    marks = [
+        (q, label, float(run.metrics[f"{name}_{label.replace('.', '')}"]) * x.factor)
+        for q, label in (cumulative.TAIL_MARKED if tail else cumulative.MARKED)
+    ]
+    unit = units.split_label(x.label)[1]
+    cumulative.draw(ax, np.asarray(edges, float) * x.factor, below, marks, tail, unit, request.logx)
+    ax.set(xlabel=x.label, ylabel=ax.get_ylabel() if request.ylabel is None else request.ylabel)
+    if lost:
+        _warn_inside(ax, scales.folded(f"{lost}, and are not in this curve", 30), tail)
+    shown = f"Distribution of {units.in_sentence(units.field_title(field))} in one run"
+    return _finish(run, request, figure, ax, shown, f"{units.number(total, 9)} values")
+
+
+def _warn_inside(ax: Axes, text: str, left: bool) -> None:
+    """In the lower corner that the curve leaves free, above the warnings about earlier curves."""
+    earlier = sum(one.get_gid() == "omitted" for one in ax.texts)
+    box = {"facecolor": "white", "edgecolor": HARM, "boxstyle": "round,pad=0.4"}
+    made = ax.text(0.03 if left else 0.97, 0.07 + 0.2 * earlier, text, transform=ax.transAxes, bbox=box)
+    made.set(
+        color=HARM, fontsize=11, fontweight="bold", ha="left" if left else "right", gid="omitted", zorder=7
+    )
+
+
+def _series(run: Run, name: str, request: Request) -> Picture | Axes:
+    """All rows as they were kept: each value holds until the next one. With a key, a heat map."""
+    request.refuse("the plot of a whole series; name a column with y=", *UNUSED, "logx", "logy", "xlabel")
+    if not len(run.series[name]):
+        raise ValueError(f"the series {name!r} of this run is empty")
+    figure, ax = style.canvas(request.ax)
+    if run.model.outputs[name].key_columns:
+        field = over_time.grid_of(run, name).field
+        request.refuse("the heat map of a series; name a column with y=", "ylabel")
+        over_time.paint(ax, run, name)
+    else:
+        times, values, field = run.series_data(name)
+        y = scales.scale_of(field, units.field_title(field), request.ylabel)._replace(log=False)
+        values = np.asarray(values, float) * y.factor
+        ax.step(times, values, where="post", color=style.COLOURS[0], linewidth=1.4)
+        ax.set(xlabel="Time (s)", ylabel=y.label)
+        style.plain_ticks(ax.xaxis)
+        (style.percent_ticks if y.percent else style.plain_ticks)(ax.yaxis)
+        if not (values < 0).any():
+            ax.set_ylim(bottom=0)
+        mark_faults(ax, run)
+    return _finish(run, request, figure, ax, f"{units.field_title(field)} over time")
+
+
+def _bar_columns(run: Run, is_bare: bool) -> tuple[list[Column], list[Column]]:
+    """The columns that share an axis with the most serious failure or the main column; and the failures."""
+    failed = [one.column for one in failures.of_result(run)] if is_bare else []
+    main = failed[0] if failed else run.model.column(run.main_column)
+    shown = [c for c in run.model.columns if (c.unit, c.display) == (main.unit, main.display)]
+    shown = [c for c in shown if math.isfinite(run.metrics[c.name]) and not c.choices]
+    shown = [c for c in shown if c.share == main.share or not is_bare]
+    if not shown:
+        raise ValueError("this run has no finite metric to plot")
+    return sorted(shown, key=lambda c: [*failed, c].index(c)), failed
+
+
+def _bars(run: Run, request: Request) -> Picture | Axes:
+    request.refuse("the bars of a run; name columns with y=", *UNUSED, "logx", "logy", "ylabel")
+    (shown, failed), theory = _bar_columns(run, request.is_bare), dict(run.theory or {})
+    figure, ax = style.canvas(request.ax, (style.SIZE[0], max(2.3, 1.5 + 0.36 * len(shown))))
+    alike = shown[0] | {"label": None, "share": all(c.share for c in shown)}
+    x = scales.scale_of(alike, "Share" if alike.share else units.quantity_name(alike.unit), request.xlabel)
+    places, colours = np.arange(len(shown))[::-1], [HARM if c in failed else style.COLOURS[0] for c in shown]
+    ax.barh(places, [run.metrics[c.name] * x.factor for c in shown], height=0.55, color=colours)
+    for place, column in zip(places, shown, strict=True):
+        value = run.metrics[column.name] * x.factor
+        known = theory.get(column.name, math.nan) * x.factor
+        text = x.text(value, 4)
+        if math.isfinite(known):
+            ax.plot([known], [place], color=style.INK, marker="|", markersize=20, markeredgewidth=1.8)
+            text += f"  (closed form {x.text(known, 4)})"
+        at = (max(value, known) if math.isfinite(known) else value, place)
+        ax.annotate(text, at, xytext=(6, 0), textcoords="offset points", va="center", fontsize=9.5)
+    ax.set_yticks(places, [units.column_title(c) for c in shown])
+    ax.set_ylim(-0.6, len(shown) - 0.4)
+    ax.grid(False, axis="y")
+    ax.margins(x=0.12)
+    (style.percent_ticks if x.percent else style.plain_ticks)(ax.xaxis)
+    ax.set_xlabel(x.label)
+    return _finish(run, request, figure, ax, run.model.title)

@@ -1,0 +1,150 @@
+"""Plots over time, and the default picture of a run. The second witness is the table of each single run."""
+
+import numpy as np
+import pytest
+
+import distlab as dl
+from distlab._inputs.model import find
+from distlab._plots import course, faults, readings, terms
+from distlab._plots.request import Request
+
+pytest.importorskip("matplotlib")
+
+GRAPH, STATION, RAFT = "services.graph", "queueing.station", "consensus.raft"
+SLOW = "kind=slow, node=db, at=3s, lasts=2s, amount=4"
+STORM = dl.preset("retry_storm", jobs=3600, faults=SLOW)
+
+
+@pytest.fixture(scope="module")
+def storm():
+    return dl.run(STORM)
+
+
+@pytest.fixture(scope="module")
+def storms():
+    return dl.sweep(STORM, retry_budget=["none", "throttle"], reps=3, threads=1)
+
+
+def lines(result, y):
+    return course.lines(result, y, Request())
+
+
+def texts(ax):
+    return [text.get_text().replace("\n", " ") for text in ax.texts]
+
+
+def title(picture):
+    return picture.figure.get_suptitle().replace("\n", " ")
+
+
+@pytest.mark.parametrize("name", list(dl.models()))
+def test_the_names_in_course_and_failures_exist(name):
+    model = find(name)
+    for word in (model._about.failures or "").split():
+        assert word.removeprefix("1-") in model.columns
+    assert bool(model._about.course) == bool(terms.series_of(model))
+    assert len(terms.panels(model)) <= terms.PANELS_MAX
+    for panel in terms.panels(model):
+        parts = [column.split(".") for column in panel]
+        assert len({terms.columns_of(model.outputs[output])[key].unit for output, key in parts}) == 1
+    for word in (model._about.course or "").split():
+        for parameter in filter(None, word.partition("@")[2].split("+")):
+            assert (model.field(parameter).type, model.field(parameter).unit) == ("double", "s")
+
+
+def test_a_line_is_the_mean_of_the_runs(storms):
+    each = np.array([storms.replay(1, rep).table("load")[:10] for rep in range(3)])
+    line = lines(storms, "goodput")[1]
+    assert line.at[:10] == pytest.approx(each["time"][0] + 0.5)
+    assert line.mean[:10] == pytest.approx(each["goodput"].mean(axis=0))
+    assert line.low[0] < line.mean[0] < line.high[0]
+    share = lines(storms, "goodput / offered")[1]
+    assert share.mean[:10] == pytest.approx((each["goodput"] / each["offered"]).mean(axis=0))
+    assert lines(storms, "goodput / arrival_rate")[1].high[0] == pytest.approx(line.high[0] / 300)
+
+
+def test_services_have_lines_and_latencies_their_failures(storm):
+    assert [one.name for one in lines(storm, "queue_length")] == ["web", "db"]
+    (db,), rows = lines(storm, "db.queue_length"), storm.table("service_load")
+    assert db.mean[:10].tolist() == rows["queue_length"][rows["service"] == 1][:10].tolist()
+    assert db.at[0] == 1  # it is read at the end of the interval
+    (p99,), rows = lines(storm, "latency_p99"), storm.table("load")[:10]
+    np.testing.assert_allclose(p99.mean[:10], rows["latency_p99"])
+    np.testing.assert_allclose(p99.failed[:10], 1 - rows["success_ratio"])
+
+
+def test_the_end_of_the_arrivals_is_no_outage():
+    sweep = dl.sweep(GRAPH, arrival_rate=50, jobs=700, reps=4, threads=1)
+    assert lines(sweep, "goodput")[0].mean.min() > 35
+
+
+def test_a_short_run_gets_shorter_intervals_unless_they_are_given():
+    assert lines(dl.run(GRAPH, jobs=300), "goodput")[0].at.size > 15
+    assert lines(dl.run(GRAPH, jobs=300, interval=2), "goodput")[0].at.size <= 3
+
+
+def test_a_long_series_keeps_its_peak():
+    run = dl.run(STATION, jobs=10_000, keep="series")
+    (line,) = lines(run, "queue_length")
+    assert line.at.size < 2000 and line.mean.max() == run.series["series"]["queue_length"].max()
+
+
+def test_kept_series_and_too_many_lines_repeat_no_run(monkeypatch):
+    kept = dl.sweep(GRAPH, jobs=900, reps=2, keep="load", threads=1)
+    many = dl.sweep(GRAPH, jobs=20, arrival_rate=range(1, 42), reps=1, threads=1)
+    monkeypatch.delattr(readings, "_repeat")
+    assert lines(kept, "goodput")[0].mean[0] == pytest.approx(kept.series["load"]["goodput"][:, 0].mean())
+    with pytest.raises(ValueError, match="at most 40 lines, not 41"):
+        many.plot(x="time")
+
+
+def test_a_loaded_sweep_has_the_same_course(storms, tmp_path):
+    storms.save(tmp_path / "storms.npz")
+    loaded = dl.load(tmp_path / "storms.npz")
+    np.testing.assert_equal(lines(loaded, "latency_p99")[1].mean, lines(storms, "latency_p99")[1].mean)
+
+
+def test_only_shared_faults_are_shaded_as_everybodys(storm, storms):
+    assert faults.of_results({"": storms}) == ([("slow", 3, 5, "db")], [])
+    both = dl.plot({"struck": storm, "calm": dl.run(STORM, faults=None)}, x="time", y="goodput")
+    assert "db: slow (only struck)" in texts(both.axes)
+    random = dl.sweep(RAFT, crash_rate=0.5, duration=3, reps=3, threads=1)
+    assert faults.of_results({"": random}) == ([], ["faults that differ from run to run are not marked"])
+
+
+def test_faults_from_parameters_and_without_an_end():
+    assert "leader crash" in texts(dl.run(RAFT, leader_crash=2, duration=3).plot().axes)
+    ax = dl.run(RAFT, faults="kind=crash, node=1, at=2s", duration=3).plot().axes
+    assert "server 1: crash" in texts(ax)
+    assert ax.patches[0].get_window_extent().x1 == pytest.approx(ax.bbox.x1)
+
+
+def test_a_collapse_is_drawn_over_time(storm):
+    picture, fail = storm.plot(), f"{100 * (1 - storm.success_ratio):.0f} % of the requests fail"
+    assert title(picture).startswith(fail) and "db: slow" in texts(picture.axes)
+    assert picture.checked_png() == (dl.plot(storm).png(), [])
+    for curve in (storm.plot("latency"), storm.plot(tail=True)):
+        assert f"{fail}, and are not in this curve" in texts(curve.axes)
+
+
+def test_a_growing_queue_does_not_look_healthy():
+    with pytest.warns(dl.DistlabWarning, match="no steady state"):
+        picture = dl.run(STATION, arrival_rate=150, jobs=1500).plot()
+    waiting = picture.axes.lines[0].get_ydata()
+    assert "keeps growing" in title(picture) and waiting[-1] > 0.9 * waiting.max()
+    assert title(dl.run(STATION, jobs=1500).plot()) == "Distribution of latency in one run"
+
+
+@pytest.mark.parametrize(
+    ("options", "said"),
+    [
+        ({"x": "time", "y": "godput"}, "did you mean 'goodput'"),
+        ({"x": "time", "y": "dbb.queue_length"}, "did you mean 'db'"),
+        ({"what": "latency", "y": "goodput"}, "y= cannot be used"),
+        ({"what": "latency", "levels": {"goal": 1}}, "levels= cannot be used"),
+        ({"y": "goodput", "hue": "timeout"}, "hue= cannot be used"),
+    ],
+)
+def test_nothing_is_ignored(storm, options, said):
+    with pytest.raises(ValueError, match=said):
+        storm.plot(**options)
