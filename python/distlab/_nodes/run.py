@@ -23,6 +23,8 @@ from distlab._nodes.trace import NodeTrace, readable
 from distlab._outputs import block as _block
 from distlab._outputs.job import job_of_row
 from distlab._outputs.run import Run, run_of_block
+from distlab._plots.marks import FaultSpan
+from distlab._stage import spans
 from distlab._stage.opening import of_source
 from distlab._stage.recording import read
 from distlab._stage.source import Request, Take, faults_text
@@ -130,6 +132,10 @@ class ClusterRun(Run):
     def show(self, window: tuple[Duration, Duration | None] | None = None) -> Scene:
         """The run as a moving picture; see ``Run.show``. Notes of the nodes become its captions."""
         return of_source(_Repeated(self), window)
+
+    def _fault_spans(self) -> list[FaultSpan]:
+        take = _Repeated(self).record(Request((0, np.inf), 1, ""))
+        return sorted(spans.recorded(take.recording, take.ids), key=lambda span: span.begin)
 
     @property
     def history(self) -> History:

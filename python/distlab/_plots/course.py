@@ -10,7 +10,7 @@ from distlab._base.checks import warn
 from distlab._base.style import Picture
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import faults, marks, mean_course, terms, whole_run
+from distlab._plots import faults, marks, mean_course, readings, terms, whole_run
 from distlab._plots.request import Request
 from distlab._plots.series import Series
 from distlab._plots.stack import Stack
@@ -44,8 +44,7 @@ def overview(result: Run | Sweep, request: Request) -> Picture | Axes | None:
     """The picture of a run or a single point if no column is named. None leaves it to the usual chart."""
     if request.x not in (None, "time") or request.kind is not None or request.guess is not None:
         return None
-    can_repeat = isinstance(result, Run) or not result.model.written
-    if request.ax is None and terms.series_of(result.model) and can_repeat:
+    if request.ax is None and terms.series_of(result.model) and readings.can_repeat(result):
         try:
             stack = Stack(result)
         except _core.BudgetError as error:

@@ -46,6 +46,9 @@ def _shared(each: Sequence[Sequence[FaultSpan]]) -> list[FaultSpan]:
 
 def _runs(sweep: Sweep, point: int) -> Iterator[Run]:
     for rep in np.flatnonzero(~sweep._mask[point])[:REPS_SEEN]:
+        if sweep.model.written:
+            yield sweep.replay(point, int(rep))
+            continue
         row, key, metrics = sweep._rows[point], sweep._keys[point, rep], sweep._metrics[point, rep, ...]
         yield Run(sweep.model, row, sweep._pool, key, sweep.seed, {}, metrics, sweep._buckets)
 
@@ -86,12 +89,15 @@ def of_results(
     """What to mark in a picture of these results until `end`, and the words about what is not marked."""
     names, each, words = [], [], []
     for name, result in results.items():
+        if not readings.can_repeat(result):
+            words.append("faults are not marked, because the saved runs cannot be repeated")
+            continue
         for parts, struck in zip(mean_course.point_names(result), of_result(result), strict=True):
             if struck is not None:
                 names.append(list(filter(None, (name, *parts.values()))))
                 each.append([span for span in struck.spans if span.begin <= end])
                 if struck.has_others:
-                    words = ["faults that differ from run to run are not marked"]
+                    words = list(dict.fromkeys([*words, "faults that differ from run to run are not marked"]))
     if any(each) and any(readings.reps_of(result) > REPS_SEEN for result in results.values()):
         words.append(f"faults as in the first {REPS_SEEN} repetitions")
     spans = _shared(each) if each else []

@@ -47,7 +47,9 @@ def mark_faults(ax: Axes, faults: Faults, named: bool = True) -> None:
     else:
         scale = units.factor("s", ax.get_xlabel().rpartition("(")[2].rstrip(")"))
         spans = [span.scaled(scale) for span in faults._fault_spans()]
-    (left, right), top = ax.get_xlim(), ax.get_ylim()[1]
+    (left, right), scale_y = ax.get_xlim(), ax.yaxis.get_transform()
+    low, high = scale_y.transform(ax.get_ylim())
+    top = float(scale_y.inverted().transform([low + 0.93 * (high - low)])[0])
     spans = [span for span in dict.fromkeys(spans) if span.end >= left and span.begin <= right]
     if len(spans) > DRAWN_MAX:
         if named:
@@ -84,5 +86,5 @@ def names(spans: list[FaultSpan]) -> dict[str, float]:
         nodes = {span.node for span in alike}
         for span in alike:
             is_clear = len(nodes) == 1 or len(alike) <= NODES_MAX
-            found.setdefault(span.label if is_clear else f"{len(nodes)} nodes: {kind}", span.begin)
+            found.setdefault(span.label if is_clear else f"{kind} ({len(alike)} times)", span.begin)
     return found

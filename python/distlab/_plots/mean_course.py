@@ -113,6 +113,9 @@ class Course:
                 if np.count_nonzero(times > stop) > 1 and end > 1.05 * stop:
                     self.remarks.append(DRAINED)
                 end = min(end, stop)
+            elif _has_late_reading(times) and not readings.has_changes(output):
+                end = float(times[-2])
+                self.remarks.append("a last reading, long after the others, is left out")
             found.append(Track(rows, times, end))
         return found
 
@@ -253,6 +256,22 @@ def read(result: Run | Sweep, courses: Sequence[Course]) -> None:
         course.tables = tables
 
 
+def _has_late_reading(times: Array) -> bool:
+    """Whether a line to the last row would invent a long course."""
+    steps = np.diff(times)
+    return steps.size > 3 and bool(steps[-1] > 5 * steps[:-1].max())
+
+
+def _padded(one: Series, at: Array) -> Series:
+    """A line that ends earlier than these times, with unknown values up to their end."""
+    if not np.allclose(one.at, at[: one.at.size]):
+        return one
+    longer = one.taken(np.minimum(np.arange(at.size), one.at.size - 1))
+    known = np.arange(at.size) < one.at.size
+    failed = None if longer.failed is None else np.where(known, longer.failed, np.nan)
+    return longer._replace(at=at, mean=np.where(known, longer.mean, np.nan), failed=failed)
+
+
 def _outline(values: Array) -> Array:
     """The places of the least and the largest value in each stretch, so that a long line keeps its peaks."""
     stretches, known = np.array_split(np.arange(values.size), INTERVALS_MAX), np.nan_to_num(values)
@@ -311,4 +330,7 @@ def lines(result: Run | Sweep, text: str, request: Request) -> list[Series]:
             f"with these settings, the series {course.first.output!r} has no rows for {text}. "
             f"It holds: {course.output.doc}"
         )
+    if request.kind == "heat":
+        longest = max((one.at for one in found), key=len)
+        found = [_padded(one, longest) for one in found]
     return [one._replace(remark=" · ".join(dict.fromkeys(course.remarks))) for one in found]

@@ -60,6 +60,13 @@ def reps_of(result: Run | Sweep) -> int:
     return 1 if isinstance(result, Run) else int(result.reps)
 
 
+def can_repeat(result: Run | Sweep) -> bool:
+    """A file does not hold the code of nodes that a user has written."""
+    if result.model.name != _core.HOSTED:
+        return True
+    return "cluster" in vars(result) if isinstance(result, Run) else result.model.runner is not None
+
+
 def _of_rows(result: Run | Sweep, name: str, rows: Array, cells: Array | None, runs: Array) -> Readings:
     """Without their cells, the histograms are left out."""
     output = result.model.outputs[name]
@@ -153,11 +160,18 @@ def _repeat(result: Run | Sweep, names: Sequence[str]) -> dict[str, Readings]:
     if isinstance(result, Run) and (type(result) is not Run or result._decided_by is not None):
         replayed = result._with_tables(names)
         return {name: kept for name in names if (kept := _kept(replayed, name))}
-    if result.model.written:
-        raise ValueError(f"repeat the sweep with keep={names[0]!r} to plot this over time")
+    if not can_repeat(result):
+        raise ValueError(f"a saved result has no code of its nodes; run them again with keep={names[0]!r}")
     runs = np.zeros(1, np.int64) if isinstance(result, Run) else result._groups()[0]
     if not runs.size:
         raise ValueError("all runs of this sweep have failed, so there is nothing to plot over time")
+    if isinstance(result, Sweep) and result.model.written:
+        job = Job(
+            result.model, result._rows, result._pool, result._keys, dict.fromkeys(names), check_budget(None)
+        )
+        job.mask, job.seed = bool(result.failures), result.seed
+        again = block.run_block(job, (0, result.points, 0, result.reps))
+        return {name: _of_block(result, again, name, np.arange(result._keys.size)) for name in names}
     if isinstance(result, Sweep) and all(has_changes(result.model.outputs[name]) for name in names):
         return {name: _changes(result, name, runs) for name in names}
     again = _simulate(result, names, settings(result), runs)
@@ -195,7 +209,8 @@ def load_column(result: Run | Sweep, output: TableSchema) -> str | None:
 def end_of_load(result: Run | Sweep, found: Readings, column: str, run: int) -> float:
     """From when on a run only drains. The interval in which the arrivals end is not a whole one."""
     rows, setting = found.of_run(run), settings(result)[run // reps_of(result)]
-    duration = float(setting["duration"]) if "duration" in result.model.fields else math.inf
+    known = result.params if isinstance(result, Run) else result.model.fields  # a component has no duration
+    duration = float(setting["duration"]) if "duration" in known else math.inf
     times, load = found.columns["time"][rows], found.columns[column][rows]
     busy = np.flatnonzero((np.diff(load, prepend=0) if column == PRESENT else load) > 0)
     if busy.size < 3:

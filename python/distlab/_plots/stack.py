@@ -84,7 +84,7 @@ class Stack:
                 course.remarks.append(f"{title}: the {LINES_MAX} of {len(lines)} lines that stand out most")
                 lines = sorted(lines, key=_prominence, reverse=True)[:LINES_MAX]
             title = units.column_title(course.first.column) if len(courses) > 1 else ""
-            self.words += course.remarks
+            lines = [one._replace(remark=" · ".join(dict.fromkeys(course.remarks))) for one in lines]
             found += [one._replace(name=", ".join(filter(None, (one.name, title)))) for one in lines]
         return found
 
@@ -102,7 +102,7 @@ class Stack:
         if not request.band:
             shown = [one._replace(low=one.low * np.nan, high=one.high * np.nan) for one in shown]
         brush = Painter(ax, x, y, levels=request.heights(column, y))
-        words = brush.lines(shown)
+        words = brush.lines([one._replace(remark="") for one in shown]) + [one.remark for one in lines]
         for text in [text for text in ax.texts if text.get_gid() == "note"]:
             text.remove()  # the failures of one interval would seem to contradict the title
         if not (y.log or y.percent or column.unit or np.any(np.nan_to_num(values) % 1)):

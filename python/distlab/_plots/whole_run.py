@@ -121,7 +121,7 @@ def _bar_columns(run: Run, is_bare: bool) -> tuple[list[Column], list[Column]]:
 def _bars(run: Run, request: Request) -> Picture | Axes:
     request.refuse("the bars of a run; name columns with y=", *UNUSED, "logx", "logy", "ylabel")
     (shown, failed), theory = _bar_columns(run, request.is_bare), dict(run.theory or {})
-    figure, ax = style.canvas(request.ax, (style.SIZE[0], max(2.3, 1.5 + 0.36 * len(shown))))
+    figure, ax = style.canvas(request.ax, (style.SIZE[0] + 1.6, max(2.3, 1.5 + 0.36 * len(shown))))
     alike = shown[0] | {"label": None, "share": all(c.share for c in shown)}
     x = scales.scale_of(alike, "Share" if alike.share else units.quantity_name(alike.unit), request.xlabel)
     places, colours = np.arange(len(shown))[::-1], [HARM if c in failed else style.COLOURS[0] for c in shown]

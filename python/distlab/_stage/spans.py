@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from distlab._inputs.model import Model
 from distlab._plots.marks import FaultSpan
@@ -28,9 +28,9 @@ def _node_names(recording: Recording) -> dict[int, str]:
     return names | {-1: ""}
 
 
-def recorded(recording: Recording) -> list[FaultSpan]:
-    """Those of its plan, and of the plans of its components."""
-    names, faults, found = _node_names(recording), recording.tables["faults"], []
+def recorded(recording: Recording, ids: Sequence[str] = ()) -> list[FaultSpan]:
+    """Those of its plan and of its components. ids: the names of the nodes, if users chose them."""
+    names, faults, found = _node_names(recording) | dict(enumerate(ids)), recording.tables["faults"], []
     columns = (faults[name].tolist() for name in ("time", "end", "node", "text"))
     for begin, end, node, text in zip(*columns, strict=True):
         kind, fields = _parsed(recording.texts[int(text)])

@@ -143,7 +143,7 @@ def test_time_charts_mark_faults(fault):
     run = dl.run(RAFT, **fault, keep="series")
     in_ms = plots.lines(([0, 9000], [1, 1]), x="Time (ms)", faults=run)
     for picture, scale in ((run.plot("series"), 1), (in_ms, 1000)):
-        assert "crash" in [text.get_text() for text in picture.axes.texts]
+        assert [text.get_text() for text in picture.axes.texts] in ([f"server {k}: crash"] for k in range(5))
         assert picture.axes.lines[-1].get_xdata()[0] == pytest.approx(2 * scale, rel=0.03)
 
 

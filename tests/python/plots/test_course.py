@@ -80,7 +80,12 @@ def test_the_end_of_the_arrivals_is_no_outage():
 
 def test_a_short_run_gets_shorter_intervals_unless_they_are_given():
     assert lines(dl.run(GRAPH, jobs=300), "goodput")[0].at.size > 15
-    assert lines(dl.run(GRAPH, jobs=300, interval=2), "goodput")[0].at.size <= 3
+    assert (
+        lines(dl.run(GRAPH, jobs=300, interval=2, faults="kind=pause, node=0, at=1s, lasts=1ms"), "goodput")[
+            0
+        ].at.size
+        <= 3
+    )
 
 
 def test_a_long_series_keeps_its_peak():
@@ -114,8 +119,8 @@ def test_only_shared_faults_are_shaded_as_everybodys(storm, storms):
 
 def test_faults_from_parameters_and_without_an_end():
     assert "leader crash" in texts(dl.run(RAFT, leader_crash=2, duration=3).plot().axes)
-    ax = dl.run(RAFT, faults="kind=crash, node=1, at=2s", duration=3).plot().axes
-    assert "server 1: crash" in texts(ax)
+    ax = dl.run(STORM, faults="kind=crash, node=db, at=2s").plot().axes
+    assert "db: crash" in texts(ax)
     assert ax.patches[0].get_window_extent().x1 == pytest.approx(ax.bbox.x1)
 
 
@@ -148,3 +153,24 @@ def test_a_growing_queue_does_not_look_healthy():
 def test_nothing_is_ignored(storm, options, said):
     with pytest.raises(ValueError, match=said):
         storm.plot(**options)
+
+
+class Echo(dl.Node):
+    def on_echo(self, message):
+        self.reply(message, "echo_ok", echo=message["echo"])
+
+
+def test_a_cluster_over_time(tmp_path):
+    cluster = dl.Cluster(
+        [Echo] * 2, workload="echo", duration=3, faults="kind=crash, node=1, at=1s, lasts=1s"
+    )
+    run, sweep = cluster.run(), cluster.sweep(reps=2, threads=1)
+    for picture in (run.plot(), sweep.plot(x="time"), sweep.plot(x="time", y="throughput")):
+        assert f"{list(run.nodes)[1]}: crash" in texts(picture.axes)
+    each = [sweep.replay(0, rep).table("series")["throughput"][0] for rep in range(2)]
+    assert lines(sweep, "throughput")[0].mean[0] == pytest.approx(np.mean(each))
+    sweep.save(tmp_path / "sweep.npz")
+    with pytest.raises(ValueError, match="run them again with keep='series'"):
+        dl.load(tmp_path / "sweep.npz").plot(x="time")
+    run.save(tmp_path / "run.npz")
+    assert "Fraction" in dl.load(tmp_path / "run.npz").plot().axes.get_ylabel()

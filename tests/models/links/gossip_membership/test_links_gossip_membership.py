@@ -244,9 +244,9 @@ def test_a_result_shows_first_what_was_simulated():
     assert dl.run(MODEL, seed=1).main_column == "rounds_mean"
     run = dl.run(MODEL, simulate="membership", seed=1, keep=True)
     assert run.main_column == "detection_time_mean"
-    assert run.plot().axes.get_xlabel() == "Detection time (s)"
+    assert run.plot().axes.get_xlabel() == "Crash detection time (s)"
     calm = dl.run(MODEL, simulate="membership", crashes=0, partition="9s", seed=1, keep=True)
-    assert calm.plot().axes.get_ylabel() == "Views"
+    assert calm.plot().axes.get_ylabel() == "Wrong membership\nentries (%)"
 
 
 @pytest.mark.parametrize(("nodes", "mode", "fanout"), [(3, "pull", 3), (5, "pull", 1), (20, "push_pull", 1)])
