@@ -1,9 +1,14 @@
-"""In IPython and Jupyter, the Tab key after `dl.` lists the core first. Python itself always sorts `dir`."""
+"""The Tab key in IPython and Jupyter: after `dl.` the core comes first, although Python always sorts `dir`.
+
+Within calls and subscripts it offers models, parameters and columns. That code is loaded at the first Tab.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+import warnings
+from collections.abc import Callable, Mapping, Sequence
+from importlib import import_module
 from importlib.util import find_spec
 from types import ModuleType
 from typing import TYPE_CHECKING
@@ -13,23 +18,39 @@ if TYPE_CHECKING:
 
 
 def install(package: ModuleType, names: Callable[[], Sequence[str]]) -> None:
-    """Complete the attributes of the package in the order of `names`, if a shell is running."""
+    """Add the completions to the running shell, once. `names` are the package's attributes in order."""
     from IPython.core import completer, getipython
 
     shell = getipython.get_ipython()
     if shell is None or not hasattr(completer, "context_matcher"):  # IPython has it since 8.6
+        return
+    if any(getattr(one, "matcher_identifier", "") == "distlab" for one in shell.Completer.custom_matchers):
         return
 
     @completer.context_matcher(priority=100, identifier="distlab")
     def matcher(context: CompletionContext) -> SimpleMatcherResult:
         typed = re.search(r"(?<![\w.])(\w+)\.(\w*)$", context.text_until_cursor)
         if typed is None or shell.user_ns.get(typed[1]) is not package:
-            return {"completions": [], "suppress": False}
+            return _in_brackets(context, package, shell.user_ns)
         matching = [name for name in names() if name.startswith(typed[2])]
         found = [completer.SimpleCompletion(name, type=_kind(package, name)) for name in matching]
         return {"completions": found, "matched_fragment": typed[2], "ordered": True, "suppress": bool(found)}
 
     shell.Completer.custom_matchers.append(matcher)
+
+
+def _in_brackets(
+    context: CompletionContext, package: ModuleType, variables: Mapping[str, object]
+) -> SimpleMatcherResult:
+    from IPython.core.completer import SimpleCompletion
+
+    text = "\n".join([*context.full_text.split("\n")[: context.cursor_line], context.text_until_cursor])
+    with warnings.catch_warnings(action="ignore"):  # of code that is not finished
+        word, offers = import_module("._find.offers", package.__name__).at_end(text, package, variables)
+    found = [SimpleCompletion(name, type=kind) for name, kind in offers.items()]
+    if word and any(name.endswith("=") for name in offers):  # an argument can also be a variable
+        found += [SimpleCompletion(name, type="instance") for name in variables if name.startswith(word)]
+    return {"completions": found, "matched_fragment": word, "ordered": True, "suppress": bool(found)}
 
 
 def _kind(package: ModuleType, name: str) -> str:

@@ -5,18 +5,19 @@ from __future__ import annotations
 import functools
 import itertools
 import json
+import re
 import textwrap
 from collections.abc import Callable, Iterator, Sequence
 from typing import overload
 
 from distlab._base.checks import short
-from distlab._find import switches
+from distlab._find import copies, switches
 from distlab._find.index import Entry
 from distlab._inputs.model import find
 from distlab._markup import markup
 
 KINDS = ("model", "parameter", "metric", "preset", "lesson", "term")
-WIDTH, TEXT_MAX = 100, 280  # characters of a line, and of a description
+WIDTH, TEXT_MAX = 100, 96  # characters of a line, and of a hit's name and description
 ADVICE = 'Try fewer or more general words, such as "retry", "quorum" or "cache", or the name of a product.'
 
 
@@ -77,10 +78,27 @@ class Hit:
         return f"{self.name} ({self._place})" if self.kind == "lesson" else self.name
 
     @property
-    def _description(self) -> str:
+    def _brief(self) -> str:
+        """The first sentence; of a lesson, its title and its question."""
+        if self.kind == "lesson":
+            return self.text
+        sentence = re.split(r"(?<=\w\w|.[)`%])\. ", self.text)[0].rstrip(".")
+        return textwrap.shorten(sentence, max(TEXT_MAX - len(self._title), 60), placeholder=" ...")
+
+    @property
+    def _condition(self) -> str:
         applies = find(str(self.model)).field(self.name).applies if self.kind == "parameter" else None
-        unmet = f" Applies if {applies}." if applies and self._setting is None else ""
-        return textwrap.shorten(self.text, TEXT_MAX, placeholder=" ...") + unmet
+        return f" (applies if {applies})" if applies and self._setting is None else ""
+
+    def _html(self, link: str | None) -> str:
+        """One line, which unfolds to the whole description and the code."""
+        name, brief = markup.escape(self.name), markup.prose(self._brief.replace(" ...", "…"))
+        whose = "" if self.kind == "lesson" else markup.escape(self._title.removeprefix(self.name))
+        head = f"<b>{name}</b><span class=q>{whose}</span>: {brief}"
+        whole = self._place if self.kind == "lesson" else self.text.rstrip(".") + self._condition
+        more = "" if whole == self._brief else markup.quiet(markup.prose(whole))
+        head = f'<a href="{link}">{head}</a>' if link else head
+        return f"<details><summary>{head}</summary>{more}<p>{markup.statement(self.line)}</p></details>"
 
     def __repr__(self) -> str:
         return f"<distlab hit: {self.kind} {self._title}>"
@@ -125,7 +143,7 @@ class Hits(Sequence[Hit]):
         for heading, hits in self._groups():
             rows = [heading]
             for hit in hits:
-                text = f"{hit._title}: {hit._description}"
+                text = f"{hit._title}: {hit._brief}{hit._condition}"
                 rows += textwrap.wrap(text, WIDTH, initial_indent="  ", subsequent_indent="    ")
                 rows.append(f"      {line(hit)}")
             parts.append("\n".join(rows))
@@ -135,9 +153,11 @@ class Hits(Sequence[Hit]):
         return self._as_text(lambda hit: hit.line)
 
     def _repr_html_(self) -> str:
+        links = {hit: copies.link(hit._place) for hit in self if hit.kind == "lesson"}
+        copy = f"For links, copy the lessons here with {markup.code(copies.COMMAND)} and search again."
         rows = []
         for heading, hits in self._groups():
-            for k, hit in enumerate(hits):
-                about = f"<b>{markup.escape(hit._title)}</b>: {markup.prose(hit._description)}"
-                rows.append(("" if k else heading, f"{about}<br>{markup.statement(hit.line)}"))
-        return markup.block(markup.table((), rows), markup.quiet(markup.escape(" ".join(self._remarks()))))
+            advice = copy if heading == "Lessons" and not all(links.values()) else ""
+            rows.append((heading, "".join(hit._html(links.get(hit)) for hit in hits) + markup.quiet(advice)))
+        remarks = ["Unfold a hit for a line that runs.", *self._remarks()] if self else self._remarks()
+        return markup.block(markup.table((), rows), markup.quiet(markup.escape(" ".join(remarks))))

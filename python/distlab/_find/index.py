@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from distlab import _core
-from distlab._base import curriculum
+from distlab._base import curriculum, units
 from distlab._find.words import Corpus, stems
 from distlab._inputs import presets
 from distlab._inputs.model import Model, find
@@ -88,11 +88,13 @@ class Index:
             choices = [(ALIAS, choice) for choice in field.choices if choice not in ("none", "off")]
             real = [(RELATED, name) for name in self._settings.get((model.name, field.name), ())]
             texts = [(NAME, field.name), (PROSE, field.doc), (PROSE, field.group or ""), *choices, *real]
+            texts.append((RELATED, units.split_label(field.label)[0]))
             if field.name == "bug":
                 texts = [(min(weight, RELATED), text) for weight, text in texts]
             self._add(Entry("parameter", field.name, own, field.doc), texts)
         for field in model.metrics:
-            self._add(Entry("metric", field.name, own, field.doc), [(NAME, field.name), (PROSE, field.doc)])
+            texts = [(NAME, field.name), (RELATED, units.split_label(field.label)[0]), (PROSE, field.doc)]
+            self._add(Entry("metric", field.name, own, field.doc), texts)
 
     def _presets(self) -> Iterator[tuple[Entry, Texts]]:
         for model, names in presets.BY_MODEL.items():

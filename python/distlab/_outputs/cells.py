@@ -40,6 +40,12 @@ def named(sweep: Sweep, name: str, points: Iterable[int]) -> list[str] | None:
     return [choice_text(codes[p], column.choices) for p in points]
 
 
+def exact(value: float, column: Column, *, unit: bool = True) -> str:
+    """A value without an interval. Only a share of 1 is "100 %"."""
+    digits = units._share_digits(value, 4) if column.display == "%" else 4
+    return units.value_text(value, column, digits, unit)
+
+
 def text(found: Interval, column: Column, *, unit: bool = False) -> str:
     """What `stats` gives at one point: as `units.with_interval`, "0 (none in 20 runs)", or a bare maximum."""
     value, low, high = found[:3]
@@ -48,15 +54,19 @@ def text(found: Interval, column: Column, *, unit: bool = False) -> str:
     if limits.all_agree(found._asdict(), column):
         runs = f"{'none in' if value == 0 else 'all'} {found.n:.0f} runs"
         return f"{units.value_text(value, column, unit=unit)} ({runs})"
+    if column.display == "%" and not high > low:
+        return exact(value, column, unit=unit)
     if unit:
         return units.interval_text(value, low, high, column)
     return units.with_interval(*(v * units.field_factor(column) for v in (value, low, high)))
 
 
-def texts(sweep: Sweep, name: str, points: Iterable[int], *, unit: bool = False) -> list[str]:
+def texts(
+    sweep: Sweep, name: str, points: Iterable[int], *, unit: bool = False, percent: bool = False
+) -> list[str]:
     """The combined value of a column at some points: "12.3 ± 0.4", "yes", or "∞ (sample mean 12.3)".
 
-    With unit, both numbers have their units.
+    With unit, both numbers have their units. With percent, a share is in per cent.
     """
     points = list(points)
     if sweep.points > MANY_POINTS * len(points) > 0:
@@ -65,6 +75,7 @@ def texts(sweep: Sweep, name: str, points: Iterable[int], *, unit: bool = False)
     if said is not None:
         return said
     s, column, endless = sweep.stats(name), sweep.column(name), sweep.endless(name).reshape(-1)
+    column = units.in_percent(column) if percent else column
     found = np.stack([s[key].reshape(-1)[points] for key in Interval._fields], axis=-1)
     plain = [text(Interval(*five), column, unit=unit) for five in found.tolist()]
     return [f"∞ (sample mean {t})" if endless[p] else t for p, t in zip(points, plain, strict=True)]

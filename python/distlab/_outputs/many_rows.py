@@ -77,6 +77,12 @@ class ManyRows(Stored):
         values = {d: self.coords[d][k].item() for d, k in zip(self.dims, at, strict=True)}
         return {d: None if is_nan(v) else v for d, v in values.items()}
 
+    def _repr_mimebundle_(self, **_options):
+        """Notebooks prefer this to `_repr_html_`, which is the table without the picture."""
+        from distlab._pages.results import sweep_bundle
+
+        return sweep_bundle(self)
+
     @property
     def _mask(self):
         mask = np.zeros(self._metrics.shape, bool)

@@ -1,16 +1,17 @@
-"""Describe the result of a sweep in a few lines of text."""
+"""Describe the result of a sweep or a run in a few lines of text."""
 
 from __future__ import annotations
 
 import textwrap
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import short, text_table
+from distlab._base.descriptors import Column
 from distlab._inputs.recipe import maybe
-from distlab._outputs import cells, limits, omitted, varied
+from distlab._outputs import cells, failures, limits, omitted, varied
 from distlab._outputs.main_columns import default_column, shown_columns
 
 if TYPE_CHECKING:
@@ -22,6 +23,51 @@ DESIGN_LEAST = 3  # parameters of a design
 INPUTS_WIDTH = 76  # characters, beyond which further parameters of a design are only named
 CELL_MAX = 30  # characters of a coordinate
 WIDTH = 100
+
+
+class Worst(NamedTuple):
+    """A failure in a sweep, at the point where it is largest."""
+
+    column: Column
+    value: float
+    good: bool  # the column counts the good cases
+    point: int
+    where: str  # the coordinates; empty if there is only one point
+
+    def text(self, column: Column) -> str:
+        """Such as "down to 26 % at arrival_rate=90/s", in the unit of this description of the column."""
+        value = cells.exact(self.value, column)
+        return f"{'down' if self.good else 'up'} to {value} at {self.where}" if self.where else value
+
+
+def worst(sweep: Sweep) -> list[Worst]:
+    """The failures at any point, the most serious first. A table shows only some of the points."""
+    if "worst" not in sweep._cache:
+        # Each copy forgets its merged column, which is large if the sweep is.
+        found = (_worst(sweep._like(), one) for one in failures.of_model(sweep.model))
+        sweep._cache["worst"] = [one for one in found if one is not None]
+    return list(sweep._cache["worst"])
+
+
+def _worst(sweep: Sweep, failure: failures.Failure) -> Worst | None:
+    amounts = failure.amount(sweep)
+    if not (amounts > omitted.ROUNDING).any():
+        return None
+    p = int(np.nanargmax(amounts))
+    value = float(np.ravel(sweep[failure.column.name])[p])
+    return Worst(failure.column, value, failure.good, p, _place(sweep, p) if sweep.points > 1 else "")
+
+
+def _place(sweep: Sweep, point: int) -> str:
+    return ", ".join(f"{d}={units.value_text(v, sweep.field(d))}" for d, v in sweep.point(point).items())
+
+
+def _unseen(sweep: Sweep, shown: list[str]) -> list[str]:
+    """Lines with the failures other than those whose columns are shown in full."""
+    said = [
+        f"{one.column.name} {one.text(one.column)}" for one in worst(sweep) if one.column.name not in shown
+    ]
+    return textwrap.wrap(f"failures: {'; '.join(said)}", WIDTH, subsequent_indent="  ") if said else []
 
 
 def table(sweep: Sweep) -> str:
@@ -47,6 +93,7 @@ def table(sweep: Sweep) -> str:
     rows = text_table(zip(*columns, strict=True), width=max(WIDTH, (CELL_MAX + 2) * len(columns)))
     heads = [column[0].partition(" ")[0] for column in columns]
     names = [name for name in names if name in heads]
+    more += _unseen(sweep, names if len(spots) == sweep.points else [])
     more += limits.remarks(part, names) + omitted.remarks(sweep, names)
     return "\n".join([repr(sweep)[1:].removesuffix(">"), rows, "; ".join(notes), *more, *sweep.remarks])
 
@@ -79,7 +126,7 @@ def summary(sweep: Sweep) -> str:
         known, column = sweep._at(spots).theory(name), sweep.column(name)
         for k, (p, text) in enumerate(zip(spots, cells.texts(sweep, name, spots, unit=True), strict=True)):
             closed = "" if known is None or np.isnan(known[k]) else float(known[k])
-            at = ", ".join(f"{d}={units.value_text(v, sweep.field(d))}" for d, v in sweep.point(p).items())
+            at = _place(sweep, p)
             rows.append(
                 (at or "one point", text, closed if closed == "" else units.value_text(closed, column))
             )
@@ -119,4 +166,10 @@ def of_run(run: Any) -> str:
         rows.append((name, text, units.value_text(theory[name], column) if name in theory else ""))
     header = ("column", "value", "closed form" if theory else "")
     head = f"{run.model.name}: {short(head, 80)[1:-1] if len(head) > 80 else head}"
-    return "\n".join([head, text_table(rows, header), *theory.reasons(), *run.remarks])
+    failed = [
+        f"{one.column.name} = {cells.exact(run[one.column.name], one.column)}"
+        for one in failures.of_result(run)
+    ]
+    said = textwrap.wrap(f"failures: {', '.join(failed)}", WIDTH, subsequent_indent="  ") if failed else []
+    said += omitted.remarks(run, [run.main_column])
+    return "\n".join([head, *said, text_table(rows, header), *theory.reasons(), *run.remarks])

@@ -1,23 +1,25 @@
 """HTML representations of results in notebooks: small tables of at most 8 kB, without scripts and URLs.
 
-If a table is too long, the last rows are left out and the text below says how to see them.
+If a table is too long, the last rows are left out and the text below says how to see them. A sweep's
+picture comes on top of that size.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import units
-from distlab._base.descriptors import Field
+from distlab._base import front_end, units
+from distlab._base.descriptors import Column, Field
 from distlab._markup import markup
 from distlab._markup.markup import escape
-from distlab._outputs import cells, limits, omitted, varied
-from distlab._outputs.main_columns import shown_columns
-from distlab._pages.spark import curve, lines
+from distlab._outputs import cells, failures, limits, omitted, summary, varied
+from distlab._outputs.main_columns import COLUMNS_SHOWN, main_columns, shown_columns
+from distlab._pages.names import identifier, label, settings
+from distlab._pages.spark import curve
 
 if TYPE_CHECKING:
     from distlab._inputs.distribution import Distribution
@@ -29,25 +31,20 @@ if TYPE_CHECKING:
 
 
 ROWS_SHOWN = 8
-SPARK_LINES = 6
+FIGURES_SHOWN = 4  # of a run, beside its failures
+FAILURES_SHOWN = 3  # as columns of a sweep; the lines above the table name all
 SETTINGS_SHOWN = 6  # of a design, in the table
 RANGES_SHOWN = 24
 REASONS_SHOWN = 2
+WARNING = '<span role=img aria-label="Failure" title="Failure">⚠</span>'
+PICTURE = "<picture>"  # holds its place while the table is fitted
+HEADING_CSS = ".dlab.dlab table th.h{white-space:normal;vertical-align:bottom}.dlab .h code{font-weight:400}"
 PARTS = ("mean", "p50", "p90", "p95", "p99", "p999", "max")
 
 
 def changed_html(result: OneRow | Sweep) -> str:
     """The parameters that differ from their defaults, and the remarks about a result of another version."""
-    given = result.changed
-    parts = [
-        f"{markup.code(k)} {escape(units.value_text(v, result.field(k)), 60)}"
-        for k, v in list(given.items())[:12]
-    ]
-    if len(given) > 12:
-        parts.append(f"{len(given) - 12} more")
-    text = "; other parameters at their defaults" if parts else "all parameters at their defaults"
-    text = ", ".join(parts) + text
-    return "<br>".join([text, *map(escape, getattr(result, "remarks", ()))])
+    return "<br>".join([settings(result), *map(escape, getattr(result, "remarks", ()))])
 
 
 def _histograms(model: Model, values: Mapping[str, float], theory: Mapping[str, float]) -> str:
@@ -56,11 +53,11 @@ def _histograms(model: Model, values: Mapping[str, float], theory: Mapping[str, 
     for metric in model.metrics:
         if metric.type != "histogram":
             continue
-        scale = units.field_factor(metric)
+        scale = units.field_factor(units.in_percent(metric))
         names = [f"{metric.name}_{p}" for p in PARTS]
         rows.append(
             (
-                markup.code(metric.name) + markup.unit_note(metric),
+                f"{label(metric)} {identifier(metric.name)}",
                 *(markup.Number(units.number(values.get(n, math.nan) * scale)) for n in names),
             )
         )
@@ -79,53 +76,80 @@ def _optional(value: float) -> str:
     return "" if math.isnan(value) else units.number(value)
 
 
+def _value(run: Run, name: str) -> str:
+    """A column of a run with its interval, in the unit of its label."""
+    column, value = units.in_percent(run.column(name)), float(run.metrics[name])
+    if not column.choices and (found := run.stats(name))["high"] > found["low"]:
+        return units.with_interval(
+            *(v * units.field_factor(column) for v in (value, found["low"], found["high"]))
+        )
+    return escape(cells.exact(value, column, unit=False))
+
+
+def _figures(
+    run: Run,
+    values: Mapping[str, str],
+    theory: Mapping[str, float],
+    failed: Sequence[str] = (),
+    docs: int = 0,
+) -> str:
+    """A table with a row for each column. docs: characters of each description."""
+    rows, closed = [], any(name in theory for name in values)
+    for name, text in values.items():
+        column = units.in_percent(run.column(name))
+        row = [label(column), markup.Number(text)]
+        if name in failed:
+            row = [f"{WARNING} <b>{row[0]}</b>", markup.Number(f"<b>{text}</b>")]
+        if closed:
+            row.append(markup.Number(cells.exact(theory[name], column, unit=False) if name in theory else ""))
+        row.append(identifier(name))
+        rows.append([*row, markup.with_class(markup.prose(column.doc, docs), "q")] if docs else row)
+    head = ["", markup.Number("value"), *([markup.Number("closed form")] if closed else []), "column"]
+    return markup.table([*head, "meaning"] if docs else head, rows)
+
+
 def run_html(run: Run) -> str:
-    """A run: its parameters, its metrics with units, and closed forms."""
-    model, values, theory = run.model, dict(run.metrics), dict(run.theory or {})
-    closed = any(math.isfinite(v) for v in theory.values())
-    why = run.theory.reasons()
+    """A run: its failures and its headline figures. All other metrics are folded."""
+    model, values, theory, why = run.model, dict(run.metrics), dict(run.theory), run.theory.reasons()
+    failed = [one.column.name for one in failures.of_result(run)]
+    main = list(dict.fromkeys(run.column(name).name for name in main_columns(model, None)))
+    main = [n for n in main if n not in failed and not math.isnan(values.get(n, math.nan))][:FIGURES_SHOWN]
+    first = {name: _value(run, name) for name in failed + main}
+    rest = {name: _value(run, name) for name in model.metrics.names if name in values and name not in first}
+    seed = "exact" if model.exact else f"one run, seed {escape(run.seed)}"
+    kept = ", ".join(map(markup.code, run.tables))
 
     def build(docs: int) -> str:
-        """docs: characters of each description. Below 0, metrics that are 0 or NaN are only listed."""
-        rows, brief, docs = [], docs < 0, max(docs, 0)
-        listed: dict[str, list[str]] = {"zero": [], "not measured": []}
-        for metric in model.metrics:
-            if metric.type == "histogram" or metric.name not in values:
-                continue
-            name, scale = metric.name, units.field_factor(metric)
-            if brief and not metric.choices and (values[name] == 0 or math.isnan(values[name])):
-                listed["zero" if values[name] == 0 else "not measured"].append(name)
-                continue
-            if metric.choices:
-                cell = units.value_text(values[name], run.column(name))
+        """docs: characters of each description. At -1, what is 0 or NaN is only listed; at -2, all is."""
+        listed: dict[str, list[str]] = {"": [], "zero: ": [], "not measured: ": []}
+        rows = {}
+        for name, text in rest.items():
+            if docs < 0 and text in ("0", "–"):
+                listed["zero: " if text == "0" else "not measured: "].append(name)
+            elif docs < -1:
+                listed[""].append(
+                    f"{name} {units.joined(text, units.field_unit(units.in_percent(run.column(name))))}"
+                )
             else:
-                inside = run.stats(name)
-                cell = units.with_interval(*(inside[key] * scale for key in ("mean", "low", "high")))
-            row = [markup.code(name), markup.Number(cell), escape(units.field_unit(metric))]
-            row += [markup.Number(_optional(theory.get(name, math.nan) * scale))] if closed else []
-            rows.append([*row, f"<span class=q>{markup.prose(metric.doc, docs)}</span>"] if docs else row)
-        head = [
-            "metric",
-            markup.Number("value"),
-            "unit",
-            *([markup.Number("closed form")] if closed else []),
-            *(["meaning"] if docs else []),
-        ]
-        seed = "exact" if model.exact else f"one run, seed {escape(run.seed)}"
-        if run.fingerprint is not None:
-            seed += f" · events {markup.code(f'{run.fingerprint:016x}')}"
-        kept = ", ".join(markup.code(n) for n in (*(run.series or {}), *(run.tables or {})))
+                rows[name] = text
         return markup.block(
             f"<p><b>{escape(model.name)}</b> · {seed}</p>",
-            markup.quiet(changed_html(run)),
+            _figures(run, first, theory, failed),
+            *(f"<p>{escape(text)}</p>" for text in omitted.remarks(run, main) + run.remarks),
+            markup.quiet(settings(run)),
+            "<details><summary>All other results</summary>",
             _histograms(model, values, theory),
-            markup.table(head, rows),
-            *(markup.quiet(f"{kind}: {escape(', '.join(names))}") for kind, names in listed.items() if names),
-            markup.quiet("<br>".join(map(escape, why[:REASONS_SHOWN] if brief else why))),
+            _figures(run, rows, theory, docs=max(docs, 0)),
+            *(markup.quiet(kind + ", ".join(names)) for kind, names in listed.items() if names),
+            markup.quiet("<br>".join(map(escape, why[:REASONS_SHOWN] if docs < 0 else why))),
             markup.quiet(f"kept: {kept}" if kept else ""),
+            markup.quiet(
+                "" if run.fingerprint is None else f"events {markup.code(f'{run.fingerprint:016x}')}"
+            ),
+            "</details>",
         )
 
-    return markup.fit(build, [200, 80, 40, 0, -1])
+    return markup.fit(build, [200, 80, 0, -1, -2])
 
 
 def _dim_line(sweep: Sweep, dim: str) -> str:
@@ -158,13 +182,35 @@ def _field(sweep: Sweep, dim: str) -> Field:
         return Field(name=dim)
 
 
-def sweep_html(sweep: Sweep) -> str:
-    """A sweep: its dimensions, a small plot of the main column, and the main columns at the first points."""
-    model, names = sweep.model, shown_columns(sweep)
-    columns = [sweep.column(n) for n in names]
+def _heading(about: Field | Column, name: str) -> str:
+    """The label, which may wrap, above the name to type."""
+    return markup.with_class(markup.Number(f"{label(about)}<br>{identifier(name)}"), "h")
+
+
+def _failure_line(one: summary.Worst) -> str:
+    title, text = units.column_title(one.column), one.text(units.in_percent(one.column))
+    return f"<p>{WARNING} <b>{escape(title)}</b> {identifier(one.column.name)}: {escape(text, 160)}</p>"
+
+
+def sweep_bundle(sweep: Sweep) -> dict[str, str]:
+    """What a notebook displays: the table with a picture. A terminal asks too, but would not show it."""
+    shell = front_end.shell()
+    if shell is not None and "text/html" not in shell.display_formatter.active_types:
+        return {}
+    from distlab._pages import preview
+
+    return {"text/html": sweep_html(sweep, preview.html(sweep))}
+
+
+def sweep_html(sweep: Sweep, picture: str = "") -> str:
+    """A sweep: its failures, its dimensions, and the main columns at the first points."""
+    model, main, worst = sweep.model, shown_columns(sweep), summary.worst(sweep)
+    harms = [one.column.name for one in worst[:FAILURES_SHOWN]]
+    names = list(dict.fromkeys(harms + main))[: max(COLUMNS_SHOWN, len(harms) + 2)]
+    main = [name for name in main if name in names]
     dims = list(sweep.dims)
     points = int(np.prod(sweep.shape)) if dims else 1
-    texts = [cells.texts(sweep, n, range(min(points, ROWS_SHOWN))) for n in names]
+    texts = [cells.texts(sweep, n, range(min(points, ROWS_SHOWN)), percent=True) for n in names]
 
     design = varied.of_design(sweep)
     inputs = {d: varied.at(sweep, d, range(min(points, ROWS_SHOWN))) for d in dims + design[:SETTINGS_SHOWN]}
@@ -174,14 +220,14 @@ def sweep_html(sweep: Sweep) -> str:
         rows = []
         for i in range(min(points, count)):
             row = [
-                markup.Number(escape(units.value_text(values[i], _field(sweep, d), unit=False), 40))
+                markup.Number(
+                    escape(units.value_text(values[i], units.in_percent(_field(sweep, d)), unit=False), 40)
+                )
                 for d, values in inputs.items()
             ]
             rows.append(row + [markup.Number(escape(text[i], 60)) for text in texts])
-        head = [markup.Number(markup.code(d) + markup.unit_note(_field(sweep, d))) for d in inputs]
-        head += [
-            markup.Number(markup.code(n) + markup.unit_note(c)) for n, c in zip(names, columns, strict=True)
-        ]
+        head = [_heading(_field(sweep, d) | {"name": d}, d) for d in inputs]
+        head += [_heading(sweep.column(n), n) for n in names]
         more = points - min(points, count)
         special = limits.remarks(sweep, names, range(min(points, count))) if count else []
         many = len(sweep._failed)
@@ -189,32 +235,21 @@ def sweep_html(sweep: Sweep) -> str:
         return markup.block(
             f"<p><b>{escape(model.name)}</b> · {points} point{'s' if points != 1 else ''}"
             f" · {limits.heading(sweep)}{failed}</p>",
-            *map(markup.quiet, described),
-            markup.quiet(changed_html(sweep)),
-            "" if varied.sample_text(sweep) else _spark(sweep, names[0]),
+            *map(_failure_line, worst),
+            PICTURE,
+            markup.style(HEADING_CSS),
             markup.table(head, rows),
-            markup.quiet("<br>".join(map(escape, special))),
-            *(f"<p>{escape(text)}</p>" for text in omitted.remarks(sweep, names) + sweep.remarks),
             markup.quiet(
                 (f"and {more} more; " if more else "") + "<code>.frame()</code> <code>.dataset</code> "
                 "<code>.plot()</code>"
             ),
+            markup.quiet("<br>".join(map(escape, special))),
+            *(f"<p>{escape(text)}</p>" for text in omitted.remarks(sweep, main) + sweep.remarks),
+            *map(markup.quiet, described),
+            markup.quiet(settings(sweep)),
         )
 
-    return markup.fit(build, [ROWS_SHOWN, 5, 3, 1, 0])
-
-
-def _spark(sweep: Sweep, name: str) -> str:
-    """The first column along the longest dimension, with at most six lines for the other dimensions."""
-    if not sweep.dims or max(sweep.shape) < 3 or sweep.column(name).choices:
-        return ""
-    along = int(np.argmax(sweep.shape))
-    scale = units.field_factor(sweep.column(name))
-    values = np.moveaxis(np.asarray(sweep.stats(name)["mean"], float), along, -1).reshape(
-        -1, sweep.shape[along]
-    )
-    text = f"{units.column_label(sweep.column(name))} against {units.words(sweep.dims[along])}"
-    return lines(values[:SPARK_LINES] * scale, text)
+    return markup.fit(build, [ROWS_SHOWN, 5, 3, 1, 0]).replace(PICTURE, picture)
 
 
 def distribution_html(distribution: Distribution) -> str:

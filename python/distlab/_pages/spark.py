@@ -4,35 +4,14 @@ from __future__ import annotations
 
 import numpy as np
 
-from distlab._base.units import number
 from distlab._markup.markup import escape
 
 WIDTH, HEIGHT, PAD = 240, 52, 4
-POINTS_MAX = 48
-
-
-def lines(rows: np.ndarray, caption: str) -> str:
-    """A line for each row of values on a common scale, with the smallest and largest value as labels."""
-    rows = np.atleast_2d(np.asarray(rows, float))
-    rows = rows[:, _pick(rows.shape[1])]
-    finite = rows[np.isfinite(rows)]
-    if finite.size < 2:
-        return ""
-    low, high = float(finite.min()), float(finite.max())
-    paths = []
-    for k, row in enumerate(rows):
-        weight = 1.0 - 0.6 * k / max(len(rows) - 1, 1)
-        paths.append(f'<path d="{_path(row, low, high)}" opacity="{weight:.2f}"/>')
-    return _svg("".join(paths), caption, number(high, 3), number(low, 3))
 
 
 def curve(values: np.ndarray, caption: str) -> str:
     """One curve from 0 to 1."""
     return _svg(f'<path d="{_path(np.asarray(values, float), 0.0, 1.0)}"/>', caption, "1", "0")
-
-
-def _pick(count: int) -> np.ndarray:
-    return np.unique(np.linspace(0, count - 1, min(count, POINTS_MAX)).round().astype(int))
 
 
 def _path(row: np.ndarray, low: float, high: float) -> str:

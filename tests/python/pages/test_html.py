@@ -82,15 +82,15 @@ def test_catalogue_and_family():
 
 def test_run_shows_units_interval_and_closed_form():
     text = shown(dl.run("queueing.station", arrival_rate=90, jobs=2000))
-    for part in ("arrival_rate 90/s", "latency (ms)", "p99.9", "closed form", "±", "seed 1"):
+    for part in ("arrival_rate 90/s", "(ms) latency ", "p99.9", "closed form", "±", "seed 1"):
         assert part in text, part
 
 
-def test_sweep_shows_dims_rows_and_a_spark_line():
+def test_sweep_shows_dims_and_rows():
     s = dl.sweep("queueing.station", arrival_rate=[10, 50, 80, 90], servers=[1, 2], jobs=500, reps=3)
-    text, page = shown(s), s._repr_html_()
+    text = shown(s)
     assert "8 points" in text and "3 repetitions" in text and "arrival_rate (1/s) : 4 values" in text
-    assert "<svg" in page and "currentColor" in page and "latency_mean (ms)" in text
+    assert "(ms) latency_mean" in text
 
 
 def test_large_sweep_stays_small():

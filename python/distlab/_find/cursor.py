@@ -1,0 +1,82 @@
+"""The unfinished call or subscript in which the cursor stands, as a syntax tree. Nothing is evaluated."""
+
+from __future__ import annotations
+
+import ast
+import keyword
+import re
+from typing import NamedTuple
+
+HERE = "__cursor__"  # stands in the tree for the word that is being typed
+CLOSING = {"(": ")", "[": "]", "{": "}"}
+TOKEN = re.compile(
+    r"""(?P<comment>\#[^\n]*)
+    | (?P<triple>"{3}|'{3}) .*? (?:(?P=triple)|\Z)
+    | (?P<quote>["']) (?:\\.|(?!(?P=quote))[^\\\n])* (?P<closed>(?P=quote))?
+    | (?P<word>\w+) | \S | \n""",
+    re.VERBOSE | re.DOTALL,
+)
+
+
+class Cursor(NamedTuple):
+    """Where a word is being typed."""
+
+    node: ast.Call | ast.Subscript
+    word: str  # so far
+    is_text: bool  # in quotes; otherwise it begins an argument
+    assignments: list[tuple[str, ast.expr]]  # above it in the cell, which may not have run yet
+
+
+def _statement(text: str) -> ast.stmt | None:
+    try:
+        return next(iter(ast.parse(text.strip()).body), None)
+    except (SyntaxError, ValueError):
+        return None
+
+
+def at_end(text: str) -> Cursor | None:
+    """The cursor at the end of this code, if it is in a string or at the start of an argument."""
+    opened: list[tuple[str, int | None]] = []  # brackets, each with the start of what it calls or indexes
+    start: int | None = None
+    assignments, begin, previous, quote = [], 0, "", ""
+    word = re.split(r"\W", text)[-1]
+    for token in TOKEN.finditer(text, 0, len(text) - len(word)):
+        is_last = token.end() == token.endpos
+        if token["comment"] and not is_last or (token[0] == "\n" and opened):
+            continue
+        if token["quote"] and not token["closed"] and is_last:
+            word = re.split(r"[^\w.]", text)[-1]
+            quote, text = token["quote"], text[: token.start() + 1] + word
+        elif token["word"] and not keyword.iskeyword(token[0]):
+            start = start if previous == "." else token.start()
+        elif token[0] in CLOSING:
+            opened.append((token[0], start))
+            start = None
+        elif token[0] in CLOSING.values() and opened:
+            start = opened.pop()[1]
+        elif token[0] != ".":
+            start = None
+        if token[0] in "\n;" and not opened:
+            match _statement(text[begin : token.start()]):
+                case ast.Assign([ast.Name(name)], value):
+                    assignments.append((name, value))
+            begin = token.end()
+        previous = token[0]
+    if not quote and previous not in ("(", ","):
+        return None
+    node = _finished(text.removesuffix(word) + HERE + (quote or "=0"), opened)
+    return None if node is None else Cursor(node, word, bool(quote), assignments)
+
+
+def _finished(text: str, opened: list[tuple[str, int | None]]) -> ast.Call | ast.Subscript | None:
+    """The innermost call or subscript, with its brackets closed. The key of a dict gets a value."""
+    closing = ""
+    for bracket, start in reversed(opened):
+        closing += CLOSING[bracket]
+        if start is not None:
+            found = _statement(f"({text[start:]}: 0{closing})") if closing[0] == "}" else None
+            match found or _statement(f"({text[start:]}{closing})"):
+                case ast.Expr(ast.Call() | ast.Subscript() as node):
+                    return node
+            break
+    return None

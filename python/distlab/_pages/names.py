@@ -1,0 +1,41 @@
+"""What the tables of runs and sweeps share: labels beside identifiers, and the line of settings."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from distlab._base import units
+from distlab._base.descriptors import Column, Field
+from distlab._markup import markup
+from distlab._markup.markup import escape
+
+if TYPE_CHECKING:
+    from distlab._outputs.one_row import OneRow
+    from distlab._outputs.results import Sweep
+
+SETTINGS_MAX = 12
+
+
+def label(about: Field | Column) -> str:
+    """The name for people with its unit: "Time without a leader (%)"."""
+    if isinstance(about, Column):
+        return escape(units.column_label(units.in_percent(about)))
+    return escape(units.axis_label(units.in_percent(about)))
+
+
+def identifier(name: str) -> str:
+    """The name to type, less prominent than its label."""
+    return f"<code class=q>{escape(name)}</code>"
+
+
+def settings(result: OneRow | Sweep) -> str:
+    """The parameters that differ from their defaults."""
+    given = result.changed
+    parts = [
+        f"{markup.code(k)} {escape(units.value_text(v, result.field(k)), 60)}"
+        for k, v in list(given.items())[:SETTINGS_MAX]
+    ]
+    if len(given) > SETTINGS_MAX:
+        parts.append(f"{len(given) - SETTINGS_MAX} more")
+    text = "; other parameters at their defaults" if parts else "all parameters at their defaults"
+    return ", ".join(parts) + text

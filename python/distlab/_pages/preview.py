@@ -1,0 +1,80 @@
+"""The small picture with which a notebook displays a sweep: its default plot, of fewer points if need be."""
+
+from __future__ import annotations
+
+import base64
+import io
+import math
+import warnings
+
+import numpy as np
+
+from distlab._base import style, units
+from distlab._markup import markup
+from distlab._outputs import parts, summary, varied
+from distlab._outputs.results import Sweep
+from distlab._plots import chart
+from distlab._plots.plan import make_plan
+from distlab._plots.request import Request
+
+POINTS_MAX, PANELS_MAX = 1000, 9
+PIXELS = 76  # of the page for an inch of the figure; the image has twice as many, for dense screens
+
+
+def html(sweep: Sweep) -> str:
+    """An image on its own white ground. A single point has none: its plot would repeat the runs."""
+    if sweep.points < 2:
+        return ""
+    try:
+        with warnings.catch_warnings(action="ignore"), np.errstate(all="ignore"):
+            style.require()
+            return _image(sweep)
+    except ImportError:
+        return ""
+    except Exception as error:  # noqa: BLE001  # the table must still appear
+        return markup.quiet(f"No picture: {markup.escape(error, 300)}")
+
+
+def _image(sweep: Sweep) -> str:
+    panels = math.prod(len(sweep.coords[d]) for d in make_plan(sweep, None, panels=True, longest=True).panels)
+    if varied.sample_text(sweep):
+        panels = len(varied.names(sweep))
+    if panels > PANELS_MAX:
+        return markup.quiet("The picture has too many panels to be small; <code>.plot()</code> draws it.")
+    part = thinned(sweep)
+    picture = chart.draw(part, Request(title=""))
+    assert isinstance(picture, style.Picture)
+    data = base64.b64encode(_with_palette(picture.png(2 * PIXELS))).decode()
+    image = (
+        f'<img alt="{markup.escape(picture.caption)}" width={round(PIXELS * picture.figure.get_figwidth())} '
+        f'style="max-width:100%;height:auto;margin:.4em 0;border-radius:4px" '
+        f'src="data:image/png;base64,{data}"/>'
+    )
+    some = f"The picture shows {part.points} of the {units.number(sweep.points)} points."
+    return image + markup.quiet(some if part.points < sweep.points else "")
+
+
+def thinned(sweep: Sweep) -> Sweep:
+    """About POINTS_MAX points at most: evenly spaced ones, and the worst of each failure."""
+    if sweep.points <= POINTS_MAX:
+        return sweep
+    sizes = list(sweep.shape)
+    while math.prod(sizes) > POINTS_MAX:
+        sizes[sizes.index(max(sizes))] = max(sizes) * 9 // 10
+    worst = [one.point for one in summary.worst(sweep)]
+    places, keep = np.unravel_index(np.array(worst, int), sweep.shape), {}
+    for dim, whole, size, needed in zip(sweep.dims, sweep.shape, sizes, places, strict=True):
+        is_sample = dim == varied.POINT and varied.sample_text(sweep)  # its first points cover the space
+        keep[dim] = np.union1d(
+            np.linspace(0, (size if is_sample else whole) - 1, size).round().astype(int), needed
+        )
+    return parts.selected(sweep._like(tables={}, series={}), keep, {})
+
+
+def _with_palette(png: bytes) -> bytes:
+    """The image in 256 colours, which takes less room in a saved notebook. Matplotlib requires Pillow."""
+    from PIL import Image
+
+    target = io.BytesIO()
+    Image.open(io.BytesIO(png)).convert("RGB").quantize(method=Image.Quantize.MAXCOVERAGE).save(target, "png")
+    return target.getvalue()
