@@ -43,12 +43,6 @@ def _check_keys(table: JsonObject, kind: str, place: str) -> None:
             _check_keys(inner, key, f"{key} in {place}")
 
 
-def split_label(label: str) -> tuple[str, str]:
-    """The name and the unit of a label such as "Latency (ms)"."""
-    name, _, unit = label.partition(" (")
-    return name, unit.removesuffix(")")
-
-
 class Grade(NamedTuple):
     """For each goal of a card, what a number of runs say about it."""
 
@@ -137,7 +131,7 @@ class Card:
 
     def factor(self, goal: JsonObject) -> float:
         """From the unit of a goal's column to the unit in its label."""
-        unit, shown = self.model.column(goal["column"]).get("unit"), split_label(goal["label"])[1]
+        unit, shown = self.model.column(goal["column"]).get("unit"), units.split_label(goal["label"])[1]
         allowed = ("ms", "s", "min") if unit == "s" else (unit or "", "%", "")
         if shown not in allowed:
             raise checks.unknown(f"unit of {goal['column']}", shown, allowed)

@@ -7,10 +7,11 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from card import GRADING_SEED, Card, split_label
+from card import GRADING_SEED, Card
 
 from distlab._base import units
 from distlab._base.aliases import JsonObject
+from distlab._base.units import split_label
 from distlab._live import parts, playground
 from distlab._markup import look
 from distlab._markup.markup import escape

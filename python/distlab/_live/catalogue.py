@@ -30,8 +30,16 @@ def _fault(harm: str, row: str) -> str:
     return f"{row}, node=0, {'peer=1, ' if harm == 'cut' else ''}at=1s, lasts=1s"
 
 
+def _takes(field: Field) -> str:
+    """What the box of a parameter accepts. A share is typed in per cent."""
+    if field.display == "%" and field.type in NUMBERS:
+        field = field | {"unit": "%", "min": 100 * field.min, "max": 100 * field.max}
+    return accepted(field)
+
+
 def _field(model: Model, field: Field) -> JsonObject:
     """One parameter; its default as the text that the core takes."""
+    field = units.in_percent(field)
     kind, default = field.type, field.default
     text = "none" if default is None else str(default).lower() if kind == "bool" else default
     if kind in NUMBERS and default is not None:
@@ -41,11 +49,11 @@ def _field(model: Model, field: Field) -> JsonObject:
     about = {
         "name": field.name,
         "kind": kind,
-        "label": units.title(field.name),
+        "label": units.field_title(field) if units.field_unit(field) else units.axis_label(field),
         "unit": units.field_unit(field),
         "factor": units.field_factor(field),
         "doc": field.doc,
-        "takes": accepted(field),
+        "takes": _takes(field),
         "applies": field.applies or "",
         "group": units.title(field.group or "Parameters"),
         "text": text,
@@ -71,6 +79,7 @@ def _field(model: Model, field: Field) -> JsonObject:
 
 def _column(column: Column) -> JsonObject:
     """One column; a column of codes has their names, and may have a metric to show instead."""
+    column = units.in_percent(column)
     about: JsonObject = {
         "name": column.name,
         "label": units.column_label(column),

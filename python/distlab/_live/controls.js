@@ -33,7 +33,8 @@ class Control {
     this.input.setAttribute("aria-describedby", `${id}-doc`);
     this.input.addEventListener("change", () => this.typed());
     this.bar = "low" in field ? this.slider() : undefined;
-    const doc = this.add("p", { id: `${id}-doc`, innerHTML: `${proseHtml(field.doc)} ` });
+    const innerHTML = `<code>${safely(field.name)}</code>: ${proseHtml(field.doc)} `;
+    const doc = this.add("p", { id: `${id}-doc`, innerHTML });
     this.warning = doc.appendChild(document.createElement("strong"));
     if (field.rows) this.offerRows(field.rows);
     this.text = field.text;

@@ -35,6 +35,14 @@ def _shortest(text: str) -> float:
     return int(text[:-2]) if text.endswith(".0") and text != "-0.0" else float(text)
 
 
+def _packed(one: JsonObject) -> JsonObject:
+    """An object whose `fields` are rows under one row of keys, to keep the page small."""
+    if "fields" not in one:
+        return one
+    keys = list(dict.fromkeys(key for field in one["fields"] for key in field))
+    return one | {"fields": [keys, *([field.get(key) for key in keys] for field in one["fields"])]}
+
+
 def page(
     models: Iterable[Model],
     title: str,
@@ -56,12 +64,12 @@ def page(
         names += "".join(f" {name}" for name in cores.components())
     entries = [entry | (more or {}).get(entry["name"], {}) for entry in catalogue.entries(models)]
     listed = {"entries": entries, "vocabulary": listing.vocabulary() if len(models) > 1 else None}
-    listed = json.loads(json.dumps(listed), parse_float=_shortest)
+    listed = json.loads(json.dumps(listed), parse_float=_shortest, object_hook=_packed)
     data = json.dumps(listed, separators=(",", ":"), ensure_ascii=False)
     begin = f"if (!location.hash) history.replaceState(null, '', {json.dumps(start)});" if start else ""
     begin += (
         'new Playground(document.getElementById("playground"), '
-        'JSON.parse(document.getElementById("distlab-models").textContent), openCore());'
+        'JSON.parse(document.getElementById("distlab-models").textContent, unpackFields), openCore());'
     )
     body = _filled(
         "playground.html",

@@ -116,8 +116,18 @@ class Figure:
         names = params.changed(self.model, row, self.plan.pool, but=varied)
         return {n: exact_text(self.model, self.model.field(n), row, self.plan.pool) for n in names}
 
+    def _described(self, name: str) -> JsonObject:
+        """A dimension as it is shown. An axis that only borrows a parameter's name does not get its label."""
+        about = self.plan.about[name]
+        if self.plan.varied.get(name) != name:
+            return about
+        field = self.model.field(name)
+        has_names = self.plan.coords[name].dtype.kind not in "fiu"
+        is_same = about["doc"] == field.doc and (has_names or about["unit"] == field.unit)
+        return units.in_percent(field | about) if is_same else about
+
     def _shown(self, name: str) -> list[str]:
-        about, coords = self.plan.about[name], self.plan.coords[name]
+        about, coords = self._described(name), self.plan.coords[name]
         if coords.dtype.kind in "fiu":
             unit, factor = units.field_unit(about), units.field_factor(about)
             return [units.joined(units.number(v * factor), unit) for v in coords.tolist()]
@@ -135,13 +145,13 @@ class Figure:
             "y": {
                 "name": self.column.name,
                 **self.source,
-                "label": units.column_label(self.column),
-                "factor": units.field_factor(self.column),
+                "label": units.column_label(units.in_percent(self.column)),
+                "factor": units.field_factor(units.in_percent(self.column)),
                 **limits.extreme_entry(self.column),
             },
             "sliders": [
                 {
-                    "label": units.title(name),
+                    "label": units.field_title(self._described(name)),
                     "start": self.at[name],
                     "positions": [
                         {"shown": text, "set": one}
@@ -153,7 +163,7 @@ class Figure:
         }
 
     def _axis(self) -> JsonObject:
-        about, coords, sets = self.plan.about[self.x], self.plan.coords[self.x], self._sets(self.x)
+        about, coords, sets = self._described(self.x), self.plan.coords[self.x], self._sets(self.x)
         if coords.dtype.kind not in "fiu":
             raise ValueError(f"{self.x}: the axis of a live figure needs numbers, not {coords.tolist()[:3]}")
         if len(sets[0]) != 1:

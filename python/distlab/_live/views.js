@@ -82,7 +82,8 @@ export function numbersHtml(columns, row, remark) {
   /** @type {(tag: string, cells: string[]) => string} Columns without any value are left out. */
   const cellsHtml = (tag, cells) =>
     cells.map((text, c) => (rows.some((one) => one[c]) ? `<${tag}>${safely(text)}</${tag}>` : "")).join("");
-  const lines = rows.map((one, k) => `<tr title="${safely(columns[k].doc)}">${cellsHtml("td", one)}</tr>`);
+  const tips = columns.map(({ name, doc }) => safely(doc ? `${name}: ${doc}` : name));
+  const lines = rows.map((one, k) => `<tr title="${tips[k]}">${cellsHtml("td", one)}</tr>`);
   const head = ["Metric", remark ? `Value (${remark})` : "Value", "95 % interval", "Closed form"];
   const isOpen = columns.some(({ extreme }, k) => !extreme && row[k].high === Infinity && !remark);
   return (

@@ -11,9 +11,12 @@ from distlab._base import codes, style, units
 from distlab._base.aliases import Axes
 from distlab._base.grid import find_point
 from distlab._base.intervals import Interval
-from distlab._outputs import cells, limits
-from distlab._plots import bands
+from distlab._outputs import cells, limits, omitted
+from distlab._plots import captions, scales
+from distlab._plots.painter import Painter
 from distlab._plots.plan import dim_field
+from distlab._plots.scales import Scale
+from distlab._plots.series import Series
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
@@ -24,7 +27,12 @@ CONVERGENCE_POINTS = 120
 
 
 def plot_convergence(
-    sweep: Sweep, column: str | None = None, point: object = None, ax: Axes | None = None
+    sweep: Sweep,
+    column: str | None = None,
+    point: object = None,
+    ax: Axes | None = None,
+    *,
+    slide: bool = False,
 ) -> Picture | Axes:
     """Plot the estimate of a column and its interval against the number of repetitions.
 
@@ -42,42 +50,28 @@ def plot_convergence(
     codes.warn_of_mean(about)
     place = _point(sweep, name, point)
     counts = np.unique(np.geomspace(2, sweep.reps, CONVERGENCE_POINTS).round().astype(int))
-    scale = units.field_factor(about)
+    what, is_extreme = units.column_title(about), limits.is_extreme(sweep, about)
+    y = scales.scale_of(about, what)._replace(log=False, from_zero=False)
     grown = sweep._growing(name, place, counts.tolist())
-    mean, low, high = (grown[:, :3] * scale).T
-    figure, ax = style.canvas(ax)
-    colour, is_extreme = style.COLOURS[0], limits.is_extreme(sweep, about)
-    if not is_extreme:
-        ax.fill_between([], [], [], color=colour, alpha=bands.ALPHA, linewidth=0, label="interval")
-    ax.plot(counts, mean, color=colour, linewidth=1.8, label="estimate")
-    known = sweep.theory(name)
-    expected = math.nan if known is None else float(known.flat[place]) * scale
-    if math.isfinite(expected):
-        label = limits.theory_name(sweep, about)
-        ax.axhline(expected, color=style.INK, linestyle=(0, (4, 2.5)), linewidth=1.2, label=label)
+    mean, low, high = (grown[:, :3] * y.factor).T
     low, high = (mean, mean) if is_extreme else (low, high)
+    known = sweep.theory(name)
+    expected = math.nan if known is None else float(known.flat[place]) * y.factor
+    levels = {limits.theory_name(sweep, about): expected} if math.isfinite(expected) else {}
+    figure, ax = style.canvas(ax)
     _clip_first(ax, mean, low, high, expected)
-    special = bands.draw_within(ax, bands.Intervals(counts, mean, low, high, colour, band=True))
-    if sweep.reps >= 50:
-        ax.set_xscale("log")
-        style.plain_log(ax.xaxis, counts)
-    else:
-        style.plain_ticks(ax.xaxis)
+    brush = Painter(ax, Scale("Repetitions", log=sweep.reps >= 50), y, "legend", levels)
+    special = brush.lines([Series("estimate", counts, mean, low, high, dots=False)])
     ax.set_xlim(counts[0], counts[-1])
-    style.plain_ticks(ax.yaxis)
-    ax.set_xlabel("Repetitions")
-    ax.set_ylabel(units.column_label(about))
-    style.legend(ax)
-    where = [
-        f"{units.words(d)} {units.value_text(v, dim_field(sweep, d))}" for d, v in sweep.point(place).items()
-    ]
-    final = f"after {sweep.reps}: {cells.text(Interval(*grown[-1].tolist()), about, unit=True)}"
+    where = [captions.setting(dim, value, dim_field(sweep, dim)) for dim, value in sweep.point(place).items()]
+    final = cells.text(Interval(*grown[-1].tolist()), units.in_percent(about), unit=True)
     band = [] if is_extreme else [f"band: {units.number(100 * sweep.confidence)} % interval"]
     special += limits.remarks(sweep, [name], [place])
-    note = " · ".join([sweep.model.name, *where, final, *band, *special])
-    return style.finish(
-        figure, ax, note, f"{sweep.model.name}: {units.column_title(about)} against the number of repetitions"
-    )
+    if (failed := omitted.failed_share(sweep, name)) is not None:
+        special += filter(None, [omitted.sentence(sweep.model, name, failed.flat[place])])
+    note = " · ".join([sweep.model.name, *where, f"after {sweep.reps}: {final}", *band, *special])
+    title = f"{what} against the number of repetitions"
+    return style.finish(figure, ax, note, f"{sweep.model.name}: {title}", title, slide=slide)
 
 
 def _point(sweep: Sweep, name: str, point: object) -> int:

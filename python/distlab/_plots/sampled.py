@@ -19,10 +19,21 @@ from distlab._base.descriptors import Column
 from distlab._outputs import limits, omitted, varied
 from distlab._outputs.main_columns import shown_columns
 from distlab._outputs.varied import Setting
-from distlab._plots import captions
+from distlab._plots import captions, quantity, scales
+from distlab._plots.painter import DOTTED, LOSSY
 from distlab._plots.plan import dim_field
+from distlab._plots.quantity import Quantity
 from distlab._plots.request import Request
-from distlab._plots.setting_axis import SettingAxis, bins, drawn, strength, upright_inches
+from distlab._plots.scales import Scale
+from distlab._plots.setting_axis import (
+    KEY_WIDTH,
+    SettingAxis,
+    bins,
+    drawn,
+    key_beside,
+    strength,
+    upright_inches,
+)
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
@@ -32,7 +43,6 @@ if TYPE_CHECKING:
 
 PANELS_MAX = 24
 LOG_SPREAD = 30.0  # above this ratio of largest to smallest value, the vertical axis is logarithmic
-LOSSY = 0.01  # a latency that leaves out a larger share of the requests is marked
 EDGE = 0.07  # of a panel's height, for each kind of point without a finite value
 
 
@@ -67,40 +77,65 @@ def plot(sweep: Sweep, request: Request) -> Picture | Axes:
     for name in (x, hue):
         if name is not None and name not in names:
             raise unknown("setting", name, names)
-    columns = [sweep.column(text or _default_column(sweep)) for _, text in request.columns()]
-    if ax is None:
-        sizes = np.abs(np.concatenate([sweep.mean(column.name) for column in columns], axis=None))
-        sizes = sizes[np.isfinite(sizes) & (sizes > 0)]
-        size = float(np.median(sizes)) if sizes.size else 0.0  # a sample has extreme points
-        columns = [column | {"display": units.fitting_display(columns[0], size)} for column in columns]
-    clouds = _clouds(sweep, columns, hue)
+    found = [quantity.of(sweep, text or _default_column(sweep)) for _, text in request.columns()]
+    titles = [
+        name or units.column_title(one.column)
+        for (name, _), one in zip(request.columns(), found, strict=True)
+    ]
+    y = _y_axis(found, titles, request)._replace(log=logy)
+    clouds, levels = _clouds(sweep, found, titles, y, hue), request.heights(found[0].column, y)
     wanted = [x] if x else [name for name in names if name != hue] or names
     every = [varied.setting([sweep], name) for name in wanted]
     settings = _strongest(every, clouds[0].values, PANELS_MAX if ax is None else 1)
     settings.sort(key=lambda one: bool(one.labels))  # turned labels make a row tall
+    if request.xlabel is not None and len(every) > 1:
+        raise ValueError(f'xlabel needs the setting that it names, such as x="{settings[0].name}"')
     figure, panels, across = _panels(ax, len(settings))
-    points, marks = drawn(sweep.points), _marks(sweep, columns[0], clouds)
+    points, marks = drawn(sweep.points), _marks(sweep, found, clouds)
     width = 84 // across
     for panel, setting in zip(panels, settings, strict=True):
-        axis = SettingAxis(setting, logx, own_unit=ax is not None)
+        axis = SettingAxis(setting, logx, own_unit=ax is not None, label=request.xlabel)
         _draw(panel, axis, clouds, marks, points, 40 if len(settings) == 1 else 12)
         axis.dress(panel.xaxis, width)
+        for name, level in levels.items():
+            text = verbatim.label(f"{name}: {y.text(level)}")
+            panel.axhline(level, color=style.QUIET, linewidth=1.5, linestyle=DOTTED, label=text)
     if figure is not None:
         rows = (panels[k : k + across] for k in range(0, len(panels), across))
         figure.set_figheight(figure.get_figheight() + sum(max(map(upright_inches, row)) for row in rows))
     above = EDGE * sum(one.members.any() for one in marks[:-1]) + 0.04
-    _scale(panels[0], clouds, columns[0], logy, 8 if len(settings) == 1 else 5, above / (1 - above))
-    label = units.column_label(columns[0])
-    if len(columns) > 1:
-        label = units.with_unit(units.quantity_name(columns[0].unit), units.field_unit(columns[0]))
-    _label(figure, panels, label, hue)
+    heights = np.concatenate([list(levels.values()), *(cloud.values for cloud in clouds)])
+    _scale(panels[0], heights, found[0].column, y, 8 if len(settings) == 1 else 5, above / (1 - above))
+    _label(figure, panels, y.label, hue and units.field_title(dim_field(sweep, hue)))
     note = _note(sweep, len(points), len(settings), len(every))
-    note = " · ".join([note, *limits.extreme_notes(sweep, columns)])
-    what = f"{', '.join(map(units.column_title, columns))} against {', '.join(one.name for one in settings)}"
-    done = style.finish(figure, panels[0], note, f"{sweep.model.name}: {what}")
-    for panel in panels if len(panels) > 1 else ():
-        panel.xaxis.label.set(fontsize=9 if across > 3 else 10, color=style.INK)
+    measured = [sweep.column(name) for one in found for name in one.measured]
+    note = " · ".join([note, *limits.extreme_notes(sweep, measured)])
+    what = units.split_label(request.ylabel)[0] or ", ".join(titles)
+    along = units.split_label(request.xlabel)[0] or axis.title
+    title = f"{what} against {units.in_sentence(along) if len(panels) == 1 else 'each setting'}"
+    title = title if request.title is None else request.title
+    if figure is None and request.title:
+        panels[0].set_title(title, pad=30)
+    caption = f"{sweep.model.name}: {what} against {', '.join(one.name for one in settings)}"
+    done = style.finish(figure, panels[0], note, caption, title, slide=request.slide)
+    panels[0].xaxis.label.set_fontsize(panels[-1].xaxis.label.get_fontsize())
     return done
+
+
+def _y_axis(found: Sequence[Quantity], titles: Sequence[str], request: Request) -> Scale:
+    columns = [one.column for one in found]
+    if len({column.unit for column in columns}) > 1:
+        said = ", ".join(f"{c.get('formula', c.name)} in {units.field_unit(c) or 'no unit'}" for c in columns)
+        raise ValueError(f"the columns of a plot must have the same unit, not {said}; make a plot for each")
+    shared, title = columns[0], titles[0]
+    if len(columns) > 1:
+        shared = shared | {"share": all(column.share for column in columns), "label": None}
+        title = "Share" if shared.share else units.quantity_name(shared.unit)
+    sizes = np.abs(np.concatenate([one.mean for one in found], axis=None))
+    sizes = sizes[np.isfinite(sizes) & (sizes > 0)]
+    fits = request.ax is None and sizes.size > 0
+    typical = np.median(sizes, keepdims=True) if fits else None  # a sample has extreme points
+    return scales.scale_of(shared, title, request.ylabel, typical)
 
 
 def _default_column(sweep: Sweep) -> str:
@@ -109,8 +144,10 @@ def _default_column(sweep: Sweep) -> str:
     return next((name for name in names if len(np.unique(sweep.mean(name))) > 1), names[0])
 
 
-def _clouds(sweep: Sweep, columns: Sequence[Column], hue: str | None) -> list[Cloud]:
-    values = [sweep.mean(column.name).reshape(-1) * units.field_factor(column) for column in columns]
+def _clouds(
+    sweep: Sweep, found: Sequence[Quantity], titles: Sequence[str], y: Scale, hue: str | None
+) -> list[Cloud]:
+    values = [one.mean.reshape(-1) * y.factor for one in found]
     ran = ~np.asarray(sweep._mask.all(axis=1))
     groups = {"": ran}
     if hue is not None:
@@ -119,13 +156,13 @@ def _clouds(sweep: Sweep, columns: Sequence[Column], hue: str | None) -> list[Cl
         if len(levels) > len(style.COLOURS):
             raise ValueError(f"hue needs a setting with at most {len(style.COLOURS)} values, not {hue}")
         groups = {setting.text(level): ran & (setting.values == level) for level in levels}
-    titles = [units.column_title(column) if len(columns) > 1 else "" for column in columns]
+    titles = titles if len(found) > 1 else [""]
     parts = [
         (f"{title} {text}".strip(), one, members)
         for title, one in zip(titles, values, strict=True)
         for text, members in groups.items()
     ]
-    times = columns[0].unit == "s"
+    times = found[0].column.unit == "s"
     return [Cloud(*part, style.look(k, len(parts)).colour, times) for k, part in enumerate(parts)]
 
 
@@ -141,34 +178,32 @@ def _panels(ax: Axes | None, count: int) -> tuple[Figure | None, list[Axes], int
     """The figure, its panels, and how many are side by side."""
     across = count if count <= 3 else 2 if count == 4 else 3 if count <= 9 else 4
     rows = math.ceil(count / across)
-    height = style.SIZE[1] if count == 1 else 1.0 + rows * (2.5 if rows == 1 else 1.9 if across < 4 else 1.7)
-    figure, first = style.canvas(ax, (style.SIZE[0] + (across > 3), height))
-    if figure is None or count == 1:
-        return figure, [first], 1
-    grid = figure.add_gridspec(rows, across)
-    first.set_subplotspec(grid[0])
-    panels = [first, *(figure.add_subplot(grid[k], sharey=first) for k in range(1, count))]
-    for k, panel in enumerate(panels):
-        panel.spines[["top", "right"]].set_visible(False)
-        panel.spines[["left", "bottom"]].set_color(style.QUIET)
-        panel.tick_params(colors=style.INK, labelsize=8.5, color=style.QUIET, labelleft=k % across == 0)
-        panel.grid(True, color=style.GRID, linewidth=0.6)
-        panel.set_axisbelow(True)
-    return figure, panels, across
+    if count == 1:
+        own, first = style.canvas(ax, (style.SIZE[0], style.SIZE[1] + 0.3))
+        return own, [first], 1
+    height = 1.0 + rows * (2.5 if rows == 1 else 1.9 if across < 4 else 1.7)
+    width = style.SIZE[0] + KEY_WIDTH + (1 if across > 3 else 0)
+    figure, panels = style.panels((width, height), rows, across, sharey=True)
+    for spare in panels[count:]:
+        spare.remove()
+    for panel in panels[:count]:
+        panel.tick_params(labelsize=8.5)
+        panel.xaxis.label.set(fontsize=9 if across > 3 else 10, color=style.INK)
+    return figure, panels[:count], across
 
 
-def _marks(sweep: Sweep, column: Column, clouds: list[Cloud]) -> list[Marks]:
+def _marks(sweep: Sweep, found: Sequence[Quantity], clouds: list[Cloud]) -> list[Marks]:
     """The points at the upper edge, and last those whose latency leaves requests out."""
     values, refused = np.array([cloud.values for cloud in clouds]), sweep._mask.all(axis=1)
-    lossy, rule = np.zeros(sweep.points, bool), omitted.left_out(sweep.model, column.name)
-    if rule is not None:
-        shares = rule.share([sweep.mean(name).reshape(-1) for name in rule.columns])
-        lossy = (shares > LOSSY) & np.isfinite(values[0])
+    lossy, failure = np.zeros(sweep.points, bool), next((one.failure for one in found if one.failure), "")
+    for one in found:
+        if one.failed is not None:
+            lossy |= ((one.failed > LOSSY) & np.isfinite(one.mean)).reshape(-1)
     kinds = [
         (np.isnan(values).any(axis=0) & ~refused, "no value", {"marker": "x", "color": style.INK}),
         (np.isinf(values).any(axis=0), "infinite", {"marker": "^", "facecolors": "none", "color": style.INK}),
         (refused, "ended with an error", {"marker": "+", "color": "#999999"}),
-        (lossy, f"over {omitted.percent(LOSSY)} of the {rule and rule.what}", {"color": style.COLOURS[1]}),
+        (lossy, f"over {omitted.percent(LOSSY)} of the {failure}", {"color": style.COLOURS[1]}),
     ]
     return [Marks(np.asarray(on), look | {"label": f"{text} ({on.sum()})"}) for on, text, look in kinds]
 
@@ -201,24 +236,22 @@ def _medians(ax: Axes, axis: SettingAxis, which: Array, cloud: Cloud, colour: An
         here = cloud.members & (which == k)
         known = here & ~np.isnan(values)
         if 2 * known.sum() > here.sum():
-            x[k] = np.median(axis.setting.values[here]) * axis.scale
+            x[k] = np.median(axis.setting.values[here]) * axis.scale.factor
             y[k] = np.quantile(values[known], 0.5, method="lower")
     dashes = {"linestyle": "none", "marker": "_", "markersize": min(22, 70 / len(x)), "markeredgewidth": 2}
     look: dict[str, Any] = dashes if axis.setting.labels else {"linewidth": 1.6, "marker": "."}
     ax.plot(x, y, color=colour, zorder=3, label=verbatim.label(cloud.label or "median"), **look)
 
 
-def _scale(ax: Axes, clouds: list[Cloud], column: Column, log: bool | None, ticks: int, above: float) -> None:
+def _scale(ax: Axes, every: Array, column: Column, y: Scale, ticks: int, above: float) -> None:
     """The vertical axis. above: the room over the values, as a share of their spread."""
     from matplotlib import ticker
 
-    every = np.concatenate([cloud.values for cloud in clouds])
     values = every[np.isfinite(every)] if np.isfinite(every).any() else np.zeros(1)
     low, high = float(values.min()), float(values.max())
-    log = low > 0 and not column.choices and (high > LOG_SPREAD * low if log is None else log)
+    log = low > 0 and not column.choices and (high > LOG_SPREAD * low if y.log is None else y.log)
+    scales.fit_values(ax.yaxis, y._replace(label="", log=log), values, column.choices)
     if log:
-        ax.set_yscale("log")
-        style.plain_log(ax.yaxis, (low, high))
         if high > 30 * low:
             ax.yaxis.set_major_locator(ticker.LogLocator(10, numticks=ticks + 2))
         ax.yaxis.set_minor_locator(ticker.NullLocator())
@@ -227,10 +260,7 @@ def _scale(ax: Axes, clouds: list[Cloud], column: Column, log: bool | None, tick
         return
     low = 0 if 0 < low < high / 2 else low
     spread = high - low or abs(high) or 1
-    if column.choices:
-        ax.set_yticks(range(len(column.choices)), column.choices)
-    else:
-        style.plain_ticks(ax.yaxis)
+    if not column.choices:
         ax.yaxis.set_major_locator(ticker.MaxNLocator(ticks, steps=[1, 2, 5, 10]))
     ax.set_ylim(low - 0.04 * spread, high + above * spread)
 
@@ -247,7 +277,7 @@ def _label(figure: Figure | None, panels: list[Axes], label: str, hue: str | Non
         panels[0].legend(entries.values(), entries, loc="lower left", bbox_to_anchor=(-0.01, 1), **look)
     else:
         figure.supylabel(label, fontsize=11, color=style.INK)
-        figure.legend(entries.values(), entries, loc="outside upper left", **look)
+        key_beside(figure, entries, hue)
 
 
 def _note(sweep: Sweep, points: int, panels: int, settings: int) -> str:

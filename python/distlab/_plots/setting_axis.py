@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
-import textwrap
-from typing import Any
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import style, units
-from distlab._base.aliases import Array, Axes
+from distlab._base.aliases import Array, Axes, Figure
 from distlab._outputs.varied import LEVELS_MAX, Setting
+from distlab._plots import scales
 
+if TYPE_CHECKING:
+    from matplotlib.artist import Artist
+
+KEY_WIDTH, KEY_LETTERS = 1.6, 20  # of a legend beside several panels: inches and characters
 DRAWN_MAX = 2000  # points; more would only be ink
 BINS = 8
 CHARACTER = 0.07  # inches
@@ -46,14 +51,20 @@ def strength(setting: Setting, results: Array) -> float:
 class SettingAxis:
     """The places of a setting's values, in display units."""
 
-    def __init__(self, setting: Setting, log: bool | None = None, *, own_unit: bool = False) -> None:
+    def __init__(
+        self, setting: Setting, log: bool | None = None, *, own_unit: bool = False, label: str | None = None
+    ) -> None:
         self.setting = setting
         self.levels = levels = np.unique(setting.values[np.isfinite(setting.values)])
         self.log = not setting.labels and bool(levels[0] > 0) and (setting.log if log is None else log)
         size = float(np.sqrt(levels[0] * levels[-1]) if self.log else np.abs(levels).max())
         fitting = {} if own_unit else {"display": units.fitting_display(setting.field, size)}
         self.field = setting.field | ({"unit": None, "display": None} if setting.labels else fitting)
-        self.scale = units.field_factor(self.field)
+        self.title = units.field_title(self.field)
+        if setting.labels:
+            self.scale = scales.Scale(self.title if label is None else label)
+        else:
+            self.scale = scales.scale_of(self.field, self.title, label)
         repeats = len(setting.values) // 4
         self.stepped = bool(setting.labels) or len(levels) <= min(LEVELS_MAX, max(STEPS_MAX, repeats))
         even = self._even(levels)
@@ -64,7 +75,7 @@ class SettingAxis:
         return np.log(values) if self.log else values
 
     def _moved(self, values: Any, by: Any) -> Any:
-        return (values * np.exp(by) if self.log else values + by) * self.scale
+        return (values * np.exp(by) if self.log else values + by) * self.scale.factor
 
     def places(self, points: Array, salt: int = 0, *, spread: bool = True) -> Array:
         """Where points are drawn. Those with equal values are spread, so that they do not hide each other."""
@@ -87,23 +98,24 @@ class SettingAxis:
         if self.log:
             getattr(axis.axes, f"set_{axis.axis_name}scale")("log")
         getattr(axis.axes, f"set_{axis.axis_name}lim")(*self.span())
-        label = units.with_unit(self.setting.name, units.field_unit(self.field))
-        axis.set_label_text(textwrap.fill(label, width))
-        at, whole = self.levels * self.scale, self.field.get("type") == "int"
+        axis.set_label_text(scales.folded(self.scale.label, width))
+        at, whole = self.levels * self.scale.factor, self.field.get("type") == "int"
         if self.setting.labels:
             self._name_levels(axis, width)
-        elif self.stepped and self._fit(texts := [units.number(value, 3) for value in at], width):
+        elif self.stepped and self._fit(texts := [self.scale.text(value) for value in at], width):
             axis.set_ticks(at, texts)
         elif self.log and at[-1] > 4 * at[0]:
             style.plain_log(axis, at)
             decades = float(np.log10(at[-1] / at[0]))
-            fitting = width / (max(len(units.number(end, 1)) for end in at[[0, -1]]) + 2.5)  # ticks
+            fitting = width / (max(len(self.scale.text(end, 1)) for end in at[[0, -1]]) + 2.5)  # ticks
             inner = (1, 2, 5) if 4 * decades <= fitting else (1, 3) if 2.5 * decades <= fitting else (1,)
             most = 12 if len(inner) > 1 else int(fitting) + 2
             axis.set_major_locator(ticker.LogLocator(10, inner, numticks=most))
         else:
             style.plain_ticks(axis)
             axis.set_major_locator(ticker.MaxNLocator(min(8, width // 7), steps=[1, 2, 5, 10], integer=whole))
+        if self.scale.percent and not isinstance(axis.get_major_locator(), ticker.FixedLocator):
+            style.percent_ticks(axis)
         axis.set_minor_locator(ticker.NullLocator())
 
     def _fit(self, texts: list[str], width: int) -> bool:
@@ -117,7 +129,7 @@ class SettingAxis:
         texts = [self.setting.text(level) for level in levels]
         texts = [text if len(text) <= 24 else f"{text[:12]}…{text[-11:]}" for text in texts]
         upright = axis.axis_name == "x" and not self._fit(texts, width)
-        axis.set_ticks(levels, texts, rotation=90 * upright)
+        axis.set_ticks(levels, texts, rotation=90 if upright else 0)
         axis.grid(False)
 
 
@@ -125,3 +137,18 @@ def upright_inches(ax: Axes) -> float:
     """The height that labels need which had to be turned to fit along the horizontal axis."""
     turned = [len(tick.get_text()) for tick in ax.get_xticklabels() if tick.get_rotation()]
     return CHARACTER * max(turned, default=0)
+
+
+def key_beside(figure: Figure, entries: Mapping[str, Artist], heading: str | None = None) -> None:
+    """One legend to the right of all panels, where it leaves room for the title."""
+    figure.legend(
+        entries.values(),
+        [scales.folded(text, KEY_LETTERS) for text in entries],
+        title=heading and scales.folded(heading, KEY_LETTERS),
+        loc="outside right center",
+        alignment="left",
+        frameon=False,
+        fontsize=9,
+        title_fontsize=9,
+        markerscale=1.4,
+    )

@@ -163,28 +163,32 @@ class ScalabilityFit:
         return "\n\n".join([head, table, *self.notes])
 
     @overload
-    def plot(self, ax: None = None) -> Picture: ...
+    def plot(self, ax: None = None, *, slide: bool = False) -> Picture: ...
     @overload
-    def plot(self, ax: Axes) -> Axes: ...
-    def plot(self, ax: Axes | None = None) -> Picture | Axes:
+    def plot(self, ax: Axes, *, slide: bool = False) -> Axes: ...
+    def plot(self, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
         """Draw the measurements, the fitted curve with its interval, and the peak.
 
         Parameters
         ----------
         ax : matplotlib axes, optional
             Where to draw; by default a new Picture is returned.
+        slide : bool
+            Make the figure 16:9, with large letters.
         """
+        from distlab._plots.painter import Painter
+        from distlab._plots.scales import Scale
+        from distlab._plots.series import Series
+
         figure, ax = style.canvas(ax)
         right = float(self.nodes.max())
         if self.peak.value < 3 * right:
             right = max(right, 1.25 * self.peak.value)
         at = np.linspace(min(1.0, float(self.nodes.min())), right, CURVE)
         value, low, high = self.forecast(at).T
-        colour = style.COLOURS[0]
-        ax.plot(at, value, color=colour, linewidth=1.9, label="fitted law")
-        if np.isfinite(low).all():
-            top = 2 * max(float(self.throughput.max()), float(value.max()))
-            ax.fill_between(at, low, np.minimum(high, top), color=colour, alpha=0.15, linewidth=0)
+        ax.set_ylim(0, 1.15 * max(float(self.throughput.max()), float(value.max())))
+        brush = Painter(ax, Scale("Nodes"), Scale("Throughput", log=False, from_zero=False), "none")
+        words = brush.lines([Series("fitted law", at, value, low, high, dots=False)])
         ax.plot(
             self.nodes,
             self.throughput,
@@ -193,20 +197,19 @@ class ScalabilityFit:
             markersize=6,
             color=style.INK,
             label="measured",
+            zorder=5,
         )
         if self.peak.value <= right:
             text = f"peak at {_text('peak', self.peak.value)} nodes"
             ax.axvline(self.peak.value, color=style.QUIET, linewidth=1.2, linestyle=":", label=text)
-        ax.set_ylim(0, 1.15 * max(float(self.throughput.max()), float(value.max())))
         ax.set_xlim(0, 1.02 * right)
-        ax.set_xlabel("Nodes")
-        ax.set_ylabel("Throughput")
-        for axis in (ax.xaxis, ax.yaxis):
-            style.plain_ticks(axis)
         style.legend(ax)
         level = units.number(100 * self.confidence)
         note = f"universal scalability law, least squares · band: {level} % interval of the curve"
-        return style.finish(figure, ax, note, "throughput against nodes with the fitted scalability law")
+        caption = "throughput against nodes with the fitted scalability law"
+        return style.finish(
+            figure, ax, " · ".join([note, *words]), caption, caption.capitalize(), slide=slide
+        )
 
     def __repr__(self) -> str:
         peak = _text("peak", self.peak.value)

@@ -23,6 +23,7 @@ from distlab._outputs.account import Entry
 from distlab._outputs.job import check_token
 from distlab._outputs.one_row import OneRow
 from distlab._outputs.run import Run, run_row
+from distlab._studies import wording
 
 if TYPE_CHECKING:
     from pandas import DataFrame
@@ -175,15 +176,19 @@ def _report(result: Enumeration, title: str, most: int) -> Report:
         if len(outcomes) > most:
             report.notes(f"and {len(outcomes) - most} more outcomes")
         report.gap()
-    expected = [
-        (column.name, units.value_text(result.expect(column.name), column, digits=6))
+    wording.add_table(report, lambda words: _expectations(result, words))
+    report.footer("`.outcomes(by=[...])` `.expect(column)` `.replay(run)`")
+    return report
+
+
+def _expectations(result: Enumeration, words: wording.Wording) -> Table:
+    rows = [
+        (words.name(column), units.value_text(result.expect(column.name), words.shown(column), digits=6))
         for column in map(result.column, result.metrics.dtype.names or ())
         if not column.choices
     ]
-    styles = (markup.code, numeric)
-    report.table(Table(("column", "expectation"), expected, styles, 100, shorten=True, whole=".summary()"))
-    report.footer("`.outcomes(by=[...])` `.expect(column)` `.replay(run)`")
-    return report
+    styles = (wording.labelled, numeric)
+    return Table(("column", "expectation"), rows, styles, 100, shorten=True, whole=".summary()")
 
 
 def enumeration_html(result: Enumeration) -> str:

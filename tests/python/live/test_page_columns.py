@@ -202,7 +202,7 @@ def test_python_knows_every_offered_axis(driver, open_graph, preset):
     open_graph(topology)
     model = dl.run(GRAPH, topology=topology, jobs=100).model
     for axis in driver.execute_script(f"return {PAGE}.entry.axes"):
-        field = model.field(axis["name"])
+        field = units.in_percent(model.field(axis["name"]))
         assert (axis["unit"], axis["factor"]) == (units.field_unit(field), units.field_factor(field))
 
 

@@ -10,6 +10,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._base import units
 from distlab._engine.unused import never_applying
 from distlab._inputs import design
 from distlab._live import catalogue, parts, playground, spec
@@ -403,8 +404,9 @@ def test_codes_are_names_and_verdicts_are_shares(page):
     read = """return [...document.querySelectorAll(".pg-picture tr")].map(
     (row) => [...row.cells].map((cell) => cell.textContent))"""
     rows = {label: cells[:2] for label, *cells in browser.execute_script(read)}
-    assert rows["Is linearizable"] == ["1", "0.6756 to 1"] and rows["Broken"] == ["none", ""]
-    assert "Linearizable" not in rows
+    label = {column.name: units.column_title(column) for column in dl.consensus.raft.columns}
+    assert rows[f"{label['is_linearizable']} (%)"] == ["100", "67.56 to 100"]
+    assert rows[label["broken"]] == ["none", ""] and label["linearizable"] not in rows
     assert browser.execute_script("return document.querySelector('[name=y]').value") == "is_linearizable"
 
 

@@ -128,7 +128,7 @@ def test_every_model_opens_from_the_list_and_shows_the_number_of_python(reader, 
     column = model.column(model.headline[1])
     name = column.instead if column.choices else column.name
     sweep = dl.sweep(model, reps=1 if model.exact else 8, seed=1, **catalogue.opening(model))
-    expected = float(sweep.mean(name)) * units.field_factor(model.column(name))
+    expected = float(sweep.mean(name)) * units.field_factor(units.in_percent(model.column(name)))
     number = re.match(r"[-\d.e]+", reader.find(".pg-reading b").text.replace("\u202f", ""))[0]
     last_digit = 10 ** (math.floor(math.log10(abs(expected))) - 2) if expected else 0  # three are shown
     assert abs(float(number) - expected) <= 0.501 * last_digit

@@ -11,6 +11,7 @@ import pytest
 from scipy.stats import qmc
 
 import distlab as dl
+from distlab._base import units
 from distlab._inputs import params
 from distlab.cli import main
 
@@ -133,7 +134,8 @@ def test_mistakes(options, message):
 
 def test_the_picture_has_a_panel_for_each_setting(mixed):
     picture = mixed.plot(y="wait")
-    assert sorted(ax.get_xlabel().split()[0] for ax in picture.axes) == sorted(MIXED)
+    titles = [units.split_label(ax.get_xlabel().replace("\n", " "))[0] for ax in picture.axes]
+    assert sorted(titles) == sorted(units.field_title(mixed.field(name)) for name in MIXED)
     assert not picture.clashes()
     dots = mixed.plot(x="service.sigma", y="utilisation").axes.collections[0].get_offsets()
     assert np.allclose(dots, np.stack([mixed.aux["service.sigma"][1], mixed["utilisation"]], axis=1))

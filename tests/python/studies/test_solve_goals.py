@@ -50,7 +50,7 @@ def test_a_random_model_agrees_with_a_sweep_of_every_value() -> None:
     assert found.sweep.ci("success_ratio")[1, 0] > 0.96 > found.sweep.ci("success_ratio")[0, 1]
     again = pickle.loads(pickle.dumps(found))
     assert str(again) == str(found) and "success_ratio >= 96% holds" in str(found)
-    assert "&gt;= 0.96" in again._repr_html_() and again.plot().clashes() == []
+    assert "&gt;= 96 %" in again._repr_html_() and again.plot().clashes() == []
 
 
 @pytest.mark.parametrize(

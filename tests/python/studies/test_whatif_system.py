@@ -26,7 +26,7 @@ def test_the_example():
     assert found.ratio("db.downtime_max", "quick elections")[0] < 0.5
     page = found.html()
     assert "db.settings.election-timeout" in page
-    assert "db: Downtime max" in page
+    assert "<code>db.downtime_max</code>" in page and found.title("db.downtime_max") in page
 
 
 def test_a_variant_is_the_sweep_that_python_would_make():

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
+from distlab._base import units
 from distlab._base.aliases import Axes
 from distlab._base.checks import DistlabWarning, boolean, notices_of, one_of, real, short, text_table, warn
 from distlab._engine.run import run
@@ -90,10 +91,10 @@ class MissRatios:
         )
 
     @overload
-    def plot(self, ax: None = None, *, y: str = "miss_ratio") -> Picture: ...
+    def plot(self, ax: None = None, *, y: str = "miss_ratio", slide: bool = False) -> Picture: ...
     @overload
-    def plot(self, ax: Axes, *, y: str = "miss_ratio") -> Axes: ...
-    def plot(self, ax: Axes | None = None, *, y: str = "miss_ratio") -> Picture | Axes:
+    def plot(self, ax: Axes, *, y: str = "miss_ratio", slide: bool = False) -> Axes: ...
+    def plot(self, ax: Axes | None = None, *, y: str = "miss_ratio", slide: bool = False) -> Picture | Axes:
         """Draw one line for each policy.
 
         Parameters
@@ -102,15 +103,15 @@ class MissRatios:
             Where to draw; by default a new Picture is returned.
         y : str
             "miss_ratio" or "byte_miss_ratio".
+        slide : bool
+            Make the figure 16:9, with large letters.
         """
-        from distlab._plots import compared
+        from distlab._plots import chart
 
         ratios = getattr(self, one_of("y", y, ("miss_ratio", "byte_miss_ratio")))
         lines = {name: (self.capacities, 100 * values) for name, values in ratios.items()}
-        label = f"{y.replace('_', ' ').capitalize()} (%)"
-        return compared.pictured(
-            compared.lines, lines, ax=ax, x=f"Capacity ({self.unit})", y=label, logx=True, logy=False
-        )
+        xlabel, ylabel = f"Capacity ({self.unit})", f"{units.title(y)} (%)"
+        return chart.plot(lines, ax=ax, xlabel=xlabel, ylabel=ylabel, logx=True, logy=False, slide=slide)
 
     def __repr__(self) -> str:
         return self.summary()

@@ -230,9 +230,9 @@ class Explorer:
             style={"button_width": "86px"},
         )
         drawn = [c for c in views.columns(self.model, column) if c.name == column or not c.choices]
-        columns = [(units.column_label(c), c.name) for c in drawn if c.part != "se"]
+        columns = [(units.column_label(units.in_percent(c)), c.name) for c in drawn if c.part != "se"]
         self.y = tools.Dropdown(options=columns, value=column, description="Show", **menu)
-        labels = [(units.axis_label(self.model.field(name)), name) for name in axes]
+        labels = [(units.axis_label(units.in_percent(self.model.field(name))), name) for name in axes]
         self.x = tools.Dropdown(
             options=labels, value=x or (axes[0] if axes else None), description="against", **menu
         )

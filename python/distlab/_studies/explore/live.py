@@ -62,7 +62,8 @@ class Live:
         self.figure = Figure(self.model, axes, params, x, y, start)
         self.spec = self.figure.data(integer("reps", reps, 1, REPS_MAX), self.seed)
         if y_label is not None:
-            self.spec["y"]["label"] = units.with_unit(y_label, units.field_unit(self.figure.column))
+            unit = units.label_unit(units.in_percent(self.figure.column))
+            self.spec["y"]["label"] = units.with_unit(y_label, unit)
         self._is_worded = wording is not None or logx is not None or logy is not None
         if self._is_worded:
             reword(self.figure, self.spec, wording or {})
@@ -102,7 +103,7 @@ class Live:
         """The axis, which sets its parameter to the same texts as the page does."""
         name, param = self.figure.x, self.spec["x"]["param"]
         about, coords = self.figure.plan.about[name], self.figure.plan.coords[name]
-        if name == param:
+        if name == param and about["doc"] == self.model.field(param).doc:  # not only its name
             return axis(name, coords)
         points = self.spec["x"]["points"]
         texts = {at: point["text"] for at, point in zip(coords.tolist(), points, strict=True)}

@@ -44,6 +44,7 @@ class Range:
 
     def __init__(self, field: Field, low: float, high: float, values: Sequence[float] | None = None) -> None:
         self.field, self.low, self.high, self.values = field, low, high, values
+        self.factor = units.field_factor(units.in_percent(field))  # from SI to what its slider shows
         wide = low > 0 and high > LOG_SPREAD * low
         self.log = bool(low > 0 and (field.log_scale or wide))
 
@@ -116,7 +117,7 @@ def round_values(span: Range, start: float | None) -> list[float]:
     if span.values is not None:
         found = set(span.values)
     else:
-        factor = units.field_factor(span.field)
+        factor = span.factor
         low, high = span.low * factor, span.high * factor
         decades = range(math.floor(math.log10(low)) - 2, math.ceil(math.log10(high)) + 1)
         series = ROUND if high < 1e5 * low else ROUND[::3]
@@ -187,7 +188,8 @@ def make(tools: ModuleType, field: Field, span: Span, start: Any) -> Control | N
     """The control of a parameter that starts at a value; None for a kind that has none (tables)."""
     kind = field.type
     tip = tooltip(field)
-    about = {"description": label(field), "tooltip": tip, "style": {"description_width": "150px"}}
+    shown = units.in_percent(field) if isinstance(span, Range) else field  # a box for text takes a fraction
+    about = {"description": units.axis_label(shown), "tooltip": tip, "style": {"description_width": "150px"}}
     about["layout"] = {"width": "auto", "min_width": "0", "flex": "1 1 0"}
     off = field.optional and start is None
     if isinstance(span, list):
@@ -227,11 +229,6 @@ def make(tools: ModuleType, field: Field, span: Span, start: Any) -> Control | N
     return Control(field, widget, parts, read, write, switch)
 
 
-def label(field: Field) -> str:
-    """Name and display unit."""
-    return units.with_unit(units.words(field.name), units.field_unit(field))
-
-
 def tooltip(field: Field) -> str:
     """The sentence of the descriptor, what is accepted, and the name to use in code."""
     default = units.value_text(field.default, field)
@@ -247,7 +244,7 @@ def middle(span: Range) -> float:
 
 def _slider(tools: ModuleType, span: Range, start: float, about: Mapping[str, object]) -> Parts:
     """A linear slider in display units."""
-    field, factor = span.field, units.field_factor(span.field)
+    field, factor = span.field, span.factor
     whole = field.type == "int" and factor == 1
     low, high = float(f"{span.low * factor:.12g}"), float(f"{span.high * factor:.12g}")
     shown = float(f"{min(max(start, span.low), span.high) * factor:.12g}")
@@ -278,7 +275,7 @@ def _slider(tools: ModuleType, span: Range, start: float, about: Mapping[str, ob
 
 def _positions(tools: ModuleType, span: Range, start: float, about: Mapping[str, object]) -> Parts:
     """A slider over values in SI units, shown in display units."""
-    field, factor = span.field, units.field_factor(span.field)
+    field, factor = span.field, span.factor
 
     def options(extra: float) -> list[tuple[str, float]]:
         return [(units.number(v * factor), v) for v in round_values(span, extra)]
@@ -335,7 +332,7 @@ def _boxes(tools: ModuleType, field: Field, start: Sequence[str] | None, tip: st
         for name in field.choices
     ]
     head = tools.HTML(
-        f'<span title="{escape(tip)}">{escape(label(field))}</span>',
+        f'<span title="{escape(tip)}">{escape(units.axis_label(field))}</span>',
         layout={"width": "150px", "min_width": "150px"},
     ).add_class("dlab-name")
     row = tools.HBox(boxes, layout={"flex_flow": "row wrap"})

@@ -26,6 +26,7 @@ from distlab._outputs import cells, limits
 from distlab._outputs.theory import reasons, sentences
 from distlab._pages import twin
 from distlab._plots.scales import scale_of
+from distlab._studies import wording
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -38,6 +39,7 @@ LINE = 96  # characters of a line of code
 STYLE = markup.style(
     ".dlab-live{max-width:1240px}"
     ".dlab-live .widget-label,.dlab-live .dlab-name{text-overflow:ellipsis;font-size:12.5px}"
+    ".dlab-live .widget-inline-hbox .widget-label{white-space:normal;line-height:1.1;align-content:center}"
     ".dlab-live .dlab-name{text-align:right;padding-right:4px}"
     ".dlab-live .widget-readout{min-width:46px;font-size:12.5px}"
     ".dlab-live .jupyter-widget-Collapse-contents,.dlab-live .jupyter-widget-Accordion-child"
@@ -135,13 +137,17 @@ def numbers_html(sweep: Sweep) -> str:
     shown = [c for c in shown if not codes.is_repeated(c)]
     theory = {c.name: float(sweep.theory(c.name)) for c in shown if c.name in model.theory_columns}
     closed = not model.exact and any(math.isfinite(v) for v in theory.values())
-    for column in shown:
+    for column in map(units.in_percent, shown):
         name, scale = column.name, units.field_factor(column)
         if not column.choices and math.isnan(sweep.mean(name)):
             missing += 1
             continue
-        form, text = theory.get(name, math.nan) * scale, escape(cells.texts(sweep, name, [0])[0])
-        row = [f'<span title="{escape(column.doc)}">{markup.code(name)}</span>', markup.Number(text)]
+        form, text = (
+            theory.get(name, math.nan) * scale,
+            escape(cells.texts(sweep, name, [0], percent=True)[0]),
+        )
+        label = wording.labelled(wording.HTML.name(column))
+        row = [f'<span title="{escape(column.doc)}">{label}</span>', markup.Number(text)]
         row.append(escape(units.field_unit(column)))
         remark = limits.theory_name(sweep, column).removeprefix("closed form")
         known = "" if math.isnan(form) else units.number(form) + remark

@@ -10,6 +10,11 @@ import numpy as np
 from distlab._base import labels, style, units, verbatim
 from distlab._base.aliases import Array, Axes
 from distlab._base.descriptors import Column, Field
+from distlab._plots import scales
+from distlab._plots.painter import Painter
+from distlab._plots.scales import Scale
+from distlab._plots.series import Series
+from distlab._studies import drawing
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
@@ -32,6 +37,8 @@ class Curve(NamedTuple):
     held_out: Array  # the prediction of a fit that has not seen the value, or NaN
     at: Array
     band: Array
+    failed: Array | None = None  # of a latency: the share that it leaves out at each of `at`
+    failure: str = ""
 
 
 def is_wide(loads: Array) -> bool:
@@ -40,7 +47,7 @@ def is_wide(loads: Array) -> bool:
 
 
 def draw(
-    curves: Sequence[Curve], load: Field, confidence: float, note: str, *, joined: bool = True
+    curves: Sequence[Curve], load: Field, confidence: float, note: str, *, slide: bool, joined: bool = True
 ) -> Picture:
     """joined: False if the model's values are separate points."""
     groups = list(dict.fromkeys(curve.group for curve in curves))
@@ -55,43 +62,35 @@ def draw(
     heights = [
         HEIGHTS[k == 0 and len(groups) == 1] + (0.4 if len(groups) > 1 else 0) for k in range(len(shown))
     ]
-    figure, top = style.canvas(None, (style.SIZE[0], max(style.SIZE[1], 1.4 + sum(heights))))
-    assert figure is not None
-    places = figure.add_gridspec(len(shown), 1, height_ratios=heights)
-    top.set_subplotspec(places[0])
-    axes = [top, *(style.dressed(figure.add_subplot(places[k], sharex=top)) for k in range(1, len(shown)))]
-    factor = units.field_factor(load)
+    heights = heights if len(shown) > 1 else [HEIGHTS[1]]
+    figure, axes = drawing.stacked(heights)
+    x = drawing.setting_scale(load)._replace(
+        log=joined and is_wide(np.concatenate([curve.x for curve in curves]))
+    )
+    factor, words = x.factor, [note]
     fitted = np.concatenate([curve.x[curve.seen] for curve in curves]) * factor
     every = np.concatenate([part for curve in curves for part in (curve.x, curve.at)]) * factor
     for ax, panel in zip(axes, shown, strict=True):
-        _panel(ax, [one._replace(x=one.x * factor, at=one.at * factor) for one in panel], groups, joined)
+        placed = [one._replace(x=one.x * factor, at=one.at * factor) for one in panel]
+        words += _panel(ax, x, placed, groups, joined)
         if joined:
             ax.axvspan(fitted.max(), every.max(), color=SHADE, linewidth=0, zorder=0)
-        ax.tick_params(labelbottom=ax is axes[-1])
-    _load_axis(axes[-1], load, every, joined and is_wide(np.concatenate([curve.x for curve in curves])))
-    _legend(top, curves, groups, confidence, joined)
-    picture = style.finish(figure, top, note, f"{note.partition(' · ')[0]} fitted to a load test")
+    scales.fit_places(axes[-1], x, every)
+    margin = 0.03 * np.ptp(every) or 0.5
+    axes[-1].set_xlim(
+        every.min() / 1.15 if x.log else every.min() - margin, every.max() + (0 if joined else margin)
+    )
+    drawing.label_stack(axes, heights)
+    _legend(axes[0], curves, groups, confidence, joined)
+    caption = f"{note.partition(' · ')[0]} fitted to a load test"
+    title = f"Measurements and the fitted model by {units.in_sentence(units.field_title(load))}"
+    picture = style.finish(figure, axes[0], " · ".join(dict.fromkeys(words)), caption, title, slide=slide)
     assert isinstance(picture, style.Picture)
     return picture
 
 
-def _load_axis(ax: Axes, load: Field, loads: Array, log: bool) -> None:
-    from matplotlib.ticker import MaxNLocator
-
-    if log:
-        ax.set_xscale("log")
-        ax.set_xlim(loads.min() / 1.15, loads.max())
-        style.plain_log(ax.xaxis, loads.tolist())
-    else:
-        margin = 0.03 * np.ptp(loads) or 0.5
-        ax.set_xlim(loads.min() - margin, loads.max() + (margin if load.name == "row" else 0))
-        if load.type == "int":
-            ax.xaxis.set_major_locator(MaxNLocator("auto", integer=True, steps=[1, 2, 5, 10], min_n_ticks=1))
-        style.plain_ticks(ax.xaxis)
-    ax.set_xlabel(units.axis_label(load), fontsize=11, color=style.INK)
-
-
-def _panel(ax: Axes, curves: list[Curve], groups: list[str], joined: bool) -> None:
+def _panel(ax: Axes, x: Scale, curves: list[Curve], groups: list[str], joined: bool) -> list[str]:
+    """Returns the words that explain what is unusual in it."""
     first, measured = curves[0].column, np.concatenate([curve.measured for curve in curves])
     about = first | {"display": units.fitting_display(first, float(measured.max()))}
     scale, several = units.field_factor(about), len(groups) == 1 and len(curves) > 1
@@ -100,46 +99,43 @@ def _panel(ax: Axes, curves: list[Curve], groups: list[str], joined: bool) -> No
         bands[np.isfinite(bands)], min(measured.min() / 2, measured.min()), HEADROOM * abs(measured.max())
     )
     low, high = (end(np.concatenate([measured, near])) * scale for end in (np.min, np.max))
-    if about.unit == "s" and 0 < 6 * low < high:
-        ax.set_yscale("log")
-        ax.set_ylim(low / 1.25, high * 1.15)
-        style.plain_log(ax.yaxis, [low, high])
-    else:
-        span = high - min(low, 0) or 1
-        ax.set_ylim(min(low, 0) - 0.04 * span, high + 0.08 * span)
-        style.plain_ticks(ax.yaxis)
+    whole = Field(name="".join(first.name.rpartition(".")[:2]) + first.metric, label=first.label)
+    y = scales.scale_of(about, units.field_title(whole) if several else units.column_title(about))
+    y = y._replace(log=bool(about.unit == "s" and 0 < 6 * low < high), from_zero=False)
+    span = high - min(low, 0) or 1
+    view = (low / 1.25, high * 1.15) if y.log else (min(low, 0) - 0.04 * span, high + 0.08 * span)
+    ax.set_ylim(view)
+    words = Painter(ax, x, y, "none").lines(_lines(curves, groups, scale)) if joined else []
+    scales.fit_values(ax.yaxis, y, np.array([low, high]))  # a curve may leave the panel
+    ax.set_ylim(view)
     for k, curve in enumerate(curves):
         index, count = (k, len(curves)) if len(groups) == 1 else (groups.index(curve.group), len(groups))
         colour = style.look(index, count).colour
-        _curve(ax, curve, scale, colour, joined)
+        _points(ax, curve, scale, colour, joined)
         ends = curve.band[0][np.isfinite(curve.band[0])] * scale
         if several:
             height = float(np.clip(ends[-1] if len(ends) else curve.measured[-1] * scale, low, high))
             labels.end(ax, height, units.part_text(curve.column), colour)
-    name = first.name.rpartition(".")[0] + ("." if "." in first.name else "") + first.metric
-    label = (
-        units.with_unit(units.title(name), units.field_unit(about)) if several else units.column_label(about)
-    )
-    ax.set_ylabel(verbatim.label(_folded(label)), fontsize=11, color=style.INK)
+    return words
 
 
-def _folded(label: str) -> str:
-    import textwrap
+def _lines(curves: list[Curve], groups: list[str], scale: float) -> list[Series]:
+    found = drawing.colour_order(groups) if len(groups) > 1 else []
+    for one in curves:
+        value, low, high = one.band * scale
+        line = Series("", one.at, value, low, high, failed=one.failed, failure=one.failure, dots=False)
+        found.append(line._replace(family=(one.group, 0)) if len(groups) > 1 else line)
+    return found
 
-    return textwrap.fill(label, 17)
 
-
-def _curve(ax: Axes, curve: Curve, scale: float, colour: Any, joined: bool) -> None:
-    value, low, high = curve.band * scale
-    if joined:
-        ax.fill_between(curve.at, low, high, color=colour, alpha=0.18, linewidth=0)
-        ax.plot(curve.at, value, color=colour, linewidth=1.8)
-    else:
+def _points(ax: Axes, curve: Curve, scale: float, colour: Any, joined: bool) -> None:
+    if not joined:
+        value, low, high = curve.band * scale
         ax.vlines(curve.at, low, high, color=colour, alpha=0.25, linewidth=9)
         ax.plot(curve.at, value, "_", color=colour, markersize=14, markeredgewidth=1.8)
     if curve.seen.all():
         ax.plot(
-            curve.x, curve.held_out * scale, "x", color=style.INK, markersize=5, markeredgewidth=1, zorder=4
+            curve.x, curve.held_out * scale, "x", color=style.INK, markersize=5, markeredgewidth=1, zorder=6
         )
     for chosen, face, edge in ((curve.seen, colour, "white"), (~curve.seen, "white", colour)):
         size, width = (7.5, 0.8) if edge == "white" else (6.5, 1.5)
@@ -149,7 +145,7 @@ def _curve(ax: Axes, curve: Curve, scale: float, colour: Any, joined: bool) -> N
             "markersize": size,
             "markeredgewidth": width,
         }
-        ax.plot(curve.x[chosen], curve.measured[chosen] * scale, "o", zorder=3, **look)
+        ax.plot(curve.x[chosen], curve.measured[chosen] * scale, "o", zorder=5, **look)
 
 
 def _legend(ax: Axes, curves: Sequence[Curve], groups: list[str], confidence: float, joined: bool) -> None:

@@ -7,12 +7,13 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
+from distlab._outputs import omitted
+from distlab._plots import captions
 from distlab._studies.fit import conditions, load_plot
 from distlab._studies.fit.observations import LENGTHS, Observations
-from distlab._studies.fit.report import caption
+from distlab._studies.fit.report import caption, failing
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
@@ -25,20 +26,23 @@ LOADS = 14  # of a curve
 GROUPS_MAX = 7
 
 
-def draw(fit: Fit) -> Picture:
+def draw(fit: Fit, slide: bool) -> Picture:
     """Curves along the load, one for each column and each set of the other conditions; else row by row."""
     data, load = fit.observations, fit.load
     others = [n for n, v in data.conditions.items() if n not in (load, *LENGTHS)]
     others = [name for name in others if conditions.varies(data.conditions[name])]
     labels = [
-        ", ".join(f"{n} {units.value_text(data.conditions[n][row], data.fields[n])}" for n in others)
+        ", ".join(captions.setting(n, data.conditions[n][row], data.fields[n]) for n in others)
         for row in range(data.rows)
     ]
     note = caption(fit)
     if load is None or len(set(labels)) > GROUPS_MAX:
         rows = np.arange(data.rows)
         curves = _curves(fit, "", np.ones(len(data), bool), data.row, rows, data.conditions)
-        return load_plot.draw(curves, Field(name="row", type="int"), fit.confidence, note, joined=False)
+        note = " · ".join([note, *failing(fit)])
+        return load_plot.draw(
+            curves, Field(name="row", type="int"), fit.confidence, note, joined=False, slide=slide
+        )
     if fit._curves is None:
         fit._curves, at = [], _loads(data, load, fit._seen, 0 if others else _knee(fit, load))
         for label in dict.fromkeys(labels):
@@ -48,7 +52,7 @@ def draw(fit: Fit) -> Picture:
             x = data.conditions[load][data.row]
             fit._curves += _curves(fit, label, own, x, at, conditions.completed(data, given))
     return load_plot.draw(
-        fit._curves, data.fields[load], fit.confidence, f"{note} · grey: beyond the fitted loads"
+        fit._curves, data.fields[load], fit.confidence, f"{note} · grey: beyond the fitted loads", slide=slide
     )
 
 
@@ -92,14 +96,18 @@ def _curves(
     columns = {name: data.columns[name] for name in fit.errors if name in data.column[own]}
     if not columns:
         return []
-    asked = conditions.grid(fit.model, given, columns)
+    rules = {name: rule for name in columns if (rule := omitted.left_out(fit.model, name))}
+    telling = {name: fit.model.column(name) for rule in rules.values() for name in rule.columns}
+    asked = conditions.grid(fit.model, given, telling | columns)
     band, out = fit.band(asked), []
+    model = {name: np.broadcast_to(band[:, asked.column == name], (3, len(at))) for name in asked.columns}
     for name, column in columns.items():
         mine = own & (data.column == name)
-        model = np.broadcast_to(band[:, asked.column == name], (3, len(at)))
-        out.append(
-            load_plot.Curve(
-                column, label, x[mine], data.value[mine], fit._seen[mine], fit.held_out[mine], at, model
-            )
+        curve = load_plot.Curve(
+            column, label, x[mine], data.value[mine], fit._seen[mine], fit.held_out[mine], at, model[name]
         )
+        if name in rules:
+            failed = rules[name].share([model[part][0] for part in rules[name].columns])
+            curve = curve._replace(failed=failed, failure=rules[name].what)
+        out.append(curve)
     return out

@@ -15,6 +15,7 @@ from distlab._base.checks import need, unknown, warn
 from distlab._base.descriptors import Column, Field
 from distlab._markup.report import Report, Table
 from distlab._samples.scalability import Estimate
+from distlab._studies import wording
 from distlab._studies.fit import conditions, scale, verdict
 from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.problem import PREDICTION, Problem, deviations, mean_of
@@ -220,14 +221,19 @@ class Prediction(Mapping[str, Estimate]):
         frame: DataFrame = need("pandas", "notebooks").DataFrame(self.conditions | table)
         return frame
 
-    def _report(self) -> Report:
-        cells = [
-            [units.value_text(v, self._fields[n]) for v in values] for n, values in self.conditions.items()
-        ]
+    def _table(self, words: wording.Wording) -> Table:
+        head, cells = [], []
+        for name, values in self.conditions.items():
+            head.append(words.name(self._fields[name], name))
+            cells.append([units.value_text(value, words.shown(self._fields[name])) for value in values])
         for name, three in self._values.items():
-            cells.append([with_range(one, self._columns[name]) for one in three.T.tolist()])
+            head.append(words.name(self._columns[name], name))
+            cells.append([with_range(one, words.shown(self._columns[name])) for one in three.T.tolist()])
+        return Table(head, list(zip(*cells, strict=True)))
+
+    def _report(self) -> Report:
         report = Report()
-        report.table(Table([*self.conditions, *self._values], list(zip(*cells, strict=True))))
+        wording.add_table(report, self._table)
         report.gap()
         report.notes(f"In brackets: {units.number(100 * self.confidence)} % intervals.", *self.notes)
         return report

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import math
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import one_of
-from distlab._markup import markup
 from distlab._markup.report import Report, Table
+from distlab._studies import wording
 from distlab._studies.fit import conditions, verdict
 from distlab._studies.fit.noise import ASSUMED
 from distlab._studies.fit.observations import LENGTHS
@@ -163,8 +164,8 @@ def load_text(
     return "\n".join([text, *there.notes])
 
 
-def _plausible(fit: Fit, k: int) -> str:
-    one, low, high = fit._factors[k], fit._ends[0][k], fit._ends[1][k]
+def _plausible(fit: Fit, k: int, words: wording.Wording = wording.TEXT) -> str:
+    one, low, high = words.factors(fit._factors)[k], fit._ends[0][k], fit._ends[1][k]
     if not one.ordered:
         return ", ".join(one.text(number) for number in np.unique(fit._choices[:, k]))
     if low == high:
@@ -190,12 +191,16 @@ def _remark(fit: Fit, k: int) -> str:
     return "not determined" if name in fit.undetermined else "at the edge" if name in fit.at_edge else ""
 
 
-def settings_table(fit: Fit) -> Cells:
+def settings_table(fit: Fit, words: wording.Wording) -> Cells:
     """The fitted settings."""
     unknown = fit._open()
     rows = [
-        [one.name, "unknown" if one.name in unknown else one.text(fit._point[k]), _plausible(fit, k)]
-        for k, one in enumerate(fit._factors)
+        [
+            words.name(one.field),
+            "unknown" if one.name in unknown else one.text(fit._point[k]),
+            _plausible(fit, k, words),
+        ]
+        for k, one in enumerate(words.factors(fit._factors))
     ]
     head = ["setting", "estimate", f"{units.number(100 * fit.confidence)} % interval"]
     remarks = [_remark(fit, k) for k in range(len(rows))]
@@ -204,23 +209,36 @@ def settings_table(fit: Fit) -> Cells:
     return [*head, "remark"], [[*row, remark] for row, remark in zip(rows, remarks, strict=True)]
 
 
-def errors_table(fit: Fit) -> Cells:
+def errors_table(fit: Fit, words: wording.Wording) -> Cells:
     """The errors of each column; a kind of error that no column has is left out."""
     titles = {"fitted": "mean error", "held_out": "when held out", "highest": "at the highest load, held out"}
     kinds = [kind for kind in titles if any(not math.isnan(getattr(e, kind)) for e in fit.errors.values())]
     rows = [
-        [name, *(error_text(getattr(error, kind), error.share, kind == "highest") for kind in kinds)]
+        [
+            words.name(fit.observations.columns[name], name),
+            *(error_text(getattr(error, kind), error.share, kind == "highest") for kind in kinds),
+        ]
         for name, error in fit.errors.items()
     ]
     return ["column", *(titles[kind] for kind in kinds)], rows
 
 
+def failing(fit: Fit) -> list[str]:
+    """For the footnote of a picture: the requests that the model's latencies leave out."""
+    phrases = (failures.phrase(fit.model, name, shares) for name, shares in fit._failed.items())
+    return [f"in the model {text}, and latencies do not count these" for text in phrases if text]
+
+
+def _table(cells: Callable[[Fit, wording.Wording], Cells], fit: Fit, words: wording.Wording) -> Table:
+    return Table(*cells(fit, words), [wording.labelled], width=120)
+
+
 def of(fit: Fit) -> Report:
     """The settings, the errors, and what limits the fit."""
     report = Report(heading(fit), textwrap.TextWrapper(100, break_on_hyphens=False).fill)
-    for head, rows in (settings_table(fit), errors_table(fit)):
+    for cells in (settings_table, errors_table):
         report.gap()
-        report.table(Table(head, rows, [markup.code], width=120))
+        wording.add_table(report, partial(_table, cells, fit))
     report.gap()
     report.paragraphs(*fit.notes)
     return report

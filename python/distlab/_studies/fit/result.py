@@ -215,12 +215,12 @@ class Fit:
         frame: DataFrame = need("pandas", "notebooks").DataFrame(report.records(self, per))
         return frame
 
-    def plot(self) -> Picture:
+    def plot(self, *, slide: bool = False) -> Picture:
         """Draw the measurements, and the fitted model with its intervals, also beyond the measured loads."""
         from distlab._studies.fit import picture
 
         own = getattr(self.observations, "picture", picture.draw)
-        drawn: Picture = own(self)
+        drawn: Picture = own(self, slide)
         return drawn
 
     def summary(self) -> str:

@@ -25,7 +25,7 @@ from distlab._base.descriptors import Column, TableSchema
 from distlab._inputs import cells, dotted
 from distlab._outputs import block, named
 from distlab._studies.fit.observations import Observations
-from distlab._studies.fit.report import caption
+from distlab._studies.fit.report import caption, failing
 from distlab._studies.fit.scale import Scale
 from distlab._studies.fit.titles import Names
 from distlab._studies.space.runner import EXTRA
@@ -273,7 +273,7 @@ class Series(Observations):
             )
         return np.asarray(later)
 
-    def picture(self, fit: Fit) -> Picture:
+    def picture(self, fit: Fit, slide: bool) -> Picture:
         """The measurements and the fitted series with its band, one panel for each column."""
         from distlab._studies.fit import series_plot
 
@@ -298,7 +298,8 @@ class Series(Observations):
             for k in first
         }
         blocks = [float(self.time[fold].min()) for fold in self.folds()[1:]]
-        return series_plot.draw(panels, runs, blocks, fit.confidence, caption(fit))
+        note = " · ".join([caption(fit), *failing(fit)])
+        return series_plot.draw(panels, runs, blocks, fit.confidence, note, slide)
 
     def correlations(self) -> list[Array]:
         """Errors whose correlation decays in time, of one relative or one absolute size in each column."""

@@ -113,15 +113,15 @@ class ParetoFront:
         return need("pandas", "sweep").DataFrame(self.records())
 
     @overload
-    def plot(self, ax: None = None) -> Picture: ...
+    def plot(self, ax: None = None, *, slide: bool = False) -> Picture: ...
     @overload
-    def plot(self, ax: Axes) -> Axes: ...
-    def plot(self, ax: Axes | None = None) -> Picture | Axes:
+    def plot(self, ax: Axes, *, slide: bool = False) -> Axes: ...
+    def plot(self, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
         """Draw the front before the other settings that were tried, with the settings of its points below.
 
         With `ax`, the front is drawn into these matplotlib axes, without the settings.
         """
-        return front_report.picture(self, ax)
+        return front_report.picture(self, ax, slide)
 
     def __str__(self) -> str:
         return front_report.of(self).text()

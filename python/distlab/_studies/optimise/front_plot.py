@@ -9,13 +9,15 @@ import numpy as np
 
 from distlab._base import labels, style
 from distlab._base.aliases import Array, Axes, Figure
+from distlab._plots import scales
+from distlab._plots.scales import Scale
 
 BEATEN = "#a9a9a9"
 ROW = 0.21  # inches of a row of the table
 ROWS_MAX = 14
 COLUMNS = (4, 10)  # least and most
 CHARACTERS = 86  # of a row of the table
-NAME_MAX = 26  # characters
+NAME_MAX = 32  # characters
 WIDE = 8  # an axis is logarithmic if the front spans a larger factor
 
 
@@ -37,25 +39,27 @@ def capacity(key: Mapping[str, Sequence[str]]) -> int:
     return int(np.clip((CHARACTERS - min(NAME_MAX, max(map(len, key)))) // (widest + 1), *COLUMNS))
 
 
-def draw(ax: Axes | None, front: Front, x: str, y: str, *, note: str, caption: str) -> style.Picture | Axes:
+def draw(
+    ax: Axes | None, front: Front, x: Scale, y: Scale, *, note: str, caption: str, title: str, slide: bool
+) -> style.Picture | Axes:
     """The plot, and below it the table, unless the axes are the caller's."""
     rows = _rows(front) if ax is None and front.listed else {}
     table = ROW * (len(rows) + 1.5) if rows else 0
-    figure, ax = style.canvas(ax, (style.SIZE[0], style.SIZE[1] + table))
+    figure, ax = style.canvas(ax, (style.SIZE[0], style.SIZE[1] + 0.3 + table))
     _dots(ax, front)
     shown = np.r_[front.points, front.ties] if len(front.points) else front.missed[:, :, None]
     for k, axis in enumerate("xy"):
-        _scale(ax, axis, shown[:, k], np.r_[front.beaten, front.missed][:, k])
+        _scale(ax, axis, (x, y)[k], shown[:, k], np.r_[front.beaten, front.missed][:, k])
     for k in front.listed:
         across, up = front.points[k, :, 0]
         if np.isfinite([across, up]).all():
             labels.note(ax, across, up, f" {k} ", style.COLOURS[0], weight="bold")
             ax.texts[-1].set_bbox(None)  # it would cut into the dots
-    ax.set(xlabel=x, ylabel=y)
+    ax.set(xlabel=x.label, ylabel=scales.folded(y.label, 34))
     style.legend(ax)
     if figure is not None and rows:
         _table(figure, ax, front.listed, rows, table)
-    return style.finish(figure, ax, note, caption)
+    return style.finish(figure, ax, note, caption, title, slide=slide)
 
 
 def _dots(ax: Axes, front: Front) -> None:
@@ -91,7 +95,7 @@ def _dots(ax: Axes, front: Front) -> None:
             dots.set_gid("ground")
 
 
-def _scale(ax: Axes, axis: str, front: Array, others: Array) -> None:
+def _scale(ax: Axes, axis: str, scale: Scale, front: Array, others: Array) -> None:
     """Limits that show the front with some of its surroundings."""
     values = front[np.isfinite(front)]
     if not values.size:
@@ -104,14 +108,10 @@ def _scale(ax: Axes, axis: str, front: Array, others: Array) -> None:
     margin = 0.14 * (np.ptp(values) or abs(values[0]) or 1)
     ends = np.array([values.min() - margin, values.max() + margin])
     own = getattr(ax, f"{axis}axis")
-    if log:
-        ends = np.exp(ends)
-        ax.set(**{f"{axis}scale": "log"})
-        style.plain_log(own, ends)
-    else:
-        style.plain_ticks(own)
-        if (values == values.round()).all():
-            own.get_major_locator().set_params(integer=True)
+    ends = np.exp(ends) if log else ends
+    scales.fit_values(own, scale._replace(log=bool(log)), ends)
+    if not log and (values == values.round()).all():
+        own.get_major_locator().set_params(integer=True)
     ax.set(**{f"{axis}lim": tuple(ends)})
 
 

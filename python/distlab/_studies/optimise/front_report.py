@@ -10,7 +10,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from distlab._base import intervals, units
+from distlab._base.descriptors import Column, Field
 from distlab._markup.report import Report, Table, numeric
+from distlab._studies import wording
 from distlab._studies.optimise.front_search import thinned
 from distlab._studies.space import failures
 
@@ -70,11 +72,15 @@ def _cell(value: Value, about: Mapping[str, Any], sign: int = 1) -> str:
     return units.with_interval(value.value * scale, low, high)
 
 
-def _head(about: Mapping[str, Any]) -> str:
-    return units.with_unit(about["name"], units.field_unit(about))
+def _column(
+    words: wording.Wording, about: Mapping[str, Any], values: list[Value], sign: int = 1
+) -> list[str]:
+    """A head and its cells."""
+    about = words.shown(about) if isinstance(about, Column) else words.shown(Field(about))
+    return [words.name(about, unit=units.field_unit(about)), *(_cell(one, about, sign) for one in values)]
 
 
-def _table(front: ParetoFront) -> Table:
+def _table(front: ParetoFront, words: wording.Wording) -> Table:
     """The points and their ties; the nearest setting if there are no points."""
     numbered = list(_numbered(front)) or [(0, False, check) for check in filter(None, [front.nearest])]
     checks, names = [check for *_, check in numbered], [one.name for one in front.factors]
@@ -82,12 +88,13 @@ def _table(front: ParetoFront) -> Table:
     columns = [index if front.found else [""] * len(index)]
     for k, (_, about, sign) in enumerate(front.measures):
         if about["name"] not in names or "metric" in about:
-            columns.append([_head(about), *(_cell(check.costs[k], about, sign) for check in checks)])
-    columns += [[one.name, *(one.text(c.point[k]) for c in checks)] for k, one in enumerate(front.factors)]
+            columns.append(_column(words, about, [check.costs[k] for check in checks], sign))
+    for k, one in enumerate(words.factors(front.factors)):
+        columns.append([words.name(one.field), *(one.text(check.point[k]) for check in checks)])
     shown = [measure.about["name"] for measure in front.measures]
     for name in (name for name in checks[0].results if name not in shown):
         about = front.model.column(name)
-        columns.append([_head(about), *(_cell(check.results[name], about) for check in checks)])
+        columns.append(_column(words, about, [check.results[name] for check in checks]))
     if any((check.failed or 0) > failures.ROUNDING for check in checks):
         columns.append(["failed", *(failures.percent(check.failed or 0) for check in checks)])
     if not all(check.holds for check in checks):
@@ -167,24 +174,25 @@ def of(front: ParetoFront) -> Report:
     report = Report(_title(front), textwrap.TextWrapper(WIDTH).fill)
     report.notes(*_question(front), fill=False)
     report.gap()
-    report.table(_table(front))
+    wording.add_table(report, lambda words: _table(front, words))
     report.gap()
     report.notes(_how(front), *_remarks(front))
     report.footer("`[0].settings` `.frame()` `.plot()`")
     return report
 
 
-def _label(measure: Measure) -> str:
+def _heading(measure: Measure) -> str:
     if "metric" in measure.about:
-        return units.column_label(measure.about)
+        return units.column_title(measure.about)
     if "type" in measure.about:
-        return units.axis_label(measure.about)
+        return units.field_title(measure.about)
     name = measure.about["name"]
     return name.title() if measure.text == name else textwrap.shorten(measure.text, 60, placeholder=" …")
 
 
-def picture(front: ParetoFront, ax: Axes | None) -> Picture | Axes:
+def picture(front: ParetoFront, ax: Axes | None, slide: bool) -> Picture | Axes:
     """The plot of a front."""
+    from distlab._plots.scales import scale_of
     from distlab._studies.optimise import front_plot
 
     scale = np.array([measure.sign * units.field_factor(measure.about) for measure in front.measures])
@@ -192,10 +200,11 @@ def picture(front: ParetoFront, ax: Axes | None) -> Picture | Axes:
     def places(checks: list[Check]) -> np.ndarray:
         return np.array([check.costs for check in checks], float).reshape(-1, 2, 3) * scale[:, None]
 
-    key = {one.name: [one.text(check.point[k]) for check in front] for k, one in enumerate(front.factors)}
+    titles, factors = wording.titles(front.factors), wording.HTML.factors(front.factors)
+    key = {titles[one.name]: [one.text(check.point[k]) for check in front] for k, one in enumerate(factors)}
     shares = [check.failed or 0 for check in front]
     if max(shares, default=0) >= FAILED_LEAST:
-        key["failed"] = [failures.percent(round(share, 3)) for share in shares]
+        key["Failed"] = [failures.percent(round(share, 3)) for share in shares]
     listed = thinned(
         np.array([c.costs for c in front]).reshape(-1, 2, 3)[..., 0], front_plot.capacity(key)
     ).tolist()
@@ -214,4 +223,6 @@ def picture(front: ParetoFront, ax: Axes | None) -> Picture | Axes:
     parts += [", ".join(goal.text for goal in front.goals), _how(front)]
     parts += ["" if front.model.exact else "grey: rough estimates of the search", _failed(front)]
     note = " · ".join(filter(None, parts))
-    return front_plot.draw(ax, data, *map(_label, front.measures), note=note, caption=_title(front))
+    x, y = (scale_of(Field(measure.about), _heading(measure)) for measure in front.measures)
+    title = "Trade-off between " + " and ".join(units.in_sentence(_heading(one)) for one in front.measures)
+    return front_plot.draw(ax, data, x, y, note=note, caption=_title(front), title=title, slide=slide)

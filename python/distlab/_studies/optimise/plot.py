@@ -5,16 +5,14 @@ from __future__ import annotations
 import math
 import textwrap
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
 from distlab._base import style
 from distlab._base.aliases import Array, Axes
-from distlab._plots import bands
-
-if TYPE_CHECKING:
-    from matplotlib.figure import Figure
+from distlab._plots import bands, scales
+from distlab._plots.scales import Scale
 
 GOOD, BAD, OTHER = style.COLOURS[0], style.COLOURS[1], "#b8b8b8"
 WIDTH, TRACK, PANEL, REST = 7.6, 0.42, 2.5, 1.3  # inches
@@ -42,7 +40,7 @@ class Track(NamedTuple):
 class Panel(NamedTuple):
     """A goal. `checked` has value, low and high of the answer, then of its neighbours."""
 
-    label: str
+    scale: Scale
     tried: Array
     limit: float
     upper: bool  # whether the limit is an upper one
@@ -55,14 +53,16 @@ class Search(NamedTuple):
 
     tracks: Sequence[Track]
     panels: Sequence[Panel]
-    label: str
+    scale: Scale
     costs: Array
     meets: Array
     checked: Array
     found: bool
 
 
-def draw(ax: Axes | None, data: Search, title: str, note: str, *, alarmed: bool) -> style.Picture | Axes:
+def draw(
+    ax: Axes | None, data: Search, title: str, note: str, *, alarmed: bool, slide: bool
+) -> style.Picture | Axes:
     """The whole picture, or its first panel on the caller's axes."""
     panels: list[Panel | None] = [*data.panels[:PANELS_MAX]] or [None]
     columns = 3 if len(panels) in (3, 5, 6) else min(len(panels), 2)
@@ -70,28 +70,21 @@ def draw(ax: Axes | None, data: Search, title: str, note: str, *, alarmed: bool)
     figure, first = style.canvas(ax, (WIDTH, top + PANEL * rows + REST))
     if figure is None:
         _panel(first, data, panels[0])
-        return style.finish(None, first, note, title)
+        return style.finish(None, first, note, title, slide=slide)
     first.remove()
     halves = figure.add_gridspec(2, 1, height_ratios=[top, PANEL * rows])
     grid = halves[1].subgridspec(rows, columns)
     for k, panel in enumerate(panels):
-        axes = _axes(figure, grid[k])
+        axes = style.dressed(figure.add_subplot(grid[k]))
         _panel(axes, data, panel, columns)
     _tracks(figure.add_subplot(halves[0]), data)
     _legend(figure.axes[-1], data)
-    heading = "\n".join(textwrap.wrap(title, 80))
-    figure.suptitle(heading, x=0.012, ha="left", fontsize=12, color=BAD if alarmed else style.INK)
     if len(data.tracks) > TRACKS_MAX or len(data.panels) > PANELS_MAX:
         note += f" · only the first {TRACKS_MAX} settings and {PANELS_MAX} goals are drawn"
-    return style.finish(figure, figure.axes[-1], note, title)
-
-
-def _axes(figure: Figure, place: Any) -> Axes:
-    ax = figure.add_subplot(place)
-    ax.spines[["top", "right"]].set_visible(False)
-    ax.spines[["left", "bottom"]].set_color(style.QUIET)
-    ax.tick_params(colors=style.INK, labelsize=9, color=style.QUIET)
-    return ax
+    done = style.finish(figure, figure.axes[-1], note, title, title, slide=slide)
+    if alarmed:
+        figure.texts[0].set_color(BAD)  # the title
+    return done
 
 
 def _cut(text: str, width: int) -> str:
@@ -108,7 +101,9 @@ def _tracks(ax: Axes, data: Search) -> None:
     small: dict[str, Any] = {"fontsize": 8, "color": style.QUIET, "va": "center"}
     for row, track in enumerate(tracks):
         place, step, *ticks = begin + (end - begin) * np.array([track.place, track.step, *track.ticks])
-        ax.text(0.012, row, _cut(track.name, 26), va="center", fontsize=10, color=style.INK)
+        ax.text(
+            0.012, row, scales.folded(_cut(track.name, 44), 26), va="center", fontsize=10, color=style.INK
+        )
         if track.ordered:
             ax.plot([begin, end], [row, row], color=style.GRID, linewidth=3, solid_capstyle="round")
         else:
@@ -167,8 +162,8 @@ def _panel(ax: Axes, data: Search, panel: Panel | None, columns: int = 1) -> Non
         ax.axhline(
             data.checked[0] if np.isfinite(data.checked[0]) else math.nan, color=style.INK, linewidth=1
         )
-        ax.set(xlabel="Points in the order of the search", ylabel=data.label)
-        _scale(ax, "y", y)
+        ax.set_xlabel("Points in the order of the search")
+        _scale(ax, "y", data.scale, y)
         return
     value, low, high = np.transpose(panel.checked)
     value = np.where(np.isfinite(value), value, np.nan)
@@ -181,27 +176,27 @@ def _panel(ax: Axes, data: Search, panel: Panel | None, columns: int = 1) -> Non
     ax.plot(data.checked[1:], value[1:], zorder=4, **STEP)
     ax.plot(data.checked[:1], value[:1], color=ink, zorder=5, **CHOSEN)
     ax.axhline(panel.limit, color=style.INK, linewidth=0.9, linestyle=style.LINES[1])
-    _scale(ax, "x", x)
-    _scale(ax, "y", np.concatenate([y, value, [panel.limit]]))
+    _scale(ax, "x", data.scale, x)
+    _scale(ax, "y", panel.scale, np.concatenate([y, value, [panel.limit]]))
     if (np.r_[y, value] == panel.limit).all():
         ax.set_yticks([panel.limit])
     bands.finish(ax, drawn)  # the title has the interval in words
     bottom, top = ax.get_ylim()
     ax.axhspan(panel.limit, bottom if panel.upper else top, color=GOOD, alpha=0.07, linewidth=0, zorder=0)
-    ax.set(xlabel=data.label, ylabel=_cut(panel.label, 34), ylim=(bottom, top))
+    ax.set(ylim=(bottom, top))
     ax.set_title(
         "\n".join(textwrap.wrap(panel.verdict, 66 // columns)), loc="left", fontsize=9.5, color=style.INK
     )
 
 
-def _scale(ax: Axes, which: str, values: Array) -> None:
+def _scale(ax: Axes, which: str, scale: Scale, values: Array) -> None:
     """Logarithmic for positive values that differ widely."""
     values, axis = values[np.isfinite(values)], getattr(ax, f"{which}axis")
-    if values.size and values.max() > 20 * values.min() > 0:
-        ax.set(**{f"{which}scale": "log"})
-        style.plain_log(axis, values)
-        if which == "x":
-            axis.get_major_locator().set_params(subs=(1.0,), numticks=5)
-    else:
+    log = bool(values.size and values.max() > 20 * values.min() > 0)
+    scales.fit_values(
+        axis, scale._replace(label=scales.folded(scale.label, 26), log=log, from_zero=False), values
+    )
+    if not log:
         axis.get_major_locator().set_params(nbins=5)
-        style.plain_ticks(axis)
+    elif which == "x":
+        axis.get_major_locator().set_params(subs=(1.0,), numticks=5)

@@ -6,6 +6,7 @@ import math
 import numbers
 import textwrap
 from collections.abc import Collection, Iterable, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -14,6 +15,7 @@ from distlab._base import intervals, units
 from distlab._base.aliases import Array, Axes
 from distlab._markup.report import Report, Table
 from distlab._outputs import limits
+from distlab._studies import wording
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
 
@@ -221,31 +223,34 @@ def _effect(best: Optimum, check: Check | None, *, brief: bool = False) -> str:
     return "costs about the same" if math.isfinite(own.high + other.high) else "may cost more or less"
 
 
-def _settings(best: Optimum) -> Table:
+def _settings(best: Optimum, words: wording.Wording) -> Table:
     head = ["setting", "answer" if best.found else "nearest"]
     step = "one step away" if best.cost_needs_runs else "one step cheaper"
     head += [step, "cost", "effect"] if best.neighbours else []
     rows = []
-    for k, one in enumerate(best.factors):
-        row, check = [one.name, one.text(_shown(best).point[k])], best.neighbours.get(one.name)
+    for k, one in enumerate(words.factors(best.factors)):
+        row, check = [words.name(one.field), one.text(_shown(best).point[k])], best.neighbours.get(one.name)
         if one.name in best.neighbours:
             row += [one.text(check.point[k]), _cost(best, check)] if check else ["", ""]
             failed = check and _latency(best) and failures.phrase(best.model, _latency(best), check.failed)
             row.append(_effect(best, check) + (f"; {failed}" if failed else ""))
         rows.append(row + [""] * (len(head) - len(row)))
-    return Table(head, rows, shorten=True)
+    return Table(head, rows, [wording.labelled], shorten=True)
 
 
-def _results(best: Optimum) -> Table:
-    check, column = _shown(best), best.model.column
-    rows = [
-        [g.text, _value(check.results[g.column], column(g.column)), check.verdicts[g.text]]
-        for g in best.goals
-    ]
-    watched = {goal.column for goal in best.goals}
-    rows += [[name, _value(v, column(name)), ""] for name, v in check.results.items() if name not in watched]
+def _results(best: Optimum, words: wording.Wording) -> Table:
+    def row(name: str, typed: str, verdict: str) -> list[str]:
+        about = words.shown(best.model.column(name))
+        return [words.name(about, typed), _value(check.results[name], about), verdict]
+
+    check, watched = _shown(best), {goal.column for goal in best.goals}
+    rows = [row(goal.column, goal.text, check.verdicts[goal.text]) for goal in best.goals]
+    rows += [row(name, name, "") for name in check.results if name not in watched]
     return Table(
-        ["goal", "result", "verdict"] if best.goals else ["column", "result", ""], rows, shorten=True
+        ["goal", "result", "verdict"] if best.goals else ["column", "result", ""],
+        rows,
+        [wording.labelled],
+        shorten=True,
     )
 
 
@@ -260,10 +265,10 @@ def of(best: Optimum) -> Report:
     """Two tables and a few sentences."""
     report = Report(title(best), textwrap.TextWrapper(WIDTH).fill)
     report.notes(_question(best))
-    for table in (_settings(best), _results(best)):
-        if table.rows:
+    for table in (partial(_settings, best), partial(_results, best)):
+        if table(wording.TEXT).rows:
             report.gap()
-            report.table(table)
+            wording.add_table(report, table)
     report.gap()
     report.paragraphs(*notes(best))
     report.notes(_how(best))
@@ -299,12 +304,15 @@ def records(best: Optimum) -> list[dict[str, Any]]:
     return rows
 
 
-def picture(best: Optimum, ax: Axes | None) -> Picture | Axes:
+def picture(best: Optimum, ax: Axes | None, slide: bool) -> Picture | Axes:
     """The plot of an optimum."""
+    from distlab._plots.scales import Scale
+    from distlab._studies import drawing
     from distlab._studies.optimise import plot as optimum
 
     shown, tracks, panels = _shown(best), [], []
-    for k, one in enumerate(best.factors):
+    titles = wording.titles(best.factors)
+    for k, one in enumerate(wording.HTML.factors(best.factors)):
         ends = one.numbers(np.array([0.0, 1.0]))
         first, last = one.positions(ends)
         check = best.neighbours.get(one.name)
@@ -315,14 +323,14 @@ def picture(best: Optimum, ax: Axes | None) -> Picture | Axes:
         effect = effect or (optimum.FREE if best.found and one.name in best.free else "")
         low, high = ("" if end == shown.point[k] and not one.ordered else one.text(end) for end in ends)
         labels = (low, one.text(shown.point[k]), high)
-        tracks.append(optimum.Track(one.name, labels, here, step, ticks, one.ordered, effect))
+        tracks.append(optimum.Track(titles[one.name], labels, here, step, ticks, one.ordered, effect))
     scale = units.field_factor(best.cost_column or {})
     steps = [check for check in best.neighbours.values() if check]
     for goal in best.goals:
         about = best.model.column(goal.column)
         factor = units.field_factor(about)
         panel = optimum.Panel(
-            units.column_label(about),
+            drawing.column_scale(about),
             best._tried[goal.column] * factor,
             goal.limit * factor,
             "<" in goal.sign,
@@ -330,7 +338,7 @@ def picture(best: Optimum, ax: Axes | None) -> Picture | Axes:
             f"{goal.text}: {shown.verdicts[goal.text]}",
         )
         panels.append(panel)
-    named = units.column_label(best.cost_column) if best.cost_column else "Cost"
+    named = drawing.column_scale(best.cost_column) if best.cost_column else Scale("Cost")
     data = optimum.Search(
         tracks,
         panels,
@@ -341,4 +349,6 @@ def picture(best: Optimum, ax: Axes | None) -> Picture | Axes:
         best.found,
     )
     parts = [f"cost = {textwrap.shorten(best.formula, 90, placeholder=' …')}", _how(best), _failed(best)]
-    return optimum.draw(ax, data, title(best), " · ".join(filter(None, parts)), alarmed=bool(alarm(best)))
+    return optimum.draw(
+        ax, data, title(best), " · ".join(filter(None, parts)), alarmed=bool(alarm(best)), slide=slide
+    )

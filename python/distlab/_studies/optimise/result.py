@@ -148,12 +148,12 @@ class Optimum:
         names = {name: report.free_name(name, rows[0]) for name in self._tried}
         return frame(rows).join(frame(self._tried).rename(columns=names))
 
-    def plot(self, ax: Axes | None = None) -> Picture | Axes:
+    def plot(self, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
         """Plot the settings in their ranges, and each goal against the cost (needs the notebooks extra).
 
         On your own axes only the first goal is drawn.
         """
-        return report.picture(self, ax)
+        return report.picture(self, ax, slide)
 
     def __bool__(self) -> bool:
         return self.found

@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import style
+from distlab._base import style, units
 from distlab._base.aliases import Array, Axes
 from distlab._base.descriptors import Field
 from distlab._outputs.varied import Setting
-from distlab._plots.setting_axis import SettingAxis, drawn, upright_inches
+from distlab._plots.setting_axis import KEY_WIDTH, SettingAxis, drawn, key_beside, upright_inches
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
@@ -35,13 +35,14 @@ def draw(
     boxes: Sequence[tuple[str, Bounds, str]],
     note: str,
     ax: Axes | None,
+    slide: bool,
 ) -> Picture | Axes:
     """settings: one or two. kinds: an index into KINDS for each point. boxes: text, bounds and a remark.
 
     faint: the points that only seem to be in a box.
     """
     texts = [textwrap.fill(f"{text.replace('; ', ' and ')}: {more}", 84) for text, _, more in boxes]
-    height = (4.6 if len(settings) > 1 else 2.4) + LINE * sum(text.count("\n") + 1 for text in texts)
+    height = (4.9 if len(settings) > 1 else 2.7) + LINE * sum(text.count("\n") + 1 for text in texts)
     figure, ax = style.canvas(ax, (style.SIZE[0], height))
     x, y = _scatter(ax, settings, kinds, faint)
     if figure is not None:
@@ -52,53 +53,56 @@ def draw(
         kept = ax.legend(outlines, texts, frameon=False, fontsize=9, handlelength=2.6, **place)
         ax.add_artist(kept)
         kept.set_clip_on(False)
-    _legend(ax)
+    _legend(ax, slide)
     hidden = sorted({name for _, bounds, _ in boxes for name in bounds} - {one.name for one in settings})
     note += f" · faint points are outside the bounds on {', '.join(hidden)}" if hidden else ""
     caption = f"Passing and failing points over {' and '.join(one.name for one in settings)}"
-    return style.finish(figure, ax, note + _left_out(kinds), caption)
+    over = " and ".join(units.in_sentence(axis.title) for axis in (x, y)[: len(settings)])
+    return style.finish(
+        figure, ax, note + _left_out(kinds), caption, f"Where the goals fail, by {over}", slide=slide
+    )
 
 
 def draw_each(
-    panels: Sequence[tuple[Sequence[Setting], Array, tuple[str, Bounds, str]]], kinds: Array, note: str
+    panels: Sequence[tuple[Sequence[Setting], Array, tuple[str, Bounds, str]]],
+    kinds: Array,
+    note: str,
+    slide: bool,
 ) -> Picture | Axes:
     """A panel for each box, with its own two settings and faint points."""
     rows = (len(panels) + 1) // 2
-    figure, first = style.canvas(None, (style.SIZE[0] + 0.6, 1.0 + 2.9 * rows))
-    assert figure is not None
-    grid = figure.add_gridspec(rows, 2)
-    first.set_subplotspec(grid[0])
-    axes = [first, *(style.dressed(figure.add_subplot(grid[k])) for k in range(1, len(panels)))]
+    figure, axes = style.panels((style.SIZE[0] + KEY_WIDTH, 1.0 + 2.9 * rows), rows, 2)
+    if len(axes) > len(panels):
+        axes.pop().remove()
     for ax, (settings, faint, (text, bounds, more)) in zip(axes, panels, strict=True):
         _outline(ax, *_scatter(ax, settings, kinds, faint, 0.55), bounds, 0)
         ax.set_title(f"{textwrap.fill(text.replace('; ', ' and '), 40)}\n{more}", loc="left", fontsize=9.5)
     figure.set_figheight(figure.get_figheight() + rows * max(map(upright_inches, axes)))
     marks = {str(dots.get_label()): dots for ax in axes for dots in ax.collections}
     marks.pop("_faint", None)
-    figure.legend(
-        marks.values(),
-        marks,
-        loc="outside upper left",
-        ncols=len(KINDS),
-        frameon=False,
-        fontsize=9,
-        handletextpad=0.1,
-        markerscale=1.6,
-    )
+    key_beside(figure, marks)
     if any(faint.any() for _, faint, _ in panels):
         note += " · faint points are outside a bound that their panel does not show"
-    done = style.finish(figure, first, note + _left_out(kinds), "Passing and failing points around each box")
     for axis in (axis for ax in axes for axis in (ax.xaxis, ax.yaxis)):
-        axis.label.set(fontsize=10, color=style.INK)
-    return done
+        axis.label.set(fontsize=11, color=style.INK)
+    title = "Passing and failing points around each box"
+    return style.finish(figure, axes[0], note + _left_out(kinds), title, title, slide=slide)
+
+
+def _axis(setting: Setting) -> SettingAxis:
+    """The bounds of a box use the name of a setting, so a label in other words has that name beside it."""
+    axis = SettingAxis(setting)
+    if axis.title != units.title(setting.name) and axis.title.split()[-1] != setting.name:
+        axis.scale = axis.scale._replace(label=f"{axis.scale.label} · {setting.name}")
+    return axis
 
 
 def _scatter(
     ax: Axes, settings: Sequence[Setting], kinds: Array, faint: Array, scale: float = 1.0
 ) -> tuple[SettingAxis, SettingAxis]:
     """Draw the points and the axes. scale: the size of the panel beside that of a whole picture."""
-    x = SettingAxis(settings[0])
-    y = SettingAxis(settings[1] if len(settings) > 1 else Setting(Field(name=""), 0 * kinds, ("",)))
+    x = _axis(settings[0])
+    y = _axis(settings[1] if len(settings) > 1 else Setting(Field(name=""), 0 * kinds, ("",)))
     points = drawn(len(kinds))
     cells = np.unique([x.setting.values[points], y.setting.values[points]], axis=1).shape[1]
     grid = x.stepped and y.stepped
@@ -122,11 +126,12 @@ def _left_out(kinds: Array) -> str:
     return f" · {count} of the points are drawn" if count < len(kinds) else ""
 
 
-def _legend(ax: Axes) -> None:
+def _legend(ax: Axes, slide: bool) -> None:
     """The kinds of points, below the label of the horizontal axis."""
     from matplotlib.transforms import ScaledTranslation, blended_transform_factory
 
-    down = ScaledTranslation(0, -0.5 - 1.15 * upright_inches(ax), ax.figure.dpi_scale_trans)
+    inches = 0.5 + 1.15 * upright_inches(ax) + LINE * ax.get_xlabel().count("\n")
+    down = ScaledTranslation(0, -inches * (1.5 if slide else 1), ax.figure.dpi_scale_trans)
     ax.legend(
         loc="upper center",
         bbox_to_anchor=(0.5, 0),

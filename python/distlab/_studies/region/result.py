@@ -200,7 +200,9 @@ class FailureRegion:
         shares = [f"{name}{end}" for name in ("density", "coverage") for end in ("", "_low", "_high")]
         return need("pandas", "sweep").DataFrame(self.records(), columns=["box", "where", *shares])
 
-    def plot(self, x: str | None = None, y: str | None = None, ax: Axes | None = None) -> Picture | Axes:
+    def plot(
+        self, x: str | None = None, y: str | None = None, ax: Axes | None = None, *, slide: bool = False
+    ) -> Picture | Axes:
         """Plot the passing and failing points and the boxes over two settings, by default the most important.
 
         Without arguments, boxes that together bound more than two settings get a panel each. Returns a
@@ -226,9 +228,9 @@ class FailureRegion:
                 own = [name for name in ranked if name in box[1]]
                 shown = self._shown(list(dict.fromkeys(own + ranked)))
                 panels.append((shown, self._behind(shown, [limits]), box))
-            return region.draw_each(panels, kinds, note)
+            return region.draw_each(panels, kinds, note, slide)
         shown = self._shown(ranked, x, y)
-        return region.draw(shown, kinds, self._behind(shown, self._limits), boxes, note, ax)
+        return region.draw(shown, kinds, self._behind(shown, self._limits), boxes, note, ax, slide)
 
     def _shown(self, ranked: Sequence[str], x: str | None = None, y: str | None = None) -> list[Setting]:
         """The settings of the two axes: those that are given, and otherwise the first of `ranked`."""

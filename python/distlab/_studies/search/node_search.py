@@ -123,10 +123,10 @@ class ClusterSearch(ScheduleSearch):
     _given: dict[str, Any]
 
     @overload
-    def plot(self, ax: None = None) -> Picture: ...
+    def plot(self, ax: None = None, *, slide: bool = False) -> Picture: ...
     @overload
-    def plot(self, ax: Axes) -> Axes: ...
-    def plot(self, ax: Axes | None = None) -> Picture | Axes:
+    def plot(self, ax: Axes, *, slide: bool = False) -> Axes: ...
+    def plot(self, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
         """Draw the schedule in the graph of states, with what else was possible at each step."""
         from distlab._studies.search import state_graph
 
@@ -135,7 +135,7 @@ class ClusterSearch(ScheduleSearch):
         states, edges = self._near
         near = states, [(start, end, _readable(words)) for start, end, words in edges]
         steps = [_readable(words) for words in super().steps]
-        return state_graph.draw(near, steps, ax, f"{self.target} · BROKEN: {self.broken}")
+        return state_graph.draw(near, steps, ax, f"{self.target} · BROKEN: {self.broken}", slide)
 
     def _more_rows(self) -> list[tuple[str, str]]:
         return [("steps of nodes", f"{self.node_steps:,}"), ("handler calls", f"{self.handler_calls:,}")]

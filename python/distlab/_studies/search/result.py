@@ -185,22 +185,24 @@ class ScheduleSearch:
         return self.trace.diagram(**options)
 
     @overload
-    def plot(self, ax: None = None) -> Picture: ...
+    def plot(self, ax: None = None, *, slide: bool = False) -> Picture: ...
     @overload
-    def plot(self, ax: Axes) -> Axes: ...
-    def plot(self, ax: Axes | None = None) -> Picture | Axes:
+    def plot(self, ax: Axes, *, slide: bool = False) -> Axes: ...
+    def plot(self, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
         """Draw the schedule in the graph of states, with what else was possible at each step.
 
         Parameters
         ----------
         ax : matplotlib axes, optional
             Where to draw; by default a new Picture is returned.
+        slide : bool
+            Make the figure 16:9, with large letters.
         """
         from distlab._studies.search import state_graph
 
         if not self._steps:
             raise ValueError("no schedule fails, so there is nothing to draw")
-        return state_graph.draw(self._near, self.steps, ax, f"{self.target} · BROKEN: {self.broken}")
+        return state_graph.draw(self._near, self.steps, ax, f"{self.target} · BROKEN: {self.broken}", slide)
 
     def summary(self) -> str:
         """Return the verdict, how much was seen, and the schedule, as text."""

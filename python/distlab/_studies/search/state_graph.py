@@ -35,12 +35,14 @@ def places(near: Near) -> dict[int, tuple[float, float]]:
     return at
 
 
-def draw(near: Near, schedule: Sequence[str], ax: Axes | None = None, note: str = "") -> Picture | Axes:
+def draw(
+    near: Near, schedule: Sequence[str], ax: Axes | None = None, note: str = "", slide: bool = False
+) -> Picture | Axes:
     """Draw the schedule (its steps in words) with the steps that were possible beside it."""
     states, edges = near
     at = places(near)
     steps = sum(step >= 0 for step, _, _ in states)
-    figure, ax = style.canvas(ax, (7.2, min(12.0, 1.6 + 0.42 * steps)))
+    figure, ax = style.canvas(ax, (7.2, min(12.0, 1.9 + 0.42 * steps)))
     named: set[int] = set()
     for source, end, words in edges:
         if source not in at or end not in at:
@@ -81,4 +83,5 @@ def draw(near: Near, schedule: Sequence[str], ax: Axes | None = None, note: str 
     ax.set_xlim(-2.6, 3.2)
     ax.set_ylim(-steps + 0.3, 0.6)
     ax.axis("off")
-    return style.finish(figure, ax, note, "the schedule, and what else was possible at each step")
+    caption = "the schedule, and what else was possible at each step"
+    return style.finish(figure, ax, note, caption, caption.capitalize(), slide=slide)

@@ -6,15 +6,21 @@ import textwrap
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+import numpy as np
+
 from distlab._base import style
 from distlab._base.aliases import Axes, Figure
+from distlab._plots.painter import Painter
+from distlab._plots.scales import Scale
+from distlab._plots.series import Series
+from distlab._plots.setting_axis import KEY_WIDTH, key_beside
 
 NOISE = "(noise)"
 ALONE, TOGETHER, CHANCE = style.COLOURS[0], "#A6D3EE", "#BDBDBD"
-ROW, AROUND = 0.25, 1.7  # inches of a bar's row, and of what is above and below the bars
+ROW, AROUND = 0.27, 1.9  # inches of a bar's row, and of what is above and below the bars
 TALL = 1.6  # rows for a label of two lines
 GAP = 0.5  # rows between the settings, the noise and the pairs
-NAME_WIDTH = 28  # characters
+NAME_WIDTH = 36  # characters
 
 
 class Bar(NamedTuple):
@@ -32,28 +38,35 @@ def draw(
     pairs: Sequence[str],
     note: str,
     caption: str,
-    empty: str = "",
+    title: str,
+    empty: str,
+    slide: bool,
 ) -> style.Picture | Axes:
     """One or two panels by their titles. The first has all rows; `empty` is shown if there are none."""
     names = list(next(iter(panels.values())))
     places = _places(names, pairs)
     depth = max(places.values(), default=0)
-    figure, ax = style.canvas(ax, (style.SIZE[0], AROUND + ROW * max(depth + 1, 3)))
+    size, widths = (style.SIZE[0] + KEY_WIDTH, AROUND + ROW * max(depth + 1, 3)), (3, 2)[: len(panels)]
+    figure, axes = (
+        style.panels(size, 1, len(panels), width_ratios=widths)
+        if ax is None
+        else (None, [style.canvas(ax)[1]])
+    )
+    ax, words = axes[0], [note]
     if not names:
         ax.set_axis_off()
         ax.text(0.5, 0.5, textwrap.fill(empty, 70), ha="center", va="center", transform=ax.transAxes)
-        return style.finish(figure, ax, note, caption)
+        return style.finish(figure, ax, note, caption, title, slide=slide)
     reaches = [118 * max(0.1, *(bar.high for bar in bars.values())) for bars in panels.values()]
-    axes = [ax] if figure is None or len(panels) == 1 else [ax, _second(figure, ax)]
-    for one, (title, bars), reach in zip(axes, panels.items(), reaches, strict=True):
-        _paint(one, bars, places, reach)
-        one.set_ylim(depth + 0.7, -0.7)
-        one.set_title(textwrap.fill(title, 56 // len(axes)), loc="left", fontsize=11, color=style.INK)
-        one.set_xlabel("% of variance", fontsize=11, color=style.INK)
+    for one, (heading, bars), reach in zip(axes, panels.items(), reaches, strict=True):
+        words += _paint(one, bars, places, reach)
+        one.set(ylim=(depth + 0.7, -0.7), yticks=[])
+        one.set_title(textwrap.fill(heading, 56 // len(axes)), loc="left", fontsize=11, color=style.INK)
+        one.xaxis.label.set(fontsize=11, color=style.INK)
     ax.set_yticks(list(places.values()), [_label(name) for name in names])
     ax.tick_params(axis="y", pad=6)
     _legend(figure, ax)
-    return style.finish(figure, ax, note, caption)
+    return style.finish(figure, ax, " · ".join(dict.fromkeys(words)), caption, title, slide=slide)
 
 
 def _places(names: Sequence[str], pairs: Sequence[str]) -> dict[str, float]:
@@ -70,23 +83,25 @@ def _places(names: Sequence[str], pairs: Sequence[str]) -> dict[str, float]:
 def _label(name: str) -> str:
     """A long pair takes two lines."""
     lines = name.replace(" × ", "\n× ").splitlines() if len(name) > NAME_WIDTH else [name]
-    return "\n".join(line if len(line) <= NAME_WIDTH else "…" + line[1 - NAME_WIDTH :] for line in lines)
+    return "\n".join(
+        line if len(line) <= NAME_WIDTH else f"{line[: NAME_WIDTH - 15]}…{line[-14:]}" for line in lines
+    )
 
 
-def _second(figure: Figure, first: Axes) -> Axes:
-    grid = figure.add_gridspec(1, 2, width_ratios=(3, 2))
-    first.set_subplotspec(grid[0])
-    return style.dressed(figure.add_subplot(grid[1], yticks=[]))
-
-
-def _paint(ax: Axes, bars: Mapping[str, Bar], places: Mapping[str, float], reach: float) -> None:
+def _paint(ax: Axes, bars: Mapping[str, Bar], places: Mapping[str, float], reach: float) -> list[str]:
+    """Returns the words that explain unusual intervals."""
     from matplotlib.ticker import MaxNLocator
 
-    rows = [places[name] for name in bars]
-    total, low, high, main = ([100 * share for share in part] for part in zip(*bars.values(), strict=True))
-    ax.barh(rows, total, 0.68, color=[CHANCE if name == NOISE else TOGETHER for name in bars])
-    ax.barh(rows, main, 0.68, color=ALONE)
-    ax.hlines(rows, low, high, color=style.INK, linewidth=1.1)
+    rows = np.array([places[name] for name in bars])
+    total, low, high, main = 100 * np.array(list(bars.values())).T
+    brush, earlier = (
+        Painter(ax, Scale(""), Scale("Share of variance (%)"), "none", lying=True),
+        len(ax.patches),
+    )
+    words = brush.placed_bars([Series("", rows, total, low, high)], 0.68, numbered=False)
+    for name, patch in zip(bars, ax.patches[earlier:], strict=False):
+        patch.set_facecolor(CHANCE if name == NOISE else TOGETHER)
+    ax.barh(rows, main, 0.68, color=ALONE, zorder=2)
     for row, value, least, most in zip(rows, total, low, high, strict=True):
         if least > 0:
             text = f"{value:.0f}" if value >= 1 else "<1"
@@ -95,6 +110,7 @@ def _paint(ax: Axes, bars: Mapping[str, Bar], places: Mapping[str, float], reach
     ax.set_xticks([x for x in MaxNLocator(5, steps=[1, 2, 5]).tick_values(0, reach) if x <= min(reach, 100)])
     ax.grid(False, axis="y")
     ax.tick_params(axis="y", length=0)
+    return words
 
 
 def _legend(figure: Figure | None, ax: Axes) -> None:
@@ -107,4 +123,4 @@ def _legend(figure: Figure | None, ax: Axes) -> None:
     if figure is None:
         ax.legend(handles=keys, loc="lower right", frameon=False, fontsize=10)
     else:
-        figure.legend(handles=keys, loc="outside upper right", ncols=2, frameon=False, fontsize=10)
+        key_beside(figure, {str(key.get_label()): key for key in keys})

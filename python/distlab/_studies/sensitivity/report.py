@@ -10,8 +10,8 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Axes
-from distlab._markup import markup
 from distlab._markup.report import Report, Table, plain
+from distlab._studies import wording
 from distlab._studies.sensitivity import length, scales
 from distlab._studies.space import failures
 
@@ -71,14 +71,15 @@ def _range(one: Factor) -> str:
     return f"{one.levels} choices" if one.choices and len(text) > RANGE_WIDTH else text
 
 
-def _table(result: Sensitivity) -> Table:
-    rows, ranges = [], {one.name: _range(one) for one in result._study.factors}
+def _table(result: Sensitivity, words: wording.Wording) -> Table:
+    rows, factors = [], {one.name: one for one in words.factors(result._study.factors)}
     for name, one in result.effects.items():
         ranks = "-".join(map(str, dict.fromkeys(one.ranks)))
-        rows.append([ranks, name, *map(_cell, one[:3]), one.direction, ranges[name]])
+        setting = factors[name]
+        rows.append([ranks, words.name(setting.field), *map(_cell, one[:3]), one.direction, _range(setting)])
     noise = [] if result.noise is None else [["", "(noise)", _cell(result.noise), "", "", "", ""]]
     head = ["rank", "setting", "total", "main", "interaction", "more of it", "range"]
-    styles = (plain, markup.code, _html_cell, _html_cell, _html_cell)
+    styles = (plain, wording.labelled, _html_cell, _html_cell, _html_cell)
     return Table(head, rows, styles, width=2 * WIDTH, shorten=True, foot=noise)
 
 
@@ -222,7 +223,7 @@ def of(result: Sensitivity) -> Report:
     report = Report(f"{heading(result)} ({_caption(result)})" if result.effects else heading(result), _fill)
     if result.effects:
         report.gap()
-        report.table(_table(result))
+        wording.add_table(report, lambda words: _table(result, words))
     report.gap()
     report.paragraphs(*findings(result))
     report.gap()
@@ -240,29 +241,35 @@ def _html_cell(cell: str) -> str:
     return f"{value} <span class=q>{interval}</span>" if cell else ""
 
 
-def picture(result: Sensitivity, ax: Axes | None) -> Any:
+def picture(result: Sensitivity, ax: Axes | None, slide: bool) -> Any:
     """The bars of the leading settings, their pairs and the noise."""
     from distlab._studies.sensitivity import plot as ranking
 
     def bars(of: Sensitivity) -> dict[str, ranking.Bar]:
-        found = {name: ranking.Bar(*of.effects[name].total, of.effects[name].main.value) for name in names}
+        found = {
+            titles[name]: ranking.Bar(*of.effects[name].total, of.effects[name].main.value) for name in names
+        }
         return found | ({} if of.noise is None else {ranking.NOISE: ranking.Bar(*of.noise, 0)})
 
-    names = result.ranking[:DRAWN]
+    names, titles = result.ranking[:DRAWN], wording.titles(result._study.factors)
     clear = {pair: one for pair, one in result.pairs.items() if one.low > 0 and one.value >= PAIR_MIN}
-    pairs = {" × ".join(pair): ranking.Bar(*one, 0) for pair, one in clear.items()}
+    pairs = {" × ".join(titles[name] for name in pair): ranking.Bar(*one, 0) for pair, one in clear.items()}
     title = units.column_title(result._about)
     scale = "" if result.scale == "values" else f" ({SCALE_WORDS[result.scale]})"
     panels = {title + scale: bars(result) | pairs}
     if ax is None and names and result.failed is not None and result.failed.effects:
         panels["Failed share"] = bars(result.failed)
     notes = [result.sweep.model.name, _size(result)]
-    notes.append(f"lines: {units.number(100 * result.confidence)} % intervals")
+    notes.append(f"whiskers: {units.number(100 * result.confidence)} % intervals")
     if len(result.effects) > DRAWN:
         notes.append(f"the first {DRAWN} of {len(result.effects)} settings")
     if 0 < result.missing.share < 1:
         notes.append(f"no value at {failures.percent(result.missing.share)} of the points")
     if result.refused.share:
         notes.append(f"errors at {failures.percent(result.refused.share)} of the points")
+    if result.failed is not None and np.isfinite(shares := result.failed._values).any():
+        failing = failures.phrase(result.sweep.model, result.column, float(np.nanmean(shares)))
+        notes += [f"on average {failing}, and are not counted"] if failing else []
+    question = f"What drives {units.in_sentence(title)}"
     empty = "" if names else _constant(result)
-    return ranking.draw(ax, panels, list(pairs), " · ".join(notes), heading(result), empty)
+    return ranking.draw(ax, panels, list(pairs), " · ".join(notes), heading(result), question, empty, slide)

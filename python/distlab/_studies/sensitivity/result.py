@@ -178,12 +178,12 @@ class Sensitivity:
         """The ranking, its notes and the region where the goals fail, as text."""
         return report.of(self).text() + ("" if self.region is None else f"\n\n{self.region}")
 
-    def plot(self, ax: Axes | None = None) -> Picture | Any:
+    def plot(self, ax: Axes | None = None, *, slide: bool = False) -> Picture | Any:
         """Draw the effects as bars, beside those on the failed requests (needs the notebooks extra).
 
         Returns a Picture, or the axes if ``ax`` is given; these get no second panel.
         """
-        return report.picture(self, ax)
+        return report.picture(self, ax, slide)
 
     __str__ = summary
 

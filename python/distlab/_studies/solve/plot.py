@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Sequence
+from typing import NamedTuple
 
 import numpy as np
 
-from distlab._base import labels, style, units
+from distlab._base import style, units
 from distlab._base.aliases import Array, Axes
+from distlab._base.descriptors import Column, Field
 from distlab._base.intervals import EXTREMES
-from distlab._plots import bands
+from distlab._plots.painter import Painter
+from distlab._plots.scales import Scale
+from distlab._plots.series import Series
+from distlab._studies import drawing
 
-PANEL_HEIGHT = 1.7  # inches of each panel after the first
+HEIGHTS = (2.9, 1.6)  # inches of the first panel, and of each other
 APART = 0.015  # dots closer than this share of the axis are left out
 WIDE = 30  # an axis whose values differ by a larger factor is logarithmic
 SIGNS = {"<=": "≤", ">=": "≥", None: "target"}
@@ -21,74 +25,55 @@ SIGNS = {"<=": "≤", ">=": "≥", None: "target"}
 class Panel(NamedTuple):
     """A column, its rows (value of the parameter, mean, low, high), and its limits as (sign, limit)."""
 
-    column: Mapping[str, Any]
+    column: Column
     rows: Array
     limits: Sequence[tuple[str | None, float]]
+    failed: Array | None = None  # of a latency: the share that it leaves out in each row
+    failure: str = ""
 
 
 def draw(
-    ax: Axes | None, field: Mapping[str, Any], value: float, panels: Sequence[Panel], title: str, note: str
+    ax: Axes | None, field: Field, value: float, panels: Sequence[Panel], answer: str, note: str, slide: bool
 ) -> style.Picture | Axes:
     """Panels one above the other; only the first one into a caller's axes."""
-    height = style.SIZE[1] - (0.9 if len(panels) > 1 else 0) + PANEL_HEIGHT * (len(panels) - 1)
-    figure, first = style.canvas(ax, (style.SIZE[0], height))
-    axes = [first]
-    if figure is not None and len(panels) > 1:
-        grid = figure.add_gridspec(len(panels), height_ratios=[1.5] + [1] * (len(panels) - 1))
-        first.set_subplotspec(grid[0])
-        axes += [style.dressed(figure.add_subplot(grid[k], sharex=first)) for k in range(1, len(panels))]
-    scale, across = units.field_factor(field), panels[0].rows[:, 0]
-    log = bool(field.get("log_scale")) and across[0] > 0 and across[-1] > WIDE * across[0]
-    if log:
-        first.set_xscale("log")
-        style.plain_log(first.xaxis, across * scale)
-    elif field.get("type") == "int":
-        first.locator_params(axis="x", integer=True)
-    words: list[str] = []
+    heights = [HEIGHTS[0], *(HEIGHTS[1] for _ in panels[1:])]
+    figure, axes = drawing.stacked(heights) if ax is None else (None, [style.canvas(ax)[1]])
+    across = panels[0].rows[:, 0]
+    log = bool(field.get("log_scale") and 0 < WIDE * across[0] < across[-1])
+    x, words = drawing.setting_scale(field)._replace(log=log), [note]
     for one, panel in zip(axes, panels, strict=False):
-        words += _panel(one, panel, scale, value, log)
-        one.tick_params(labelbottom=one is axes[-1])
-    axes[-1].set_xlabel(units.axis_label(field), fontsize=11, color=style.INK)
-    first.set_title(title, loc="left", fontsize=12, weight="bold", color=style.COLOURS[1])
-    note = " · ".join(dict.fromkeys([note, *words]))
-    return style.finish(figure, first, note, f"{units.column_title(panels[0].column)}: {title}")
+        words += _panel(one, panel, x, value)
+    if figure is not None:
+        drawing.label_stack(axes, heights)
+    axes[0].set_title(answer, loc="left", fontsize=11, color=style.COLOURS[1])
+    what, note = units.column_title(panels[0].column), " · ".join(dict.fromkeys(words))
+    title = f"{what} against {units.in_sentence(units.field_title(field))}"
+    return style.finish(figure, axes[0], note, f"{what}: {answer}", title, slide=slide)
 
 
-def _panel(ax: Axes, panel: Panel, scale: float, value: float, log: bool) -> list[str]:
-    """Returns the words that explain its unusual intervals."""
-    factor, blue, red = units.field_factor(panel.column), *style.COLOURS[:2]
-    rows = panel.rows[
-        _apart(np.log(panel.rows[:, 0]) if log else panel.rows[:, 0], panel.rows[:, 0] == value)
-    ]
-    x, (mean, low, high) = rows[:, 0] * scale, (rows * factor).T[1:]
-    mean = np.where(np.isfinite(mean), mean, np.nan)
+def _panel(ax: Axes, panel: Panel, x: Scale, value: float) -> list[str]:
+    """Returns the words that explain what is unusual in it."""
+    y, red, at = drawing.column_scale(panel.column), style.COLOURS[1], panel.rows[:, 0]
+    mean, low, high = panel.rows.T[1:] * y.factor
     if panel.column.get("kind") in EXTREMES:
         low = high = mean
-    heights = np.r_[mean[~np.isnan(mean)], [limit * factor for _, limit in panel.limits]]
+    line = Series("", at * x.factor, mean, low, high, failed=panel.failed, failure=panel.failure)
+    line = line.taken(np.array(_apart(np.log(at) if x.log else at, at == value)))
+    shown, known = units.in_percent(panel.column), np.isfinite(mean)
+    levels = {
+        f"{SIGNS.get(sign, sign)} {units.value_text(limit, shown, 9)}": limit * y.factor
+        for sign, limit in panel.limits
+    }
+    heights = np.r_[line.mean[np.isfinite(line.mean)], list(levels.values())]
     # A logarithmic axis is for a limit that a linear one would press against its bottom.
-    lowest = min((limit * factor for _, limit in panel.limits), default=np.inf)
-    if heights.size and heights.min() > 0 and heights.max() > max(3 * lowest, WIDE * heights.min()):
-        ax.set_yscale("log")
-        style.plain_log(ax.yaxis, heights)
-        low = np.maximum(low, heights.min() / 2)
-    else:
-        style.plain_ticks(ax.yaxis)
-    drawn = bands.draw(ax, [bands.Intervals(x, mean, low, high, blue, band=True)], heights)
-    ax.plot(x, mean, color=blue, linewidth=2, marker="o" if (high > low).any() else "", markersize=4)
-    ax.axvline(value * scale, color=red, linewidth=1.2, zorder=1)
-    every = panel.rows[np.isfinite(panel.rows[:, 1])]
-    if len(every) and every[0, 0] <= value <= every[-1, 0]:
-        ax.plot(
-            value * scale, np.interp(value, *every.T[:2]) * factor, "o", color=red, markersize=8, zorder=4
-        )
-    for sign, limit in panel.limits:
-        ax.axhline(limit * factor, color=style.INK, linewidth=1, linestyle=style.LINES[1], zorder=1)
-        text = f"{SIGNS.get(sign, sign)} {units.value_text(limit, panel.column)}"
-        labels.end(ax, limit * factor, text, style.INK)
-    if not panel.limits and heights.size:
-        ax.set_ylim(0, 1.15 * heights.max())
-    ax.set_ylabel(units.column_label(panel.column), fontsize=11, color=style.INK)
-    return bands.finish(ax, drawn)
+    lowest = min(levels.values(), default=np.inf)
+    log = bool(heights.size and heights.min() > 0 and heights.max() > max(3 * lowest, WIDE * heights.min()))
+    brush = Painter(ax, x, y._replace(log=log, from_zero=not levels), levels=levels, few=0)
+    words = brush.lines([line._replace(dots=bool((high > low).any()))])
+    ax.axvline(value * x.factor, color=red, linewidth=1.2, zorder=1)
+    if known.any() and at[known][0] <= value <= at[known][-1]:
+        ax.plot(value * x.factor, np.interp(value, at[known], mean[known]), "o", color=red, ms=8, zorder=5)
+    return words
 
 
 def _apart(places: Array, wanted: Array) -> list[int]:

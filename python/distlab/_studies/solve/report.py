@@ -7,8 +7,9 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._base import units
-from distlab._markup import markup
+from distlab._base.descriptors import Column
 from distlab._markup.report import Report, Style, Table, numeric, plain
+from distlab._studies import wording
 from distlab._studies.solve.line import FAILED
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
@@ -41,18 +42,17 @@ def findings(found: Solution) -> list[Finding]:
     return out
 
 
-def _measured(found: Solution, column: str, mean: float, low: float, high: float) -> str:
-    about = found.model.column(column)
-    if found.sweep is None or _goals.is_extreme(found.model, column):
+def _measured(found: Solution, about: Column, mean: float, low: float, high: float) -> str:
+    if found.sweep is None or _goals.is_extreme(found.model, about.name):
         return units.value_text(mean, about)
     scale = units.field_factor(about)
     return units.joined(units.with_interval(mean * scale, low * scale, high * scale), units.field_unit(about))
 
 
-def _both(found: Solution, column: str) -> list[str]:
+def _both(found: Solution, column: Column) -> list[str]:
     """A column at the neighbour and at the answer."""
     assert found.sweep is not None
-    means, ends = found.sweep[column], found.sweep.ci(column)
+    means, ends = found.sweep[column.name], found.sweep.ci(column.name)
     return [_measured(found, column, mean, *pair) for mean, pair in zip(means, ends, strict=True)]
 
 
@@ -99,11 +99,14 @@ def answer(found: Solution) -> str:
     return f"{setting(found)} ({level}: {'no limits' if no_low and no_high else limits})"
 
 
-def _reached(found: Solution) -> str:
-    """The column of the target at the answer."""
-    if found.sweep is None:
-        return units.value_text(found.reached, found.model.column(found.column))
-    return _both(found, found.column)[1]
+def _cells(found: Solution, words: wording.Wording, goal: Finding | None = None) -> list[str]:
+    """The column of a goal, or else of the target, at the answer and at its neighbour if it has one."""
+    about = words.shown(found.model.column(goal.column if goal else found.column))
+    if _neighbour(found):
+        return _both(found, about)[::-1]
+    if goal:
+        return [_measured(found, about, goal.value, goal.low, goal.high)]
+    return [units.value_text(found.reached, about) if found.sweep is None else _both(found, about)[1]]
 
 
 def remark(found: Solution) -> str:
@@ -115,26 +118,23 @@ def of(found: Solution) -> Report:
     """The answer with what the neighbour would give, each goal, and the failed requests."""
     other = _neighbour(found)
 
-    def values(column: str, alone: str) -> list[str]:
-        return _both(found, column)[::-1] if other else [alone]
-
     def said(column: str, cells: list[str]) -> str:
         return f"{column} is {cells[0]}" + (f" ({cells[1]} with {other})" if other else "")
 
-    def wanted(column: str, sign: str, limit: float) -> str:
-        return f"{sign} {units.value_text(limit, found.model.column(column))}"
+    def row(column: str, sign: str, limit: float, goal: Finding | None = None) -> list[str]:
+        about = units.in_percent(found.model.column(column))
+        wanted = f"{sign} {units.value_text(limit, about, 9)}"
+        return [wording.HTML.name(about), wanted, *_cells(found, wording.HTML, goal)]
 
-    cells = values(found.column, _reached(found))
-    report = Report(f"{answer(found)}: {said(found.column, cells)}")
-    rows = [[found.column, wanted(found.column, found.sign or "reaches", found.target), *cells]]
+    report = Report(f"{answer(found)}: {said(found.column, _cells(found, wording.TEXT))}")
+    rows = [row(found.column, found.sign or "reaches", found.target)]
     sentences = []
     for goal, one in zip(found.goals, findings(found), strict=True):
-        cells = values(one.column, _measured(found, *one[1:5]))
         verdict = "is undecided" if one.verdict == "undecided" else one.verdict
-        rows.append([one.column, wanted(one.column, goal.sign, goal.limit), *cells, one.verdict])
-        sentences.append(f"{one.goal} {verdict}: {said(one.column, cells)}")
+        rows.append([*row(one.column, goal.sign, goal.limit, one), one.verdict])
+        sentences.append(f"{one.goal} {verdict}: {said(one.column, _cells(found, wording.TEXT, one))}")
     settings = [setting(found), f"{found.vary} = {other}"] if other else [setting(found)]
-    styles: list[Style] = [markup.code, plain, *(numeric for _ in settings)]
+    styles: list[Style] = [wording.labelled, plain, *(numeric for _ in settings)]
     head = ["column", "wanted", *settings]
     if found.goals:
         head.append("verdict")
@@ -149,7 +149,7 @@ def of(found: Solution) -> Report:
     return report
 
 
-def picture(found: Solution, ax: Axes | None) -> Picture | Axes:
+def picture(found: Solution, ax: Axes | None, slide: bool) -> Picture | Axes:
     """A panel for the target, for the column of each goal, and for the failed requests."""
     from distlab._studies.solve import plot as solution
 
@@ -159,10 +159,14 @@ def picture(found: Solution, ax: Axes | None) -> Picture | Axes:
     limits = [(found.column, found.sign, found.target), *((g.column, g.sign, g.limit) for g in found.goals)]
     for name in dict.fromkeys(column for column, _, _ in limits):
         own = [(sign, limit) for column, sign, limit in limits if column == name]
-        panels.append(solution.Panel(model.column(name), found.curves[name], own))
+        panel = solution.Panel(model.column(name), found.curves[name], own)
+        rule = failures.left_out(model, name)
+        if ax is not None and rule and name == found.latency:  # no panel below it shows the failures
+            panel = panel._replace(failed=found.curves[FAILED][:, 1], failure=rule.what)
+        panels.append(panel)
     beside = found.latency and failures.column_beside(model, found.latency)
     if beside and beside not in found.curves and (found.curves[FAILED][:, 1] > failures.ROUNDING).any():
-        panels.append(solution.Panel({"name": "failed", "display": "%"}, found.curves[FAILED], []))
+        panels.append(solution.Panel(Column(name="failed", share=True), found.curves[FAILED], []))
     how = "exact" if found.sweep is None else f"bands: {100 * found.sweep.confidence:g} % intervals"
     note = " · ".join(filter(None, [model.name, how, remark(found)]))
-    return solution.draw(ax, model.field(found.vary), found.value, panels, answer(found), note)
+    return solution.draw(ax, model.field(found.vary), found.value, panels, answer(found), note, slide)

@@ -99,15 +99,15 @@ class Solution:
         return float(np.mean(values) if between else np.ravel(values)[-1])
 
     @overload
-    def plot(self, ax: None = None) -> Picture: ...
+    def plot(self, ax: None = None, *, slide: bool = False) -> Picture: ...
     @overload
-    def plot(self, ax: Axes) -> Axes: ...
-    def plot(self, ax: Axes | None = None) -> Picture | Axes:
+    def plot(self, ax: Axes, *, slide: bool = False) -> Axes: ...
+    def plot(self, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
         """Draw the column along the parameter, and below it the goals and the share of failed requests.
 
         With `ax`, only the column is drawn, into these matplotlib axes.
         """
-        return report.picture(self, ax)
+        return report.picture(self, ax, slide)
 
     def __float__(self) -> float:
         return float(self.value)

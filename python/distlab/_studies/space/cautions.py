@@ -40,8 +40,7 @@ def of_row(model: Model, row: Array, pool: Sequence[Array]) -> str:
 def unsettled(sweep: Sweep) -> dict[int, str]:
     """For each point that has not settled, what shows it and what helps."""
     return {
-        found.point: f"{found.sentence}; {remedy(sweep.model, found)}"
-        for found in reversed(sweep._unsettled)
+        found.point: f"{found.sentence}; {remedy(sweep.model, found)}" for found in reversed(sweep._unsettled)
     }
 
 

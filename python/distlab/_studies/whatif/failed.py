@@ -18,8 +18,12 @@ def notes(result: WhatIf, base: str) -> list[str]:
     for label in (base, *result.labels):
         asked = [v.column for v in result.verdicts if v.variant == label]
         column = omitted.unwatched(model, asked) or omitted.unwatched(model, result.metrics[:ROWS_SEEN])
-        if column and (rule := omitted.left_out(model, column)):
-            share = rule.share([result.value(name, label)[0] for name in rule.columns])
-            if share >= omitted.NOTABLE:
-                found.append(f"{label}: {omitted.sentence(model, column, share)}")
+        if column and (failed := share(result, column, label)) >= omitted.NOTABLE:
+            found.append(f"{label}: {omitted.sentence(model, column, failed)}")
     return found
+
+
+def share(result: WhatIf, column: str, label: str) -> float:
+    """The share of a variant's requests that a column leaves out; 0 unless it is a latency."""
+    rule = omitted.left_out(result.sweep.model, column)
+    return float(rule.share([result.value(name, label)[0] for name in rule.columns])) if rule else 0.0

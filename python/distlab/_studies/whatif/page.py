@@ -18,6 +18,7 @@ from distlab._inputs import source
 from distlab._markup import markup, reading
 from distlab._markup.markup import escape
 from distlab._markup.report import Table, plain, signed
+from distlab._studies import wording
 from distlab._studies.whatif import report
 from distlab._studies.whatif.judged import HEAD
 
@@ -91,7 +92,7 @@ def _sentence(result: WhatIf, label: str) -> str:
     for name in dict.fromkeys([*asked, *result.metrics]):
         ratio, difference = result.ratio(name, label), result.difference(name, label)
         if (difference[1] > 0 or difference[2] < 0) and all(map(math.isfinite, ratio)) and ratio[0] > 0:
-            column, value = result.column(name), result.value(name, label)[0]
+            column, value = units.in_percent(result.column(name)), result.value(name, label)[0]
             percent = [(-100 if ratio[0] < 1 else 100) * (v - 1) for v in ratio]
             change = units.with_interval(percent[0], *sorted(percent[1:]))
             change = units.number(percent[0]) if result.model.exact else change
@@ -115,7 +116,7 @@ def grid(head: Sequence[str], rows: Iterable[Sequence[str]], classes: Sequence[s
 def _tables(result: WhatIf) -> str:
     parts = ["<h2>Base and variants</h2>" if result.labels else "<h2>The base</h2>"]
     for label in result.labels or (None,):
-        table = report.metric_table(result, label, result.metrics)
+        table = report.metric_table(result, label, result.metrics, wording.HTML)
         head = ["metric", "", *(markup.Number(name) for name in table.head[2:] if name)]
         if label is not None:
             parts.append(f"<h3>{escape(label)}</h3>")
@@ -123,12 +124,10 @@ def _tables(result: WhatIf) -> str:
         for name, unit, *cells in table.rows:
             star = cells.pop() if label is not None else "*"
             classes.append("told" if star == "*" else "same")
-            title = escape(result.title(name))
-            title = f"<span title='{escape(name)}'>{title}</span>"
-            rows.append([title, escape(unit), *map(signed, cells)])
+            rows.append([wording.labelled(name), escape(unit), *map(signed, cells)])
         parts.append(grid(head, rows, classes))
         if result.services:
-            parts.append(reading.scrolling(report.service_table(result, label).html()))
+            parts.append(reading.scrolling(report.service_table(result, label, wording.HTML).html()))
     if result.labels and not result.model.exact:
         level = units.number(100 * result.confidence)
         parts.append(

@@ -9,7 +9,13 @@ import numpy as np
 
 from distlab._base import style, units, verbatim
 from distlab._base.aliases import Axes
-from distlab._plots import bands
+from distlab._outputs import omitted
+from distlab._plots import scales
+from distlab._plots.painter import LOSSY, Painter
+from distlab._plots.scales import Scale
+from distlab._plots.series import Series
+from distlab._studies import drawing
+from distlab._studies.whatif import failed
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
@@ -17,54 +23,59 @@ if TYPE_CHECKING:
     from distlab._studies.whatif.study import WhatIf
 
 CHANGES_MAX = 60
+LINEAR, LINEAR_MAX = 100, 1000  # per cent; beyond the second, the axis is linear only up to the first
 TAIL_LEAST = 1e-4
 
 
 @overload
-def plot_change(result: WhatIf, ax: None = None) -> Picture: ...
+def plot_change(result: WhatIf, ax: None = None, *, slide: bool = False) -> Picture: ...
 @overload
-def plot_change(result: WhatIf, ax: Axes) -> Axes: ...
-def plot_change(result: WhatIf, ax: Axes | None = None) -> Picture | Axes:
-    """A forest plot: variant / base of every metric, in per cent, with its interval."""
+def plot_change(result: WhatIf, ax: Axes, *, slide: bool = False) -> Axes: ...
+def plot_change(result: WhatIf, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
+    """A bar for the relative change of every metric, in per cent, with its interval."""
     style.require()
     if not result.labels:
         raise ValueError("there is no variant to compare with the base")
-    names, labels = result.metrics, result.labels
-    points = [
-        (i, k, tuple(100 * (v - 1) for v in result.ratio(name, label)))
-        for i, name in enumerate(names)
-        for k, label in enumerate(labels)
-    ]
-    points = [p for p in points if math.isfinite(p[2][0])][:CHANGES_MAX]
-    figure, ax = style.canvas(ax, (style.SIZE[0], max(2.2, 1.3 + len(names) * (0.16 + 0.2 * len(labels)))))
-    ax.axvline(0, color=style.INK, linewidth=1.2, linestyle=(0, (4, 2.5)), zorder=1)
-    spreads = []
-    for k, label in enumerate(labels):
-        look, mine = style.look(k, len(labels)), [p for p in points if p[1] == k]
-        at = [-i - (k - (len(labels) - 1) / 2) * 0.8 / max(len(labels), 2) for i, _, _ in mine]
-        change, low, high = np.array([three for _, _, three in mine]).reshape(-1, 3).T
-        ax.plot(
-            change,
-            at,
-            linestyle="none",
-            marker=look.marker,
-            color=look.colour,
-            markersize=6,
-            zorder=3,
-            label=verbatim.label(label if len(label) <= 44 else label[:43] + "…"),
+    labels, found = result.labels, []
+    names = result.metrics[: max(1, CHANGES_MAX // len(labels))]
+    at, titles = np.arange(len(names), dtype=float), [result.title(name) for name in names]
+    latency = next((name for name in names if omitted.left_out(result.sweep.model, name)), None)
+    for label in labels:
+        change, low, high = 100 * (
+            np.array([result.ratio(name, label) for name in names]).reshape(-1, 3).T - 1
         )
-        spreads.append(bands.Intervals(np.array(at), change, low, high, look.colour))
-    special = bands.finish(ax, bands.draw(ax, spreads, [0], across=True), across=True)
-    ax.set_yticks([-i for i in range(len(names))], [result.title(n) for n in names])
-    ax.set_ylim(-len(names) + 0.4, 0.6)
-    ax.grid(False, axis="y")
-    style.plain_ticks(ax.xaxis)
-    ax.set_xlabel("Change from the base (%)")
-    style.legend(ax)
+        found.append(Series(_name(result, latency, label), at, change, low, high, names=titles))
+    figure, ax = style.canvas(ax, (style.SIZE[0] + 1, 2.1 + len(names) * (0.14 + 0.2 * len(labels))))
+    ax.axvline(0, color=style.INK, linewidth=1, zorder=3)
+    ax.use_sticky_edges = False
+    ax.margins(x=0.12)  # for the numbers
+    scale, sizes = Scale("Change from the base (%)"), np.abs([one.mean for one in found])
+    largest = sizes[np.isfinite(sizes)].max(initial=0)
+    if figure is not None and largest > LINEAR_MAX:
+        ax.set_xscale("symlog", linthresh=LINEAR)
+        scale = Scale(f"{scale.label}, logarithmic beyond {LINEAR}")
+    special = Painter(ax, Scale(""), scale, "legend", lying=True).bars(found)
     level = units.number(100 * result.confidence)
-    note = "exact, no interval" if result.model.exact else f"bars: {level} % interval of the paired ratio"
-    note = " · ".join([note, *special])
-    return style.finish(figure, ax, note, f"{result.model.name}: relative change of each metric")
+    how = "exact, no interval" if result.model.exact else f"whiskers: {level} % interval of the paired ratio"
+    notes = [result.model.name, how, *special]
+    if any(np.isnan(one.mean).any() for one in found):
+        notes.append("–: the base is 0, or a value is missing")
+    if len(names) < len(result.metrics):
+        notes.append(f"the first {len(names)} of {len(result.metrics)} metrics")
+    if (base := _name(result, latency, "base")) != "base":
+        notes.append(base)
+    caption = f"{result.model.name}: relative change of each metric"
+    return style.finish(
+        figure, ax, " · ".join(notes), caption, "Change of each metric from the base", slide=slide
+    )
+
+
+def _name(result: WhatIf, column: str | None, label: str) -> str:
+    """A variant in a legend, with the share of its requests that the column leaves out."""
+    text = label if len(label) <= 44 else label[:43] + "…"
+    if column and (share := failed.share(result, column, label)) >= LOSSY:
+        text += f" ({omitted.phrase(result.sweep.model, column, share)}; times leave them out)"
+    return text
 
 
 def tail_metric(result: WhatIf) -> str | None:
@@ -78,18 +89,19 @@ def tail_metric(result: WhatIf) -> str | None:
 
 
 @overload
-def plot_tail(result: WhatIf, ax: None = None) -> Picture: ...
+def plot_tail(result: WhatIf, ax: None = None, *, slide: bool = False) -> Picture: ...
 @overload
-def plot_tail(result: WhatIf, ax: Axes) -> Axes: ...
-def plot_tail(result: WhatIf, ax: Axes | None = None) -> Picture | Axes:
+def plot_tail(result: WhatIf, ax: Axes, *, slide: bool = False) -> Axes: ...
+def plot_tail(result: WhatIf, ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
     """The complementary CDF of the base and of each variant, with the limits of asserts."""
     style.require()
     name = tail_metric(result)
     if name is None:
         raise ValueError(f"{result.model.name} has no histogram to draw")
     field = next(m for m in result.model.metrics if m.name == name)
-    scale, unit = units.field_factor(field), units.field_unit(field)
-    figure, ax = style.canvas(ax)
+    along = drawing.setting_scale(field)
+    scale = along.factor
+    figure, ax = style.canvas(ax, (style.SIZE[0], style.SIZE[1] + 0.4))
     labels, low, high = ["base", *result.labels], math.inf, 0.0
     for k, label in enumerate(labels):
         edges, counts = result.sweep.histogram(name, k)
@@ -100,12 +112,11 @@ def plot_tail(result: WhatIf, ax: Axes | None = None) -> Picture | Axes:
         if inside.size:
             low, high = min(low, float(inside[0])), max(high, float(inside[-1]))
         look = style.look(k - 1, len(labels) - 1) if k else style.Look(style.INK, (0, (5, 2)), "")
-        text = label if len(label) <= 44 else label[:43] + "…"
-        text = verbatim.label(text)
+        text = verbatim.label(_name(result, f"{name}_mean", label))
         ax.plot(x[kept], above[kept], color=look.colour, linestyle=look.line, linewidth=1.9, label=text)
     for limit in dict.fromkeys(v.limit for v in result.verdicts if _asks(v, name)):
         ax.axvline(limit * scale, color=style.QUIET, linewidth=1.2, linestyle=":")
-        text = f"limit {units.joined(units.number(limit * scale), unit)}"
+        text = f"limit {units.value_text(limit, units.in_percent(field))}"
         ax.annotate(
             text,
             (limit * scale, 0.02),
@@ -131,21 +142,17 @@ def plot_tail(result: WhatIf, ax: Axes | None = None) -> Picture | Axes:
             color=style.QUIET,
             annotation_clip=False,
         )
-    ax.set_yscale("log")
-    ax.set_ylim(TAIL_LEAST, 1.0)
-    style.plain_log(ax.yaxis, [TAIL_LEAST, 1.0])
-    if 0 < low < high / 8:
-        ax.set_xscale("log")
-        ax.set_xlim(low, high * 1.15)
-        style.plain_log(ax.xaxis, [low, high])
-    else:
-        ax.set_xlim(0, high * 1.05)
-        style.plain_ticks(ax.xaxis)
-    ax.set_xlabel(units.axis_label(field))
-    ax.set_ylabel(f"Share with a larger {units.words(name)}")
+    scales.fit_values(
+        ax.yaxis, Scale("Share above this value (%)", True, percent=True), np.array([TAIL_LEAST, 1])
+    )
+    log = 0 < low < high / 8
+    scales.fit_values(ax.xaxis, along._replace(log=log), np.array([low, high]))
+    ax.set(xlim=(low, high * 1.15) if log else (0, high * 1.05), ylim=(TAIL_LEAST, 1.0))
     style.legend(ax)
     note = f"{result.model.name} · all repetitions of each variant together"
-    return style.finish(figure, ax, note, f"{result.model.name}: tail of {units.words(name)}")
+    what = units.field_title(field)
+    caption = f"{result.model.name}: tail of {units.in_sentence(what)}"
+    return style.finish(figure, ax, note, caption, f"{what}: tail of the distribution", slide=slide)
 
 
 def _asks(verdict: Answer, metric: str) -> bool:

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import TYPE_CHECKING
 
 from distlab._base import units
 from distlab._markup.report import ALL, Report, Table, plain, signed
 from distlab._outputs import limits
+from distlab._studies import wording
 from distlab._studies.whatif.judged import HEAD
 
 if TYPE_CHECKING:
@@ -38,16 +40,20 @@ def fragment(result: WhatIf) -> str:
     return report.html()
 
 
-def metric_table(result: WhatIf, label: str | None, names: Sequence[str]) -> Table:
+def metric_table(result: WhatIf, label: str | None, names: Sequence[str], words: wording.Wording) -> Table:
     """These metrics of the base, or of a variant beside the base."""
     numbers = ("base", "changed", "difference", "change", "") if label else ("base",)
-    rows = [(name, *result.cells(name, label)) for name in names]
-    return Table(("metric", "unit", *numbers), rows, [plain, plain, *(signed for _ in numbers)], width=120)
+    rows = []
+    for name in names:
+        column = words.shown(result.column(name))
+        rows.append((words.name(column, name), *result._cells(name, column, label)))
+    styles = [wording.labelled, plain, *(signed for _ in numbers)]
+    return Table(("metric", "unit", *numbers), rows, styles, width=120)
 
 
-def service_table(result: WhatIf, label: str | None) -> Table:
+def service_table(result: WhatIf, label: str | None, words: wording.Wording) -> Table:
     """A row for each service."""
-    head, *rows = result.service_rows(label)
+    head, *rows = result._service_rows(label, words)
     return Table(head, rows, [plain, *(signed for _ in head[1:])], width=160)
 
 
@@ -68,10 +74,10 @@ def _add_variants(report: Report, result: WhatIf, labels: Sequence[str], names: 
         if label:
             changes = ", ".join(f"{k}={result.base.shown(k, v)}" for k, v in result.changes[label].items())
             report.notes(label if label == changes else f"{label}: {changes}")
-        report.table(metric_table(result, label, names))
+        wording.add_table(report, partial(metric_table, result, label, names))
         if result.services:
             report.gap()
-            report.table(service_table(result, label))
+            wording.add_table(report, partial(service_table, result, label))
     if labels and not result.model.exact:
         _add_notes(
             report, f"*: the interval of the difference excludes 0; of {by_chance(result)} would by chance"

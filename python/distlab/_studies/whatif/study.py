@@ -25,6 +25,7 @@ from distlab._engine.unused import standing
 from distlab._inputs import system
 from distlab._inputs.design import axis
 from distlab._outputs.compare import compare
+from distlab._studies import wording
 from distlab._studies.whatif import assertion, failed, report, rule, service_graph, service_results, steady
 from distlab._studies.whatif.base_file import VARIANTS_MAX, Base
 from distlab._studies.whatif.judged import BASE, Judged, runs_of
@@ -188,16 +189,19 @@ class WhatIf(Judged):
 
     def service_rows(self, label: str | None = None) -> list[list[str]]:
         """Texts of a heading and of a row for each service: the base's values, and those of a variant."""
+        return self._service_rows(label, wording.TEXT)
+
+    def _service_rows(self, label: str | None, words: wording.Wording) -> list[list[str]]:
         point = 0 if label is None else 1 + self.labels.index(label)
         assert self._services is not None
-        columns = [self._services.columns[key] for key in service_results.SHOWN]
-        rows = [["service", *(units.with_unit(c.name, units.field_unit(c)) for c in columns)]]
+        columns = [words.shown(self._services.columns[key]) for key in service_results.SHOWN]
+        rows = [["service", *(words.name(c, unit=units.field_unit(c)) for c in columns)]]
         for service in self._services.names[point]:
-            rows.append([service, *(self._change(f"{service}.{c.name}", label) for c in columns)])
+            rows.append([service, *(self._change(f"{service}.{c.name}", c, label) for c in columns)])
         return rows
 
-    def _change(self, name: str, label: str | None) -> str:
-        scale = units.field_factor(self.column(name))
+    def _change(self, name: str, column: Column, label: str | None) -> str:
+        scale = units.field_factor(column)
         values = [self.value(name, one)[0] * scale for one in (BASE, label or BASE)]
         before, after = ("none" if math.isnan(value) else units.number(value, 3) for value in values)
         if before == after:
@@ -207,7 +211,9 @@ class WhatIf(Judged):
 
     def cells(self, name: str, label: str | None) -> tuple[str, ...]:
         """Texts of one row: unit, base, and of a variant its value, difference, change in %, mark."""
-        column = self.column(name)
+        return self._cells(name, self.column(name), label)
+
+    def _cells(self, name: str, column: Column, label: str | None) -> tuple[str, ...]:
         scale, unit = units.field_factor(column), units.field_unit(column)
 
         def shown(interval: tuple[float, ...]) -> str:
@@ -226,17 +232,17 @@ class WhatIf(Judged):
         return unit, own(BASE), own(label), shown(d), change, star
 
     @overload
-    def plot(self, what: str = "change", ax: None = None) -> Picture: ...
+    def plot(self, what: str = "change", ax: None = None, *, slide: bool = False) -> Picture: ...
     @overload
-    def plot(self, what: str = "change", ax: Axes = ...) -> Axes: ...
-    def plot(self, what: str = "change", ax: Axes | None = None) -> Picture | Axes:
+    def plot(self, what: str = "change", ax: Axes = ..., *, slide: bool = False) -> Axes: ...
+    def plot(self, what: str = "change", ax: Axes | None = None, *, slide: bool = False) -> Picture | Axes:
         """Draw the relative "change" of every metric, or the "tail" of the first histogram."""
         from distlab._studies.whatif.plot import plot_change, plot_tail
 
         known = {"change": plot_change, "tail": plot_tail}
         if what not in known:
             raise unknown("what", what, known)
-        return known[what](self, ax)
+        return known[what](self, ax, slide=slide)
 
     def html(self, recipe: str | None = None) -> str:
         """The whole page as text: offline, pictures inlined; recipe: the command that makes it again."""
