@@ -1,16 +1,22 @@
 """Pictures that compare results: `distlab.plots.lines({"now": sweep, "tuned": (other, "latency_p99")})`.
 
 Every function draws on `ax=` where axes are given, else it returns a picture with `.save(path)`. Names stand
-beside what they name and find their own places.
+beside what they name and find their own places. `title=` adds a title, `slide=True` makes the figure 16:9 with
+large letters, and `guess=` shows the guess of a lesson's reader.
+
+A function that draws one run also takes `{title: run}`, and gives each a panel; `ax=` is then a list of axes.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any, overload
 
+from distlab._base import style
 from distlab._base.aliases import Axes
-from distlab._plots import compared, over_time
+from distlab._plots import compared, special
+from distlab._plots import loop as _loop
 from distlab._plots.compared import Histograms, Lines
 
 if TYPE_CHECKING:
@@ -18,10 +24,13 @@ if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
     from distlab._outputs.run import Run
 
+    Runs = Run | Mapping[str, Run]
+    Results = Sweep | Mapping[str, Sweep] | Runs
+
 
 __all__ = [
-    "bars", "change", "distribution", "heat", "history", "lines", "periods", "ring", "runs", "spans",
-    "timeline", "waterfall",
+    "bars", "change", "distribution", "gantt", "heat", "history", "lines", "loop", "outcomes", "periods",
+    "ring", "runs", "spans", "timeline", "waterfall",
 ]  # fmt: skip
 
 
@@ -36,7 +45,7 @@ def lines(data: Lines, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     width]) in the units of the axes; a half width may have two rows, below and above. `x` and `y` rename the
     axes; `logx` and `logy` choose the scales.
     """
-    return compared.pictured(compared.lines, data, ax=ax, **look)
+    return special.of_painter(compared.lines, data, ax, "lines", **look)
 
 
 @overload
@@ -45,7 +54,7 @@ def bars(data: Lines, ax: None = None, **look: Any) -> Picture: ...
 def bars(data: Lines, ax: Axes, **look: Any) -> Axes: ...
 def bars(data: Lines, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """One bar for each name or category, with its interval; `data` is as for `lines`."""
-    return compared.pictured(compared.bars, data, ax=ax, **look)
+    return special.of_painter(compared.bars, data, ax, "bars", **look)
 
 
 @overload
@@ -54,23 +63,20 @@ def runs(data: Lines, ax: None = None, **look: Any) -> Picture: ...
 def runs(data: Lines, ax: Axes, **look: Any) -> Axes: ...
 def runs(data: Lines, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """Every repetition of a sweep as a dot; `relative=True` shows them in per cent of the closed form."""
-    return compared.pictured(compared.runs, data, ax=ax, **look)
+    return special.of_painter(compared.runs, data, ax, "runs", **look)
 
 
 @overload
-def heat(result: Sweep | Run, column: str | None = None, ax: None = None, **look: Any) -> Picture: ...
+def heat(result: Results, column: str | None = None, ax: None = None, **look: Any) -> Picture: ...
 @overload
-def heat(result: Sweep | Run, column: str | None = None, ax: Axes = ..., **look: Any) -> Axes: ...
-def heat(
-    result: Sweep | Run, column: str | None = None, ax: Axes | None = None, **look: Any
-) -> Picture | Axes:
+def heat(result: Results, column: str | None = None, ax: Axes = ..., **look: Any) -> Axes: ...
+def heat(result: Results, column: str | None = None, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """One column of a sweep over two parameters, as colours with numbers.
 
     Of a run that kept a series with a key (each stage, each service): the column over time, a row for each
-    key; `names` names the rows, and `most` ends the scale of colours.
+    key; `names` names the rows, and `most` ends the scale of colours. Several results share that scale.
     """
-    paint = over_time.paint if hasattr(result, "series_data") else compared.heat
-    return compared.pictured(paint, result, column, ax=ax, **look)
+    return special.of_sources(special.heat, result, ax, style.SIZE, column=column, **look)
 
 
 @overload
@@ -82,7 +88,7 @@ def distribution(data: Histograms, ax: Axes | None = None, **look: Any) -> Pictu
 
     `data` maps names to runs, sweeps or (result, histogram metric).
     """
-    return compared.pictured(compared.distribution, data, ax=ax, **look)
+    return special.of_painter(compared.distribution, data, ax, "distribution", **look)
 
 
 @overload
@@ -95,73 +101,62 @@ def change(
     before: Mapping[str, object], after: Mapping[str, object], ax: Axes | None = None, **look: Any
 ) -> Picture | Axes:
     """Before and after for each name: two dots with intervals, joined by an arrow."""
-    return compared.pictured(compared.change, before, after, ax=ax, **look)
+    return special.of_painter(partial(compared.change, after=after), before, ax, "change", **look)
 
 
 @overload
-def periods(run: Run, ax: None = None, **look: Any) -> Picture: ...
+def periods(run: Runs, ax: None = None, **look: Any) -> Picture: ...
 @overload
-def periods(run: Run, ax: Axes, **look: Any) -> Axes: ...
-def periods(run: Run, ax: Axes | None = None, **look: Any) -> Picture | Axes:
+def periods(run: Runs, ax: Axes, **look: Any) -> Axes: ...
+def periods(run: Runs, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """What lasts for a while, such as faults and suspicions: a row for each, a bar for each period.
 
     The run keeps output tables with the columns `start` and `end`. `names` renames the rows.
     """
-    from distlab._plots import periods as _periods
-
-    return compared.pictured(_periods.paint, run, ax=ax, size=(9.0, 3.0), **look)
+    return special.of_sources(special.periods, run, ax, (9.0, 3.0), **look)
 
 
 @overload
-def ring(run: Run, ax: None = None, **look: Any) -> Picture: ...
+def ring(run: Runs, ax: None = None, **look: Any) -> Picture: ...
 @overload
-def ring(run: Run, ax: Axes, **look: Any) -> Axes: ...
-def ring(run: Run, ax: Axes | None = None, **look: Any) -> Picture | Axes:
+def ring(run: Runs, ax: Axes, **look: Any) -> Axes: ...
+def ring(run: Runs, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """The hash ring of a run made with `keep=["points", "nodes"]`: who owns which arcs, and which move."""
-    from distlab._plots import ring as _ring
-
-    return compared.pictured(_ring.paint, run, ax=ax, size=(5.0, 5.4), **look)
+    return special.of_sources(special.ring, run, ax, (5.0, 5.4), **look)
 
 
 @overload
-def spans(run: Run, ax: None = None, **look: Any) -> Picture: ...
+def spans(run: Runs, ax: None = None, **look: Any) -> Picture: ...
 @overload
-def spans(run: Run, ax: Axes, **look: Any) -> Axes: ...
-def spans(run: Run, ax: Axes | None = None, **look: Any) -> Picture | Axes:
+def spans(run: Runs, ax: Axes, **look: Any) -> Axes: ...
+def spans(run: Runs, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """The parallel calls of one request, in a run made with `keep="calls"`: a bar for each.
 
     They stand in the order of their replies. `request` chooses one of several requests; grey is waiting.
     """
-    from distlab._plots import spans as _spans
-
-    return compared.pictured(_spans.paint, run, ax=ax, size=(9.0, 3.8), **look)
+    return special.of_sources(special.spans, run, ax, (9.0, 3.8), **look)
 
 
 @overload
-def waterfall(run: Run, ax: None = None, request: int | str = "first", **look: Any) -> Picture: ...
+def waterfall(run: Runs, ax: None = None, request: int | str = "first", **look: Any) -> Picture: ...
 @overload
-def waterfall(run: Run, ax: Axes, request: int | str = "first", **look: Any) -> Axes: ...
-def waterfall(run: Run, ax: Axes | None = None, request: int | str = "first", **look: Any) -> Picture | Axes:
+def waterfall(run: Runs, ax: Axes, request: int | str = "first", **look: Any) -> Axes: ...
+def waterfall(run: Runs, ax: Axes | None = None, request: int | str = "first", **look: Any) -> Picture | Axes:
     """One request through a graph of services, in a run made with `keep="spans"`: a row for each attempt.
 
     `request` is the number of a traced request, or "first", "slowest", "largest" (most spans), "failed" or
     "hedged". The time axis reaches at least `stop` seconds.
     """
-    from distlab._plots import waterfall as _waterfall
-
-    size = (9.0, _waterfall.height(run, request))
-    return compared.pictured(_waterfall.paint, run, ax=ax, size=size, request=request, **look)
+    return special.of_sources(special.waterfall, run, ax, None, request=request, **look)
 
 
 @overload
-def timeline(run: Run, ax: None = None, **look: Any) -> Picture: ...
+def timeline(run: Runs, ax: None = None, **look: Any) -> Picture: ...
 @overload
-def timeline(run: Run, ax: Axes, **look: Any) -> Axes: ...
-def timeline(run: Run, ax: Axes | None = None, **look: Any) -> Picture | Axes:
+def timeline(run: Runs, ax: Axes, **look: Any) -> Axes: ...
+def timeline(run: Runs, ax: Axes | None = None, **look: Any) -> Picture | Axes:
     """Who leads when, in a run made with `trace=True`; `state` shows another state of its nodes."""
-    from distlab._traces import reigns
-
-    return compared.pictured(reigns.paint, run.trace, ax=ax, size=(9.0, 2.6), **look)
+    return special.of_sources(special.timeline, run, ax, (9.0, 2.6), **look)
 
 
 @overload
@@ -175,6 +170,42 @@ def history(source: object, ax: Axes | None = None, **look: Any) -> Picture | Ax
     red; `points=True` marks when each request of a correct one may have taken effect. `start` and `stop`
     choose a part.
     """
-    from distlab._histories import clients
+    return special.of_sources(special.history, source, ax, (9.0, 2.6), **look)
 
-    return compared.pictured(clients.paint, source, ax=ax, size=(9.0, 2.6), **look)
+
+@overload
+def gantt(run: Runs, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def gantt(run: Runs, ax: Axes, **look: Any) -> Axes: ...
+def gantt(run: Runs, ax: Axes | None = None, **look: Any) -> Picture | Axes:
+    """Who works on what when, in a run made with `keep="gantt"`: a row for each worker.
+
+    Several runs share one time scale, which ends at `stop` seconds. `stages` names the stages.
+    """
+    return special.of_sources(special.gantt, run, ax, None, **look)
+
+
+@overload
+def outcomes(data: Mapping[Any, object], ax: None = None, **look: Any) -> Picture: ...
+@overload
+def outcomes(data: Mapping[Any, object], ax: Axes, **look: Any) -> Axes: ...
+def outcomes(data: Mapping[Any, object], ax: Axes | None = None, **look: Any) -> Picture | Axes:
+    """A map of `{row: {column: [names of outcomes]}}`, with a colour for each name.
+
+    Only the names in `good` are green; by default "holds", "kept", "once", "prevented", "resolved" and
+    "right". `bad` may list others, worst first: the first is red.
+    """
+    return special.picture(special.outcomes, data, ax, **look)
+
+
+@overload
+def loop(data: Lines, ax: None = None, **look: Any) -> Picture: ...
+@overload
+def loop(data: Lines, ax: Axes, **look: Any) -> Axes: ...
+def loop(data: Lines, ax: Axes | None = None, **look: Any) -> Picture | Axes:
+    """A hysteresis loop: the same quantity on the way up and on the way down.
+
+    `data` is as for `lines`; arrows follow the order of the x values. The area between the first two lines is
+    shaded, and `inside` names it. `x` and `y` name the axes.
+    """
+    return special.of_painter(_loop.paint, data, ax, "loop", **look)

@@ -9,14 +9,12 @@ come from the same estimator (<distlab/estimator.h>). Exact models have no inter
 
 import numpy as np
 
-from distlab._base import codes, grid, intervals, units
-from distlab._base.checks import boolean, need, real, short, text_table, unknown
+from distlab._base import codes, grid, intervals
+from distlab._base.checks import boolean, need, real, short, unknown
 from distlab._base.descriptors import Field
-from distlab._outputs import limits, merged, omitted
+from distlab._outputs import differing, leading, limits, merged, omitted
 from distlab._outputs.layout import Origin, Stored, fitted
 from distlab._outputs.results import STATS, Sweep
-
-ROWS_SHOWN = 40
 
 
 class Comparison(Stored):
@@ -45,6 +43,7 @@ class Comparison(Stored):
     _sweeps: tuple = ()  # those that were compared; not in pickles
     _random_faults = False
     _kept: dict | None = None  # in a pickle instead: what `_estimates` gives for each column
+    _differing: tuple = ()  # and what `_settings` gives
 
     def __init__(
         self,
@@ -75,7 +74,7 @@ class Comparison(Stored):
         state = {name: value for name, value in super().__getstate__().items() if name != "_sweeps"}
         if self._sweeps and not self.model.exact:
             state["_kept"] = {name: self._estimates(name) for name in self.model.columns.names}
-        return state
+        return state | {"_differing": self._settings(), "_cache": {}}
 
     def __setstate__(self, state):
         """What a pickle holds; columns that the model has gained since are NaN."""
@@ -101,7 +100,11 @@ class Comparison(Stored):
 
     def field(self, name):
         """The description of a dimension (dict)."""
-        return Field(self._about.get(name) or {"name": name, "unit": None, "display": None, "doc": name})
+        if name not in self._about:
+            return Field(name=name, unit=None, display=None, doc=name)
+        if self._sweeps:
+            return self._sweeps[0].field(name)
+        return Field({**(self.model.fields.get(name) or {}), **self._about[name]})
 
     def column(self, name):
         """The description of a column (dict)."""
@@ -144,6 +147,23 @@ class Comparison(Stored):
         self._sweeps = sweeps
         self._random_faults = any(limits.has_random_faults(one, self.model.main_column) for one in sweeps)
         return self
+
+    @property
+    def _is_of_two(self) -> bool:
+        """Whether two sweeps are compared, and not the values of a dimension."""
+        return self.over == "sweep" and self.over not in self._about
+
+    def _settings(self) -> tuple[differing.Setting, ...]:
+        """Those in which two sweeps differ. An older pickle does not know them."""
+        if len(self._sweeps) == 2 and not self._differing:
+            self._differing = tuple(differing.settings(*self._sweeps))
+        return self._differing
+
+    def _leading(self) -> list[leading.Change]:
+        """The columns that changed most."""
+        if "leading" not in self._cache:
+            self._cache["leading"] = leading.changes(self)
+        return list(self._cache["leading"])
 
     def differs(self, column):
         """Whether the interval of the difference excludes 0: a bool array of shape ``shape``.
@@ -230,44 +250,46 @@ class Comparison(Stored):
         """``table`` as a pandas DataFrame (needs the sweep extra)."""
         return need("pandas", "sweep").DataFrame(self.table(column))
 
-    def plot(self, column=None, ax=None, **style):
-        """Plot the differences of a column with their intervals (needs the notebooks extra).
+    def plot(self, column=None, ax=None, *, title=None, slide=False):
+        """Plot what changed most, or the differences of one column (needs the notebooks extra).
+
+        By default it shows up to three columns that changed beyond the noise, failures first, with the values
+        of both sides and their difference. With ``column`` or ``ax`` it is a forest plot of that column, or
+        of the main one. ``title`` replaces the finding above it; ``slide`` makes it 16:9, with large letters.
 
         Returns a Picture, or the axes if ``ax`` is given.
         """
         from distlab._plots.pictures import plot_compare
 
-        return plot_compare(self, column, ax=ax, **style)
+        return plot_compare(self, column, ax, title=title, slide=slide)
 
     def summary(self, column=None):
-        """The differences of a column as a text table, in display units."""
-        name = self.column(column or self.main_column).name
-        meta, lines = self.column(name) | {"choices": None}, []
-        rows, same = self.table(name), "equal" if self.model.exact else "interval includes 0"
-        for row in rows[:ROWS_SHOWN]:
-            at = ", ".join(f"{d}={units.value_text(row[d], self.field(d))}" for d in self.dims)
-            text = units.interval_text(row["difference"], row["low"], row["high"], meta)
-            lines.append((at, text, f"x {units.number(row['ratio'], 4)}", "" if row["differs"] else same))
-        kind = "paired, common random numbers" if self.paired else "unpaired (Welch)"
-        kind = "exact" if self.model.exact else f"{kind}, {100 * self.confidence:g} %"
-        head = f"{name}: difference from {self.over}={self.baseline} ({kind})"
-        more = f"\n... and {len(rows) - ROWS_SHOWN} more" if len(rows) > ROWS_SHOWN else ""
-        return "\n".join([head, text_table(lines) + more, *self._notes(name), *self.remarks])
+        """The differences of a column as a text table, in display units.
 
-    def _notes(self, column):
+        Without a column it begins with what changed most, and then shows the main column.
+        """
+        from distlab._pages.comparison import compare_text
+
+        return compare_text(self, column)
+
+    def _notes(self, *columns: str) -> list[str]:
         """The sentences below a table or plot: why a limit is open, what a maximum is, and what fails."""
-        found = [line for sweep in self._sweeps for line in limits.remarks(sweep, [column])]
+        found = [line for sweep in self._sweeps for line in limits.remarks(sweep, list(columns))]
         if any(sweep._unsettled for sweep in self._sweeps):
             found.append("Some of the points have not settled; see the remarks of the sweep.")
-        return [*dict.fromkeys(found), *self._failing(column)]
+        if failed := sum(len(sweep._failed) for sweep in self._sweeps):
+            found.append(f"{failed} of the runs ended with an error; see the failures of the sweep.")
+        for column in columns:
+            if ((shares := self._left_out(column)[1]) >= omitted.NOTABLE).any():
+                found.append(omitted.sentence(self.model, column, shares))
+        return list(dict.fromkeys(found))
 
-    def _failing(self, column):
-        """The sentence about the requests that a latency leaves out, if they are many."""
+    def _left_out(self, column: str) -> tuple[omitted.LeftOut | None, np.ndarray]:
+        """What a latency leaves out, and that share at all points of the baseline, then of the variants."""
         rule = omitted.left_out(self.model, column)
-        if rule is None or self.origin:  # an older file can lack the share
-            return []
-        share = rule.share([np.concatenate([side.ravel() for side in self.means(n)]) for n in rule.columns])
-        return [omitted.sentence(self.model, column, share)] if (share >= omitted.NOTABLE).any() else []
+        if rule is None or set(rule.columns) & set(self.unrecorded):
+            return None, np.empty(0)
+        return rule, rule.share([np.append(*self.means(name)) for name in rule.columns])
 
     def __repr__(self):
         kind = "paired" if self.paired else "unpaired"
@@ -353,10 +375,15 @@ def _pairs(asked, possible, why):
     return bool(asked)
 
 
+def _are_equal(one: np.ndarray, other: np.ndarray) -> bool:
+    """Whether two axes have the same values. Among numbers, None is NaN."""
+    return np.array_equal(one, other, equal_nan=one.dtype.kind == other.dtype.kind == "f")
+
+
 def _two(a, b, confidence, paired):
     if a.model.name != b.model.name:
         raise ValueError(f"compare: the sweeps have different models, {a.model.name} and {b.model.name}")
-    same = a.dims == b.dims and all(np.array_equal(a.coords[d], b.coords[d]) for d in a.dims)
+    same = a.dims == b.dims and all(_are_equal(a.coords[d], b.coords[d]) for d in a.dims)
     if not same:
         raise ValueError(f"compare: the grids differ ({a!r} and {b!r}); use sel() to select a common part")
     matched = a.reps == b.reps and np.array_equal(a._keys, b._keys)

@@ -1,58 +1,106 @@
-"""A comparison in a notebook: small tables of at most 8 kB, without scripts and URLs."""
+"""A comparison as text, and in a notebook as a table of at most 8 kB. Both lead with what changed most."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
 from distlab._base import units
+from distlab._base.checks import text_table
 from distlab._markup import markup
-from distlab._markup.markup import escape
+from distlab._markup.markup import Number, escape
+from distlab._outputs import leading
+from distlab._outputs.leading import Change
+from distlab._plots import sides
+from distlab._plots.sides import Sides
 
 if TYPE_CHECKING:
     from distlab._outputs.compare import Comparison
 
+ROWS_SHOWN = 40
+WIDTH = 400  # characters of a line; the names of the sides must not push the numbers out
+
+
+def _cells(comparison: Comparison, change: Change, at: int) -> list[str]:
+    """The baseline, the variant and their difference, with units."""
+    column = sides.readable(change, at)
+    (difference,) = sides.differences(comparison, column, [at])
+    return [*sides.values(change, at), units.joined(difference, sides.difference_unit(column))]
+
+
+def _shown(comparison: Comparison) -> list[str]:
+    """The leading columns and the main one."""
+    return list(dict.fromkeys([*(one.column.name for one in comparison._leading()), comparison.main_column]))
+
+
+def _lead(named: Sides) -> list[str]:
+    """The largest change of each leading column."""
+    changes, rows = named.comparison._leading(), []
+    for change in changes:
+        at = int(change.order[0])
+        before, after, difference = _cells(named.comparison, change, at)
+        rows.append(
+            (units.column_title(change.column), named.variant(at), f"{before} to {after}", difference)
+        )
+    heading = f'Compared with "{named.names[0]}": {named.choice(changes)}'
+    return [named.headline(changes), heading, text_table(rows, width=WIDTH), ""]
+
+
+def compare_text(comparison: Comparison, column: str | None) -> str:
+    """The differences of a column. Without one: what changed most, and then the main column."""
+    named, about = Sides(comparison), comparison.column(column or comparison.main_column) | {"choices": None}
+    rows, lines = comparison.table(about.name), []
+    same = "equal" if comparison.model.exact else "interval includes 0"
+    for k, row in enumerate(rows[:ROWS_SHOWN]):
+        at = ", ".join(f"{d}={units.value_text(row[d], comparison.field(d))}" for d in comparison.dims)
+        at = named.variant(k) if comparison._is_of_two else at
+        text = units.interval_text(row["difference"], row["low"], row["high"], about)
+        lines.append((at, text, f"x {units.number(row['ratio'], 4)}", "" if row["differs"] else same))
+    kind = "paired, common random numbers" if comparison.paired else "unpaired (Welch)"
+    kind = "exact" if comparison.model.exact else f"{kind}, {100 * comparison.confidence:g} %"
+    base = f'"{named.names[0]}"' if comparison._is_of_two else f"{comparison.over}={comparison.baseline}"
+    more = f"\n... and {len(rows) - ROWS_SHOWN} more" if len(rows) > ROWS_SHOWN else ""
+    table = [f"{about.name}: difference from {base} ({kind})", text_table(lines, width=WIDTH) + more]
+    lead, shown = ([], [about.name]) if column else (_lead(named), _shown(comparison))
+    return "\n".join([*lead, *table, *comparison._notes(*shown), *comparison.remarks])
+
+
+def _rows(named: Sides, change: Change, count: int) -> list[list[str]]:
+    """The largest differences of a column, in the order of the sweep."""
+    comparison, column = named.comparison, change.column
+    heading = f"{escape(units.column_title(column))} <span class=q>{markup.code(column.name)}</span>"
+    ratios = comparison.ratio(column.name)["mean"].ravel()
+    return [
+        [
+            "" if k else heading,
+            *([escape(named.variant(at), 120)] if ratios.size > 1 else []),
+            *(Number(escape(cell)) for cell in _cells(comparison, change, at)),
+            Number(units.number(ratios[at], 3)),
+            "yes" if change.clear[at] else "no",
+        ]
+        for k, at in enumerate(sorted(change.order[:count].tolist()))
+    ]
+
 
 def compare_html(comparison: Comparison) -> str:
-    """A comparison: each difference with its interval and ratio, and whether the interval excludes 0."""
-    about = comparison.column(comparison.main_column)
-    every = comparison.table(about.name)
-    scale, dims = units.field_factor(about), list(comparison.dims)
+    """The leading columns and the main one: both values, the difference with its interval, and the ratio."""
+    named, changes, names = Sides(comparison), comparison._leading(), _shown(comparison)
+    shown, size = [leading.of_column(comparison, name) for name in names], changes[0].value.size
+    numbers = (named.names[0], "variant" if size > 1 else named.names[1], "difference", "ratio")
+    head = [*(["", ""] if size > 1 else [""]), *(Number(escape(text, 120)) for text in numbers)]
+    head.append("differs" if comparison.model.exact else "interval excludes 0")
+    notes = [*comparison._notes(*names), *comparison.remarks]
 
     def build(count: int) -> str:
-        rows = []
-        for row in every[:count]:
-            difference = (row[key] * scale for key in ("difference", "low", "high"))
-            rows.append(
-                (
-                    *(escape(units.value_text(row[d], comparison.field(d)), 40) for d in dims),
-                    markup.Number(units.number(row["value"] * scale)),
-                    markup.Number(units.with_interval(*difference)),
-                    markup.Number(units.number(row["ratio"], 3)),
-                    "yes" if row["differs"] else "no",
-                )
-            )
-        head = (
-            *map(markup.code, dims),
-            markup.Number(markup.code(about.name) + markup.unit_note(about)),
-            markup.Number("difference"),
-            markup.Number("ratio"),
-            "differs" if comparison.model.exact else "interval excludes 0",
-        )
-        kind = "paired, common random numbers" if comparison.paired else "unpaired (Welch)"
-        level = units.number(100 * comparison.confidence)
-        how = f"{comparison.reps} repetitions, {level} % intervals, {kind}"
-        how = "exact" if comparison.model.exact else how
-        base = units.value_text(comparison.baseline, comparison.field(comparison.over))
-        more = len(every) - min(count, len(every))
+        more = f"and {size - count} more of each column · " if size > count else ""
         return markup.block(
-            f"<p><b>{escape(comparison.model.name)}</b> · difference from {escape(comparison.over)} "
-            f"{escape(base, 60)}</p>",
-            markup.table(head, rows),
-            *(f"<p>{escape(text)}</p>" for text in comparison._notes(about.name)),
+            f"<p><b>{escape(named.headline(changes), 240)}</b></p>",
+            markup.quiet(escape(f"{comparison.model.name} · {named.choice(changes)}")),
+            markup.table(head, [row for change in shown for row in _rows(named, change, count)]),
+            *(f"<p>{escape(text)}</p>" for text in notes),
             markup.quiet(
-                (f"and {more} more · " if more else "") + f"{escape(how)} · "
+                f"{more}{escape(named.method())} · "
                 "for other columns: <code>.table(column)</code>, <code>.plot(column)</code>"
             ),
         )
 
-    return markup.fit(build, [24, 16, 10, 5, 2])
+    return markup.fit(build, [8, 6, 4, 2, 1])

@@ -1,100 +1,295 @@
-"""The pictures of a comparison."""
+"""The pictures of a comparison: what changed most, or the differences of one column as a forest plot."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Literal
 
 import numpy as np
 
 from distlab._base import style, units
-from distlab._base.aliases import Axes
-from distlab._plots import bands
+from distlab._base.aliases import Array, Axes
+from distlab._base.checks import short
+from distlab._base.descriptors import Column
+from distlab._base.intervals import EXTREMES
+from distlab._outputs import leading, omitted
+from distlab._outputs.leading import Change
+from distlab._plots import bands, scales, sides
+from distlab._plots.marks import HARM
+from distlab._plots.painter import DASHED, LOSSY, Painter
+from distlab._plots.plan import is_numeric, suits_log
+from distlab._plots.scales import Scale
+from distlab._plots.series import Series
+from distlab._plots.sides import Sides
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
     from distlab._outputs.compare import Comparison
 
 FOREST_MAX = 60  # rows of a forest plot
+BARS_MAX, ALL_BARS_MAX = 12, 20  # of one column, and of all columns together
+NAME_WIDTH, LETTERS = 36, 44  # characters of a row's name, and along a panel
+WIDTH, ROW, LINES_HEIGHT = 10.0, 0.3, 2.2  # inches
+BASELINE, VARIANT = "#B4B4B4", "#6FB1DA"  # light enough for whiskers
+HOLLOW = "hollow grey dot: the interval includes 0"
 
 
-def plot_compare(comparison: Comparison, column: str | None = None, ax: Axes | None = None) -> Picture | Axes:
-    """A forest plot: each difference with its interval, and a line at 0."""
+def plot_compare(
+    comparison: Comparison,
+    column: str | None = None,
+    ax: Axes | None = None,
+    *,
+    title: str | None = None,
+    slide: bool = False,
+) -> Picture | Axes:
+    """See `Comparison.plot`."""
     style.require()
-    about = comparison.column(column or comparison.main_column)
-    rows = comparison.table(about.name)
-    if len(rows) > FOREST_MAX:
+    if not isinstance(title, str | None):
+        raise TypeError(f"title must be text, not {short(title)}")
+    named = Sides(comparison)
+    if column is None and ax is None:
+        return _overview(named, title, slide)
+    change = leading.of_column(comparison, column or comparison.main_column)
+    about, count = change.column, change.value.size
+    if count > FOREST_MAX:
         raise ValueError(
-            f"a plot shows at most {FOREST_MAX} differences, but this comparison has {len(rows)}; "
+            f"a plot shows at most {FOREST_MAX} differences, but this comparison has {count}; "
             "compare a part of the sweep, selected with sweep.sel(...)"
         )
-    figure, ax = style.canvas(ax, (style.SIZE[0], max(2.4, 1.5 + 0.32 * len(rows))))
-    scale, unit = units.field_factor(about), units.field_unit(about)
-    places = np.arange(len(rows))[::-1]
-    ax.axvline(0, color=style.INK, linewidth=1.2, linestyle=(0, (4, 2.5)), zorder=1)
-    spreads = []
-    for told in (True, False):
-        chosen = [(p, r) for p, r in zip(places, rows, strict=True) if r["differs"] is told]
-        if chosen:
-            spreads.append(_forest(ax, chosen, scale, told))
-    special = bands.finish(ax, bands.draw(ax, spreads, [0], across=True), across=True)
-    for place, row in zip(places, rows, strict=True):
+    names, failing = [named.variant(at) for at in range(count)], _failing(named, about)
+    height = 1.9 + count * (_row_height(names) + (0.2 if failing else 0))
+    figure, ax = style.canvas(ax, (style.SIZE[0] + 1.6, max(2.6, height)))
+    places = np.arange(count)[::-1]
+    words = _forest(ax, comparison, about, dict(enumerate(places.tolist())))
+    ax.set_yticks(places, [scales.folded(name, NAME_WIDTH) for name in names])
+    ax.set_ylim(-0.7, count - 0.3)
+    for at, text in failing.items():
+        edge, box = ax.get_yaxis_transform(), {"facecolor": "white", "edgecolor": "none", "pad": 0.5}
+        ax.text(0.01, places[at] - 0.4, text, transform=edge, color=HARM, fontsize=9, va="center", bbox=box)
+    label = f"{units.column_title(about)}: difference from “{named.names[0]}”"
+    ax.set_xlabel(scales.folded(units.with_unit(label, sides.difference_unit(units.in_percent(about))), 66))
+    if HOLLOW in words:
+        words.remove(HOLLOW)
+        style.legend(ax)
+    if figure is None and title:
+        ax.set_title(title, pad=6 if ax.get_legend() is None else 30)
+    finding, note = named.finding(change) + _caveat(named, about), _note(named, [change], words)
+    caption = f"{comparison.model.name}: {finding}"
+    return style.finish(figure, ax, note, caption, finding if title is None else title, slide=slide)
+
+
+def _note(named: Sides, changes: Sequence[Change], words: Sequence[str]) -> str:
+    comparison = named.comparison
+    notes = comparison._notes(*(one.column.name for one in changes))
+    for one in changes:
+        if np.isnan(one.base).any() or np.isnan(one.value).any():
+            notes.append(f"{units.column_title(one.column)} has no value at some points.")
+    return " · ".join(dict.fromkeys([comparison.model.name, named.method(), *words, *notes]))
+
+
+def _row_height(names: Sequence[str]) -> float:
+    return ROW + 0.15 * max(scales.folded(name, NAME_WIDTH).count("\n") for name in names)
+
+
+def _failing(named: Sides, column: Column) -> dict[int, str]:
+    """What both sides of a latency leave out, for each difference at which that matters."""
+    rule, shares = named.comparison._left_out(column.name)
+    if rule is None:
+        return {}
+    pairs = zip(
+        np.resize(shares[: named.points], shares.size - named.points), shares[named.points :], strict=True
+    )
+    return {
+        at: f"{omitted.percent(after)} of the {rule.what} (baseline: {omitted.percent(before)})"
+        for at, (before, after) in enumerate(pairs)
+        if np.fmax(before, after) >= LOSSY
+    }
+
+
+def _caveat(named: Sides, column: Column) -> str:
+    """The end of a title about a latency that leaves many requests out."""
+    rule, shares = named.comparison._left_out(column.name)
+    if rule is None or not (shares >= omitted.NOTABLE).any():
+        return ""
+    return f", but {omitted.phrase(named.comparison.model, column.name, shares)}"
+
+
+def _difference_ticks(ax: Axes, column: Column, name: str) -> None:
+    """The difference of a share is drawn as a fraction, and read in percentage points."""
+    from matplotlib.ticker import FuncFormatter
+
+    axis, factor = getattr(ax, f"{name}axis"), 100 if units.is_share(column) else 1
+    axis.set_major_formatter(
+        FuncFormatter(lambda value, _: style.tick_text(factor * value, *(factor * axis.get_view_interval())))
+    )
+
+
+def _forest(ax: Axes, comparison: Comparison, column: Column, rows: Mapping[int, int]) -> list[str]:
+    """Some differences, each at its height. Dots are filled if the interval excludes 0. Returns a key."""
+    chosen, places, found = list(rows), np.array(list(rows.values())), comparison.difference(column.name)
+    mean, low, high = (
+        found[key].ravel()[chosen] * units.field_factor(column) for key in ("mean", "low", "high")
+    )
+    unclear, spreads = (low <= 0) & (high >= 0) & (not comparison.model.exact), []
+    unknown = np.isnan(low)
+    ax.axvline(0, color=style.INK, linewidth=1.2, linestyle=DASHED, zorder=1)
+    for mine, colour, face, label in (
+        (~unclear & ~unknown, style.COLOURS[0], style.COLOURS[0], "interval excludes 0"),
+        (unclear, style.QUIET, "white", "interval includes 0"),
+        (unknown, style.QUIET, style.QUIET, "no interval"),
+    ):
+        if mine.any():
+            ax.plot(mean[mine], places[mine], "o", color=colour, ms=6, mfc=face, zorder=3, label=label)
+            spreads.append(bands.Intervals(places[mine], mean[mine], low[mine], high[mine], colour))
+    words = bands.finish(ax, bands.draw(ax, spreads, [0], across=True), across=True)
+    for place, text in zip(
+        places, sides.differences(comparison, units.in_percent(column), chosen), strict=True
+    ):
         ax.annotate(
-            style.minus(units.with_interval(*(row[key] * scale for key in ("difference", "low", "high")))),
-            (1.01, place),
+            style.minus(text),
+            (1.02, place),
             va="center",
             fontsize=9.5,
             xycoords=("axes fraction", "data"),
             color=style.INK,
             annotation_clip=False,
         )
-    ax.set_yticks(places, [_row_name(comparison, row) for row in rows])
-    ax.set_ylim(-0.7, len(rows) - 0.3)
     ax.grid(False, axis="y")
-    style.plain_ticks(ax.xaxis)
-    base = units.value_text(comparison.baseline, comparison.field(comparison.over))
-    ax.set_xlabel(
-        units.with_unit(f"{units.column_title(about)}: difference from {_over(comparison, base)}", unit)
+    _difference_ticks(ax, column, "x")
+    return [*words, HOLLOW] if unclear.any() else words
+
+
+def _values(named: Sides, change: Change) -> tuple[Series, Scale]:
+    """A column at all points of the baseline and then of each variant, with its axis."""
+    comparison, column = named.comparison, change.column
+    column = column if units.is_share(column) else sides.readable(change)
+    mean = np.append(change.base[: named.points], change.value)
+    low = high = np.full(mean.size, np.nan)
+    has_limits = not comparison.model.exact and column.kind not in EXTREMES
+    if has_limits and (estimates := comparison._estimates(column.name)):
+        low, high = (np.concatenate([side[..., k].ravel() for side in estimates]) for k in (2, 3))
+    found = Series("", np.arange(mean.size, dtype=float), mean, low, high, column=column)
+    if has_limits and column.kind != "quantile":
+        runs = (comparison._a[column.name], comparison._b[column.name])
+        same = np.append(*((side == side[..., :1]).all(axis=-1) for side in runs))
+        found = found._replace(agree=same & (low < high) & (np.min(comparison.reps) > 1))
+    rule, shares = comparison._left_out(column.name)
+    if rule is not None:
+        found = found._replace(failed=shares, failure=rule.what)
+    scale = scales.scale_of(column, units.column_title(column))
+    return found.converted(1.0, lambda values: scale.factor * values), scale
+
+
+def _difference_label(column: Column) -> str:
+    return units.with_unit("Difference", sides.difference_unit(units.in_percent(column)))
+
+
+def _bar_names(named: Sides, change: Change) -> dict[int, str]:
+    """The largest differences that fit, each below its baseline; by their places in `_values`."""
+    points, found = named.points, dict[int, str]()
+    for at in change.order[:BARS_MAX].tolist():
+        more = found | {at % points: named.baseline(at), points + at: named.variant(at)}
+        if len(more) > BARS_MAX:
+            break
+        found = more
+    return {k: found[k] for k in sorted(found, key=lambda k: (k % points, k))}
+
+
+def _write_failures(ax: Axes, shown: Series) -> None:
+    """Behind the number of each bar of a latency, the share that it leaves out."""
+    if shown.failed is None or not (shown.failed >= LOSSY).any():
+        return
+    ax.set_xlim(right=1.55 * ax.get_xlim()[1])
+    for number, share in zip(list(ax.texts), shown.failed, strict=True):
+        if share >= LOSSY:
+            text = scales.folded(f"{omitted.percent(share)} {shown.failure.partition(' ')[2]}", 20)
+            ax.annotate(text, (1, 0.5), (6, 0), number, "offset points", va="center", fontsize=9, color=HARM)
+
+
+def _bars(left: Axes, right: Axes, named: Sides, change: Change, names: Mapping[int, str]) -> list[str]:
+    """The values as bars, and beside each variant its difference."""
+    values, scale = _values(named, change)
+    shown = values.taken(np.array(list(names)))._replace(
+        at=values.at[: len(names)], names=list(names.values())
     )
-    if not all(row["differs"] for row in rows):
-        style.legend(ax)
-    kind = "paired (common random numbers)" if comparison.paired else "Welch (no common random numbers)"
-    note = f"{comparison.model.name} · exact, no interval"
-    if not comparison.model.exact:
-        note = (
-            f"{comparison.model.name} · {comparison.reps} repetitions · bars: "
-            f"{units.number(100 * comparison.confidence)} % interval of the difference, {kind}"
+    scale = scale._replace(label=scales.folded(scale.label, LETTERS))
+    words = Painter(left, Scale(""), scale, "none", lying=True).bars([shown._replace(failed=None)])
+    _write_failures(left, shown)
+    for bar, k in zip(left.containers[0], names, strict=True):
+        bar.set_facecolor(BASELINE if k < named.points else VARIANT)
+    rows = {k - named.points: row for row, k in enumerate(names) if k >= named.points}
+    words += _forest(right, named.comparison, values.column, rows)
+    right.set(ylim=left.get_ylim(), yticks=[], xlabel=_difference_label(values.column))
+    right.spines["left"].set_visible(False)
+    left.locator_params(axis="x", nbins=5)
+    right.locator_params(axis="x", nbins=4)
+    if len(rows) < change.value.size:
+        words.append(
+            f"only {len(rows)} of {change.value.size} differences: where the first column changes most"
         )
-    note = " · ".join([note, *special, *comparison._notes(about.name)])
-    return style.finish(figure, ax, note, f"{comparison.model.name}: differences over {comparison.over}")
+    return words
 
 
-def _over(comparison: Comparison, base: str) -> str:
-    return base if comparison.over == "sweep" else f"{units.words(comparison.over)} {base}"
-
-
-def _row_name(comparison: Comparison, row: dict[str, Any]) -> str:
-    """The variant and the other coordinates of a difference."""
-    parts = []
-    for dim in comparison.dims:
-        text = units.value_text(row[dim], comparison.field(dim))
-        short = dim in ("sweep", comparison.over) and isinstance(row[dim], str)
-        parts.append(text if short else f"{units.words(dim)} {text}")
-    name = ", ".join(parts)
-    return name if len(name) <= 44 else name[:43] + "…"
-
-
-def _forest(ax: Axes, chosen: list[tuple[int, dict[str, Any]]], scale: float, told: bool) -> bands.Intervals:
-    """Markers are filled if the interval excludes 0, otherwise hollow and grey. Returns the intervals."""
-    colour, places = style.COLOURS[0] if told else style.QUIET, np.array([place for place, _ in chosen])
-    at, low, high = scale * np.array([[row["difference"], row["low"], row["high"]] for _, row in chosen]).T
-    ax.plot(
-        at,
-        places,
-        "o",
-        color=colour,
-        markersize=6,
-        markerfacecolor=colour if told else "white",
-        zorder=3,
-        label="interval excludes 0" if told else "interval includes 0",
+def _along(named: Sides) -> tuple[str, Array] | None:
+    """The dimension and its numbers, if lines along it show all differences better than bars."""
+    comparison, count = named.comparison, len(named.names)
+    dim, at = comparison.over, [comparison.baseline, *comparison.labels.tolist()]
+    if named.points > 1:
+        dim = max(comparison.dims[1:], key=lambda name: len(comparison.coords[name]))
+        at = comparison.coords[dim].tolist()
+    fits = (
+        count > BARS_MAX if named.points == 1 else 2 < len(at) == named.points and count <= len(style.COLOURS)
     )
-    return bands.Intervals(places, at, low, high, colour)
+    return (dim, np.array(at, float)) if fits and is_numeric(at) and np.isfinite(at).all() else None
+
+
+def _lines(left: Axes, right: Axes, named: Sides, change: Change, dim: str, at: Array) -> list[str]:
+    """The values along a dimension, and beside them the differences in the same colours."""
+    comparison, (values, scale) = named.comparison, _values(named, change)
+    field = comparison.field(dim) | {"name": dim}
+    x = scales.scale_of(field, units.field_title(field), values=at)._replace(
+        log=suits_log(field, np.sort(at))
+    )
+    found, none = comparison.difference(change.column.name), np.zeros(named.points)
+    mean, low, high = (np.append(none, scale.factor * found[key]) for key in ("mean", "low", "high"))
+    differences = Series(
+        "", values.at, mean, low, high, agree=(np.append(none, found["se"]) == 0) & (low < high)
+    )
+    names, words = named.names if named.points > 1 else [""], []
+    for ax, every, y in (
+        (left, values, scale),
+        (right, differences, Scale(_difference_label(values.column), log=False, from_zero=False)),
+    ):
+        lines = [
+            every.taken(k * at.size + np.argsort(at))._replace(name=name, at=x.factor * np.sort(at))
+            for k, name in enumerate(names)
+        ]
+        naming: Literal["ends", "none"] = "ends" if ax is left else "none"
+        words += Painter(
+            ax, x, y._replace(label=scales.folded(y.label, 20)), naming, letters=NAME_WIDTH
+        ).lines(lines)
+    _difference_ticks(right, values.column, "y")
+    return words
+
+
+def _overview(named: Sides, title: str | None, slide: bool) -> Picture | Axes:
+    """A row of two panels for each leading column: its values, and their differences."""
+    changes, along = named.comparison._leading(), _along(named)
+    names, height = _bar_names(named, changes[0]), LINES_HEIGHT
+    if along is None:
+        changes = changes[: ALL_BARS_MAX // len(names)]
+        height = 0.8 + len(names) * _row_height(list(names.values()))
+    size, ratios = (WIDTH, 0.9 + height * len(changes)), (3, 2)
+    figure, axes = style.panels(size, len(changes), 2, width_ratios=ratios)
+    words = [f"differences from “{named.names[0]}”", named.choice(changes)]
+    for change, left, right in zip(changes, axes[::2], axes[1::2], strict=True):
+        words += (
+            _lines(left, right, named, change, *along) if along else _bars(left, right, named, change, names)
+        )
+    for ax in axes:
+        for axis in (ax.xaxis, ax.yaxis):
+            axis.label.set(fontsize=11, color=style.INK)
+    finding = named.headline(changes) + _caveat(named, changes[0].column)
+    note, caption = _note(named, changes, words), f"{named.comparison.model.name}: {finding}"
+    title = finding if title is None else title
+    return style.finish(figure, axes[0], note, caption, title, slide=slide, main=True)

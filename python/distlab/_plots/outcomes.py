@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from distlab._base import style
 from distlab._base.aliases import Axes
+from distlab._base.checks import short
 
 BLUE, RED, GREEN, PURPLE, ORANGE, SKY, GREY = style.COLOURS
 HARM = (RED, BLUE, PURPLE, ORANGE, GREY, SKY)
@@ -20,6 +21,17 @@ def colours_of(names: Iterable[str], good: Iterable[str], bad: Iterable[str]) ->
     worst = [bad] if isinstance(bad, str) else list(bad)
     others = dict.fromkeys([*worst, *sorted(set(names) - set(fixed))])
     return fixed | dict(zip(others, itertools.cycle(HARM)))
+
+
+def checked(data: object) -> dict[str, dict[str, list[str]]]:
+    """`{row: {column: outcomes}}` with all names as text. A single outcome needs no list."""
+    if not isinstance(data, Mapping) or not all(isinstance(row, Mapping) for row in data.values()):
+        raise TypeError(f"expected {{row: {{column: [names of outcomes]}}}}, got {short(data)}")
+    return {str(name): {str(key): _listed(cell) for key, cell in row.items()} for name, row in data.items()}
+
+
+def _listed(cell: object) -> list[str]:
+    return list(map(str, cell)) if isinstance(cell, Iterable) and not isinstance(cell, str) else [str(cell)]
 
 
 def paint(

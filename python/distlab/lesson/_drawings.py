@@ -5,28 +5,15 @@ Every picture maps names to results, as `distlab.plots` does, and needs no coord
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any
-
-import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Axes
-from distlab._histories import clients, cycle
-from distlab._plots import (
-    compared,
-    gantt,
-    outcomes,
-    over_time,
-    periods,
-    ring,
-    sequence,
-    spans,
-    tradeoff,
-    waterfall,
-)
+from distlab._histories import cycle
+from distlab._plots import compared, sequence, special, tradeoff
 from distlab._studies.explore.live import Live
-from distlab._traces import reigns
 from distlab._traces.plot import LEGEND_COLUMNS
 from distlab.lesson import _page, _typed
 from distlab.lesson._play import Play
@@ -79,16 +66,10 @@ class Drawings:
 
     def heat(self, data: compared.Line | Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """One column of a sweep over two parameters, or of each run in `{title: run}` over time."""
-        if not isinstance(data, Mapping):
+        if isinstance(data, Mapping):
+            self._panels(special.heat(data, **how), caption)
+        else:
             self._one(compared.heat, data, caption, how)
-            return
-        grids = [over_time.grid_of(run, how.get("column")) for run in data.values()]
-        look: dict[str, Any] = {"most": max(float(np.nanmax(grid.values)) for grid in grids), **how}
-
-        size = (9.0, (1.0 + 0.32 * len(grids[0].keys)) * len(data) + 0.3)
-        self._panels(
-            data, lambda ax, run, title: over_time.paint(ax, run, title=title, **look), caption, size
-        )
 
     def outcomes(self, data: Mapping[str, object], caption: str = "", **how: Any) -> None:
         """A map of `{row: {column: [names of outcomes]}}`, with a colour for each name.
@@ -96,7 +77,9 @@ class Drawings:
         Only the names in `good` are green; by default "holds", "kept", "once", "prevented", "resolved" and
         "right". `bad` may list others, worst first: the first is red.
         """
-        self._one(outcomes.paint, data, caption, {"size": (9.0, 0.8 + 0.7 * len(data)), **how})
+        step, size = how.pop("step", "see"), how.pop("size", None)
+        layout = special.outcomes(data, **how)
+        self.draw(step, layout.paint, caption, size or layout.size, layout.grid, {})
 
     def tradeoff(self, data: Mapping[str, object], caption: str = "", **how: Any) -> None:
         """Designs as dots, `{group: [(x, y), ...]}`, and each group's Pareto front; less is better.
@@ -116,9 +99,7 @@ class Drawings:
 
     def timeline(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """Who leads when: one panel for each run that was made with `trace=True`."""
-        rows = max(len(run.trace.nodes) for run in runs.values())
-        size = (9.0, (0.9 + 0.28 * min(rows, 12)) * len(runs) + 0.4)
-        self._panels(runs, lambda ax, run, title: reigns.paint(ax, run.trace, title, **how), caption, size)
+        self._panels(special.timeline(runs, **how), caption)
 
     def messages(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """Space-time diagrams of short runs, one panel each; `numbers` names a value to write on events."""
@@ -131,57 +112,46 @@ class Drawings:
             lines = 1 if legend is None else -(-len(legend.get_texts()) // LEGEND_COLUMNS)
             ax.set_title(title, loc="left", fontsize=11, weight="bold", pad=8 + 16 * lines)
 
-        self._panels(runs, paint, caption, (9.0, (1.7 + 0.5 * min(rows, 12)) * len(runs)))
+        self._panels(special.panels(runs, paint, (9.0, (1.7 + 0.5 * min(rows, 12)) * len(runs))), caption)
 
     def periods(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """Time intervals, such as faults and who detected them: one panel for each run."""
-        rows = max(len(periods.rows_of(run)) for run in runs.values())
-        size = (9.0, (0.9 + 0.28 * min(rows, 12)) * len(runs) + 0.4)
-        self._panels(runs, lambda ax, run, title: periods.paint(ax, run, title, **how), caption, size)
+        self._panels(special.periods(runs, **how), caption)
 
     def sequence(self, accounts: Mapping[str, Mapping[str, float]], caption: str = "") -> None:
         """The order of a few events: one panel for each account in `{title: {"who: what": seconds}}`."""
         times = [time for events in accounts.values() for time in events.values()]
         span = (min(times), max(times))
         size = (9.0, 1.0 * len(accounts) + 0.3 * len(times))
-        self._panels(accounts, lambda ax, one, title: sequence.paint(ax, one, title, span), caption, size)
+        self._panels(special.panels(accounts, partial(sequence.paint, span=span), size), caption)
 
     def rings(self, runs: Mapping[str, Run], caption: str = "") -> None:
         """Hash rings side by side: one for each run that was made with `keep=["points", "nodes"]`."""
-        self._panels(runs, ring.paint, caption, (9.0, 5.0), across=True)
+        self._panels(special.ring(runs), caption)
 
     def spans(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """The parallel calls of one request: one panel for each run that was made with `keep="calls"`."""
-        self._panels(
-            runs, lambda ax, run, title: spans.paint(ax, run, title, **how), caption, (9.0, 3.4), across=True
-        )
+        self._panels(special.spans(runs, **how), caption)
 
     def gantt(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """Who works on what when: one panel for each run made with `keep="gantt"`, all on one time scale."""
-        how.setdefault("stop", max(float(gantt.rows_of(run)["end"].max()) for run in runs.values()))
-        size = (9.0, 2.6 * len(runs) + 0.4)
-        self._panels(runs, lambda ax, run, title: gantt.paint(ax, run, title, **how), caption, size)
+        self._panels(special.gantt(runs, **how), caption)
 
     def waterfall(self, runs: Mapping[str, Run], caption: str = "", **how: Any) -> None:
         """One request through a graph of services: one panel for each run made with `keep="spans"`."""
-        tallest = max(waterfall.height(run, how.get("request", "first")) for run in runs.values())
-        size = (9.0, tallest * len(runs))
-        self._panels(runs, lambda ax, run, title: waterfall.paint(ax, run, title, **how), caption, size)
+        self._panels(special.waterfall(runs, **how), caption)
 
     def history(self, sources: Mapping[str, History | Run], caption: str = "", **how: Any) -> None:
         """What clients asked and when they got a reply: one panel for each History or run."""
-        rows = max(len(clients.rows_of(source)[0]) for source in sources.values())
-        size = (9.0, (1.0 + 0.42 * min(rows, 12)) * len(sources) + 0.3)
-        self._panels(
-            sources, lambda ax, source, title: clients.paint(ax, source, title, **how), caption, size
-        )
+        self._panels(special.history(sources, **how), caption)
 
     def cycles(self, verdicts: Mapping[str, IsolationVerdict], caption: str = "") -> None:
         """Why transactions violate an isolation level: one panel for each verdict of `dl.check_isolation`."""
         cases = {title: one.witness for title, one in verdicts.items() if one.witness is not None}
         if len(cases) < len(verdicts):
             raise ValueError("there is no cycle to draw: a history keeps its level")
-        self._panels(cases, cycle.paint, caption, (8.0, max(map(cycle.height, cases.values())) * len(cases)))
+        size = (8.0, max(map(cycle.height, cases.values())) * len(cases))
+        self._panels(special.panels(cases, cycle.paint, size), caption)
 
     def live(self, model: str | Model, *axes: Axis, caption: str = "", **how: Any) -> None:
         """A curve that follows its sliders: `live("queueing.station", y="latency_p99",
@@ -253,20 +223,5 @@ class Drawings:
         size = how.pop("size", (9.0, 3.8))
         self.draw(how.pop("step", "see"), lambda ax: paint(ax, data, **how), caption, size, 1, {})
 
-    def _panels(
-        self,
-        data: Mapping[str, Any],
-        paint: Callable[[Axes, Any, str], None],
-        caption: str,
-        size: tuple[float, float],
-        across: bool = False,
-    ) -> None:
-        """One panel for each entry of `{title: source}`, below one another or side by side."""
-
-        def every(axes: Any) -> None:
-            panels: Sequence[Axes] = axes if len(data) > 1 else [axes]
-            for ax, (title, source) in zip(panels, data.items(), strict=True):
-                paint(ax, source, title)
-
-        grid = len(data) if across or len(data) == 1 else (len(data), 1)
-        self.draw("see", every, caption, size, grid, {})
+    def _panels(self, layout: special.Layout, caption: str) -> None:
+        self.draw("see", layout.paint, caption, layout.size, layout.grid, {})

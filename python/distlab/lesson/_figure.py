@@ -15,32 +15,11 @@ if TYPE_CHECKING:
 
 SIMULATED, BAD, GOOD, GUESS, MUTED = "#0072B2", "#D55E00", "#009E73", "#E69F00", "#8A8F98"
 EXACT = style.INK
-SLIDE = (12.8, 7.2)  # inches; 1280 x 720 at 100 dots an inch
 
 
-def dress(ax: Axes) -> None:
-    """Apply distlab's style: grey spines and a light grid."""
-    ax.spines[["top", "right"]].set_visible(False)
-    ax.spines[["left", "bottom"]].set_color(style.QUIET)
-    ax.tick_params(colors=style.INK, labelsize=10, color=style.QUIET)
-    ax.grid(True, color=style.GRID, linewidth=0.8)
-    ax.set_axisbelow(True)
-
-
-def figure(
-    size: tuple[float, float], panels: int | tuple[int, int] = 1, **options: Any
-) -> tuple[Any, list[Axes]]:
-    """A figure and its axes. `panels` is a number of axes side by side, or (rows, columns)."""
-    style.require()
-    from matplotlib.figure import Figure
-
-    made: Any = Figure(figsize=size, layout="constrained", facecolor="white")
-    made.get_layout_engine().set(w_pad=0.08, h_pad=0.08)
-    rows, columns = panels if isinstance(panels, tuple) else (1, panels)
-    axes = list(made.subplots(rows, columns, squeeze=False, **options).flat)
-    for ax in axes:
-        dress(ax)
-    return made, axes
+def _grid(panels: int | tuple[int, int]) -> tuple[int, int]:
+    """`panels` is a number of axes side by side, or (rows, columns)."""
+    return panels if isinstance(panels, tuple) else (1, panels)
 
 
 def draw(
@@ -51,7 +30,7 @@ def draw(
     caption: str = "",
 ) -> style.Picture:
     """A picture from a function `paint(ax, ...)`, or `paint([ax, ax], ...)` for several panels."""
-    made, axes = figure(size, panels)
+    made, axes = style.panels(size, *_grid(panels))
     paint(axes[0] if panels == 1 else axes, *args)
     for ax in axes:
         for axis in (ax.xaxis, ax.yaxis):
@@ -74,8 +53,9 @@ def axes_of(picture: style.Picture) -> list[dict[str, str]]:
 
 def slide(paint: Callable[..., object], args: tuple[object, ...], panels: int | tuple[int, int]) -> Figure:
     """The picture of a lesson laid out as a slide; `slide_png` adds the text."""
-    made, axes = figure(SLIDE, panels)
-    made.get_layout_engine().set(rect=(0.03, 0.16, 0.94, 0.71))
+    made, axes = style.panels(style.SLIDE, *_grid(panels))
+    engine: Any = made.get_layout_engine()
+    engine.set(rect=(0.03, 0.16, 0.94, 0.71))
     paint(axes[0] if panels == 1 else axes, *args)
     for ax in axes:
         for item in (ax.xaxis.label, ax.yaxis.label, *ax.get_xticklabels(), *ax.get_yticklabels(), *ax.texts):

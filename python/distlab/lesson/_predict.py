@@ -186,7 +186,7 @@ class Prediction:
 
     def options(self) -> _style.Picture:
         """The four curves as small multiples."""
-        made, axes = _figure.figure((9.2, 2.65), 4, sharey=True)
+        made, axes = _style.panels((9.2, 2.65), 1, 4, sharey=True)
         x = np.asarray(self.x[1], dtype=float)
         for ax, (letter, (name, curve)) in zip(axes, self.curves.items(), strict=True):
             values = np.asarray(curve(x) if callable(curve) else curve, dtype=float)

@@ -12,7 +12,7 @@ from distlab.lesson import _figure
 
 def crowded() -> style.Picture:
     """Axes of different sizes that share ticks, a twin, a colour bar, and texts that turn, wrap and move."""
-    figure, (wide, narrow) = _figure.figure((7, 3), 2, sharex=True, width_ratios=(3, 1))
+    figure, (wide, narrow) = style.panels((7, 3), 1, 2, sharex=True, width_ratios=(3, 1))
     wide.plot([1, 2000, 40000], [1e-3, 1, 50])
     wide.set(yscale="log", title="two\nlines", xlabel="time (s)")
     wide.twinx().plot([1, 40000], [1e7, 3e7])
@@ -38,7 +38,7 @@ def test_the_same_picture_and_clashes(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_a_figure_is_left_as_it_was_also_after_an_error() -> None:
-    figure, _ = _figure.figure((3, 2))
+    figure, _ = style.panels((3, 2), 1, 1)
     with pytest.raises(KeyError), measured.once(figure):
         raise KeyError
     assert len(pickle.loads(pickle.dumps(figure)).axes) == 1, "pickle refuses a function that stayed"

@@ -6,7 +6,7 @@ import pytest
 
 pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
 
-from distlab.lesson import _figure
+from distlab._base import style
 from distlab.lesson._predict import Guess
 from distlab.lesson._question import Question
 
@@ -25,7 +25,7 @@ WHOSE = "your 90 % interval"
     ],
 )
 def test_the_name_of_a_span_stays_on_the_picture(low, high, text, x, side):
-    (ax,) = _figure.figure((5, 3))[1]
+    (ax,) = style.panels((5, 3), 1, 1)[1]
     ax.set_xscale("log")
     ax.set_xlim(10, 1e5)
     Guess("A", low, high).span(ax, 20)
@@ -37,7 +37,7 @@ def test_the_name_of_a_span_stays_on_the_picture(low, high, text, x, side):
 
 @pytest.mark.parametrize(("most", "numbers"), [(1e3, [1, 10, 100, 1000]), (1e5, [1, 100, 10_000])])
 def test_small_pictures_do_not_number_each_of_many_decades(most, numbers):
-    (ax,) = _figure.figure((2.3, 2.6))[1]
+    (ax,) = style.panels((2.3, 2.6), 1, 1)[1]
     ax.plot([1, most], [1, 2])
     Question.dress(SimpleNamespace(log_x=True, log_y=False, x=("records", [1, 10, most])), [ax])
     low, high = ax.get_xlim()

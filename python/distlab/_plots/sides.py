@@ -1,0 +1,163 @@
+"""A comparison in words: the names of its sides, and what changed between them."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab._base import grid, units
+from distlab._base.descriptors import Column, Field
+from distlab._outputs import leading
+from distlab._outputs.leading import Change
+from distlab._plots import captions
+
+if TYPE_CHECKING:
+    from distlab._outputs.compare import Comparison
+
+SETTINGS_MAX = 3  # in the name of a side
+POINTS = "percentage points"
+
+
+class Sides:
+    """The baseline and the variants, each at all points of the other dimensions."""
+
+    def __init__(self, comparison: Comparison) -> None:
+        self.comparison = comparison
+        self.names = _of_sweeps(comparison) if comparison._is_of_two else _of_dimension(comparison)
+        self.points = math.prod(comparison.shape[1:])
+
+    def point(self, at: int) -> list[str]:
+        """The other settings of a difference, by its flat index."""
+        comparison = self.comparison
+        places = zip(comparison.dims[1:], np.unravel_index(at, comparison.shape)[1:], strict=True)
+        return [captions.setting(d, comparison.coords[d][k].item(), comparison.field(d)) for d, k in places]
+
+    def variant(self, at: int) -> str:
+        """The name of a difference: "Servers: 2, arrival rate: 80/s"."""
+        return ", ".join([self.names[1 + at // self.points], *self.point(at)])
+
+    def baseline(self, at: int) -> str:
+        """The name of what it is compared with."""
+        return ", ".join([self.names[0], *self.point(at)])
+
+    def finding(self, change: Change) -> str:
+        """The largest change of a column: "Successful requests: from 25 % to 94 %"."""
+        at, title = int(change.order[0]), units.column_title(change.column)
+        if np.all(np.isnan(change.base) | np.isnan(change.value)):
+            return f"{title}: one side has no value"
+        if not change.clear[at]:
+            return f"{title}: {self._nothing()}"
+        before, after = values(change, at)
+        where = f" ({self.variant(at)})" if change.value.size > 1 else ""
+        return f"{title}: from {before} to {after}{where}"
+
+    def headline(self, changes: Sequence[Change]) -> str:
+        """The same for the first of the leading columns."""
+        if changes[0].clear.any():
+            return self.finding(changes[0])
+        return self._nothing().capitalize() + (" in the main results" if self.comparison.model.exact else "")
+
+    def _nothing(self) -> str:
+        reps = int(np.min(self.comparison.reps))
+        if self.comparison.model.exact:
+            return "no difference"
+        if reps == 1:
+            return "one repetition cannot tell a difference from noise"
+        return f"no clear difference in {reps} repetitions"
+
+    def choice(self, changes: Sequence[Change]) -> str:
+        """How the leading columns were chosen."""
+        is_clear = changes[0].clear.any()
+        parts = [
+            "shown are the largest changes, failures first" if is_clear else "shown are the main results"
+        ]
+        if leading.is_large(self.comparison):
+            parts.append("in so large a grid only the failures and the main results are examined")
+        if is_clear and not changes[-1].clear.any():
+            parts.append(
+                f"the change in {units.in_sentence(units.column_title(changes[-1].column))} may be noise"
+            )
+        if not is_clear and not self.comparison.model.exact and self.comparison.reps != 1:
+            parts.append("among many differences, some exclude 0 by chance")
+        return "; ".join(parts)
+
+    def method(self) -> str:
+        """The repetitions and the kind of the intervals."""
+        comparison = self.comparison
+        if comparison.model.exact:
+            return "exact, no interval"
+        if comparison.reps == 1:
+            return "1 repetition"
+        reps = " and ".join(map(str, np.atleast_1d(comparison.reps)))
+        kind = "paired (common random numbers)" if comparison.paired else "unpaired (Welch)"
+        return f"{reps} repetitions, {units.number(100 * comparison.confidence)} % intervals, {kind}"
+
+
+def _named(field: Field, value: Any) -> str:
+    """Such as "Retry budget: none"."""
+    heading = units.field_title(field)
+    text = captions.setting(field.name, value, field).removeprefix("faults:")
+    text = text.removeprefix(units.in_sentence(heading)).lstrip(": ")
+    if field.get("type") == "distribution":
+        text = re.sub(r"(?<==)\d+\.\d{9,}", lambda number: f"{float(number[0]):.4g}", text)
+    row, _, own = heading.rpartition(": ")
+    return f"{own} ({row}): {text}" if row else f"{heading}: {text}"
+
+
+def _of_sweeps(comparison: Comparison) -> list[str]:
+    found = comparison._settings()
+    more = f" and {len(found) - SETTINGS_MAX} more" if len(found) > SETTINGS_MAX else ""
+    named = [(_named(field, a), _named(field, b)) for field, a, b in found[:SETTINGS_MAX]]
+    first, second = ("; ".join(pair[k] for pair in named) + more for k in range(2))
+    if first != second:
+        return [first, second]
+    return [units.with_unit(name, first) for name in ("First sweep", "Second sweep")]
+
+
+def _of_dimension(comparison: Comparison) -> list[str]:
+    over = comparison.over
+    field = comparison.field(over) | {"name": over}
+    if not comparison._sweeps or "." in over:
+        return [_named(field, value) for value in (comparison.baseline, *comparison.labels.tolist())]
+    (sweep,) = comparison._sweeps
+    names = captions.line_names(sweep, over, field)
+    return [names.pop(grid.locate(over, sweep.coords[over], comparison.baseline)), *names]
+
+
+def readable(change: Change, at: int | None = None) -> Column:
+    """The column in a unit that suits one of its differences, by default the largest; a share in per cent."""
+    at = int(change.order[0]) if at is None else at
+    size = max((abs(v) for v in (change.base[at], change.value[at]) if math.isfinite(v)), default=0.0)
+    return units.in_percent(change.column | {"display": units.fitting_display(change.column, size)})
+
+
+def values(change: Change, at: int) -> list[str]:
+    """Both values of a difference, with enough digits to show it. Only all is "100 %"."""
+    column, is_share = readable(change, at), units.is_share(change.column)
+    pair = np.array([change.base[at], change.value[at]]) * units.field_factor(column)
+    digits = 2 if is_share else 3
+    while digits < 12 and np.isfinite(pair).all():
+        rounded = np.array([float(f"{value:.{digits}g}") for value in pair])
+        hides_gap = change.clear[at] and abs(np.ptp(rounded) - np.ptp(pair)) > 0.2 * np.ptp(pair)
+        if not hides_gap and not (is_share and np.any((rounded == 100) & (pair < 100))):
+            break
+        digits += 1
+    return [
+        units.joined(units.number(v, digits), "" if np.isnan(v) else units.label_unit(column)) for v in pair
+    ]
+
+
+def difference_unit(column: Column) -> str:
+    """The unit of a difference of a column that is `in_percent`."""
+    return POINTS if column.display == "%" else units.label_unit(column)
+
+
+def differences(comparison: Comparison, column: Column, places: Sequence[int]) -> list[str]:
+    """Some differences with their intervals, in the display unit: "+69.3 ± 1.2"."""
+    found, factor = comparison.difference(column.name), units.field_factor(column)
+    rows = [[factor * float(found[key].flat[at]) for key in ("mean", "low", "high")] for at in places]
+    return [("+" if row[0] > 0 else "") + units.with_interval(*row) for row in rows]
