@@ -435,6 +435,10 @@ class Stored:
         known = [name for name in every if name not in self.unrecorded] or every[:1]
         return next((name for name in known if self._has_values(name)), known[0])
 
+    def _ipython_key_completions_(self) -> list[str]:
+        """The columns, for a shell that does not have the completions of `_base.completion`."""
+        return self.model.columns.names
+
     def _has_values(self, name: str) -> bool:
         """Whether a column is more than NaN."""
         array = getattr(self, "array", None)
