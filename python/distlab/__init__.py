@@ -159,9 +159,18 @@ def _families():
     return sorted({name.partition(".")[0] for name in _core.models()})
 
 
+def _complete_with_tab():
+    """A shell can start after the import, so this is called again whenever a name is looked for."""
+    if hasattr(sys.modules.get("IPython"), "get_ipython"):
+        from ._base import completion
+
+        completion.install(sys.modules[__name__], lambda: [*__all__[:-1], "exercises", *_families()])
+
+
 def __getattr__(name):
     from importlib import import_module
 
+    _complete_with_tab()
     if name in _HOME:
         value = getattr(import_module(f"{__name__}.{_HOME[name]}"), name)
     elif name in _SUBMODULES:
@@ -178,6 +187,7 @@ def __getattr__(name):
 
 
 def __dir__():
+    _complete_with_tab()
     return sorted({*__all__, *_families()})
 
 
@@ -205,7 +215,4 @@ class _Moved:
 sys.meta_path.append(_Moved)
 late.moved = _Moved.attributes
 
-if "IPython" in sys.modules:
-    from ._base import completion as _completion
-
-    _completion.install(sys.modules[__name__], lambda: [*__all__[:-1], "exercises", *_families()])
+_complete_with_tab()

@@ -370,5 +370,5 @@ def value_text(value: Any, field: Mapping[str, Any], digits: int = 4, unit: bool
     except (TypeError, ValueError):
         return str(value)
     if field.get("unit") is None:
-        digits = _share_digits(size, digits)
+        digits = _share_digits(float(value), digits)
     return joined(number(size, digits), field_unit(field) if unit else "")

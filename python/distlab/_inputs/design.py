@@ -17,7 +17,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import grid
 from distlab._base.checks import RESERVED, naming, short
-from distlab._inputs import axis_values, coordinates, dotted, of_preset, params
+from distlab._inputs import axis_values, dotted, of_preset, params
 from distlab._inputs.model import Model, find
 
 POINTS_MAX = 100_000_000
@@ -162,7 +162,7 @@ def _param_dim(
     about: dict[str, Any] = {k: field.get(k) for k in ("unit", "display", "doc", "log_scale")} | (meta or {})
     if labels.dtype.kind in "Ub":
         about.update(unit=None, display=None, log_scale=False)
-    return Dim(rename or name, coordinates.distinct(rename or name, labels, column), {name: column}, **about)
+    return Dim(rename or name, axis_values.distinct(rename or name, labels, column), {name: column}, **about)
 
 
 def _is_setting(model: Model, keyword: str) -> bool:
@@ -188,7 +188,7 @@ def _axis_dim(model: Model, keyword: str | None, given: Axis, pool: params.Pool,
         return _param_dim(model, target, given.values, pool, given.name, meta)
     with naming(given.name):
         values = _mapped(model, keyword, given) if values is None else values
-        coords = coordinates.of_values(given.name, list(given.values))
+        coords = axis_values.coordinates(given.name, list(given.values))
         columns = {n: axis_values.column(model, model.field(n), v, pool)[0] for n, v in values.items()}
         return Dim(given.name, coords, columns, **meta)
 

@@ -42,8 +42,7 @@ def named(sweep: Sweep, name: str, points: Iterable[int]) -> list[str] | None:
 
 def exact(value: float, column: Column, *, unit: bool = True) -> str:
     """A value without an interval. Only a share of 1 is "100 %"."""
-    digits = units._share_digits(value, 4) if column.display == "%" else 4
-    return units.value_text(value, column, digits, unit)
+    return units.value_text(value, column, unit=unit)
 
 
 def text(found: Interval, column: Column, *, unit: bool = False) -> str:

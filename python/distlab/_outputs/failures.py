@@ -39,5 +39,8 @@ def of_model(model: Model) -> list[Failure]:
 
 
 def of_result(result: Run | Sweep) -> list[Failure]:
-    """Those that happened."""
-    return [one for one in of_model(result.model) if (one.amount(result) > ROUNDING).any()]
+    """Those that happened. Unless all runs recover, their time to recover is only a lower bound."""
+    found = {one.column.name: one for one in of_model(result.model) if (one.amount(result) > ROUNDING).any()}
+    if "recovered" in found:
+        found.pop("recovery_time", None)
+    return list(found.values())

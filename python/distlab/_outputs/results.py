@@ -14,9 +14,8 @@ from distlab._base import grid
 from distlab._base.checks import Named, short
 from distlab._base.late import public
 from distlab._outputs import merged
-from distlab._outputs import theory as _theory
-from distlab._outputs.many_rows import ManyRows
 from distlab._outputs.merged import STATS, quantiles
+from distlab._outputs.rows import ManyRows
 from distlab._outputs.run import run_row
 
 if TYPE_CHECKING:
@@ -228,7 +227,9 @@ class Sweep(ManyRows):
 
     def why_no_theory(self, column: str) -> np.ndarray:
         """Why ``theory`` is NaN for a column: sentences in the shape ``shape``, empty where it is not."""
-        return _theory.of_sweep(self, self.model.column(column).name)
+        from distlab._outputs import theory
+
+        return theory.of_sweep(self, self.model.column(column).name)
 
     @property
     def series(self):

@@ -13,10 +13,9 @@ from distlab._base.checks import Named, suggestion, unknown, warn
 from distlab._base.vocabulary import METRICS
 from distlab._inputs import dotted
 from distlab._outputs import block as _block
-from distlab._outputs import theory as _theory
 from distlab._outputs.job import Job, job_of_row
 from distlab._outputs.merged import quantiles
-from distlab._outputs.one_row import Metrics, OneRow
+from distlab._outputs.rows import Metrics, OneRow
 
 if TYPE_CHECKING:
     from distlab._plots.marks import FaultSpan
@@ -127,11 +126,15 @@ class Run(OneRow):
     @property
     def theory(self):
         """The closed forms that hold for these parameters: a dict of column and value, possibly empty."""
-        return _theory.ClosedForms(self.model, self._row, self._pool)
+        from distlab._outputs import theory
+
+        return theory.ClosedForms(self.model, self._row, self._pool)
 
     def why_no_theory(self, column: str) -> str:
         """Why ``theory`` has no value for a column: a sentence, which is empty if it has one."""
-        return _theory.sentence(self.model, self.theory.missing(), self.model.column(column).name)
+        from distlab._outputs import theory
+
+        return theory.sentence(self.model, self.theory.missing(), self.model.column(column).name)
 
     @property
     def provenance(self):
@@ -373,14 +376,19 @@ class Run(OneRow):
     def plot(self, what=None, ax=None, **style):
         """Plot the run with matplotlib (needs the notebooks extra).
 
+        A run with faults, failures or a growing queue is drawn over time, for which it is repeated. Of any
+        other run, and with ``ax``, the default is the distribution of its first histogram metric.
+
         Parameters
         ----------
         what : str, optional
-            Name of a histogram metric or of a kept series, by default the first one.
+            Name of a histogram metric, a series, or a column of a series.
         ax : matplotlib axes, optional
             Axes to draw into.
         tail : bool
             Whether to show the fraction of larger values on a logarithmic axis, to read p99 and p99.9.
+        **style
+            The other arguments of ``dl.plot``, such as ``x="time"``, ``y="db.queue_length"`` and ``slide``.
 
         Returns a Picture, or the axes if ``ax`` is given.
         """
@@ -395,10 +403,15 @@ class Run(OneRow):
         return of_run(self)
 
     def __repr__(self):
-        main = self.main_column
-        text = units.value_text(self.metrics[main], self.model.column(main))
-        mark = "" if self.fingerprint is None else f", fingerprint {self.fingerprint:016x}"
-        return f"<distlab run of {self.model.name}, seed {self.seed}: {main} = {text}{mark}>"[:100]
+        from distlab._outputs import failures
+
+        names = dict.fromkeys([*(one.column.name for one in failures.of_result(self)[:1]), self.main_column])
+        parts = [f"{name} = {units.value_text(self.metrics[name], self.column(name))}" for name in names]
+        parts += [] if self.fingerprint is None else [f"fingerprint {self.fingerprint:016x}"]
+        text = f"<distlab run of {self.model.name}, seed {self.seed}: {', '.join(parts)}"
+        while len(text) >= 100 and len(parts) > 1:
+            text = text.removesuffix(f", {parts.pop()}")
+        return text[:99] + ">"
 
     def _repr_html_(self):
         from distlab._pages.results import run_html

@@ -10,8 +10,8 @@ from distlab._markup import markup
 from distlab._markup.markup import escape
 
 if TYPE_CHECKING:
-    from distlab._outputs.one_row import OneRow
     from distlab._outputs.results import Sweep
+    from distlab._outputs.rows import OneRow
 
 SETTINGS_MAX = 12
 

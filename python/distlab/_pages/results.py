@@ -25,8 +25,8 @@ if TYPE_CHECKING:
     from distlab._inputs.distribution import Distribution
     from distlab._inputs.model import Model
     from distlab._inputs.source import Source
-    from distlab._outputs.one_row import OneRow
     from distlab._outputs.results import Sweep
+    from distlab._outputs.rows import OneRow
     from distlab._outputs.run import Run
 
 

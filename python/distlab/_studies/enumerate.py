@@ -21,7 +21,7 @@ from distlab._markup import markup
 from distlab._markup.report import Report, Table, numeric
 from distlab._outputs.account import Entry
 from distlab._outputs.job import check_token
-from distlab._outputs.one_row import OneRow
+from distlab._outputs.rows import OneRow
 from distlab._outputs.run import Run, run_row
 from distlab._studies import wording
 
