@@ -40,11 +40,6 @@ def named(sweep: Sweep, name: str, points: Iterable[int]) -> list[str] | None:
     return [choice_text(codes[p], column.choices) for p in points]
 
 
-def exact(value: float, column: Column, *, unit: bool = True) -> str:
-    """A value without an interval. Only a share of 1 is "100 %"."""
-    return units.value_text(value, column, unit=unit)
-
-
 def text(found: Interval, column: Column, *, unit: bool = False) -> str:
     """What `stats` gives at one point: as `units.with_interval`, "0 (none in 20 runs)", or a bare maximum."""
     value, low, high = found[:3]
@@ -54,7 +49,7 @@ def text(found: Interval, column: Column, *, unit: bool = False) -> str:
         runs = f"{'none in' if value == 0 else 'all'} {found.n:.0f} runs"
         return f"{units.value_text(value, column, unit=unit)} ({runs})"
     if column.display == "%" and not high > low:
-        return exact(value, column, unit=unit)
+        return units.value_text(value, column, unit=unit)
     if unit:
         return units.interval_text(value, low, high, column)
     return units.with_interval(*(v * units.field_factor(column) for v in (value, low, high)))

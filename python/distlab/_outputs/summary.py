@@ -36,7 +36,7 @@ class Worst(NamedTuple):
 
     def text(self, column: Column) -> str:
         """Such as "down to 26 % at arrival_rate=90/s", in the unit of this description of the column."""
-        value = cells.exact(self.value, column)
+        value = units.value_text(self.value, column)
         return f"{'down' if self.good else 'up'} to {value} at {self.where}" if self.where else value
 
 
@@ -167,7 +167,7 @@ def of_run(run: Any) -> str:
     header = ("column", "value", "closed form" if theory else "")
     head = f"{run.model.name}: {short(head, 80)[1:-1] if len(head) > 80 else head}"
     failed = [
-        f"{one.column.name} = {cells.exact(run[one.column.name], one.column)}"
+        f"{one.column.name} = {units.value_text(run[one.column.name], one.column)}"
         for one in failures.of_result(run)
     ]
     said = textwrap.wrap(f"failures: {', '.join(failed)}", WIDTH, subsequent_indent="  ") if failed else []

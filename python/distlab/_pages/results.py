@@ -83,7 +83,7 @@ def _value(run: Run, name: str) -> str:
         return units.with_interval(
             *(v * units.field_factor(column) for v in (value, found["low"], found["high"]))
         )
-    return escape(cells.exact(value, column, unit=False))
+    return escape(units.value_text(value, column, unit=False))
 
 
 def _figures(
@@ -101,7 +101,9 @@ def _figures(
         if name in failed:
             row = [f"{WARNING} <b>{row[0]}</b>", markup.Number(f"<b>{text}</b>")]
         if closed:
-            row.append(markup.Number(cells.exact(theory[name], column, unit=False) if name in theory else ""))
+            row.append(
+                markup.Number(units.value_text(theory[name], column, unit=False) if name in theory else "")
+            )
         row.append(identifier(name))
         rows.append([*row, markup.with_class(markup.prose(column.doc, docs), "q")] if docs else row)
     head = ["", markup.Number("value"), *([markup.Number("closed form")] if closed else []), "column"]
