@@ -145,7 +145,7 @@ def waterfall(run: Runs, ax: Axes | None = None, request: int | str = "first", *
     """One request through a graph of services, in a run made with `keep="spans"`: a row for each attempt.
 
     `request` is the number of a traced request, or "first", "slowest", "largest" (most spans), "failed" or
-    "hedged". The time axis reaches at least `stop` seconds.
+    "hedged". The time axis reaches at least `stop` seconds, which gives several panels one scale.
     """
     return special.of_sources(special.waterfall, run, ax, None, request=request, **look)
 

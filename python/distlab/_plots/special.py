@@ -38,6 +38,7 @@ Size = tuple[float, float]  # inches
 WIDTH = 9.0
 ROWS_MAX = 12  # that make a panel taller
 PANELS_MAX = 12
+HEADING = "heading"
 
 
 class Layout(NamedTuple):
@@ -169,18 +170,25 @@ def outcomes(data: Mapping[str, Any], **how: Any) -> Layout:
 
 def _write_above(ax: Axes, text: str, **look: Any) -> None:
     """A heading that leaves room for the panel's own, and for its key."""
-    key = ax.get_title("right")
-    below = ax.get_title("left") or (" " + "\n" * key.count("\n") if key else "")
-    ax.set_title(f"{text}\n{below}" if below else text, loc="left", **look)
+    from matplotlib.text import Text
+
+    titles = {ax.get_title("left"), ax.get_title("center"), ax.get_title("right")} - {""}
+    below = [one for one in ax.get_children() if isinstance(one, Text) and one.get_text() in titles]
+    below += [one for one in ax.texts if one.get_gid() == HEADING]
+    if below:
+        frame: Any = ("axes fraction", below[-1])
+        ax.annotate(text, (0, 1), (0, 4), frame, "offset points", va="bottom", gid=HEADING, **look)
+    else:
+        ax.set_title(text, loc="left", **look)
 
 
-def _draw_guess(ax: Axes, guess: Guess, scaled: bool) -> None:
+def _draw_guess(ax: Axes, guess: Guess, scaled: bool, at: float | None) -> None:
     x, y = (
         Scale(axis.get_label_text(), percent=any(t.get_text().endswith("%") for t in axis.get_ticklabels()))
         for axis in (ax.xaxis, ax.yaxis)
     )
     last = max((np.max(line.get_xdata(), initial=-np.inf) for line in ax.lines), default=0.0)
-    if words := guess.draw_on(ax, x, y if scaled else None, float(last)):
+    if words := guess.draw_on(ax, x, y if scaled else None, float(last) if at is None else at):
         _write_above(ax, scales.folded(words, 70), fontsize=10, color=style.INK)
 
 
@@ -215,7 +223,7 @@ def picture(
         axes = _own_axes(ax, len(layout.painters))
     layout.paint(axes)
     if guess is not None:
-        _draw_guess(axes[0], guess, layout.scaled)
+        _draw_guess(axes[0], guess, layout.scaled, how.get("at"))
     if title and figure is None:
         _write_above(axes[0], title, fontsize=11, weight="bold")
     for other in axes[1:]:

@@ -17,7 +17,10 @@ RUNS = {
     "spans": ("queueing.fanout_latency", {"jobs": 2, "keep": "calls"}),
     "periods": ("links.failure_detector", {"duration": 50, "keep": True}),
     "timeline": ("consensus.raft", {"duration": 1, "trace": True}),
-    "history": ("consensus.raft", {"duration": 0.4, "warmup": 0, "keep": "history"}),
+    "history": (
+        "consensus.raft",
+        {"duration": 0.4, "warmup": 0, "clients": 1, "fsync": "20ms", "keep": "history"},
+    ),
 }
 LOOP = {"up": ([1, 2, 3], [5, 5, 0]), "down": ([3, 2, 1], [0, 0, 5])}
 
@@ -44,6 +47,7 @@ def test_heat_maps_share_their_colours():
     picture = dl.plots.heat({str(k): grid.sel(capacity=k) for k in (3, 50)}, "latency_mean")
     ends = 1e3 * grid["latency_mean"].min(), 1e3 * grid["latency_mean"].max()
     assert all(ax.images[0].get_clim() == pytest.approx(ends) for ax in picture.axes[:2])
+    assert not picture.clashes()
 
 
 def test_a_guess_gets_a_scale_only_where_heights_are_values():
