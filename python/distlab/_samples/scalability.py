@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, overload
 import numpy as np
 
 from distlab import _core
-from distlab._base import style, units
+from distlab._base import units
 from distlab._base.aliases import Axes, FilePath
 from distlab._base.checks import one_of, real, short, text_table, warn
 from distlab._markup.markup import escape
@@ -23,7 +23,6 @@ if TYPE_CHECKING:
     from distlab._base.style import Picture
 
 TERMS = 3  # parameters of the law
-CURVE = 97  # points of the drawn curve
 SCATTERS = ("constant", "proportional", "unknown")
 ANSWERS = ("contention", "coherency", "node_throughput", "peak", "peak_throughput")
 SHARES = ("contention", "coherency")
@@ -176,40 +175,9 @@ class ScalabilityFit:
         slide : bool
             Make the figure 16:9, with large letters.
         """
-        from distlab._plots.painter import Painter
-        from distlab._plots.scales import Scale
-        from distlab._plots.series import Series
+        from distlab._plots import scalability
 
-        figure, ax = style.canvas(ax)
-        right = float(self.nodes.max())
-        if self.peak.value < 3 * right:
-            right = max(right, 1.25 * self.peak.value)
-        at = np.linspace(min(1.0, float(self.nodes.min())), right, CURVE)
-        value, low, high = self.forecast(at).T
-        ax.set_ylim(0, 1.15 * max(float(self.throughput.max()), float(value.max())))
-        brush = Painter(ax, Scale("Nodes"), Scale("Throughput", log=False, from_zero=False), "none")
-        words = brush.lines([Series("fitted law", at, value, low, high, dots=False)])
-        ax.plot(
-            self.nodes,
-            self.throughput,
-            linestyle="",
-            marker="o",
-            markersize=6,
-            color=style.INK,
-            label="measured",
-            zorder=5,
-        )
-        if self.peak.value <= right:
-            text = f"peak at {_text('peak', self.peak.value)} nodes"
-            ax.axvline(self.peak.value, color=style.QUIET, linewidth=1.2, linestyle=":", label=text)
-        ax.set_xlim(0, 1.02 * right)
-        style.legend(ax)
-        level = units.number(100 * self.confidence)
-        note = f"universal scalability law, least squares · band: {level} % interval of the curve"
-        caption = "throughput against nodes with the fitted scalability law"
-        return style.finish(
-            figure, ax, " · ".join([note, *words]), caption, caption.capitalize(), slide=slide
-        )
+        return scalability.draw(self, ax, slide)
 
     def __repr__(self) -> str:
         peak = _text("peak", self.peak.value)
