@@ -1,8 +1,8 @@
 """Pictures that compare results: `distlab.plots.lines({"now": sweep, "tuned": (other, "latency_p99")})`.
 
 Every function draws on `ax=` where axes are given, else it returns a picture with `.save(path)`. Names stand
-beside what they name and find their own places. `title=` adds a title, `slide=True` makes the figure 16:9 with
-large letters, and `guess=` shows the guess of a lesson's reader.
+beside what they name and find their own places. `title=` adds a title, `slide=True` makes the figure 16:9
+with large letters, and `guess=` shows the guess of a lesson's reader.
 
 A function that draws one run also takes `{title: run}`, and gives each a panel; `ax=` is then a list of axes.
 """
