@@ -21,6 +21,7 @@ from distlab._base.checks import RESERVED, integer, short, text_table, unknown, 
 from distlab._base.descriptors import Column, Field, Fields, describe
 from distlab._base.descriptors import accepted as accepted  # noqa: PLC0414
 from distlab._base.late import public
+from distlab._base.units import split_label
 from distlab._base.vocabulary import METRICS, PARAMETERS, synonym
 from distlab._core import UnknownNameError
 from distlab._inputs import dotted
@@ -178,6 +179,7 @@ class Model:
                 own = synonym(name, self._by_name, PARAMETERS)
                 hint = f" (did you mean {own[0]!r}?)" if own else ""
                 raise UnknownNameError(f"{self.name} has no parameter {name}{hint}; {OF_OTHERS[name]}")
+            self._refuse_label("parameter", name, self.fields)
             error = unknown(f"{self.name}: parameter", name, self._by_name, PARAMETERS)
             raise error if "did you mean" in str(error) else UnknownNameError(f"{error}{self._advice(name)}")
         return found
@@ -200,7 +202,17 @@ class Model:
             for wanted in (name, f"{name}_mean"):
                 if wanted in self._columns:
                     return self._columns[wanted]
+            self._refuse_label("column", name, self.metrics)
         raise unknown(f"{self.name}: column", name, self._columns, METRICS)
+
+    def _refuse_label(self, what: str, name: str, fields: Sequence[Field]) -> None:
+        """People type what they have read on an axis."""
+        words = split_label(name)[0].replace("_", " ").casefold()
+        for field in fields:
+            if field.label and split_label(field.label)[0].casefold() == words:
+                raise UnknownNameError(
+                    f"{self.name}: {what} {short(name)} is not known; did you mean {field.name!r}?"
+                )
 
     def _output_name(self, name: Any) -> Any:
         """The name of the output table that "series" or "events" selects; any other name as it is."""

@@ -54,6 +54,11 @@ class _Sample:
         means = self.means(name)
         if (np.isinf(means).any(axis=1) & np.isfinite(means).any(axis=1)).any():
             return 1.0
+        known = self.part.theory(name)
+        if known is not None and np.allclose(
+            known, known.reshape(self.shape)[:, :1].repeat(self.shape[1]), ROUNDING, 0
+        ):
+            errors *= 2  # its closed form is flat, so this is probably noise
         means = np.where(np.isfinite(means), means, np.nan)
         gaps = np.abs(means[:, :, None] - means[:, None, :])
         few = 1 + 4 / max(self.reps, 2) ** 2  # the errors of a few repetitions are uncertain themselves

@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 from distlab._base import units
-from distlab._outputs import block, cells
+from distlab._outputs import block
 from distlab._pages import preview
 
 
@@ -35,7 +35,7 @@ def test_a_run_leads_with_its_failure():
 
 def test_nearly_all_is_not_all():
     share = units.in_percent(dl.services.graph.column("success_ratio"))
-    assert [cells.exact(value, share) for value in (0.9999901, 1)] == ["99.99901 %", "100 %"]
+    assert [units.value_text(value, share) for value in (0.9999901, 1)] == ["99.99901 %", "100 %"]
 
 
 def test_a_failure_at_one_of_many_points_is_not_lost(overloaded):
