@@ -162,6 +162,9 @@ def changes(comparison: Comparison) -> list[Change]:
         values = np.append(every[name].base, every[name].value)
         return bool(np.any(np.abs(values - good[name]) > ROUNDING if name in good else ~np.isnan(values)))
 
+    if "recovered" in good and has_happened("recovered"):  # then the time to recover is only a lower bound
+        every.pop("recovery_time", None)
+        main = [name for name in main if name in every]
     clear = [name for name, one in every.items() if one.clear.any()]
     notable = [name for name in clear if sizes[name] >= SLIGHT or name in good]
     found: list[Change] = []

@@ -408,11 +408,11 @@ class Sweep(ManyRows):
 
         return plot(self, x, y, hue, ax, **style)
 
-    def plot_convergence(self, column=None, point=None, ax=None):
+    def plot_convergence(self, column=None, point=None, ax=None, *, slide=False):
         """Plot how the mean and interval of a column at one point change with the number of repetitions."""
         from distlab._plots.pictures import plot_convergence
 
-        return plot_convergence(self, column, point=point, ax=ax)
+        return plot_convergence(self, column, point=point, ax=ax, slide=slide)
 
     def summary(self):
         """A short description, with the main column at the first, middle and last point."""

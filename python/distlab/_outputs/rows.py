@@ -73,7 +73,10 @@ class ManyRows(Stored):
         """The description of a dimension or parameter: a dict with name, unit, display, doc and others."""
         if isinstance(name, str) and name in self.about:
             known = self.model.field(name) if name in self._varied else self.model.fields.get(name)
-            return Field(known or {}, **self.about[name])
+            found = Field(known or {}, **self.about[name])
+            if known and found.get("doc") != known.doc:  # an axis that only borrows the name
+                return found | {"label": None, "share": False}
+            return found
         return self.model.field(name)
 
     def column(self, name):

@@ -30,8 +30,6 @@ from distlab._plots.scales import Scale
 from distlab._traces import reigns
 
 if TYPE_CHECKING:
-    from matplotlib.colors import Normalize
-
     from distlab._base.style import Picture
 
 Size = tuple[float, float]  # inches
@@ -144,22 +142,11 @@ def _heat_of_sweeps(sweeps: Mapping[str, Sweep], column: str | None = None, **ho
     norm = _heat.colours(lines, Scale(""))
 
     def paint(ax: Axes, sweep: Sweep, title: str) -> None:
-        compared.heat(ax, sweep, column, **how)
-        if len(sweeps) > 1:
-            _recolour(ax, norm)
+        compared.heat(ax, sweep, column, norm=norm, **how)
         if title:
             _write_above(ax, title, fontsize=11, weight="bold")
 
     return panels(sweeps, paint, (style.SIZE[0], 3.2 * len(sweeps)))
-
-
-def _recolour(ax: Axes, norm: Normalize) -> None:
-    """Give a heat map another range of colours, on which its numbers can still be read."""
-    ax.images[-1].set_clim(norm.vmin, norm.vmax)
-    values = np.asarray(ax.images[-1].get_array())
-    for text in ax.texts:
-        place, row = map(int, text.get_position())
-        text.set_color("white" if norm(values[row, place]) < 0.55 else style.INK)
 
 
 def outcomes(data: Mapping[str, Any], **how: Any) -> Layout:

@@ -13,7 +13,7 @@ pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed"
 
 from distlab._base import labels
 from distlab._histories import clients
-from distlab._plots import compared, periods
+from distlab._plots import compared, painter, periods
 from distlab.lesson import _grade, _lesson, _offline, _page, _prose, _sources, _task, classroom, coverage
 from distlab.lesson._question import Question
 
@@ -174,7 +174,7 @@ def test_a_closed_form_at_one_point_is_no_line():
 
 
 def test_long_lines_have_no_markers():
-    for count, marker in ((compared.MARKED, "o"), (compared.MARKED + 1, "")):
+    for count, marker in ((painter.MARKED, "o"), (painter.MARKED + 1, "")):
         x = np.arange(count)
         (line,) = dl.plots.lines({"series": (x, x % 7)}).figure.axes[0].lines
         assert line.get_marker() == marker
