@@ -236,7 +236,9 @@ def finish(
     zoom = _fit_slide(figure) if boolean("slide", slide) else 1.0
     small, inches = min(zoom, 1.3), figure.get_figwidth()
     if title:
-        title = textwrap.fill(title, int(TITLE_LETTERS * inches / zoom))
+        title = "\n".join(
+            textwrap.fill(line, int(TITLE_LETTERS * inches / zoom)) for line in title.split("\n")
+        )
         figure.suptitle(title, x=0.012, ha="left", fontsize=12.5 * zoom, weight="bold", color=INK)
     if note:
         note = _folded(note, int(NOTE_LETTERS * inches / small))
@@ -249,6 +251,7 @@ def finish(
 
 def _fit_slide(figure: Figure) -> float:
     """Make the figure 16:9, and its letters and lines larger by the factor that is returned."""
+    from matplotlib.collections import PathCollection
     from matplotlib.lines import Line2D
     from matplotlib.text import Text
 
@@ -258,6 +261,8 @@ def _fit_slide(figure: Figure) -> float:
         text.set_fontsize(zoom * float(text.get_fontsize()))
     for line in set(figure.findobj(Line2D)):
         line.set(linewidth=zoom * line.get_linewidth(), markersize=zoom * line.get_markersize())
+    for dots in set(figure.findobj(PathCollection)):
+        dots.set_sizes(zoom**2 * dots.get_sizes())
     return zoom
 
 

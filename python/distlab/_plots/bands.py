@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 ALPHA, LAYERS = 0.2, 10  # of a band; and the steps in which it fades
 WIDE, WIDE_REACH = 100.0, 10.0  # values with this ratio leave room for limits this many times the largest
 SKEW_MAX = 3.0  # a side that is up to this many times as long as a short side is always drawn
-BOUND_MAX = 2.0  # times the widest other interval
+BOUND_MAX, BOUND_SHARE = 2.0, 0.25  # times the widest other interval, and the largest value
 MARGIN = 0.16  # for an arrow beyond the last value, as a share of the axis
 FADE = 0.3  # the share of the axis over which a band fades out
 MARKED_MAX = 40  # points of a line with markers of the full size
@@ -83,10 +83,11 @@ def fitted(lines: Sequence[Intervals], others: ArrayLike = (), from_zero: bool =
     agreeing = [np.zeros(len(line.at), bool) if line.agree is None else line.agree for line in lines]
     widths = [line.high - line.low for line in lines]
     widest = _finite(*(width[~agree] for width, agree in zip(widths, agreeing, strict=True))).max(initial=0)
+    largest = np.abs(_finite(*(line.value for line in lines))).max(initial=0)
     (floor, ceiling), out = _reach(lines, others, from_zero), []
     for line, agree, width in zip(lines, agreeing, widths, strict=True):
         known = np.isfinite(line.value) & ~np.isnan(width)
-        hollow = known & agree & (width > BOUND_MAX * widest)
+        hollow = known & agree & (width > min(BOUND_MAX * widest, BOUND_SHARE * largest))
         below = known & ~hollow & ((line.low < floor) | np.isinf(line.low))
         above = known & ~hollow & ((line.high > ceiling) | np.isinf(line.high))
         far = bool(_finite(line.low[below], line.high[above]).size)
@@ -177,16 +178,6 @@ def finish(ax: Axes, found: Sequence[Drawn], *, across: bool = False, agree: str
         else:
             _arrows(ax, one, across)
     return _words(found, agree)
-
-
-def draw_within(ax: Axes, line: Intervals) -> list[str]:
-    """Draw a band on axes whose limits are set, which cut it off. Returns what `finish` does."""
-    below, above = np.isinf(line.low), np.isinf(line.high)
-    low, high = np.where([below, above], line.value, [line.low, line.high])
-    line = line._replace(low=low, high=high)
-    if not (below.any() or above.any()):
-        _band(ax, line, ALPHA)
-    return finish(ax, [Drawn(line, below, above, np.zeros_like(below), False)])
 
 
 def _fading_band(ax: Axes, one: Drawn, ends: Array) -> None:

@@ -4,17 +4,20 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import units
+from distlab._outputs.run import Run
+from distlab._plots.plan import dim_field
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Field
     from distlab._outputs.results import Sweep
 
+SETTINGS_MAX = 5  # in a footnote
 FAULTS_MAX = 2  # that are described one by one
 PLANS_MAX = 12  # on an axis; more keep their numbers
 CONSTANT = re.compile(r"constant\(value=([-+.\de]+)\)")
@@ -27,6 +30,27 @@ def setting(name: str, value: Any, field: Field) -> str:
     if field.get("type") == "distribution" and (constant := CONSTANT.fullmatch(str(value))):
         value = float(constant[1])
     return f"{units.in_sentence(units.field_title(field | {'name': name}))}: {value_name(value, field)}"
+
+
+def _settings(result: Run | Sweep, drawn: Collection[str | None]) -> list[str]:
+    if isinstance(result, Run):
+        texts = {name: setting(name, value, result.field(name)) for name, value in result.changed.items()}
+    else:
+        single = {
+            d: result.coords[d][0] for d in result.dims if len(result.coords[d]) == 1 and d not in drawn
+        }
+        given = single | result.picked | result.changed
+        texts = {name: setting(name, value, dim_field(result, name)) for name, value in given.items()}
+    return [texts[name] for name in sorted(texts, key=lambda name: name != "faults")]
+
+
+def shared_settings(results: Sequence[tuple[Run | Sweep, Collection[str | None]]]) -> list[str]:
+    """The settings for a footnote, the faults first. Each result comes with the dimensions that are drawn."""
+    first, *others = (_settings(result, drawn) for result, drawn in results)
+    shared = [text for text in first if all(text in one for one in others)]
+    if len(shared) > SETTINGS_MAX + 1:
+        return [*shared[:SETTINGS_MAX], f"{len(shared) - SETTINGS_MAX} more settings"]
+    return shared
 
 
 def value_name(value: Any, field: Field, unit: bool = True) -> str:
@@ -47,7 +71,7 @@ def line_names(sweep: Sweep, dim: str, field: Field) -> list[str]:
     """A name for each value of a dimension: "Servers: 2". Labels that the user gave stand alone."""
     values = coordinates(sweep, dim, field)
     names = [value_name(value, field) for value in values]
-    is_text = all(isinstance(value, str) and value[:1].isalpha() for value in values)
+    is_text = all(isinstance(value, str) and not re.fullmatch(r"[-+.\d]+ ?\S*", value) for value in values)
     are_values = all(value in (*field.choices, "off") or re.search(r"\w[(|]", str(value)) for value in values)
     heading = units.field_title(field | {"name": dim})
     if is_text and not are_values:

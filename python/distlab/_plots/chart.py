@@ -203,7 +203,6 @@ class Chart:
 
     def _grid(self) -> tuple[Figure, list[Axes]]:
         """Small panels with the same axes: a third dimension from left to right, a fourth downwards."""
-        self.words += map(companions.in_words, companions.of(self.content))
         count, keys = len(self.panels), list(self.panels)
         across = len({key[-1] for key in keys})
         if across > 6 or (across > 3 and len(keys[0]) == 1):
@@ -275,6 +274,8 @@ class Chart:
         caption = ": ".join(filter(None, (models, content.title())))
         title = content.title(self.kind == "heat") if request.title is None else request.title
         is_single = len(self.panels) == 1
+        if not is_single and request.title is None:
+            title = "\n".join([title, *map(companions.in_words, companions.of(content))])
         return style.finish(figure, axes[0], note, caption, title, slide=request.slide, main=is_single)
 
 

@@ -32,6 +32,8 @@ from distlab._plots.scales import Scale
 from distlab._plots.series import Series
 
 if TYPE_CHECKING:
+    from matplotlib.colors import Normalize
+
     from distlab._base.style import Picture
     from distlab.lesson._predict import Guess
 
@@ -214,11 +216,12 @@ def heat(
     x: str | None = None,
     note: str | None = None,
     axis_labels: bool = True,
+    norm: Normalize | None = None,
 ) -> None:
     """A column over two dims of a sweep as colours, with the number in each cell where there is room."""
     found = series_of((sweep, column), x)
     across, up = scales_of(found[0], None, note)
-    bands.write_key(ax, _heat.paint(ax, found, across, up, _heat.colours(found, up)))
+    bands.write_key(ax, _heat.paint(ax, found, across, up, norm or _heat.colours(found, up)))
     _heat.colour_bar([ax], up)
     if not axis_labels:  # rows and columns with names can do without
         ax.set(xlabel="", ylabel="")

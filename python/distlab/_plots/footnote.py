@@ -10,42 +10,21 @@ from distlab._base import units
 from distlab._outputs import limits, omitted
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import bands, captions
+from distlab._plots import bands, captions, story
 from distlab._plots import real as _real
 from distlab._plots.content import Content, Source
-from distlab._plots.plan import dim_field
-
-SETTINGS_MAX = 5
 
 
 def _counted(count: int, what: str) -> str:
     return f"{units.number(count)} {what}{'s' if count != 1 else ''}"
 
 
-def _settings(source: Source) -> list[str]:
-    result = source.result
-    if isinstance(result, Run):
-        return [captions.setting(name, value, result.field(name)) for name, value in result.changed.items()]
-    drawn = (source.plan.x, source.plan.hue)
-    single = {d: result.coords[d][0] for d in result.dims if len(result.coords[d]) == 1 and d not in drawn}
-    given = single | result.picked | result.changed
-    return [captions.setting(name, value, dim_field(result, name)) for name, value in given.items()]
-
-
-def _shared_settings(sources: Sequence[Source]) -> list[str]:
-    first, *others = map(_settings, sources)
-    shared = [text for text in first if all(text in one for one in others)]
-    if len(shared) > SETTINGS_MAX + 1:
-        return [*shared[:SETTINGS_MAX], f"{len(shared) - SETTINGS_MAX} more settings"]
-    return shared
-
-
-def _method(result: Sweep | Run, shape: str) -> list[str]:
+def _method(result: Sweep | Run, shape: str, over_time: bool) -> list[str]:
     if result.model.exact:
         return ["exact, no interval"]
     reps, level = (1, 0.95) if isinstance(result, Run) else (result.reps, result.confidence)
     parts = ["one run" if isinstance(result, Run) else _counted(reps, "repetition")]
-    if shape:
+    if shape and (reps > 1 or not over_time):
         how = "over repetitions" if reps > 1 else "from batch means"
         parts.append(f"{shape}: {units.number(100 * level)} % interval {how}")
     elif reps == 1 and not isinstance(result, Run):
@@ -82,6 +61,8 @@ def _cautions(content: Content, source: Source, has_theory: bool) -> list[str]:
             parts.append(f"{source.plan.x} does not {'' if same else 'clearly '}move {choice.instead_of}")
         if has_theory:
             parts += _gap_in_theory(sweep, source.measured)
+        if sweep.points <= omitted.POINTS_MAX and not sweep.failures:
+            parts += story.cautions(sweep)[:1]
         if sweep.failures:
             parts.append(f"{_counted(len(sweep.failures), 'failed run')} left out")
     return [f"{source.name}: {part}" if source.name else part for part in parts]
@@ -106,8 +87,8 @@ def text(content: Content, shapes: Sequence[str], words: Sequence[str], has_theo
     sources, shape = content.sources, " and ".join(dict.fromkeys(shapes))
     parts = [one.result.model.name for one in sources]
     if sources and not content.request.slide:
-        parts += _shared_settings(sources)
-    parts += [part for one in sources for part in _method(one.result, shape)]
+        parts += captions.shared_settings([(one.result, (one.plan.x, one.plan.hue)) for one in sources])
+    parts += [part for one in sources for part in _method(one.result, shape, content.over_time)]
     sweeps = [(one.result, one.measured) for one in sources if isinstance(one.result, Sweep)]
     for word in [word for word in words if bands.tells_of_limits(word)][:1]:
         why = next(filter(None, (limits.first_reason(*one) for one in sweeps)), "")

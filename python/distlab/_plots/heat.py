@@ -63,6 +63,8 @@ def paint(
 
 def _cell(value: float, y: Scale) -> str:
     """The colour bar has the unit."""
+    if y.percent and (0 < value < 0.001 or 0.999 < value < 1):
+        return "<0.1" if value < 0.5 else ">99.9"
     return y.text(value, 1 if y.percent and value < 0.01 else 2).removesuffix("\u202f%")
 
 

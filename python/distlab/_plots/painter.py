@@ -319,6 +319,9 @@ def _looks(found: Sequence[Series], earlier: int) -> list[style.Look]:
     order = list(dict.fromkeys(name for name, _ in families))
     first = earlier if earlier + len(order) <= len(style.COLOURS) else 0
     looks = [style.look(first + order.index(name), first + len(order)) for name, _ in families]
+    for k, one in enumerate(found):
+        if one.colour is not None:
+            looks[k] = style.look(one.colour, len(style.COLOURS))
     dashes = [style.LINES[number % len(style.LINES)] for _, number in families]
     return [look._replace(line=dash) for look, dash in zip(looks, dashes, strict=True)]
 

@@ -75,6 +75,8 @@ def make_plan(
         raise ValueError(f"x and hue must be different dimensions, not both {x!r}")
     wide = [d for d in dims if size[d] > 1 and d != hue] or [d for d in dims if d != hue] or dims
     numeric = [d for d in wide if is_numeric(sweep.coords[d])] or wide
+    if longest and max(map(size.__getitem__, numeric)) == 2:  # two numbers make a poor curve
+        numeric = numeric + wide
     x = x or (max(numeric, key=size.__getitem__) if longest else numeric[0])
     rest = [d for d in dims if d not in (x, hue) and size[d] > 1]
     if hue in (None, x):

@@ -45,6 +45,7 @@ class Series(NamedTuple):
     panel: tuple[str, ...] = ()  # the settings of its panel
     hue: tuple[Field, str] | None = None  # the dimension and the value that it stands for
     family: tuple[str, int] | None = None  # lines of one name share a colour, and of one number a dash
+    colour: int | None = None  # its number among the colours; None: by its place among the lines
     dots: bool = True  # whether its points have markers
     steps: bool = False  # each value holds until the next
 

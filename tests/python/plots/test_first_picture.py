@@ -139,7 +139,7 @@ def test_print_of_a_large_sweep_is_short():
 def test_no_name_leaves_the_figure(count, words):
     names = [" ".join([f"pool{k}"] * words) for k in range(count)]
     pools = dl.axis("pool", names, lambda name: {"servers": 1 + names.index(name)})
-    picture = dl.sweep("queueing.analytic", pools, system="mmc", arrival_rate=[10, 50, 90]).plot()
+    picture = dl.sweep("queueing.analytic", pools, system="mmc", arrival_rate=[10, 50, 90]).plot(hue="pool")
     assert picture.clashes() == []
     entries = picture.axes.texts[:count]
     assert [" ".join(entry.get_text().split()) for entry in entries] == names

@@ -27,3 +27,16 @@ def test_a_share_is_in_per_cent_and_an_index_is_not():
     index = {"name": "fairness", "type": "double", "min": 0, "max": 1}
     assert units.axis_label(units.in_percent(index)) == "Fairness (%)"
     assert units.axis_label(units.in_percent(index | {"label": "Fairness (0 to 1)"})) == "Fairness (0 to 1)"
+
+
+def test_a_label_that_is_typed_leads_to_its_name():
+    with pytest.raises(KeyError, match="did you mean 'vnodes'"):
+        dl.run("sharding.hash_placement", points_per_server=3)
+    with pytest.raises(KeyError, match="did you mean 'leaderless'"):
+        dl.consensus.raft.column("Time without a leader (%)")
+
+
+def test_an_axis_that_borrows_a_name_has_not_its_label():
+    steps = dl.axis("loss", [1, 2], lambda step: {"loss": step / 100})
+    s = dl.sweep("consensus.raft", steps, duration=1, reps=1)
+    assert units.axis_label(units.in_percent(s.field("loss"))) == "Loss"

@@ -293,10 +293,10 @@ def test_forest_shows_differences_and_zero(sweep):
     c = dl.compare(sweep.sel(arrival_rate=[10.0, 80.0]), over="servers")
     picture = c.plot("latency_mean")
     ax = picture.axes
-    assert ax.get_xlabel() == "Mean latency: difference from servers 1 (ms)"
+    assert ax.get_xlabel() == "Mean latency: difference from “Servers: 1” (ms)"
     assert [t.get_text() for t in ax.get_yticklabels()] == [
-        "servers 2, arrival rate 10/s",
-        "servers 2, arrival rate 80/s",
+        "Servers: 2, arrival rate: 10/s",
+        "Servers: 2, arrival rate: 80/s",
     ]
     assert np.allclose(ax.lines[0].get_xdata(), 0) and "paired" in footnote(picture)
     drawn = np.concatenate([line.get_xdata() for line in ax.lines if line.get_marker() == "o"])
