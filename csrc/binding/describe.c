@@ -131,8 +131,15 @@ static int put_numbers(PyObject *dict, const dlab_field *field)
                : 0;
 }
 
+static const char *timing_name(dlab_timing timing)
+{
+    static const char *const names[] = { NULL, "start", "end", "change", "since_event" };
+    return (size_t)timing < sizeof names / sizeof *names ? names[timing] : NULL;
+}
+
 static PyObject *describe_field(dlab_py_state *state, const dlab_field *field, bool metric, int depth)
 {
+    const char *timing = timing_name(field->timing);
     PyObject *dict = PyDict_New();
     if (dict == NULL) return NULL;
     if (put(dict, "name", text_or_none(field->name)) < 0 ||
@@ -151,6 +158,7 @@ static PyObject *describe_field(dlab_py_state *state, const dlab_field *field, b
         put(dict, "may_be_nan", PyBool_FromLong(field->may_be_nan)) < 0 ||
         put(dict, "default", metric ? Py_NewRef(Py_None) : default_of(state, field)) < 0 ||
         (field->label != NULL && put(dict, "label", text_or_none(field->label)) < 0) ||
+        (timing != NULL && put(dict, "timing", text_or_none(timing)) < 0) ||
         (field->alias != NULL && put(dict, "alias", text_or_none(field->alias)) < 0) ||
         (holds_model(field) && put(dict, "holds_model", Py_NewRef(Py_True)) < 0) ||
         put_numbers(dict, field) < 0)

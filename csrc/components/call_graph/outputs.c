@@ -115,7 +115,8 @@ static const dlab_field total_columns[] = {
 };
 
 static const dlab_field load_columns[] = {
-    DLAB_FIELD(dlab_load_interval, time, .unit = "s", .max = INFINITY, .doc = "Beginning of the interval."),
+    DLAB_FIELD(dlab_load_interval, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Beginning of the interval."),
     DLAB_FIELD(dlab_load_interval, offered, DLAB_MEASURED_RATE, .label = "Offered load",
                .doc = "Requests per second."),
     DLAB_FIELD(dlab_load_interval, goodput, DLAB_MEASURED_RATE, .doc = "Successful replies per second."),
@@ -123,6 +124,7 @@ static const dlab_field load_columns[] = {
                .doc = "Attempts of clients per second."),
     DLAB_FIELD(dlab_load_interval, latency, DLAB_MEASURED_TIME, .doc = "Latency of these replies."),
     DLAB_FIELD(dlab_load_interval, in_system, .max = INFINITY, .label = "Requests in the system",
+               .timing = DLAB_AT_END,
                .doc = "Number of requests without a reply at the end of the interval."),
     DLAB_FIELD(dlab_load_interval, failures, DLAB_MEASURED_RATE, .label = "Failed requests",
                .doc = "Failed requests per second."),
@@ -136,7 +138,7 @@ static const dlab_field load_columns[] = {
 };
 
 static const dlab_field service_load_columns[] = {
-    DLAB_FIELD(dlab_service_interval, time, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_service_interval, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
                .doc = "Beginning of the interval."),
     DLAB_FIELD(dlab_service_interval, service, .table = &dlab_topology_table, .max = DLAB_SERVICES_MAX,
                .doc = "The service."),
@@ -144,14 +146,15 @@ static const dlab_field service_load_columns[] = {
                .doc = "Calls per second, including rejected ones."),
     DLAB_FIELD(dlab_service_interval, rejected, DLAB_MEASURED_SHARE, .label = "Rejected calls",
                .doc = "Share of calls that were rejected."),
-    DLAB_FIELD(dlab_service_interval, busy, .max = INFINITY, .label = "Busy workers",
+    DLAB_FIELD(dlab_service_interval, busy, .max = INFINITY, .label = "Busy workers", .timing = DLAB_AT_END,
                .doc = "Number of busy workers at the end."),
-    DLAB_FIELD(dlab_service_interval, queue_length, .max = INFINITY,
+    DLAB_FIELD(dlab_service_interval, queue_length, .max = INFINITY, .timing = DLAB_AT_END,
                .doc = "Number of waiting calls at the end."),
     DLAB_FIELD(dlab_service_interval, open_circuits, .max = INFINITY, .label = "Open circuit breakers",
+               .timing = DLAB_AT_END,
                .doc = "Number of circuit breakers that refuse calls to the service at the end."),
     DLAB_FIELD(dlab_service_interval, half_open_circuits, .max = INFINITY,
-               .label = "Half-open circuit breakers",
+               .label = "Half-open circuit breakers", .timing = DLAB_AT_END,
                .doc = "Number of circuit breakers that allow only trial calls at the end."),
     DLAB_FIELD(dlab_service_interval, errors, DLAB_MEASURED_SHARE, .label = "Failed attempts",
                .doc = "Share of the attempts sent that failed as their callers saw it, including rejections "
@@ -161,18 +164,18 @@ static const dlab_field service_load_columns[] = {
     DLAB_FIELD(dlab_service_interval, utilisation, DLAB_MEASURED_SHARE,
                .doc = "Share of time that workers were busy."),
     DLAB_FIELD(dlab_service_interval, replicas, .max = INFINITY, .label = "Ready replicas",
-               .doc = "Number of ready replicas at the end."),
+               .timing = DLAB_AT_END, .doc = "Number of ready replicas at the end."),
     DLAB_FIELD(dlab_service_interval, healthy, .max = INFINITY, .label = "Healthy replicas",
-               .doc = "Number of these replicas that are not ejected."),
+               .timing = DLAB_AT_END, .doc = "Number of these replicas that are not ejected."),
     DLAB_FIELD(dlab_service_interval, concurrency_limit, .max = INFINITY, .may_be_nan = true,
-               .doc = "Sum of the limits of the callers' bulkheads at the end."),
+               .timing = DLAB_AT_END, .doc = "Sum of the limits of the callers' bulkheads at the end."),
     DLAB_FIELD(dlab_service_interval, dimmer, DLAB_MEASURED_SHARE, .label = "Calls served in full",
                .doc = "Share of the calls begun that were served in full."),
     DLAB_END,
 };
 
 static const dlab_field replica_load_columns[] = {
-    DLAB_FIELD(dlab_replica_interval, time, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_replica_interval, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
                .doc = "Beginning of the interval."),
     DLAB_FIELD(dlab_replica_interval, instance, .max = INFINITY,
                .doc = "Number of the replica among those of all services."),
@@ -189,12 +192,12 @@ static const dlab_field replica_load_columns[] = {
                .doc = "Mean time from a call to its reply, as the replica sees it."),
     DLAB_FIELD(dlab_replica_interval, utilisation, DLAB_MEASURED_SHARE,
                .doc = "Share of time that workers were busy."),
-    DLAB_FIELD(dlab_replica_interval, busy, .max = INFINITY, .label = "Busy workers",
+    DLAB_FIELD(dlab_replica_interval, busy, .max = INFINITY, .label = "Busy workers", .timing = DLAB_AT_END,
                .doc = "Number of busy workers at the end."),
-    DLAB_FIELD(dlab_replica_interval, queue_length, .max = INFINITY,
+    DLAB_FIELD(dlab_replica_interval, queue_length, .max = INFINITY, .timing = DLAB_AT_END,
                .doc = "Number of waiting calls at the end."),
     DLAB_FIELD(dlab_replica_interval, healthy, .max = 1, .label = "Runs with the replica healthy (%)",
-               .doc = "1 if the replica is ready and not ejected at the end."),
+               .timing = DLAB_AT_END, .doc = "1 if the replica is ready and not ejected at the end."),
     DLAB_END,
 };
 

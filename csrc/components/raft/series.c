@@ -5,7 +5,8 @@
 #include "engine/protocol/trial_series.h"
 
 const dlab_field dlab_raft_series_columns[] = {
-    DLAB_FIELD(dlab_raft_series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(dlab_raft_series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(dlab_raft_series_row, throughput, DLAB_MEASURED_RATE,
                .doc = "Operations completed per second; with local reads, only writes."),
     DLAB_FIELD(dlab_raft_series_row, waiting, .max = INFINITY, .may_be_nan = true, .label = "Waiting clients",

@@ -123,18 +123,29 @@ static bool read_whole(const char *text, size_t length, double *value)
     return true;
 }
 
+static bool begins_with(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
 void dlab_scene_state(dlab_scene *s, int64_t time, uint32_t actor, const char *format, ...)
 {
     char buffer[TEXT_MAX];
     va_list arguments;
-    if (is_over(s, time) || !dlab_scene_has(s, actor)) return;
+    const bool tells_fault = s->keeps_own_faults && begins_with(format, "status=");
+    if (!tells_fault && (is_over(s, time) || !dlab_scene_has(s, actor))) return;
     va_start(arguments, format);
     const char *field = next_field(dlab_scene_format(buffer, format, arguments));
     va_end(arguments);
+    if (tells_fault) {
+        dlab_scene_own_fault(s, time, actor, "crash", begins_with(field, "status=down"));
+        dlab_scene_own_fault(s, time, actor, "pause", begins_with(field, "status=paused"));
+        return;
+    }
     while (*field != '\0') {
         const char *text = strchr(field, '=') + 1;
         const uint32_t name = dlab_scene_word(s, field, (size_t)(text - 1 - field));
-        const bool takes_rest = strncmp(field, "name=", strlen("name=")) == 0;
+        const bool takes_rest = begins_with(field, "name=");
         field = takes_rest ? text + strlen(text) : next_field(text + strcspn(text, " "));
         const size_t length = length_before(text, field);
         double value = 0;

@@ -35,7 +35,7 @@ enum {
     TABLE_FIRST_COUNTED = TABLE_LINKS /* from here on, rows count against rows_max */
 };
 
-enum { TEXT_MAX = 256 };
+enum { TEXT_MAX = 256, OWN_FAULTS_MAX = 1000 };
 #define NO_TEXT UINT32_MAX
 #define ENDLESS INT64_MAX
 
@@ -59,7 +59,8 @@ typedef struct entry {
 struct dlab_scene {
     int64_t begin, end, last;
     size_t rows_max, rows;
-    bool opened, filters;
+    size_t own_faults_left; /* that may still be recorded */
+    bool opened, filters, keeps_own_faults;
     uint32_t names; /* the texts below this number are the tables' descriptions and the names to keep */
     dlab_memory memory;
     dlab_error err;

@@ -1,4 +1,6 @@
 /* Messages and faults in a recording. See scene.h. */
+#include <string.h>
+
 #include "engine/scene/internal.h"
 
 enum { FAULTS_MAX = 4096, CUTS_MAX = 1 << 16 }; /* rows; with more, the window ends early */
@@ -124,4 +126,17 @@ void dlab_scene_heal(dlab_scene *s, int64_t time, uint64_t id)
 {
     entry *e = dlab_scene_find(s, fault_key(id));
     if (e != NULL) dlab_scene_end_fault(s, e, time);
+}
+
+void dlab_scene_own_fault(dlab_scene *s, int64_t time, uint32_t actor, const char *kind, bool begins)
+{
+    if (!s->keeps_own_faults) return;
+    const uint64_t word = dlab_scene_word(s, kind, strlen(kind));
+    const uint64_t id = UINT64_C(1) << 62 | word << 32 | actor; /* that of no fault of a plan */
+    if (!begins) {
+        dlab_scene_heal(s, time, id);
+    } else if (s->own_faults_left > 0 && dlab_scene_find(s, fault_key(id)) == NULL) {
+        s->own_faults_left--;
+        dlab_scene_fault(s, time, id, DLAB_NOBODY, DLAB_NOBODY, "%s actor=%u", kind, actor);
+    }
 }

@@ -36,6 +36,8 @@ dlab_scene *dlab_scene_open(const dlab_scene_request *r, dlab_error *err)
                        .end = bounded_ns(r->end),
                        .rows_max = r->rows_max,
                        .filters = r->names != NULL,
+                       .keeps_own_faults = r->names != NULL && strcmp(r->names, "own_faults") == 0,
+                       .own_faults_left = OWN_FAULTS_MAX,
                        .memory = { .budget = r->memory_max },
                        .texts = dlab_texts_empty(),
                        .bytes = { .row_size = 1 } };

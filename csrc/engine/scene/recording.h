@@ -7,7 +7,8 @@ typedef struct dlab_scene_request {
     double begin, end; /* s; end may be INFINITY */
     size_t rows_max;   /* the window ends early if it has more rows than this */
     size_t memory_max; /* bytes; 0: no limit */
-    /* The kinds of events and the names of states and samples to keep, one on each line; NULL: all. */
+    /* The kinds of events and the names of states and samples to keep, one on each line; NULL: all.
+     * "own_faults" alone adds those of dlab_scene_own_fault to the faults, as "KIND actor=NUMBER". */
     const char *names;
 } dlab_scene_request;
 

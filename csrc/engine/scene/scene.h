@@ -113,4 +113,9 @@ void dlab_scene_fault(dlab_scene *s, int64_t time, uint64_t id, uint32_t node, u
 DLAB_SCENE_CALL void dlab_scene_fault_link(dlab_scene *s, uint64_t id, uint32_t from, uint32_t to);
 DLAB_SCENE_CALL void dlab_scene_heal(dlab_scene *s, int64_t time, uint64_t id);
 
+/* A fault that a model makes from its own parameters begins or ends. Only plots record these, and no scene.
+ * A state that begins with "status=down" or "status=paused" is one already. */
+DLAB_SCENE_CALL
+void dlab_scene_own_fault(dlab_scene *s, int64_t time, uint32_t actor, const char *kind, bool begins);
+
 #endif

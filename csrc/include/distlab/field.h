@@ -90,6 +90,15 @@ typedef struct dlab_estimate {
 /* A metric that is the extreme of something over the time of a run is that over all repetitions, too. */
 typedef enum dlab_extreme { DLAB_NO_EXTREME, DLAB_LARGEST, DLAB_SMALLEST } dlab_extreme;
 
+/* To which time a column of a series belongs. Plots place its values by this. */
+typedef enum dlab_timing {
+    DLAB_WHOLE_ROW,  /* `time`: a row is a moment; another column: it is about that moment, or the interval */
+    DLAB_AT_START,   /* `time`: a row is the interval that starts then; another column: it is read then */
+    DLAB_AT_END,     /* a column that is read at the end of the interval */
+    DLAB_AT_CHANGE,  /* `time`: there is a row for each change */
+    DLAB_SINCE_EVENT /* `time`: a moment, counted from an event and not from the start of the run */
+} dlab_timing;
+
 typedef struct dlab_field {
     const char *name;
     const char *unit;                /* SI: "s", "1/s", "byte", "byte/s", "ppm"; NULL: dimensionless */
@@ -120,6 +129,7 @@ typedef struct dlab_field {
      * added. A number without a unit whose range lies within 0..1 is a share, and is shown in per cent,
      * unless the label ends with another scale: "Fairness (0 to 1)". "(%)" makes any such number a share. */
     const char *label;
+    dlab_timing timing; /* column of a series */
 } dlab_field;
 
 /* A parameter applies if it can change a result. Its condition, such as "breaker != none and (faults or

@@ -55,6 +55,7 @@ class Field(Descriptor):
     unit: str | None = None  # SI
     display: str | None = None  # the unit for people
     label: str | None = None  # the name for people; see dlab_field
+    timing: str | None = None  # of a column of a series: start, end, change or since_event; see dlab_timing
     group: str | None = None
     choices: Sequence[str] = ()
     rows_of: str | None = None  # the table whose rows a list or a number names

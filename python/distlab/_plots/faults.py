@@ -95,9 +95,12 @@ def of_results(
         for parts, struck in zip(mean_course.point_names(result), of_result(result), strict=True):
             if struck is not None:
                 names.append(list(filter(None, (name, *parts.values()))))
-                each.append([span for span in struck.spans if span.begin <= end])
+                each.append([span for span in struck.spans if span.begin < end])
+                if untimed := [span.name for span in struck.spans if math.isinf(span.begin)]:
+                    words.append(f"faults that are not marked: {', '.join(untimed)}")
                 if struck.has_others:
-                    words = list(dict.fromkeys([*words, "faults that differ from run to run are not marked"]))
+                    words.append("faults that differ from run to run are not marked")
+    words = list(dict.fromkeys(words))
     if any(each) and any(readings.reps_of(result) > REPS_SEEN for result in results.values()):
         words.append(f"faults as in the first {REPS_SEEN} repetitions")
     spans = _shared(each) if each else []

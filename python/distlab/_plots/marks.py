@@ -28,6 +28,11 @@ class FaultSpan(NamedTuple):
         """Such as "db: slow"."""
         return f"{self.node}: {self.name}" if self.node else self.name
 
+    @classmethod
+    def untimed(cls, name: str) -> FaultSpan:
+        """Faults that only a footnote can name. They lie beyond every axis."""
+        return cls(name, math.inf, math.inf)
+
     def scaled(self, factor: float) -> FaultSpan:
         """With its times in another unit."""
         return self._replace(begin=factor * self.begin, end=factor * self.end)

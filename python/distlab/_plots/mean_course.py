@@ -8,7 +8,6 @@ that were joined, a series that a sweep has resampled), its estimator gets the v
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
@@ -73,8 +72,8 @@ class Course:
         self.output = result.model.outputs[self.first.output]
         self.confidence = 0.95 if isinstance(result, Run) else result.confidence
         self.remarks: list[str] = []
-        if (origin := str(self.output.columns[0].doc)).startswith(("Time since", "Time from")):
-            self.remarks.append(f"x: {units.in_sentence(origin).rstrip('.')}")
+        if (time := self.output.columns[0]).timing == "since_event":
+            self.remarks.append(f"x: {units.in_sentence(time.doc).rstrip('.')}")
         self.share = self._share()
         self.loads = {term.output: self._load(term.output) for term in self.terms.values()}
         self.tables: dict[str, readings.Readings] = {}
@@ -139,13 +138,8 @@ class Course:
         return next(c for c in self.result.model.outputs[term.output].columns if c.name == term.column.metric)
 
     def _place(self) -> float:
-        """Where in its interval a value belongs. The description of a level says when it is read."""
-        field = self._field(self.first)
-        said = f"{field.doc} {self.output.doc} {self.output.columns[0].doc}"
-        when = re.search(r"\bat (?:the |its )?(end|start|beginning|which)\b", said)
-        if when is None or field.type in ("ratio", "histogram") or field.unit == "1/s":
-            return 0.5
-        return 1.0 if when[1] == "end" else 0.0
+        """Where in its interval a value belongs."""
+        return {"start": 0.0, "end": 1.0}.get(self._field(self.first).timing or "", 0.5)
 
     def _merged(self, term: terms.Term, groups: Array) -> Array:
         """Mean, low and high of each group of rows, in which -1 is no row."""

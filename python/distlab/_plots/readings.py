@@ -42,12 +42,12 @@ _repeated: weakref.WeakKeyDictionary[Run | Sweep, dict[str, Readings]] = weakref
 
 def has_intervals(output: TableSchema) -> bool:
     """Whether the time of a row is the start of an interval, and not a moment."""
-    return str(output.columns[0].doc).startswith(("Start of", "Beginning of"))
+    return output.columns[0].timing == "start"
 
 
 def has_changes(output: TableSchema) -> bool:
     """Whether there is a row for each change, so that a value holds until the next."""
-    return str(output.columns[0].doc).startswith("Time of the change")
+    return output.columns[0].timing == "change"
 
 
 def settings(result: Run | Sweep) -> Array:

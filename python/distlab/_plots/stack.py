@@ -35,11 +35,15 @@ def _of_component(result: Run | Sweep, spans: list[marks.FaultSpan]) -> list[lis
 
 
 def _without_twins(lines: list[Series]) -> list[Series]:
-    """Lines that would cover each other are one line with both names."""
+    """Lines that would cover each other are one line with both names, in the colour of the last."""
     found: dict[bytes, Series] = {}
+    if len(lines) <= len(style.COLOURS):
+        lines = [one._replace(colour=k) for k, one in enumerate(lines)]
     for one in lines:
         if twin := found.get(key := one.at.tobytes() + one.mean.tobytes()):
-            found[key] = twin._replace(name=f"{twin.name}\n= {units.in_sentence(one.name)}")
+            found[key] = twin._replace(
+                name=f"{twin.name}\n= {units.in_sentence(one.name)}", colour=one.colour
+            )
         else:
             found[key] = one
     return list(found.values())
@@ -145,6 +149,8 @@ class Stack:
         phrases = [*story.failed(self.result), *self.growing]
         title = self._title(phrases) if request.title is None else request.title
         words += [*self.words, *story.untold(phrases, title), *story.cautions(self.result)]
+        if any(x.factor * span.begin > axes[0].get_xlim()[1] for span in self.spans):
+            words.append("faults after the end of the lines are not marked")
         if warmup := self.result.params.get("warmup"):
             words.append(f"the lines include the warm-up of {units.quantity(warmup, 's')}")
         note = story.note(self.result, request.slide, *words)

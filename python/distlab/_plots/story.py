@@ -14,10 +14,9 @@ from distlab._outputs import failures, omitted
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
 from distlab._plots import captions, marks, readings
-from distlab._plots.plan import dim_field
 from distlab._plots.series import Series
 
-TOLD_MAX, SETTINGS_MAX = 3, 5
+TOLD_MAX = 3
 TITLE_MAX = 72  # characters, beyond which no third failure is told
 WAITING = ("queue_length", "backlog", "in_system", "consumer_lag")  # the vocabulary's names
 LONG_QUEUE = 20
@@ -121,16 +120,10 @@ def cautions(result: Run | Sweep) -> list[str]:
 
 def note(result: Run | Sweep, slide: bool, *more: str) -> str:
     """The footnote: model, settings and runs."""
-    if isinstance(result, Run):
-        given = [captions.setting(name, value, result.field(name)) for name, value in result.changed.items()]
-        runs = "one run"
-    else:
-        every = (result.picked | result.changed).items()
-        given = [captions.setting(name, value, dim_field(result, name)) for name, value in every]
+    given, runs = captions.shared_settings([(result, ())]), "one run"
+    if isinstance(result, Sweep):
         runs = f"mean of {result.reps} repetitions" if result.reps > 1 else "one run"
         runs += f" ({len(result.failures)} failed, and left out)" if result.failures else ""
-    if len(given) > SETTINGS_MAX + 1:
-        given[SETTINGS_MAX:] = [f"{len(given) - SETTINGS_MAX} more settings"]
     method = "exact" if result.model.exact else f"{runs}, seed {result.seed}"
     parts = [result.model.name, *(() if slide else given), method, *" · ".join(more).split(" · ")]
     return " · ".join(dict.fromkeys(filter(None, parts)))

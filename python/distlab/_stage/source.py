@@ -151,12 +151,10 @@ class ModelRun:
 
     def fault_spans(self) -> list[FaultSpan]:
         """Its faults as they happened, in order. The run is simulated again for that."""
-        found = []
+        found = self._set_faults()
         if path_of(self.model.name) is not None:
-            out = self._simulate(scene=(0, math.inf, 1, ""))  # it has all faults in any case
-            found = spans.recorded(read(out["scene"]))
-        begun = {round(span.begin, 6) for span in found}
-        found += [s for s in self._set_faults() if round(s.begin, 6) not in begun]
+            out = self._simulate(scene=(0, math.inf, 1, "own_faults"))  # it has all faults in any case
+            found = spans.joined(read(out["scene"]), found)
         return sorted(found, key=lambda span: span.begin)
 
     def _set_faults(self) -> list[FaultSpan]:

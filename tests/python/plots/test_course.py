@@ -48,8 +48,24 @@ def test_the_names_in_course_and_failures_exist(name):
         parts = [column.split(".") for column in panel]
         assert len({terms.columns_of(model.outputs[output])[key].unit for output, key in parts}) == 1
     for word in (model._about.course or "").split():
+        if "@?" in word:
+            assert word.partition("@?")[2] in model.fields
+            continue
         for parameter in filter(None, word.partition("@")[2].split("+")):
             assert (model.field(parameter).type, model.field(parameter).unit) == ("double", "s")
+
+
+@pytest.mark.parametrize("name", list(dl.models()))
+def test_the_timing_of_a_column_agrees_with_its_description(name):
+    model = find(name)
+    for time, *others in (model.outputs[output].columns for output in terms.series_of(model)):
+        assert (time.timing == "start") == time.doc.startswith(("Start of", "Beginning of"))
+        assert (time.timing == "change") == time.doc.startswith("Time of the change")
+        for column in others:
+            if time.timing != "start":
+                assert column.timing is None
+            elif "at the end" in column.doc or "at its end" in column.doc:
+                assert column.timing == "end", column.name
 
 
 def test_a_line_is_the_mean_of_the_runs(storms):
@@ -122,6 +138,40 @@ def test_faults_from_parameters_and_without_an_end():
     ax = dl.run(STORM, faults="kind=crash, node=db, at=2s").plot().axes
     assert "db: crash" in texts(ax)
     assert ax.patches[0].get_window_extent().x1 == pytest.approx(ax.bbox.x1)
+
+
+def test_the_own_faults_of_a_model_are_shaded_once():
+    election = dl.run("consensus.leader_election", failure_time=20, outage=3)
+    assert [span[:3] for span in election._fault_spans()] == [("crash", 20, 23)]
+    split = {"nodes": 12, "crashes": 2, "partition": 5}
+    both = dl.run("links.gossip_membership", **split)
+    assert faults.of_results({"": both})[1] == ["faults that are not marked: partition"]
+    gossip = dl.run("links.gossip_membership", simulate="membership", **split)._fault_spans()
+    assert [span.name for span in gossip] == ["partition", "crash", "crash"]
+    assert gossip[0].end - gossip[0].begin == pytest.approx(5)
+    for fault in ({"leader_crash": 2}, {"faults": "kind=crash, node=1, at=2s"}):
+        assert [span.begin for span in dl.run(RAFT, duration=3, **fault)._fault_spans()] == [2]
+    stream = dl.run("messaging.stream_processor", crash_rate=0.05)
+    assert len(stream._fault_spans()) == stream["crashes"] > 0
+
+
+def test_faults_without_times_are_named_in_the_footnote():
+    figure = dl.run(STATION, jobs=1500, pause=0.1, pause_interval=3).plot().figure
+    assert figure.axes[-1].get_xlabel() == "Time (s)"
+    assert "faults that are not marked: pause" in " ".join(figure.get_supxlabel().split())
+
+
+def test_a_column_keeps_its_colour_and_faults_are_the_first_setting(storm):
+    calm = dl.run(GRAPH, jobs=100, arrival_rate=10, service=1e-6).plot(x="time")
+    struck = storm.plot()
+    apart, merged = (
+        next(line for line in one.axes.lines if "goodput" in line.get_label().lower())
+        for one in (struck, calm)
+    )
+    assert "=" in merged.get_label() and merged.get_color() == apart.get_color()
+    for picture in (struck, storm.plot(x="time", y="latency_p99")):
+        note = " ".join(picture.figure.get_supxlabel().split())
+        assert note.startswith(f"{GRAPH} · faults: slow db") and "batch means" not in note
 
 
 def test_a_collapse_is_drawn_over_time(storm):

@@ -124,14 +124,15 @@ static const dlab_field history_columns[] = {
 };
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Operations served per second."),
     DLAB_FIELD(series_row, availability, DLAB_MEASURED_SHARE,
                .doc = "Fraction of the operations that ended in the interval which were served."),
     DLAB_FIELD(series_row, latency_mean, DLAB_MEASURED_TIME,
                .doc = "Mean latency of those that were served."),
     DLAB_FIELD(series_row, message_rate, DLAB_MEASURED_RATE, .doc = "Messages sent per second."),
-    DLAB_FIELD(series_row, running, DLAB_COUNTED, .label = "Running servers",
+    DLAB_FIELD(series_row, running, DLAB_COUNTED, .label = "Running servers", .timing = DLAB_AT_END,
                .doc = "Servers that run at the end of the interval."),
     DLAB_END,
 };

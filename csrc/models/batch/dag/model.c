@@ -215,5 +215,5 @@ const dlab_model dlab_batch_dag = {
     .warn = warn,
     .steps = steps,
     DLAB_THEORY,
-    .course = "series.throughput series.queue_length|running series.nodes_up",
+    .course = "series.running|queue_length series.throughput series.nodes_up",
 };

@@ -99,7 +99,8 @@ static const dlab_field curve_columns[] = {
     DLAB_END,
 };
 static const dlab_field windows_columns[] = {
-    DLAB_FIELD(windows_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the window."),
+    DLAB_FIELD(windows_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the window."),
     DLAB_FIELD(windows_row, hit_ratio, .max = 1, .doc = "Share of its requests that the cache answers."),
     DLAB_END,
 };

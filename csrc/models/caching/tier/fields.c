@@ -246,7 +246,8 @@ const dlab_field dlab_tier_metric_fields[] = {
 };
 
 static const dlab_field load_columns[] = {
-    DLAB_FIELD(load_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(load_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(load_row, offered, DLAB_MEASURED_RATE, .label = "Offered read load",
                .doc = "Reads that begin per second."),
     DLAB_FIELD(load_row, origin_rate, DLAB_MEASURED_RATE, .label = "Origin fetch rate",
@@ -259,7 +260,7 @@ static const dlab_field load_columns[] = {
                .doc = "Share of the reads that are stale."),
     DLAB_FIELD(load_row, peak_recomputes, DLAB_COUNTED, .label = "Peak concurrent fetches",
                .doc = "Most fetches at the origin at the same time."),
-    DLAB_FIELD(load_row, unsaved, DLAB_COUNTED, .label = "Unsaved writes",
+    DLAB_FIELD(load_row, unsaved, DLAB_COUNTED, .label = "Unsaved writes", .timing = DLAB_AT_END,
                .doc = "Writes that only a cache has at the end of the interval."),
     DLAB_END,
 };

@@ -69,13 +69,14 @@ typedef struct series_row {
 } series_row;
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Ids issued per second."),
     DLAB_FIELD(series_row, inversions, DLAB_MEASURED_SHARE, .label = "IDs out of order",
                .doc = "Share of the ids that sort before an id issued earlier."),
-    DLAB_FIELD(series_row, duplicates, DLAB_COUNTED, .label = "Duplicate IDs so far",
+    DLAB_FIELD(series_row, duplicates, DLAB_COUNTED, .label = "Duplicate IDs so far", .timing = DLAB_AT_END,
                .doc = "Number of ids up to its end that equal an earlier one."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running generators",
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running generators", .timing = DLAB_AT_END,
                .doc = "Number of generators that the fault plan leaves running at its end."),
     DLAB_END,
 };

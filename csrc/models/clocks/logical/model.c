@@ -121,13 +121,15 @@ static const dlab_field processes_columns[] = {
 };
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Events per second."),
     DLAB_FIELD(series_row, hlc_lead, DLAB_MEASURED_TIME, .label = "HLC lead over the wall clock",
                .doc = "How far a hybrid clock is ahead of its wall clock, at each event."),
     DLAB_FIELD(series_row, queue_length, DLAB_COUNTED, .label = "Messages not yet received",
+               .timing = DLAB_AT_END,
                .doc = "Number of messages that are under way or wait to be received at its end."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running processes",
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running processes", .timing = DLAB_AT_END,
                .doc = "Number of processes that the fault plan leaves running at its end."),
     DLAB_END,
 };

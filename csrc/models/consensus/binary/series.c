@@ -4,7 +4,8 @@
 #include <distlab/vocabulary.h>
 
 const dlab_field dlab_binary_series_columns[] = {
-    DLAB_FIELD(dlab_binary_series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(dlab_binary_series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(dlab_binary_series_row, zeros, .max = INFINITY, .may_be_nan = true,
                .label = "Undecided processes with 0",
                .doc = "Mean number of undecided processes whose latest report is 0."),

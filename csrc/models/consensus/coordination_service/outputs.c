@@ -9,7 +9,8 @@ typedef struct series_row {
 } series_row;
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, acquire_rate, DLAB_MEASURED_RATE, .label = "Rate of successful client rounds",
                .doc = "Times per second that a client got what it wanted, as in the metric acquired."),
     DLAB_FIELD(series_row, notification_rate, DLAB_MEASURED_RATE,

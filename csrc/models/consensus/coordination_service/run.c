@@ -64,9 +64,11 @@ static int partition(dlab_coordination_service_driver *d, dlab_world *w, uint32_
         if (!begins && (dlab_world_unclog(w, node, i) || dlab_world_unclog(w, i, node))) break;
     }
     if (d->ctx->err.code) return d->ctx->err.code;
-    if (dlab_recording(d->ctx))
+    if (dlab_recording(d->ctx)) {
         dlab_scene_event(d->ctx->scene, dlab_world_now(w), node, DLAB_NOBODY, "%s",
                          begins ? "unreachable" : "reachable");
+        dlab_scene_own_fault(d->ctx->scene, dlab_world_now(w), node, "isolate", begins);
+    }
     d->m->client_partitions += !begins;
     if (!begins) return plan_partition(d, w, client);
     const int64_t length = dlab_sample_wait(&d->partition, &d->partition_rngs[client]);

@@ -300,5 +300,5 @@ const dlab_model dlab_consensus_leader_election = {
     .warn = warn,
     .steps = steps,
     .theory = theory,
-    .course = "series.availability series.leaders series.message_rate",
+    .course = "series.leaders series.nodes_up series.message_rate",
 };

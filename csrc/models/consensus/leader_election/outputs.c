@@ -9,7 +9,8 @@ typedef struct series_row {
 } series_row;
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, leaders, .max = INFINITY, .may_be_nan = true,
                .doc = "Mean number of nodes that lead."),
     DLAB_FIELD(series_row, availability, .max = INFINITY, .may_be_nan = true,

@@ -9,7 +9,8 @@ typedef struct series_row {
 } series_row;
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE,
                .doc = "Operations completed per second; single: proposers that learn the value, per second."),
     DLAB_FIELD(series_row, ballot_rate, DLAB_MEASURED_RATE, .doc = "Ballots started per second."),

@@ -386,5 +386,5 @@ const dlab_model dlab_consensus_raft = {
              "log_capacity=16 snapshot_every=15",
     .recipes = dlab_raft_recipes,
     .adapter = &adapter,
-    .course = "series.throughput series.has_leader cluster.term leader_crash@leader_crash",
+    .course = "series.throughput series.has_leader series.nodes_up leader_crash@leader_crash",
 };

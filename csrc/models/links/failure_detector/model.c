@@ -108,12 +108,13 @@ static const dlab_field troubles_columns[] = {
 };
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .label = "Heartbeats received",
                .doc = "Heartbeats that arrive per second, at all observers together."),
     DLAB_FIELD(series_row, suspected, DLAB_MEASURED_SHARE, .label = "Time under suspicion",
                .doc = "Share of the time in which an observer suspects the process."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running nodes",
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running nodes", .timing = DLAB_AT_END,
                .doc = "Number of nodes that the fault plan leaves running at its end."),
     DLAB_END,
 };

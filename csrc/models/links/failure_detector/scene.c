@@ -24,6 +24,7 @@ void dlab_failure_detector_show_arrival(dlab_scene *s, uint32_t observer, int64_
 static void set_trouble(dlab_scene *s, int64_t time, int32_t kind, uint32_t node, bool troubled)
 {
     if (kind == TROUBLE_PAUSE) dlab_scene_state(s, time, node, "status=%s", troubled ? "paused" : "up");
+    else dlab_scene_own_fault(s, time, node, kind == TROUBLE_GRAY ? "gray" : "link_cut", troubled);
     if (kind == TROUBLE_GRAY) dlab_scene_value(s, time, node, "gray", troubled);
     if (kind == TROUBLE_LINK_CUT)
         dlab_scene_link(s, time, PROCESS_NODE, node, "%s", troubled ? "severed" : "watched");

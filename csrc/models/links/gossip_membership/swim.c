@@ -131,8 +131,12 @@ int dlab_swim_dispatch(dlab_swim *s, const dlab_event *event)
     case DLAB_SWIM_CUT:
     case DLAB_SWIM_HEAL:
         s->cut = event->kind == DLAB_SWIM_CUT;
-        if (dlab_recording(s->ctx))
+        if (dlab_recording(s->ctx)) {
             dlab_scene_value(s->ctx->scene, event->time, DLAB_NOBODY, "split", s->cut);
+            /* The rumour has its partition at another time, and a plot would shade both lines. */
+            if (s->p->simulate == DLAB_GOSSIP_PART_MEMBERSHIP)
+                dlab_scene_own_fault(s->ctx->scene, event->time, DLAB_NOBODY, "partition", s->cut);
+        }
         return DLAB_OK;
     case DLAB_SWIM_JOIN: return dlab_swim_join(s, event);
     case DLAB_SWIM_FAULT: return dlab_swim_fault(s);

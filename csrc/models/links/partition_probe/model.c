@@ -90,7 +90,8 @@ static const dlab_field matrix_columns[] = {
 };
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Time since the start of the cut."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_SINCE_EVENT,
+               .doc = "Time since the start of the cut."),
     DLAB_FIELD(series_row, verdict_accuracy, DLAB_MEASURED_SHARE, .label = "Correct link verdicts",
                .doc = "Share of monitored directions with a correct verdict."),
     DLAB_FIELD(series_row, false_cut, DLAB_MEASURED_SHARE, .label = "Working links reported as cut",

@@ -113,16 +113,17 @@ static const dlab_field metric_fields[] = {
 };
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .label = "Packets delivered",
                .doc = "Packets that the receiver delivers per second."),
     DLAB_FIELD(series_row, send_rate, DLAB_MEASURED_RATE, .label = "Packets sent",
                .doc = "Packets sent per second, repeated ones included."),
-    DLAB_FIELD(series_row, window, .max = INFINITY, .label = "Window in packets",
+    DLAB_FIELD(series_row, window, .max = INFINITY, .label = "Window in packets", .timing = DLAB_AT_END,
                .doc = "Window that the sender allows itself at the end of the interval (packets)."),
-    DLAB_FIELD(series_row, in_flight, DLAB_COUNTED, .label = "Packets in flight",
+    DLAB_FIELD(series_row, in_flight, DLAB_COUNTED, .label = "Packets in flight", .timing = DLAB_AT_END,
                .doc = "Number of packets from the oldest unacknowledged one to the newest, at its end."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running nodes",
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running nodes", .timing = DLAB_AT_END,
                .doc = "Number of nodes that the fault plan leaves running at its end."),
     DLAB_END,
 };

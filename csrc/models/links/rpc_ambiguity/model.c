@@ -84,7 +84,8 @@ static const dlab_field metric_fields[] = {
 };
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Calls that end ok per second."),
     DLAB_FIELD(series_row, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful calls",
                .doc = "Share of calls that ended ok."),

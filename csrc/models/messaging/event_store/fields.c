@@ -170,7 +170,7 @@ static const dlab_field event_columns[] = {
 
 #define SAMPLE(...) DLAB_FIELD(dlab_event_store_sample, __VA_ARGS__)
 static const dlab_field series_columns[] = {
-    SAMPLE(time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    SAMPLE(time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START, .doc = "Start of the interval."),
     SAMPLE(offered, DLAB_MEASURED_RATE, .label = "Offered load", .doc = "New commands per second."),
     SAMPLE(throughput, DLAB_MEASURED_RATE, .doc = "Events appended per second."),
     SAMPLE(latency, DLAB_MEASURED_TIME, .label = "Mean command latency",
@@ -179,9 +179,10 @@ static const dlab_field series_columns[] = {
            .doc = "Share of attempts that end in a conflict."),
     SAMPLE(stale_fraction, DLAB_MEASURED_SHARE, .label = "Stale reads",
            .doc = "Share of reads that miss an earlier event."),
-    SAMPLE(queue_length, DLAB_COUNTED, .label = "Commands in progress",
+    SAMPLE(queue_length, DLAB_COUNTED, .label = "Commands in progress", .timing = DLAB_AT_END,
            .doc = "Commands in progress at the end of the interval."),
-    SAMPLE(nodes_up, DLAB_COUNTED, .doc = "Running nodes, store and projections, at its end."),
+    SAMPLE(nodes_up, DLAB_COUNTED, .timing = DLAB_AT_END,
+           .doc = "Running nodes, store and projections, at its end."),
     DLAB_END,
 };
 

@@ -133,16 +133,16 @@ const dlab_field dlab_idempotent_consumer_columns[] = {
 
 #define SAMPLE(...) DLAB_FIELD(dlab_idempotent_consumer_sample, __VA_ARGS__)
 const dlab_field dlab_idempotent_consumer_sample_columns[] = {
-    SAMPLE(time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    SAMPLE(time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START, .doc = "Start of the interval."),
     SAMPLE(offered, DLAB_MEASURED_RATE, .label = "Offered load", .doc = "Commands sent per second."),
     SAMPLE(throughput, DLAB_MEASURED_RATE, .doc = "Deliveries acknowledged per second."),
     SAMPLE(skip_rate, DLAB_MEASURED_RATE, .label = "Skipped deliveries",
            .doc = "Deliveries per second that find their key and are skipped."),
-    SAMPLE(queue_length, DLAB_COUNTED, .label = "Deliveries in flight",
+    SAMPLE(queue_length, DLAB_COUNTED, .label = "Deliveries in flight", .timing = DLAB_AT_END,
            .doc = "Deliveries that are on their way or in progress at the end of the interval."),
-    SAMPLE(double_effects, DLAB_COUNTED, .label = "Duplicate effects so far",
+    SAMPLE(double_effects, DLAB_COUNTED, .label = "Duplicate effects so far", .timing = DLAB_AT_END,
            .doc = "Repeated changes of a balance so far."),
-    SAMPLE(nodes_up, DLAB_COUNTED, .label = "Instances up",
+    SAMPLE(nodes_up, DLAB_COUNTED, .label = "Instances up", .timing = DLAB_AT_END,
            .doc = "Running instances at the end of the interval."),
     DLAB_END,
 };

@@ -221,5 +221,5 @@ const dlab_model dlab_messaging_outbox_relay = {
     .steps = steps,
     .adapter = &dlab_outbox_adapter,
     DLAB_THEORY,
-    .course = "progress.divergent_keys progress.backlog progress.sink_duplicates",
+    .course = "progress.divergent_keys progress.backlog progress.sink_duplicates stall@?step_stall",
 };

@@ -94,7 +94,7 @@ const dlab_field dlab_queue_metric_fields[] = {
 };
 
 static const dlab_field load_columns[] = {
-    DLAB_FIELD(load_row, time, METRICS_MOMENT, .doc = "Start of the interval."),
+    DLAB_FIELD(load_row, time, METRICS_MOMENT, .timing = DLAB_AT_START, .doc = "Start of the interval."),
     DLAB_FIELD(load_row, offered, DLAB_MEASURED_RATE, .label = "Offered load",
                .doc = "Attempts of producers per second."),
     DLAB_FIELD(load_row, goodput, DLAB_MEASURED_RATE,
@@ -102,10 +102,12 @@ static const dlab_field load_columns[] = {
     DLAB_FIELD(load_row, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful sends",
                .doc = "Share of successes among the messages that producers finish."),
     DLAB_FIELD(load_row, latency, DLAB_MEASURED_TIME, .doc = "Latency of the first effects."),
-    DLAB_FIELD(load_row, backlog, DLAB_COUNTED, .doc = "Waiting messages at the end of the interval."),
-    DLAB_FIELD(load_row, in_flight, DLAB_COUNTED, .label = "Messages in flight",
+    DLAB_FIELD(load_row, backlog, DLAB_COUNTED, .timing = DLAB_AT_END,
+               .doc = "Waiting messages at the end of the interval."),
+    DLAB_FIELD(load_row, in_flight, DLAB_COUNTED, .label = "Messages in flight", .timing = DLAB_AT_END,
                .doc = "Locked messages at the end of the interval."),
-    DLAB_FIELD(load_row, dead_letters, DLAB_COUNTED, .doc = "Dead letters at the end of the interval."),
+    DLAB_FIELD(load_row, dead_letters, DLAB_COUNTED, .timing = DLAB_AT_END,
+               .doc = "Dead letters at the end of the interval."),
     DLAB_END,
 };
 

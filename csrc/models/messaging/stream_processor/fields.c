@@ -234,7 +234,7 @@ static const dlab_field funnel_columns[] = {
 
 typedef dlab_stream_series_row series_row;
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
                .doc = "Start of the interval, in processing time."),
     DLAB_FIELD(series_row, offered, DLAB_MEASURED_RATE, .label = "Offered load",
                .doc = "Events that reach the log per second."),
@@ -242,10 +242,11 @@ static const dlab_field series_columns[] = {
                .doc = "Events read per second, replays included."),
     DLAB_FIELD(series_row, result_rate, DLAB_MEASURED_RATE,
                .doc = "Results inserted into the sink per second."),
-    DLAB_FIELD(series_row, queue_length, DLAB_COUNTED, .label = "Unread events",
+    DLAB_FIELD(series_row, queue_length, DLAB_COUNTED, .label = "Unread events", .timing = DLAB_AT_END,
                .doc = "Events in the log that the job has yet to read, at the end of the interval."),
-    DLAB_FIELD(series_row, state_entries, DLAB_COUNTED, .doc = "Entries of the keyed state at its end."),
-    DLAB_FIELD(series_row, nodes_up, .max = 1, .label = "Job running",
+    DLAB_FIELD(series_row, state_entries, DLAB_COUNTED, .timing = DLAB_AT_END,
+               .doc = "Entries of the keyed state at its end."),
+    DLAB_FIELD(series_row, nodes_up, .max = 1, .label = "Job running", .timing = DLAB_AT_END,
                .doc = "1 if the job runs at its end."),
     DLAB_END,
 };

@@ -133,7 +133,7 @@ static const dlab_field log_columns[] = {
 
 static const dlab_field backlog_columns[] = {
     DLAB_FIELD(dlab_incident_process_backlog, time, .unit = "s", .display = "d", .max = INFINITY,
-               .doc = "Time of the change."),
+               .timing = DLAB_AT_CHANGE, .doc = "Time of the change."),
     DLAB_FIELD(dlab_incident_process_backlog, open_incidents, DLAB_COUNTED,
                .doc = "Number of open incidents."),
     DLAB_FIELD(dlab_incident_process_backlog, actions_open, DLAB_COUNTED, .label = "Open action items",

@@ -225,14 +225,16 @@ const dlab_field dlab_log_pipeline_metric_fields[] = {
 
 #define SECOND(name, ...) DLAB_FIELD(dlab_log_pipeline_second, name, .max = INFINITY, __VA_ARGS__)
 static const dlab_field timeline_columns[] = {
-    DLAB_FIELD(dlab_log_pipeline_second, time, .unit = "s", .max = INFINITY, .doc = "Start of the second."),
+    DLAB_FIELD(dlab_log_pipeline_second, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the second."),
     SECOND(written, .label = "Lines written after sampling",
            .doc = "Lines written in this second, after sampling."),
     SECOND(delivered, .label = "Lines delivered",
            .doc = "How many of them reached the store by the end of the run."),
     SECOND(lost, .label = "Lines lost", .doc = "How many of them were lost."),
-    SECOND(buffered, .label = "Lines in the buffer", .doc = "Lines in the buffer at the end of the second."),
-    SECOND(unread, .label = "Unread lines in files",
+    SECOND(buffered, .label = "Lines in the buffer", .timing = DLAB_AT_END,
+           .doc = "Lines in the buffer at the end of the second."),
+    SECOND(unread, .label = "Unread lines in files", .timing = DLAB_AT_END,
            .doc = "Unread lines in files at the end of the second."),
     DLAB_END,
 };

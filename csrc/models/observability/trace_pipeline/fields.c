@@ -305,7 +305,7 @@ static const dlab_field span_columns[] = {
 };
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(trace_pipeline_interval, time, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(trace_pipeline_interval, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
                .doc = "Beginning of the interval."),
     DLAB_FIELD(trace_pipeline_interval, offered, DLAB_MEASURED_RATE, .label = "Offered load",
                .doc = "Requests per second that begin."),

@@ -81,7 +81,7 @@ static const dlab_field metric_fields[] = {
 
 typedef dlab_path_interval series_row;
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .display = "d", .max = INFINITY,
+    DLAB_FIELD(series_row, time, .unit = "s", .display = "d", .max = INFINITY, .timing = DLAB_AT_START,
                .doc = "Start of the interval."),
     DLAB_FIELD(series_row, availability, DLAB_MEASURED_SHARE,
                .doc = "Share of it in which the service is up."),

@@ -81,7 +81,7 @@ static const dlab_field headroom_columns[] = {
 };
 
 static const dlab_field forecast_columns[] = {
-    DLAB_FIELD(forecast_row, time, DAYS, .doc = "Time from today."),
+    DLAB_FIELD(forecast_row, time, DAYS, .timing = DLAB_SINCE_EVENT, .doc = "Time from today."),
     DLAB_FIELD(forecast_row, peak_low, DLAB_MEASURED_RATE, .label = "Daily peak, low forecast",
                .doc = "Daily peak at the quantile 1 - `plan_quantile`."),
     DLAB_FIELD(forecast_row, peak_median, DLAB_MEASURED_RATE, .label = "Daily peak, median forecast",

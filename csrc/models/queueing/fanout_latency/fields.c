@@ -121,7 +121,8 @@ static const dlab_field call_columns[] = {
     DLAB_END,
 };
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(dlab_fanout_interval, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(dlab_fanout_interval, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(dlab_fanout_interval, offered, DLAB_MEASURED_RATE, .label = "Offered load",
                .doc = "Requests sent per second."),
     DLAB_FIELD(dlab_fanout_interval, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful requests",
@@ -129,6 +130,7 @@ static const dlab_field series_columns[] = {
     DLAB_FIELD(dlab_fanout_interval, latency, DLAB_MEASURED_TIME,
                .doc = "Latency of those that get their replies."),
     DLAB_FIELD(dlab_fanout_interval, nodes_up, DLAB_COUNTED, .label = "Running servers",
+               .timing = DLAB_AT_START,
                .doc = "Servers that are neither crashed nor paused at the start of the interval."),
     DLAB_END,
 };

@@ -165,7 +165,7 @@ static const dlab_field total_columns[] = {
 };
 
 static const dlab_field occupancy_columns[] = {
-    DLAB_FIELD(dlab_flow_control_interval, time, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_flow_control_interval, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
                .doc = "Beginning of the interval."),
     STAGE_OF(dlab_flow_control_interval),
     DLAB_FIELD(dlab_flow_control_interval, queue_length, LEVEL,

@@ -121,7 +121,8 @@ static const dlab_field class_load_columns[] = {
 };
 typedef dlab_queueing_network_interval series_row;
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, offered, DLAB_MEASURED_RATE, .label = "Offered load",
                .doc = "Requests sent per second."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Replies per second."),
@@ -129,9 +130,9 @@ static const dlab_field series_columns[] = {
                .doc = "Share of the requests that end in the interval with a reply."),
     DLAB_FIELD(series_row, latency, DLAB_MEASURED_TIME,
                .doc = "Time from sending to the reply, for the replies of the interval."),
-    DLAB_FIELD(series_row, in_system, DLAB_COUNTED, .label = "Requests in the system",
+    DLAB_FIELD(series_row, in_system, DLAB_COUNTED, .label = "Requests in the system", .timing = DLAB_AT_END,
                .doc = "Requests in the network at the end of the interval."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running stations",
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Running stations", .timing = DLAB_AT_END,
                .doc = "Stations that are neither crashed nor paused at the end of the interval."),
     DLAB_END,
 };

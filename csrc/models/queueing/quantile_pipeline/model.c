@@ -103,7 +103,8 @@ static const dlab_field metric_fields[] = {
 };
 
 static const dlab_field windows_columns[] = {
-    DLAB_FIELD(windows_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the window."),
+    DLAB_FIELD(windows_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the window."),
     DLAB_FIELD(windows_row, replies, .max = INFINITY, .label = "Recorded latencies",
                .doc = "Latencies recorded in it."),
     DLAB_FIELD(windows_row, shown_quantile, DLAB_MEASURED_TIME, .label = "Quantile on the dashboard",

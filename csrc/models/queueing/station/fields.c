@@ -143,7 +143,8 @@ static const dlab_field job_columns[] = {
     DLAB_END,
 };
 static const dlab_field queue_columns[] = {
-    DLAB_FIELD(dlab_queue_change, time, .unit = "s", .max = INFINITY, .doc = "Time of the change."),
+    DLAB_FIELD(dlab_queue_change, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_CHANGE,
+               .doc = "Time of the change."),
     DLAB_FIELD(dlab_queue_change, queue_length, .max = INFINITY,
                .doc = "Number of waiting jobs from then on, without those whose service a pause interrupts."),
     DLAB_FIELD(dlab_queue_change, in_system, .max = INFINITY, .label = "Jobs in the system",

@@ -228,5 +228,5 @@ const dlab_model dlab_queueing_station = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .failures = "1-success_ratio loss drop_ratio abandonment",
-    .course = "queue_length.queue_length",
+    .course = "queue_length.queue_length pause@?pause",
 };

@@ -110,7 +110,7 @@ static const dlab_field setting_columns[] = {
 
 #define MOMENT(m, ...) DLAB_FIELD(dlab_probabilistic_staleness_moment, m, __VA_ARGS__)
 static const dlab_field moment_columns[] = {
-    MOMENT(time, MEASURED_LATENCY, .label = "Time from write to read",
+    MOMENT(time, MEASURED_LATENCY, .label = "Time from write to read", .timing = DLAB_SINCE_EVENT,
            .doc = "Time from the acknowledgement of a write to the start of a read."),
     MOMENT(consistent, .max = 1, .label = "Consistent reads",
            .doc = "Probability that such a read returns the write."),

@@ -5,7 +5,7 @@
 
 #define SERIES(m, ...) DLAB_FIELD(dlab_causal_store_series_row, m, __VA_ARGS__)
 static const dlab_field series_columns[] = {
-    SERIES(time, .unit = "s", .max = INFINITY, .doc = "Beginning of the interval."),
+    SERIES(time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START, .doc = "Beginning of the interval."),
     SERIES(throughput, DLAB_MEASURED_RATE, .doc = "Operations completed per second."),
     SERIES(success_ratio, DLAB_MEASURED_SHARE, .label = "Successful operations",
            .doc = "Fraction of operations that were completed."),
@@ -13,9 +13,9 @@ static const dlab_field series_columns[] = {
            .doc = "Fraction of replies that a site showed before a message that they answer."),
     SERIES(visibility, DLAB_MEASURED_TIME, .label = "Time until a write is visible",
            .doc = "Age of the writes of other sites when a site shows them."),
-    SERIES(writes_held, DLAB_COUNTED, .label = "Writes held back",
+    SERIES(writes_held, DLAB_COUNTED, .label = "Writes held back", .timing = DLAB_AT_END,
            .doc = "Number of writes that all sites hold back at the end of the interval."),
-    SERIES(nodes_up, DLAB_COUNTED, .label = "Running sites",
+    SERIES(nodes_up, DLAB_COUNTED, .label = "Running sites", .timing = DLAB_AT_END,
            .doc = "Number of sites that are neither crashed nor paused at its end."),
     DLAB_END,
 };

@@ -24,7 +24,7 @@ static const dlab_field levels_columns[] = {
 };
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_SINCE_EVENT,
                .doc = "Time since the synchronisation began."),
     DLAB_FIELD(series_row, bytes, .unit = "byte", .max = INFINITY, .label = "Data sent so far",
                .doc = "Bytes sent so far."),

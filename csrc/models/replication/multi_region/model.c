@@ -487,5 +487,5 @@ const dlab_model dlab_replication_multi_region = {
         "regions=2 clients=1 keys=1 timeouts=0 operations=1 async_lag=0 failover_success=1 ttl_ignored=0 "
         "headroom=None failback_delay=0 client_rate=0.1 detect=5",
     .recipes = recipes,
-    .course = "timeline.success_ratio timeline.latency_p99 region_lost@outage_start+outage",
+    .course = "timeline.success_ratio timeline.latency_p99",
 };

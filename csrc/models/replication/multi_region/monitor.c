@@ -51,7 +51,7 @@ static const dlab_field users_columns[] = {
 };
 #define NOW(m, ...) DLAB_FIELD(dlab_multi_region_timeline_row, m, __VA_ARGS__)
 static const dlab_field timeline_columns[] = {
-    NOW(time, .unit = "s", .max = INFINITY, .doc = "Beginning of the interval."),
+    NOW(time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START, .doc = "Beginning of the interval."),
     NOW(region, .table = &dlab_multi_region_geography_table, .max = DLAB_MULTI_REGION_REGIONS_MAX,
         .doc = "Where the users are."),
     NOW(success_ratio, DLAB_MEASURED_SHARE, .label = "Successful operations",

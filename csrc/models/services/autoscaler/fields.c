@@ -142,7 +142,7 @@ const dlab_field dlab_autoscaler_metric_fields[] = {
 
 #define C(...) DLAB_FIELD(dlab_autoscaler_interval, __VA_ARGS__)
 static const dlab_field interval_columns[] = {
-    C(time, .unit = "s", NUMBER, .doc = "Start of the interval."),
+    C(time, .unit = "s", NUMBER, .timing = DLAB_AT_START, .doc = "Start of the interval."),
     C(offered, DLAB_MEASURED_RATE, .label = "Offered load", .doc = "Requests that arrive per second."),
     C(throughput, DLAB_MEASURED_RATE, .doc = "Requests served per second."),
     C(goodput, DLAB_MEASURED_RATE, .doc = "Requests served within the deadline per second."),
@@ -150,12 +150,13 @@ static const dlab_field interval_columns[] = {
       .doc = "Requests per second that the running ready replicas could serve without a dependency."),
     C(utilisation, DLAB_MEASURED_SHARE, .doc = "Busy share of the workers of ready replicas that are up."),
     C(latency, DLAB_MEASURED_TIME, .doc = "Latency of the requests served in the interval."),
-    C(backlog, NUMBER, .label = "Waiting requests", .doc = "Waiting requests at the end of the interval."),
-    C(replicas, DLAB_COUNTED, .label = "Ready replicas",
+    C(backlog, NUMBER, .label = "Waiting requests", .timing = DLAB_AT_END,
+      .doc = "Waiting requests at the end of the interval."),
+    C(replicas, DLAB_COUNTED, .label = "Ready replicas", .timing = DLAB_AT_END,
       .doc = "Ready replicas, up or not, just before the end of the interval."),
-    C(starting, DLAB_COUNTED, .label = "Starting replicas",
+    C(starting, DLAB_COUNTED, .label = "Starting replicas", .timing = DLAB_AT_END,
       .doc = "Starting replicas just before the end of the interval."),
-    C(recommended, DLAB_COUNTED, .label = "Recommended replicas",
+    C(recommended, DLAB_COUNTED, .label = "Recommended replicas", .timing = DLAB_AT_END,
       .doc = "Latest recommendation, before the windows and the growth limit."),
     DLAB_END,
 };

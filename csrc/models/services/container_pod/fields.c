@@ -261,14 +261,15 @@ static const dlab_field failures_columns[] = {
     DLAB_END,
 };
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, offered, DLAB_MEASURED_RATE, .label = "Offered load",
                .doc = "Requests that arrive per second."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Requests that succeed per second."),
     DLAB_FIELD(series_row, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful requests",
                .doc = "Share of the ending requests that succeed."),
     DLAB_FIELD(series_row, latency, DLAB_MEASURED_TIME, .doc = "Latency of the requests that succeed."),
-    DLAB_FIELD(series_row, in_system, DLAB_COUNTED, .label = "Requests in the system",
+    DLAB_FIELD(series_row, in_system, DLAB_COUNTED, .label = "Requests in the system", .timing = DLAB_AT_END,
                .doc = "Number of requests in the pods at the end of the interval."),
     DLAB_END,
 };

@@ -79,7 +79,8 @@ static const dlab_field servers_columns[] = {
 };
 
 static const dlab_field load_columns[] = {
-    DLAB_FIELD(load_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(load_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(load_row, offered, DLAB_MEASURED_RATE, .label = "Offered load",
                .doc = "Requests per second that arrive."),
     DLAB_FIELD(load_row, goodput, DLAB_MEASURED_RATE, .doc = "Successful replies per second."),
@@ -88,26 +89,27 @@ static const dlab_field load_columns[] = {
     DLAB_FIELD(load_row, new_traffic, DLAB_MEASURED_SHARE, .label = "Attempts sent to new servers",
                .doc = "Share of the attempts that go to added servers and replacements."),
     DLAB_FIELD(load_row, latency, DLAB_MEASURED_TIME, .doc = "Latency of the successful replies."),
-    DLAB_FIELD(load_row, healthy, SERVERS, .label = "Healthy servers",
+    DLAB_FIELD(load_row, healthy, SERVERS, .label = "Healthy servers", .timing = DLAB_AT_END,
                .doc = "Number of servers that count as healthy at the end of the interval."),
-    DLAB_FIELD(load_row, serving, SERVERS, .label = "Servers in service",
+    DLAB_FIELD(load_row, serving, SERVERS, .label = "Servers in service", .timing = DLAB_AT_END,
                .doc = "Number of servers that both reply and may be picked."),
-    DLAB_FIELD(load_row, running, SERVERS, .label = "Running servers",
+    DLAB_FIELD(load_row, running, SERVERS, .label = "Running servers", .timing = DLAB_AT_END,
                .doc = "Number of servers, including starting and draining ones."),
     DLAB_END,
 };
 
 static const dlab_field server_load_columns[] = {
-    DLAB_FIELD(server_load_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(server_load_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(server_load_row, server, SERVERS, .doc = "The server."),
     DLAB_FIELD(server_load_row, in_system, DLAB_COUNTED, .label = "Requests at the server",
-               .doc = "Number of requests that it holds at the end of the interval."),
+               .timing = DLAB_AT_END, .doc = "Number of requests that it holds at the end of the interval."),
     DLAB_FIELD(server_load_row, calls, DLAB_MEASURED_RATE, .label = "Attempt rate",
                .doc = "Attempts per second that are sent to it."),
     DLAB_FIELD(server_load_row, errors, DLAB_MEASURED_SHARE, .label = "Failed attempts",
                .doc = "Share of failures among the attempts that end."),
     DLAB_FIELD(server_load_row, healthy, .max = 1, .label = "Runs with the server healthy (%)",
-               .doc = "1 if it counts as healthy at the end of the interval."),
+               .timing = DLAB_AT_END, .doc = "1 if it counts as healthy at the end of the interval."),
     DLAB_END,
 };
 

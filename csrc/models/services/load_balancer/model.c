@@ -209,6 +209,6 @@ const dlab_model dlab_services_load_balancer = {
     .steps = steps,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
-    .course = "load.offered|goodput load.latency_p99 load.running|healthy "
+    .course = "load.offered|goodput load.latency_p99 load.serving|healthy "
               "dependency_down@dependency_fails_at+dependency_outage",
 };

@@ -86,7 +86,8 @@ static const dlab_field state_columns[] = {
     DLAB_END,
 };
 static const dlab_field response_columns[] = {
-    DLAB_FIELD(response_row, time, .unit = "s", .max = INFINITY, .doc = "Time since the peak began."),
+    DLAB_FIELD(response_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_SINCE_EVENT,
+               .doc = "Time since the peak began."),
     RATES(response_row),
     DLAB_END,
 };

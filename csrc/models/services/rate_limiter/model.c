@@ -91,7 +91,8 @@ static const dlab_field metric_fields[] = {
 };
 
 static const dlab_field load_columns[] = {
-    DLAB_FIELD(load_row, time, .unit = "s", .max = INFINITY, .doc = "Beginning of the interval."),
+    DLAB_FIELD(load_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Beginning of the interval."),
     RATES(load_row),
     DLAB_END,
 };

@@ -218,15 +218,15 @@ const dlab_field dlab_partitioned_store_metric_fields[] = {
 };
 
 static const dlab_field load_columns[] = {
-    DLAB_FIELD(load_row, time, MOMENT, .doc = "Beginning of the interval."),
+    DLAB_FIELD(load_row, time, MOMENT, .timing = DLAB_AT_START, .doc = "Beginning of the interval."),
     DLAB_FIELD(load_row, shard, DLAB_COUNTED, .doc = "Number of the shard."),
     DLAB_FIELD(load_row, offered, .max = INFINITY, .label = "Offered load relative to capacity (%)",
                .doc = "Its calls and batches, as a share of its capacity."),
     DLAB_FIELD(load_row, write_share, .max = 1, .label = "Share of all write calls",
                .doc = "Its share of all calls that writes make."),
-    DLAB_FIELD(load_row, backlog, TIMES, .label = "Queued work",
+    DLAB_FIELD(load_row, backlog, TIMES, .label = "Queued work", .timing = DLAB_AT_END,
                .doc = "Work in its queue at the end of the interval."),
-    DLAB_FIELD(load_row, keys, DLAB_COUNTED, .label = "Keys owned",
+    DLAB_FIELD(load_row, keys, DLAB_COUNTED, .label = "Keys owned", .timing = DLAB_AT_END,
                .doc = "Keys that it owns at the end of the interval."),
     DLAB_FIELD(load_row, hot, .label = "Hot shard", .doc = "Whether it is hot."),
     DLAB_FIELD(load_row, alarm, .label = "Reported as hot", .doc = "Whether the detector reports it."),

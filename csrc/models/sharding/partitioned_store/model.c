@@ -160,5 +160,5 @@ const dlab_model dlab_sharding_partitioned_store = {
     .check = check,
     .warn = warn,
     .steps = steps,
-    .course = "load.offered load.backlog",
+    .course = "load.offered load.backlog stall@?stall_chance",
 };

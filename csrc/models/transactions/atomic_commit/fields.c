@@ -164,7 +164,7 @@ static const dlab_field interval_columns[] = {
 };
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(dlab_atomic_commit_series_row, time, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_atomic_commit_series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
                .doc = "Start of the interval."),
     DLAB_FIELD(dlab_atomic_commit_series_row, arrival_rate, DLAB_MEASURED_RATE,
                .doc = "Transactions that arrive per second."),

@@ -256,15 +256,15 @@ static const dlab_field interleaving_columns[] = {
 
 #define SAMPLE(...) DLAB_FIELD(dlab_engine_sample, __VA_ARGS__)
 static const dlab_field series_columns[] = {
-    SAMPLE(time, MOMENT, .doc = "Start of the interval."),
+    SAMPLE(time, MOMENT, .timing = DLAB_AT_START, .doc = "Start of the interval."),
     SAMPLE(throughput, DLAB_MEASURED_RATE, .doc = "Transactions committed per second."),
     SAMPLE(latency, DLAB_MEASURED_TIME, .label = "Mean latency",
            .doc = "Mean latency of these transactions, short and long."),
     SAMPLE(abort_fraction, DLAB_MEASURED_SHARE, .label = "Aborted attempts",
            .doc = "Share of aborts among the attempts that end."),
-    SAMPLE(queue_length, DLAB_COUNTED, .label = "Waiting clients",
+    SAMPLE(queue_length, DLAB_COUNTED, .label = "Waiting clients", .timing = DLAB_AT_END,
            .doc = "Clients that wait for a lock or a paused shard at the end of the interval."),
-    SAMPLE(nodes_up, DLAB_COUNTED, .label = "Shards up",
+    SAMPLE(nodes_up, DLAB_COUNTED, .label = "Shards up", .timing = DLAB_AT_END,
            .doc = "Shards that are neither crashed nor paused at its end."),
     DLAB_END,
 };

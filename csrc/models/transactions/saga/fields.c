@@ -229,10 +229,12 @@ const dlab_field dlab_saga_metric_fields[] = {
 
 typedef dlab_saga_progress progress_row;
 static const dlab_field progress_columns[] = {
-    DLAB_FIELD(progress_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
-    DLAB_FIELD(progress_row, open_sagas, DLAB_COUNTED, .doc = "Sagas that have not ended, at its end."),
+    DLAB_FIELD(progress_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
+    DLAB_FIELD(progress_row, open_sagas, DLAB_COUNTED, .timing = DLAB_AT_END,
+               .doc = "Sagas that have not ended, at its end."),
     DLAB_FIELD(progress_row, queue_length, DLAB_COUNTED, .label = "Steps waiting for a worker",
-               .doc = "Steps that wait for a worker, at its end."),
+               .timing = DLAB_AT_END, .doc = "Steps that wait for a worker, at its end."),
     DLAB_FIELD(progress_row, message_rate, DLAB_MEASURED_RATE, .doc = "Messages sent per second."),
     DLAB_FIELD(progress_row, poll_rate, DLAB_MEASURED_RATE, .doc = "Polls per second."),
     DLAB_FIELD(progress_row, timer_rate, DLAB_MEASURED_RATE, .label = "Timers fired",

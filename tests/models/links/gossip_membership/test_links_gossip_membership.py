@@ -244,7 +244,8 @@ def test_a_result_shows_first_what_was_simulated():
     assert dl.run(MODEL, seed=1).main_column == "rounds_mean"
     run = dl.run(MODEL, simulate="membership", seed=1, keep=True)
     assert run.main_column == "detection_time_mean"
-    assert run.plot().axes.get_xlabel() == "Crash detection time (s)"
+    assert run.plot(tail=True).axes.get_xlabel() == "Crash detection time (s)"
+    assert any(text.get_text().endswith("crash") for text in run.plot().axes.texts)
     calm = dl.run(MODEL, simulate="membership", crashes=0, partition="9s", seed=1, keep=True)
     assert calm.plot().axes.get_ylabel() == "Wrong membership\nentries (%)"
 

@@ -258,14 +258,15 @@ static const dlab_field flows_columns[] = {
 };
 
 static const dlab_field series_columns[] = {
-    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
+    DLAB_FIELD(series_row, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE,
                .doc = "Tasks that commit per second, in all stages."),
-    DLAB_FIELD(series_row, queue_length, DLAB_COUNTED, .label = "Waiting tasks",
+    DLAB_FIELD(series_row, queue_length, DLAB_COUNTED, .label = "Waiting tasks", .timing = DLAB_AT_END,
                .doc = "Number of tasks that wait for their first attempt at its end."),
-    DLAB_FIELD(series_row, running, DLAB_COUNTED, .label = "Running attempts",
+    DLAB_FIELD(series_row, running, DLAB_COUNTED, .label = "Running attempts", .timing = DLAB_AT_END,
                .doc = "Number of attempts that run at its end."),
-    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Workers up",
+    DLAB_FIELD(series_row, nodes_up, DLAB_COUNTED, .label = "Workers up", .timing = DLAB_AT_END,
                .doc = "Number of workers that are neither crashed nor paused at its end."),
     DLAB_END,
 };

@@ -212,13 +212,15 @@ const dlab_field dlab_consumers_metric_fields[] = {
 };
 
 const dlab_field dlab_consumers_sample_columns[] = {
-    DLAB_FIELD(dlab_consumers_sample, time, .unit = "s", .max = INFINITY, .doc = "Start of the interval."),
-    DLAB_FIELD(dlab_consumers_sample, consumer_lag, DLAB_COUNTED,
+    DLAB_FIELD(dlab_consumers_sample, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
+               .doc = "Start of the interval."),
+    DLAB_FIELD(dlab_consumers_sample, consumer_lag, DLAB_COUNTED, .timing = DLAB_AT_END,
                .doc = "Offsets that are readable and not committed."),
     DLAB_FIELD(dlab_consumers_sample, unprocessed, DLAB_COUNTED, .label = "Unprocessed offsets",
-               .doc = "Offsets that no consumer has reached."),
+               .timing = DLAB_AT_END, .doc = "Offsets that no consumer has reached."),
     DLAB_FIELD(dlab_consumers_sample, paused_partitions, DLAB_COUNTED,
-               .label = "Partitions without a consumer", .doc = "Partitions without a consumer."),
+               .label = "Partitions without a consumer", .timing = DLAB_AT_END,
+               .doc = "Partitions without a consumer."),
     DLAB_FIELD(dlab_consumers_sample, consumer_throughput, DLAB_MEASURED_RATE,
                .doc = "Records processed for the first time, per second."),
     DLAB_END,
