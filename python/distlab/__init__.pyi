@@ -45,6 +45,7 @@ from distlab._nodes.run import ClusterRun as ClusterRun
 from distlab._outputs.compare import Comparison as Comparison
 from distlab._outputs.results import Sweep as Sweep
 from distlab._outputs.run import Run as Run
+from distlab._plots.chart import plot as plot
 from distlab._real.measurements import Measurements as Measurements
 from distlab._real.records import Measurement as Measurement
 from distlab._samples.scalability import Estimate as Estimate
@@ -123,7 +124,7 @@ __all__ = [
     "drill_checklist", "empirical", "enumerate", "erlang", "estimate", "explore", "exponential",
     "failure_region", "fault", "faults", "find", "fit", "fit_scalability", "formulas", "gamma",
     "generate_history", "grow", "hyperexponential", "join", "lesson", "load", "lognormal", "measurements",
-    "miss_ratios", "mixture", "models", "normal", "optimise", "pareto", "plots", "preset", "quorums",
+    "miss_ratios", "mixture", "models", "normal", "optimise", "pareto", "plot", "plots", "preset", "quorums",
     "read_history", "read_requests", "readiness_gate", "register", "run", "run_setup", "sample",
     "score_policy", "search_quorums", "search_schedules", "sensitivity", "setup", "show", "solve", "sweep",
     "table", "topology", "uniform", "weibull", "whatif", "whatif_kafka",

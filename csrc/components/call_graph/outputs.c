@@ -120,7 +120,7 @@ static const dlab_field load_columns[] = {
     DLAB_FIELD(dlab_load_interval, offered, DLAB_MEASURED_RATE, .label = "Offered load",
                .doc = "Requests per second."),
     DLAB_FIELD(dlab_load_interval, goodput, DLAB_MEASURED_RATE, .doc = "Successful replies per second."),
-    DLAB_FIELD(dlab_load_interval, attempts, DLAB_MEASURED_RATE, .label = "Attempt rate",
+    DLAB_FIELD(dlab_load_interval, attempts, DLAB_MEASURED_RATE, .label = "Clients' attempts",
                .doc = "Attempts of clients per second."),
     DLAB_FIELD(dlab_load_interval, latency, DLAB_MEASURED_TIME, .doc = "Latency of these replies."),
     DLAB_FIELD(dlab_load_interval, in_system, .max = INFINITY, .label = "Requests in the system",

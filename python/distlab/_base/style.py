@@ -10,6 +10,7 @@ from __future__ import annotations
 import contextlib
 import io
 import math
+import textwrap
 import threading
 from collections.abc import Collection
 from pathlib import Path
@@ -222,8 +223,6 @@ def finish(
 
     main: the other panels only accompany `ax`, so that this is the picture's `axes`.
     """
-    import textwrap
-
     for axis in (ax.xaxis, ax.yaxis):
         axis.label.set_fontsize(11)
         axis.label.set_color(INK)
@@ -236,9 +235,7 @@ def finish(
     zoom = _fit_slide(figure) if boolean("slide", slide) else 1.0
     small, inches = min(zoom, 1.3), figure.get_figwidth()
     if title:
-        title = "\n".join(
-            textwrap.fill(line, int(TITLE_LETTERS * inches / zoom)) for line in title.split("\n")
-        )
+        title = "\n".join(_filled(line, int(TITLE_LETTERS * inches / zoom)) for line in title.split("\n"))
         figure.suptitle(title, x=0.012, ha="left", fontsize=12.5 * zoom, weight="bold", color=INK)
     if note:
         note = _folded(note, int(NOTE_LETTERS * inches / small))
@@ -247,6 +244,11 @@ def finish(
         figure.set_figheight(figure.get_figheight() + 0.22 * title.count("\n") + 0.13 * note.count("\n"))
     verbatim.keep(ax)
     return Picture(figure, caption, ax if main else None)
+
+
+def _filled(text: str, width: int) -> str:
+    """On several lines, with no break before a percent sign."""
+    return textwrap.fill(text.replace(" %", "\0%"), width).replace("\0%", " %")
 
 
 def _fit_slide(figure: Figure) -> float:
@@ -268,8 +270,6 @@ def _fit_slide(figure: Figure) -> float:
 
 def _folded(note: str, width: int) -> str:
     """The footnote in lines that fit below the axes, broken between its parts."""
-    import textwrap
-
     lines = [""]
     for part in note.split(" · "):
         longer = f"{lines[-1]} · {part}" if lines[-1] else part
@@ -310,8 +310,6 @@ def legend(ax: Axes, heading: str | None = None, beside: bool = False) -> None:
 
 def _wrapped(text: str, width: int) -> str:
     """A long text of a legend on several lines."""
-    import textwrap
-
     return text if len(text) <= width or "\n" in text else textwrap.fill(text, width)
 
 

@@ -358,7 +358,10 @@ def value_text(value: Any, field: Mapping[str, Any], digits: int = 4, unit: bool
         long = field.get("type") in ("phrase", "model") and len(value) > 120
         return value[:117] + "..." if long else value
     if isinstance(value, (list, tuple, set, frozenset)):
-        return " | ".join(map(str, value)) or "none"
+        return (
+            " | ".join(map(str, sorted(value, key=str) if isinstance(value, set | frozenset) else value))
+            or "none"
+        )
     if getattr(getattr(value, "dtype", None), "names", None):
         rows = int(getattr(value, "size", 0))
         return f"table of {rows} row{'s' if rows != 1 else ''}"

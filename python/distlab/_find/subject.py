@@ -78,7 +78,9 @@ def of_result(result: Run | Sweep) -> Subject:
     """A result that exists."""
     if isinstance(result, Run):
         return Subject(result.model, Run, _named_rows(result.model, result._row, result._pool))
-    dims = {dim: at.tolist() if at.dtype.kind == "U" else [] for dim, at in result.coords.items()}
+    dims: dict[str, list[str]] = {
+        dim: at.tolist() if at.dtype.kind == "U" else [] for dim, at in result.coords.items()
+    }
     rows = _named_rows(result.model, result._rows[:1], result._pool)
     return Subject(result.model, Sweep, rows, dims, list(result.aux))
 

@@ -32,6 +32,13 @@ def setting(name: str, value: Any, field: Field) -> str:
     return f"{units.in_sentence(units.field_title(field | {'name': name}))}: {value_name(value, field)}"
 
 
+def _services(result: Run | Sweep) -> list[str]:
+    """The names in its topology, unless that varies or lacks some."""
+    rows = result.changed.get("topology")
+    has_names = isinstance(rows, np.ndarray) and "name" in (rows.dtype.names or ())
+    return list(map(str, rows["name"])) if has_names and all(rows["name"]) else []
+
+
 def _settings(result: Run | Sweep, drawn: Collection[str | None]) -> list[str]:
     if isinstance(result, Run):
         texts = {name: setting(name, value, result.field(name)) for name, value in result.changed.items()}
@@ -41,6 +48,12 @@ def _settings(result: Run | Sweep, drawn: Collection[str | None]) -> list[str]:
         }
         given = single | result.picked | result.changed
         texts = {name: setting(name, value, dim_field(result, name)) for name, value in given.items()}
+    if services := _services(result):
+        texts["topology"] = (
+            f"services: {', '.join(services) if len(services) <= SETTINGS_MAX else len(services)}"
+        )
+        for k, name in enumerate(services if "faults" in texts else ()):
+            texts["faults"] = texts["faults"].replace(f"node {k} ", f"{name} ")
     return [texts[name] for name in sorted(texts, key=lambda name: name != "faults")]
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Literal
+from typing import Any, Literal
 
 from distlab._base import style
 from distlab._base.aliases import Axes, Figure
@@ -45,7 +45,7 @@ def plot(
     logx: bool | None = None,
     logy: bool | None = None,
     slide: bool = False,
-) -> Picture | Axes:
+) -> Picture | Any:  # Any: the caller's axes
     """Plot one result, or several in one picture (needs the notebooks extra).
 
     Parameters
@@ -90,13 +90,14 @@ def draw(data: object, request: Request) -> Picture | Axes:
     """The same, with checked arguments."""
     style.require()
     if request.guess is not None:
-        xlabel, ylabel = request.guess.labels()
-        request = replace(request, xlabel=request.xlabel or xlabel, ylabel=request.ylabel or ylabel)
+        asked = request.guess.axes()
+        request = replace(request, **{name: asked[name] for name in asked if getattr(request, name) is None})
     if isinstance(data, Sweep) and request.x != TIME and sampled.is_meant(data, request.x):
         return sampled.plot(data, request)
-    is_point = isinstance(data, Run) or (isinstance(data, Sweep) and not data.dims)
-    if is_point and request.y is None and (picture := course.overview(data, request)) is not None:
-        return picture
+    if request.y is None and isinstance(data, Run | Sweep) and not getattr(data, "dims", ()):
+        picture = course.overview(data, request)
+        if picture is not None:
+            return picture
     return Chart(Content(data, request)).draw()
 
 
@@ -109,6 +110,7 @@ class Chart:
         self.first = next(iter(self.panels.values()))
         self.kind = self._kind()
         self.words: list[str] = []
+        self.untold: list[str] = []
         self.shapes: list[str] = []
         if self.kind == "heat":
             self.request.refuse("a heat map", "levels", "real")
@@ -131,7 +133,7 @@ class Chart:
             return request.kind
         is_grid = all(one.hue for one in first) and len(content.sources) == len(request.columns()) == 1
         is_free = request.is_bare and request.hue is None and not (request.levels or request.real)
-        if is_grid and len(first) >= (DENSE if is_free else LINES_MAX + 1):
+        if is_grid and not content.over_time and len(first) >= (DENSE if is_free else LINES_MAX + 1):
             return "heat"
         is_overlay = request.ax is not None and len(content.sources) == 1  # more sweeps may follow
         has_no_zero = content.y.log or not content.y.from_zero or content.column.choices
@@ -179,7 +181,8 @@ class Chart:
 
     def _single(self) -> tuple[Figure | None, list[Axes]]:
         """One panel, and below it its companions."""
-        (width, height), others = self._size(), companions.of(self.content)[: 1 if self.kind == "heat" else 2]
+        width, height = self._size()
+        others = self._companions(1 if self.kind == "heat" or self.lying or self.request.slide else 3)
         if others:
             strip = height - 1.3 if self.lying or self.kind == "heat" else STRIP
             ratios = [height - 1.3] + [strip] * len(others)
@@ -209,27 +212,43 @@ class Chart:
             across = min(4, math.ceil(math.sqrt(count)))
         rows, width = math.ceil(count / across), 3.3 if across <= 2 else 2.5
         height = max(2.9 if rows == 1 else 2.3, TEXT_LINE * len(self.first) if self.kind == "lines" else 0)
-        figure, axes = style.panels((2.2 + across * width, 1.2 + rows * height), rows, across)
-        for spare in axes[count:]:
-            spare.remove()
-        axes, is_legend = axes[:count], self._naming() == "legend"
-        for k, (ax, (key, found)) in enumerate(zip(axes, self.panels.items(), strict=True)):
-            is_last = k % across == across - 1
-            self._paint(ax, self.content, found, int(11 * width), k == across - 1 if is_legend else is_last)
-            ax.set_title(
-                "\n".join(scales.folded(part, int(11 * width)) for part in key), loc="left", fontsize=10
+        layers = [self.content, *self._companions(1 if rows <= 3 and self.kind != "heat" else 0)]
+        heights = [height, 1.3][: len(layers)] * rows
+        size = (2.2 + across * width, 1.2 + sum(heights))
+        figure, every = style.panels(size, len(heights), across, height_ratios=heights)
+        for layer, content in enumerate(layers):
+            axes = [ax for k, ax in enumerate(every) if k // across % len(layers) == layer]
+            for spare in axes[count:]:
+                spare.remove()
+            self._fill(axes[:count], content, across, int(11 * width), content is layers[-1])
+        return figure, [ax for ax in every if ax in figure.axes]
+
+    def _fill(self, axes: list[Axes], content: Content, across: int, letters: int, is_lowest: bool) -> None:
+        """The panels of one column of the result. Only the outer ones have labels."""
+        is_main, is_legend = content is self.content, self._naming() == "legend"
+        for k, (ax, (key, found)) in enumerate(zip(axes, _by_panel(content.series).items(), strict=True)):
+            is_left, is_below = k % across == 0, is_lowest and k + across >= len(axes)
+            self._paint(
+                ax, content, found, letters, is_main and (k if is_legend else k % across) == across - 1
             )
-            ax.set_xlabel(scales.folded(ax.get_xlabel(), int(11 * width)) if k + across >= count else "")
-            ax.set_ylabel(scales.folded(ax.get_ylabel(), 24) if k % across == 0 else "")
-            ax.tick_params(labelsize=9, labelleft=k % across == 0, labelbottom=k + across >= count)
+            if is_main:
+                ax.set_title("\n".join(scales.folded(part, letters) for part in key), loc="left", fontsize=10)
+            ax.set_xlabel(scales.folded(ax.get_xlabel(), letters) if is_below else "")
+            ax.set_ylabel(scales.folded(ax.get_ylabel(), 24 if is_main else 14) if is_left else "")
+            ax.tick_params(labelsize=9, labelleft=is_left, labelbottom=is_below)
             if ax.get_legend() is not None:
                 style.legend(ax, beside=True)
         if self.kind == "heat":
-            heat.colour_bar(axes, self.content.y)
+            heat.colour_bar(axes, content.y)
         else:
             _share(axes, "x")
             _share(axes, "y")
-        return figure, axes
+
+    def _companions(self, most: int) -> list[Content]:
+        """The failures that get panels. The title tells of the others."""
+        found = companions.of(self.content)
+        self.untold = [companions.in_words(one) for one in found[most:]]
+        return found[:most]
 
     def _annotate(self, axes: list[Axes]) -> str:
         """Add faults, the guess and why nothing moves. Returns the guess in words."""
@@ -260,12 +279,16 @@ class Chart:
         for ax in axes:
             for axis in (ax.xaxis, ax.yaxis):
                 axis.label.set(fontsize=11, color=style.INK)
-        if guessed := self._annotate(axes):
+        guessed = self._annotate(axes)
+        if figure is None and (above := "\n".join(filter(None, (request.title, guessed)))):
+            if axes[0].get_legend() is not None:
+                axes[0].legend(frameon=False)
+            axes[0].set_title(above)
+        elif guessed:
+            if axes[0].get_legend() is not None:
+                style.legend(axes[0], beside=True)
             above = "\n".join(filter(None, (scales.folded(guessed, 80), axes[0].get_title("left"))))
-            pad = 6 if axes[0].get_legend() is None else 30
-            axes[0].set_title(above, loc="left", fontsize=10, color=style.INK, pad=pad)
-        if figure is None and request.title:
-            axes[0].set_title(request.title, pad=6 if axes[0].get_legend() is None else 30)
+            axes[0].set_title(above, loc="left", fontsize=10, color=style.INK)
         if logs := [name for name in "xy" if getattr(axes[0], f"get_{name}scale")() == "log"]:
             self.words.append(f"logarithmic {' and '.join(logs)}")
         has_theory = request.theory and self.kind != "heat"
@@ -274,8 +297,8 @@ class Chart:
         caption = ": ".join(filter(None, (models, content.title())))
         title = content.title(self.kind == "heat") if request.title is None else request.title
         is_single = len(self.panels) == 1
-        if not is_single and request.title is None:
-            title = "\n".join([title, *map(companions.in_words, companions.of(content))])
+        if request.title is None:
+            title = "\n".join([title, *self.untold])
         return style.finish(figure, axes[0], note, caption, title, slide=request.slide, main=is_single)
 
 

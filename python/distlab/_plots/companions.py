@@ -24,26 +24,29 @@ def _amounts(results: Sequence[Sweep | Run], name: str, good: bool = False) -> A
     return np.asarray(np.nan_to_num(1 - values if good else values))
 
 
-def _alike(one: Array, other: Array) -> bool:
-    return bool(other.max() > 0 and np.allclose(one / one.max(), other / other.max(), 0, ALIKE))
+def _is_new(amounts: Array, seen: dict[str, Array]) -> bool:
+    """Whether no curve so far has this shape."""
+    return not any(np.allclose(amounts / amounts.max(), one / one.max(), 0, ALIKE) for one in seen.values())
 
 
 def _columns(results: Sequence[Sweep | Run], shown: str) -> list[str]:
-    """The most serious failure and what a latency leaves out, unless a failure of that shape is shown."""
+    """The most serious failure, those that strike where it does not, and what a latency leaves out."""
     model, happened = results[0].model, [failures.of_result(result) for result in results]
     serious = [one for one in failures.of_model(model) if any(one in some for some in happened)]
-    wanted = [(one.column.name, one.good) for one in serious[:1]]
+    seen = {shown: _amounts(results, shown, one.good) for one in serious if one.column.name == shown}
+    for one in serious:
+        amounts = _amounts(results, one.column.name, one.good)
+        is_spared = np.all([other <= ALIKE * other.max() for other in seen.values()], axis=0)
+        is_elsewhere = np.any(is_spared & (amounts > max(amounts.max() / 10, LOSSY)))
+        is_large = one.column.name == "success_ratio" and amounts.max() >= omitted.NOTABLE
+        if (one is serious[0] or is_elsewhere or is_large) and _is_new(amounts, seen):
+            seen[one.column.name] = amounts
     rule = omitted.left_out(model, shown)
     if rule and any((rule.share([one[name] for name in rule.columns]) >= LOSSY).any() for one in results):
-        wanted.append((max(rule.columns, key=lambda name: _amounts(results, name).max()), rule.good))
-    seen = [_amounts(results, shown, one.good) for one in serious if one.column.name == shown]
-    names = []
-    for name, good in wanted:
-        amounts = _amounts(results, name, good)
-        if not any(_alike(amounts, other) for other in seen):
-            names.append(name)
-            seen.append(amounts)
-    return names
+        name = max(rule.columns, key=lambda name: _amounts(results, name).max())
+        if _is_new(amounts := _amounts(results, name, rule.good), seen):
+            seen[name] = amounts
+    return [name for name in seen if name != shown]
 
 
 def _values(content: Content) -> Array:

@@ -53,10 +53,10 @@ class Content:
         self._dims = {dim for one, _ in results.values() if not isinstance(one, Run) for dim in one.dims}
         found: list[Series] = []
         for name, one in entries.items():
-            found += self._of_result(name, *results[name]) if name in results else [series.own(name, one)]
+            found += [series.own(name, one)] if series.is_own(one) else self._of_result(name, *results[name])
         self.x_title, self.x = self._x_axis(found)
         self.y_title, self.y = self._y_axis(found)
-        self.series = _on_one_axis([self._shown(one) for one in found])
+        self.series = _on_one_axis([self._shown(one) for one in series.with_own_measurements(found)])
         self.column = next((one.column for one in found if one.column is not NO_COLUMN), NO_COLUMN)
         is_slight = self.choice is not None and self.choice.slight and len(entries) == 1
         self.y = self.y._replace(log=self._is_log(), from_zero=not is_slight)
@@ -187,12 +187,12 @@ class Content:
         what = units.split_label(self.y.label)[0] if request.ylabel else self.y_title
         along = units.in_sentence(units.split_label(self.x.label)[0] if request.xlabel else self.x_title)
         if self.over_time:
-            return f"{what} over time"
+            return f"{what} during the run" if what.endswith("time") else f"{what} over time"
         if not (what and along):
             return what
         if first.hue and both:
             along += f" and {units.in_sentence(units.field_title(first.hue[0]))}"
-        return f"{what}, by {along}" if first.names else f"{what} against {along}"
+        return f"{what}, by {along}" if first.names or " that " in what else f"{what} against {along}"
 
 
 def _joined(*names: str) -> str:

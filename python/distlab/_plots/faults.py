@@ -69,7 +69,7 @@ def of_result(result: Run | Sweep) -> list[Struck | None]:
     """Those of each point; None where all runs have failed."""
     if result not in _known and isinstance(result, Run):
         _known[result] = [Struck(result._fault_spans(), False)]
-    elif result not in _known:
+    elif result not in _known and isinstance(result, Sweep):
         _known[result] = [_of_point(result, point) for point in range(result.points)]
     return _known[result]
 

@@ -58,7 +58,8 @@ def _cautions(content: Content, source: Source, has_theory: bool) -> list[str]:
     if isinstance(sweep, Sweep):
         if choice and choice.instead_of and source is content.sources[0]:
             same = np.ptp(sweep.mean(choice.instead_of), axis=sweep.dims.index(source.plan.x)).max() == 0
-            parts.append(f"{source.plan.x} does not {'' if same else 'clearly '}move {choice.instead_of}")
+            unmoved = units.in_sentence(units.column_title(sweep.column(choice.instead_of)))
+            parts.append(f"no {'' if same else 'clear '}effect on {unmoved}")
         if has_theory:
             parts += _gap_in_theory(sweep, source.measured)
         if sweep.points <= omitted.POINTS_MAX and not sweep.failures:
@@ -88,7 +89,9 @@ def text(content: Content, shapes: Sequence[str], words: Sequence[str], has_theo
     parts = [one.result.model.name for one in sources]
     if sources and not content.request.slide:
         parts += captions.shared_settings([(one.result, (one.plan.x, one.plan.hue)) for one in sources])
-    parts += [part for one in sources for part in _method(one.result, shape, content.over_time)]
+    methods = [_method(one.result, shape, content.over_time) for one in sources]
+    parts += filter(None, [" or ".join(dict.fromkeys(method[0] for method in methods))])
+    parts += [part for method in methods for part in method[1:]]
     sweeps = [(one.result, one.measured) for one in sources if isinstance(one.result, Sweep)]
     for word in [word for word in words if bands.tells_of_limits(word)][:1]:
         why = next(filter(None, (limits.first_reason(*one) for one in sweeps)), "")

@@ -61,7 +61,7 @@ class Formula:
             raise TypeError(f"y must be the name of a column, a formula or a list of them, not {short(text)}")
         self.text = text.strip()
         try:  # the name of a service can hold any sign
-            whole = None if re.search(r"\s[-+]\s|[*/()]|^[-\d]", self.text) else describe(self.text)
+            whole = None if re.search(r"\s[-+]\s|[*/()]|^-", self.text) else describe(self.text)
         except (KeyError, ValueError):
             whole = None
         if whole is not None and (NAME.fullmatch(self.text) or self._is_one_name(describe)):

@@ -91,5 +91,6 @@ def names(spans: list[FaultSpan]) -> dict[str, float]:
         nodes = {span.node for span in alike}
         for span in alike:
             is_clear = len(nodes) == 1 or len(alike) <= NODES_MAX
-            found.setdefault(span.label if is_clear else f"{kind} ({len(alike)} times)", span.begin)
+            what = "nodes" if len({one.begin for one in alike}) == 1 else "times"
+            found.setdefault(span.label if is_clear else f"{kind} ({len(alike)} {what})", span.begin)
     return found

@@ -115,8 +115,18 @@ class Course:
             elif _has_late_reading(times) and not readings.has_changes(output):
                 end = float(times[-2])
                 self.remarks.append("a last reading, long after the others, is left out")
+            if times.size > 10 and readings.has_intervals(output) and self._is_sliver(term, rows):
+                end = min(end, float(times[-2]))
             found.append(Track(rows, times, end))
         return found
+
+    def _is_sliver(self, term: terms.Term, rows: Array) -> bool:
+        """Whether the last interval of a rate is so short that a single event would be a peak."""
+        raw, field = self.tables[term.output].rows, self._field(term)
+        if raw is None or field.type != "ratio" or field.unit != "1/s":
+            return False
+        lengths = raw[field.name][rows]["den"]
+        return bool(lengths[-1] < np.median(lengths) / 2)
 
     def _times(self, tracks: Sequence[Track]) -> tuple[Array, Array]:
         """The times of a line, and the length of the interval that starts at each, or 0."""
@@ -219,7 +229,9 @@ class Course:
             share = values(self.share)[1][0]
             failed = 1 - share if self.share.column.name == "success_ratio" else share
             one = one._replace(failed=failed, failure=f"{omitted.REQUESTS.what} here")
-        return one.taken(_outline(mean)) if at.size > READINGS_MAX else one
+        if joined == 1 and self._place() == 0.5 and lengths.any():
+            one = _flat_when_long(one, lengths)
+        return one.taken(_outline(one.mean)) if at.size > READINGS_MAX else one
 
     def _keys(self, point: int) -> dict[int | None, str]:
         """The nodes or services that have a line each, with their names."""
@@ -254,6 +266,16 @@ def _has_late_reading(times: Array) -> bool:
     """Whether a line to the last row would invent a long course."""
     steps = np.diff(times)
     return steps.size > 3 and bool(steps[-1] > 5 * steps[:-1].max())
+
+
+def _flat_when_long(one: Series, lengths: Array) -> Series:
+    """A long interval gets a point near each end. From its middle, a slope would be invented."""
+    spare = (lengths - np.median(lengths)) / 2
+    long = np.flatnonzero(lengths > 2 * np.median(lengths))
+    at = np.append(one.at, one.at[long] + spare[long])
+    at[long] -= spare[long]
+    order = np.argsort(at)
+    return one.taken(np.append(np.arange(one.at.size), long)[order])._replace(at=at[order])
 
 
 def _padded(one: Series, at: Array) -> Series:
@@ -318,7 +340,7 @@ def lines(result: Run | Sweep, text: str, request: Request) -> list[Series]:
                 shade = field, names[hue].removeprefix(f"{units.field_title(field)}: ")
             name = ", ".join(filter(None, (hue and names[hue], one.name)))
             panel = tuple(names[dim] for dim in panels)
-            found.append(one._replace(name=name, panel=panel, hue=shade if request.kind == "heat" else None))
+            found.append(one._replace(name=name, panel=panel, hue=shade))
     if not found:
         raise ValueError(
             f"with these settings, the series {course.first.output!r} has no rows for {text}. "

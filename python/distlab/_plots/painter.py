@@ -65,6 +65,8 @@ class Painter:
         self._name_lines(found, looks)
         before = np.concatenate([np.empty((0, 2)), *(np.asarray(line.get_xydata()) for line in earlier)])
         words = self._details(found, [look.colour for look in looks], spreads, before[:, 1])
+        if any(_covered(found)) and not names:
+            words.append("a wide line lies under another")
         if names:
             scales.name_places(self.ax, self.x, names, self.letters)
         else:
@@ -202,6 +204,10 @@ class Painter:
             if single.any():
                 self._plot(one.at[single], values[single], color=style.INK, zorder=5, **dash)
         for one, values in known[:1]:
+            if self.naming == "ends" and np.isfinite(values).sum() == 1 < len(values):
+                k = int(np.nanargmax(values))
+                labels.note(self.ax, one.at[k], values[k], "closed form")
+                continue
             text = "closed form (dashed)" if self.naming == "ends" else "closed form"
             if one.name and not one.hue and len(known) == 1 < len(found):
                 text += f" of {one.name}"

@@ -16,7 +16,7 @@ import numpy as np
 
 from distlab._base import intervals, units
 from distlab._base.aliases import Array
-from distlab._base.descriptors import Column, as_column
+from distlab._base.descriptors import Column, Field, as_column
 from distlab._base.intervals import Side
 from distlab._inputs.distribution import distribution
 from distlab._inputs.params import decode
@@ -73,14 +73,23 @@ def is_setting(result: Sweep | Run, name: str) -> bool:
     return name in own or name in result.model.fields
 
 
+def _field(result: Sweep | Run, name: str) -> Field:
+    """An axis with labels has no unit, but the parameter behind it has."""
+    has_labels = isinstance(result, Sweep) and name in result.dims and result.coords[name].dtype.kind == "U"
+    found: Field = (
+        result.model.field(name) if has_labels and name in result.model.fields else result.field(name)
+    )
+    return found | {"name": name}
+
+
 def describe(result: Sweep | Run, name: str) -> Column:
     """The description of a name in a formula."""
-    return as_column(result.field(name) | {"name": name}) if is_setting(result, name) else result.column(name)
+    return as_column(_field(result, name)) if is_setting(result, name) else result.column(name)
 
 
 def setting(result: Sweep | Run, name: str) -> Array:
     """The number of a parameter at each point; of a distribution, its mean. Where it is off, NaN."""
-    field = result.field(name)
+    field = _field(result, name)
     if isinstance(result, Run):
         values = np.asarray(result.params[name])
     elif name in result.dims or name in result.aux:
@@ -139,8 +148,8 @@ def _ends(formula: Formula, values: Mapping[str, Array], name: str, part: Quanti
     Where it turns back in between it may have a pole, so it has no limits.
     """
     with np.errstate(invalid="ignore"):
-        finite = (np.where(np.isinf(end), part.mean, end) for end in (part.low, part.high))
-        tried = formula({**values, name: np.stack([part.low, *np.linspace(*finite, num=STEPS), part.high])})
+        first, last = (np.where(np.isinf(end), part.mean, end) for end in (part.low, part.high))
+        tried = formula({**values, name: np.stack([part.low, *np.linspace(first, last, STEPS), part.high])})
         rises, falls = (tried[1:] >= tried[:-1]).all(axis=0), (tried[1:] <= tried[:-1]).all(axis=0)
     unknown = np.where(np.isnan(part.low) | np.isnan(part.high), np.nan, np.inf)
     low = np.where(rises | falls, tried.min(axis=0), -unknown)

@@ -92,6 +92,8 @@ def _kept(result: Run | Sweep, name: str) -> Readings | None:
         return _of_rows(result, name, rows, (result._cells or {}).get(name), runs)
     if isinstance(result, Run) or name not in result._flat_series:
         return None
+    if can_repeat(result) and not result.origin:  # a sweep has resampled it, which blurs the times
+        return None
     kept, runs = dict(result._flat_series[name]), result._groups()[0]
     times = np.asarray(kept.pop("time"))
     columns = {key: values.reshape(-1, times.size)[runs].ravel() for key, values in kept.items()}

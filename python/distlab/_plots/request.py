@@ -5,7 +5,7 @@ from __future__ import annotations
 import numbers
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Protocol
+from typing import Any, Protocol
 
 from distlab import _core
 from distlab._base.aliases import Axes
@@ -21,8 +21,8 @@ Columns = str | Sequence[str] | Mapping[str, str]
 class Guess(Protocol):
     """The guess of a lesson's reader."""
 
-    def labels(self) -> tuple[str | None, str | None]:
-        """The labels of x and y in its question, if that has axes."""
+    def axes(self) -> dict[str, Any]:
+        """xlabel, ylabel, logx and logy of its question, if that has axes."""
 
     def draw_on(self, ax: Axes, x: Scale, y: Scale | None, last: float) -> str:
         """Draw what fits these axes, and return the guess in words. last: where the first line ends."""

@@ -26,6 +26,7 @@ SECONDS = units.TIME_UNITS | {
 }  # fmt: skip
 BYTES = units.SIZE_UNITS | {"KB": 1e3, "bit": 1 / 8, "kbit": 125.0, "Mbit": 125e3, "Gbit": 125e6}
 PARTS = {"%": 0.01, "percent": 0.01, "‰": 1e-3, "ppm": 1e-6}
+MULTIPLES = {"thousands": 1e3, "millions": 1e6, "billions": 1e9}
 WHOLES = {"thousand": 1e3, "million": 1e6} | {str(10**k): 10.0**k for k in range(2, 10)}  # "per 1000"
 
 
@@ -48,6 +49,8 @@ class Scale(NamedTuple):
     def from_unit(self, said: str) -> float | None:
         """The factor from numbers in this unit to those on the axis; None if they measure something else."""
         own = units.split_label(self.label)[1]
+        if not said and not self.percent:
+            return 1.0 if self.factor == 1 else None
         given, drawn = (readings(text) or {"": 1.0} for text in (said, "" if self.percent else own))
         return next((size / drawn[unit] for unit, size in given.items() if unit in drawn), None)
 
@@ -82,6 +85,13 @@ def _typical(values: Array) -> float:
     return math.sqrt(low) * math.sqrt(high) if high > 1e4 * low and values.min() > 0 else high
 
 
+def _is_free_number(field: Field | Column, said: str) -> bool:
+    """Whether a label can only describe the numbers: those of the caller's own axis, or a count per something."""
+    if isinstance(field, Column):
+        return "formula" not in field and "per" in said.split() and "%" not in said
+    return "type" not in field or "share" in field
+
+
 def scale_of(
     field: Field | Column, title: str, label: str | None = None, values: Array | None = None
 ) -> Scale:
@@ -100,6 +110,13 @@ def scale_of(
     said = units.split_label(label)[1]
     own, size = ("", PARTS["ppm"]) if field.unit == "ppm" else (field.unit or "", 1.0)
     meant = readings(said)
+    if not (own or share or field.display) and _is_free_number(field, said):
+        return Scale(label)
+    if said in MULTIPLES:
+        both = f"{units.split_label(label)[0]} ({said}, {field.unit})" if own else label
+        return Scale(both, None, 1 / MULTIPLES[said])
+    if said == "count" and field.get("factors"):  # a rate times a time
+        return Scale(label)
     if own in meant:
         factor = size / meant[own]
         if factor != 1 and any(math.isclose(factor, number) for number in field.get("factors", ())):

@@ -96,7 +96,9 @@ def own(name: str, parts: Sequence[ArrayLike]) -> Series:
 
 
 def _line(y: Quantity, where: Any, points: Sequence[_real.Point] = (), **rest: Any) -> Series:
-    parts = {key: np.atleast_1d(part[where]) for key in ALONG if (part := getattr(y, key)) is not None}
+    parts: dict[str, Any] = {
+        key: np.atleast_1d(part[where]) for key in ALONG if (part := getattr(y, key)) is not None
+    }
     if points and y.convert:
         values = y.convert(np.array([[point.row.real, *point.row.interval] for point in points]))
         rest |= {"points": points, "real": np.column_stack([[point.x for point in points], values])}
@@ -165,6 +167,19 @@ def with_names(found: Sequence[Series], text: Callable[[float, int], str]) -> li
         if real is not None:
             real = np.column_stack([np.searchsorted(every, real[:, 0]), real[:, 1:]])
         out.append(one._replace(at=np.searchsorted(every, one.at).astype(float), names=names, real=real))
+    return out
+
+
+def with_own_measurements(found: Sequence[Series]) -> list[Series]:
+    """A measurement that fits several lines goes to those whose settings differ least from its own."""
+    fewest: dict[int, int] = {}
+    for point in (point for one in found for point in one.points):
+        fewest[id(point.row)] = min(len(point.other), fewest.get(id(point.row), len(point.other)))
+    out = []
+    for one in found:
+        own = [k for k, point in enumerate(one.points) if len(point.other) == fewest[id(point.row)]]
+        real = one.real[own] if one.real is not None and own else None
+        out.append(one._replace(real=real, points=[one.points[k] for k in own]))
     return out
 
 

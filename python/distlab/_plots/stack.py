@@ -42,7 +42,7 @@ def _without_twins(lines: list[Series]) -> list[Series]:
     for one in lines:
         if twin := found.get(key := one.at.tobytes() + one.mean.tobytes()):
             found[key] = twin._replace(
-                name=f"{twin.name}\n= {units.in_sentence(one.name)}", colour=one.colour
+                name=f"{twin.name}\nand {units.in_sentence(one.name)}", colour=one.colour
             )
         else:
             found[key] = one
@@ -115,6 +115,8 @@ class Stack:
         if brush.shapes and isinstance(self.result, Sweep):
             words.insert(0, f"band: {units.number(100 * self.result.confidence)} % interval")
         _name_gap(ax, shown[0])
+        if mean_course.FINITE in shown[0].remark:
+            _shade_last_work(ax, shown[0])
         return words
 
     def _title(self, phrases: list[str]) -> str:
@@ -122,7 +124,7 @@ class Stack:
             return story.title(self.result, phrases)
         if self.spans:
             return story.of_faults(self.spans)
-        return "The mean course over time" if readings.reps_of(self.result) > 1 else "The run over time"
+        return f"{units.column_title(self.panels[0][-1].column)} over time"
 
     def draw(self, request: Request) -> Picture | Axes:
         """`ylabel`, `levels` and `logy` are about the first panel."""
@@ -163,6 +165,14 @@ def _make_headroom(ax: Axes) -> None:
     low, high = ax.get_ylim()
     ax.set_yticks([tick for tick in ax.get_yticks() if low <= tick <= high])
     ax.set_ylim(low, high + 0.14 * (high - low))
+
+
+def _shade_last_work(ax: Axes, throughput: Series) -> None:
+    """A run that has nearly finished must not look as if it had collapsed."""
+    done = np.cumsum(np.nan_to_num(throughput.mean) * np.gradient(throughput.at))
+    begin, end = throughput.at[np.searchsorted(done, 0.97 * done[-1])], throughput.at[-1]
+    ax.axvspan(begin, end, color=style.QUIET, alpha=0.1, linewidth=0)
+    labels.note(ax, (begin + end) / 2, 0.7 * ax.get_ylim()[1], "the last 3 % of the work", style.QUIET)
 
 
 def _name_gap(ax: Axes, one: Series) -> None:

@@ -56,8 +56,8 @@ def _phrase(result: Run | Sweep, failure: failures.Failure) -> str:
             return f"{omitted.percent(1 - value)} of the {title.removeprefix('successful ')} do not succeed"
     if isinstance(result, Run) and result.model._range(column.name).outcome:
         return _outcome(title, bool(value))
-    if column.name == "recovery_time" and "recovered" in result.model.columns and result["recovered"] < 1:
-        return "no recovery" if result["recovered"] == 0 else "not every run recovers"
+    if column.name == "recovered":
+        return "no recovery" if value == 0 else "not every run recovers"
     if units.is_share(column):
         return f"{title}: {omitted.percent(value)}"
     shown = column | {"display": units.fitting_display(column, value)}

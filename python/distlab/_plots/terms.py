@@ -32,7 +32,7 @@ class Term(NamedTuple):
 
 def series_of(model: Model) -> list[str]:
     """The names of its series, the main one first."""
-    names = [name for name in model.outputs.names if model.outputs[name].series]
+    names = [one.name for one in model.outputs if one.series or one.columns[0].timing]
     return sorted(names, key=lambda name: ("." in name, name != model._output_name("series")))
 
 

@@ -26,11 +26,12 @@ def histograms(run: Run) -> list[str]:
 
 def plot(run: Run, what: str | None, request: Request, tail: bool = False) -> Picture | Axes:
     """By default the first histogram or kept series that is not empty; without any, bars."""
+    is_bare = what is None and request.is_bare and not tail
     if what is None:
         filled = [name for name in histograms(run) if np.any(run.histogram(name)[1])]
         what = next(iter(filled + [name for name, rows in run.series.items() if len(rows)]), None)
     if what is not None and what in histograms(run):
-        return _histogram(run, what, request, tail)
+        return _histogram(run, what, request, tail, is_bare)
     if tail:
         raise ValueError("tail=True needs a histogram metric with values, such as latency")
     return _bars(run, request) if what is None else _series(run, what, request)
@@ -49,7 +50,7 @@ def _finish(
     return style.finish(figure, ax, note, caption, title, slide=request.slide)
 
 
-def _histogram(run: Run, name: str, request: Request, tail: bool) -> Picture | Axes:
+def _histogram(run: Run, name: str, request: Request, tail: bool, is_bare: bool) -> Picture | Axes:
     request.refuse("the plot of a distribution", *UNUSED, "logy")
     (edges, counts), field = run.histogram(name), run.model.metrics[name]
     lost = "" if run.unrecorded else omitted.phrase(run.model, name, omitted.failed_share(run, name))
@@ -64,7 +65,8 @@ def _histogram(run: Run, name: str, request: Request, tail: bool) -> Picture | A
         for q, label in (cumulative.TAIL_MARKED if tail else cumulative.MARKED)
     ]
     unit = units.split_label(x.label)[1]
-    cumulative.draw(ax, np.asarray(edges, float) * x.factor, below, marks, tail, unit, request.logx)
+    logx = False if is_bare and request.logx is None and marks[2][2] < 3 * marks[0][2] else request.logx
+    cumulative.draw(ax, np.asarray(edges, float) * x.factor, below, marks, tail, unit, logx)
     ax.set(xlabel=x.label, ylabel=ax.get_ylabel() if request.ylabel is None else request.ylabel)
     if lost:
         _warn_inside(ax, scales.folded(f"{lost}, and are not in this curve", 30), tail)
@@ -110,12 +112,19 @@ def _bar_columns(run: Run, is_bare: bool) -> tuple[list[Column], list[Column]]:
     """The columns that share an axis with the most serious failure or the main column; and the failures."""
     failed = [one.column for one in failures.of_result(run)] if is_bare else []
     main = failed[0] if failed else run.model.column(run.main_column)
+    headline = run.column(run.model.headline[1])
+    if is_bare and not (failed or headline.choices) and math.isfinite(run[headline.name]):
+        main = headline
     shown = [c for c in run.model.columns if (c.unit, c.display) == (main.unit, main.display)]
     shown = [c for c in shown if math.isfinite(run.metrics[c.name]) and not c.choices]
-    shown = [c for c in shown if c.share == main.share or not is_bare]
+    shown = [
+        c
+        for c in shown
+        if (c.share, units.label_unit(c)) == (main.share, units.label_unit(main)) or not is_bare
+    ]
     if not shown:
         raise ValueError("this run has no finite metric to plot")
-    return sorted(shown, key=lambda c: [*failed, c].index(c)), failed
+    return sorted(shown, key=lambda c: [*failed, main, c].index(c) if is_bare else 0), failed
 
 
 def _bars(run: Run, request: Request) -> Picture | Axes:
@@ -141,4 +150,5 @@ def _bars(run: Run, request: Request) -> Picture | Axes:
     ax.margins(x=0.12)
     (style.percent_ticks if x.percent else style.plain_ticks)(ax.xaxis)
     ax.set_xlabel(x.label)
-    return _finish(run, request, figure, ax, run.model.title)
+    first = units.value_text(run[shown[0].name], units.in_percent(shown[0]), 3)
+    return _finish(run, request, figure, ax, f"{units.column_title(shown[0])}: {first}")

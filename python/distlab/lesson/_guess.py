@@ -226,9 +226,9 @@ class Poll:
         self._drawn = kind, data, (self._axes if kind == "lines" else {}) | how
         self._save()
 
-    def labels(self) -> tuple[str | None, str | None]:
-        """The labels of the axes in the question, which a plot with `guess=` takes unless it has its own."""
-        return self._axes.get("x"), self._axes.get("y")
+    def axes(self) -> dict[str, Any]:
+        """The labels and scales in the question, which a plot with `guess=` takes unless it has its own."""
+        return {f"{name}label" if name in ("x", "y") else name: value for name, value in self._axes.items()}
 
     def draw_on(self, ax: Axes, x: Scale, y: Scale | None, last: float) -> str:
         """For `dl.plot`: draw the reader's curve and range if the units fit, and return the guess in words."""

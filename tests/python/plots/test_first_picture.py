@@ -31,7 +31,7 @@ def test_another_metric_is_drawn_where_it_does_not():
     s = dl.sweep(STATION, deadline=[0.01, 0.05, 0.2], jobs=2000, reps=3)
     picture = s.plot()
     assert np.ptp(s.mean("latency_p99")) == 0 and picture.axes.get_ylabel() == "Goodput (1/s)"
-    assert "deadline does not move latency_p99" in picture.figure.get_supxlabel()
+    assert "no effect on latency p99" in picture.figure.get_supxlabel()
     assert "goodput" in str(s)
 
 

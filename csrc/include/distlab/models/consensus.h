@@ -657,7 +657,7 @@ typedef struct dlab_consensus_leader_election_metrics {
     double unavailability;
     /* [s, 0 .. inf] Time with two or more leaders. */
     double overlap;
-    /* [s, 0 .. inf] Length of each such period that ends before the run does. */
+    /* [s, 0 .. inf] Length of each period without a leader that ends before the run does. */
     dlab_histogram downtime;
     /* [0 .. 1] Fraction of the nodes running at the end that follow the highest leader there is then. A
      * node that waits for a lock knows only the holder it was told of. */

@@ -51,7 +51,7 @@ static const dlab_field param_fields[] = {
 };
 
 static const dlab_field metric_fields[] = {
-    DLAB_FIELD(metrics, false_order, DLAB_MEASURED_SHARE, .label = "Ordered pairs that are concurrent",
+    DLAB_FIELD(metrics, false_order, DLAB_MEASURED_SHARE, .label = "Falsely ordered pairs",
                .doc = "Share of the pairs of events put in order by their timestamps that are concurrent."),
     DLAB_FIELD(metrics, missed_concurrency, DLAB_MEASURED_SHARE, .label = "Concurrent pairs put in order",
                .doc = "Share of the concurrent pairs that timestamps put in order."),

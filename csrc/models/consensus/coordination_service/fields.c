@@ -198,7 +198,7 @@ const dlab_field dlab_coordination_service_metric_fields[] = {
                .doc = "Compare-and-sets with recipe=cas; attempted moves with recipe=transfer; attempts to "
                       "create the node with recipe=herd_lock."),
     DLAB_FIELD(dlab_coordination_service_metrics, acquire_latency, LATENCY,
-               .label = "Time until a client succeeds",
+               .label = "Wait for a client's turn",
                .doc = "Time from the start of a client's round until it got what it wanted."),
     DLAB_FIELD(dlab_coordination_service_metrics, handoff, LATENCY, .label = "Handover time",
                .doc = "Time from the release of the lock, or the crash of the leader, to the next holder."),

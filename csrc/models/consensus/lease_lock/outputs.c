@@ -14,7 +14,8 @@ static const dlab_field series_columns[] = {
     DLAB_FIELD(series_row, throughput, DLAB_MEASURED_RATE, .doc = "Accepted writes per second."),
     DLAB_FIELD(series_row, corruption_rate, DLAB_MEASURED_RATE, .label = "Rate of corrupting writes",
                .doc = "Accepted writes per second that replaced a value their client had not read."),
-    DLAB_FIELD(series_row, holders, .max = INFINITY, .may_be_nan = true, .label = "Lock holders",
+    DLAB_FIELD(series_row, holders, .max = INFINITY, .may_be_nan = true,
+               .label = "Holders, with expired ones",
                .doc = "Mean number of clients that have got the lock and are not done with it, even if it "
                       "has expired."),
     DLAB_FIELD(series_row, waiting, .max = INFINITY, .may_be_nan = true, .label = "Waiting clients",

@@ -34,7 +34,7 @@ const dlab_field dlab_alert_policy_metric_fields[] = {
            .doc =
                "Mean of the metric over all services, weighted by traffic. For errors, this is 1 minus the "
                "service level indicator."),
-    METRIC(check_precision, DLAB_MEASURED_SHARE, .label = "Precision of checks",
+    METRIC(check_precision, DLAB_MEASURED_SHARE, .label = "Positive checks that are real",
            .doc = "Share of positive checks that fall in an incident."),
     METRIC(true_positive_rate, DLAB_MEASURED_SHARE,
            .doc = "Share of checks during incidents at which the condition holds: the y of a ROC curve."),

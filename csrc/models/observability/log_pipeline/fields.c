@@ -169,9 +169,9 @@ DLAB_DEFINE_VIOLATION_FIELDS(LOG_PIPELINE_INVARIANTS);
 #define SHARE(name, ...) DLAB_FIELD(dlab_log_pipeline_metrics, name, DLAB_MEASURED_SHARE, __VA_ARGS__)
 #define COUNT(name, ...) DLAB_FIELD(dlab_log_pipeline_metrics, name, DLAB_COUNTED, __VA_ARGS__)
 const dlab_field dlab_log_pipeline_metric_fields[] = {
-    SHARE(lost_line_share, .label = "Lost log lines",
+    SHARE(lost_line_share, .label = "Sampled lines lost",
           .doc = "Share of the lines kept by the sampler that the agent reports as lost."),
-    SHARE(incident_loss, .label = "Lines lost during the incident",
+    SHARE(incident_loss, .label = "Sampled lines lost in the incident",
           .doc = "Share of the lines kept during the incident that were lost. Those that still wait "
                  "at the end (`lines_pending`) do not count as lost."),
     SHARE(kept_line_share, .label = "Lines kept by the sampler",

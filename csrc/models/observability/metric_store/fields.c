@@ -53,7 +53,7 @@ const dlab_field dlab_metric_store_fields[] = {
           .doc = "Labels of the metric; requests take their values independently and evenly. None: the "
                  "target labels region (10) and service (50), endpoint (20) and status (6)."),
     PARAM(users, DLAB_OFF(0), .min = 1, .max = 1e12, .low = 100, .high = 1e7, .log_scale = true,
-          .label = "Values of the user label",
+          .label = "Distinct user IDs",
           .doc = "Number of values of one more label, such as a user id. None: no such label."),
     PARAM(zipf, DLAB_ZIPF, .when = "users", .label = "User skew (Zipf exponent)",
           .doc = "Skew of the requests over the users; 0: all are equally active."),

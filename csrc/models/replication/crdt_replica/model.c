@@ -293,7 +293,7 @@ const dlab_model dlab_replication_crdt_replica = {
     DLAB_THEORY,
     .name = "replication.crdt_replica",
     .headline = "x=ops:10:1000 y=metadata_bytes by=type:pn_counter|or_set|rga",
-    .failures = "violations lost_adds lost_removes oversold stranded",
+    .failures = "violations lost_adds oversold stranded",
     .essentials = "type propagation replicas ops remove_fraction gc",
     .conditions = conditions,
     .varying = varying,

@@ -375,8 +375,8 @@ const dlab_model dlab_services_graph = {
     .headline = "x=arrival_rate:10:60 y=goodput by=retry_budget:none|throttle reps=40 "
                 "topology=name=web,calls=api,service=1ms;name=api,calls=db,service=1ms;"
                 "name=db,workers=1,timeout=200ms faults=kind=pause,node=db,at=1s,lasts=2s jobs=3000",
-    .failures = "violations effects_lost 1-is_linearizable 1-success_ratio effects_pending recovery_time "
-                "effects_duplicated effects_out_of_order",
+    .failures = "violations effects_lost 1-is_linearizable 1-success_ratio effects_pending 1-recovered "
+                "recovery_time effects_duplicated effects_out_of_order",
     .essentials = "topology arrival_rate workers timeout max_attempts faults",
     .conditions = dlab_services_graph_conditions,
     .varying = dlab_services_graph_varying,
@@ -413,5 +413,5 @@ const dlab_model dlab_services_graph = {
     .steps = steps,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
-    .course = "load.offered|attempts|goodput load.latency_p99 service_load.queue_length",
+    .course = "load.offered|attempts|goodput load.latency_p99 service_load.queue_length service_load.errors",
 };

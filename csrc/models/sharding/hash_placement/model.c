@@ -57,7 +57,7 @@ static const dlab_field metric_fields[] = {
                .doc = "Standard deviation of the nodes' loads, in multiples of their fair shares."),
     DLAB_FIELD(metrics, load_scv, .max = INFINITY, .label = "Variance of relative load",
                .doc = "Square of load_cv, whose mean has a closed form."),
-    DLAB_FIELD(metrics, moved, .max = 1, .label = "Keys moved",
+    DLAB_FIELD(metrics, moved, .max = 1, .label = "Keys moved when nodes change",
                .doc = "Share of the keys that the change moves to another node."),
     DLAB_FIELD(metrics, lookup_steps, .max = INFINITY, .label = "Steps per lookup",
                .doc = "Hashes computed or table entries read by a lookup."),

@@ -153,7 +153,7 @@ const dlab_field dlab_atomic_commit_metric_fields[] = {
 };
 
 static const dlab_field interval_columns[] = {
-    DLAB_FIELD(dlab_atomic_commit_interval, time, .unit = "s", .max = INFINITY,
+    DLAB_FIELD(dlab_atomic_commit_interval, time, .unit = "s", .max = INFINITY, .timing = DLAB_AT_START,
                .doc = "Start of the interval."),
     DLAB_FIELD(dlab_atomic_commit_interval, throughput, DLAB_MEASURED_RATE, .doc = "Commits per second."),
     DLAB_FIELD(dlab_atomic_commit_interval, hot_throughput, DLAB_MEASURED_RATE,
