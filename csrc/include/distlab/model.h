@@ -149,7 +149,7 @@ typedef struct dlab_model {
      * them. "1-success_ratio" is a share of good cases. Results show them first. NULL: "violations
      * 1-success_ratio", as far as the model has these. */
     const char *failures;
-    /* The picture of a run over time: up to three panels with spaces between them, each with columns of one
+    /* The picture of a run over time: panels with spaces between them, of which three are drawn, each with columns of one
      * series: "load.offered|goodput load.latency_p99". NULL: the first columns of the series. The last
      * column of the first panel is the default y. A system shows a component's second panel, or that of its
      * failure. A further word NAME@TIME or NAME@TIME+LENGTH marks a fault whose times are parameters.

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab._base import units
+from distlab._outputs import varied
 from distlab._outputs.run import Run
 from distlab._plots.plan import dim_field
 
@@ -90,6 +91,15 @@ def line_names(sweep: Sweep, dim: str, field: Field) -> list[str]:
     if is_text and not are_values:
         return [f"{heading}: {name}" if name in ("on", "off", "none") else name for name in names]
     return [f"{heading}: {name}" for name in names]
+
+
+def design_names(sweep: Sweep) -> list[str]:
+    """The settings of each point of a design; none if they are too many to read."""
+    each = {name: varied.of_aux(sweep, name).tolist() for name in varied.of_design(sweep)}
+    if len(each) > SETTINGS_MAX or len(sweep.coords[varied.POINT]) > PLANS_MAX:
+        return []
+    texts = [[setting(name, value, sweep.field(name)) for value in values] for name, values in each.items()]
+    return [", ".join(parts) for parts in zip(*texts, strict=True)]
 
 
 def coordinates(sweep: Sweep, dim: str, field: Field) -> list[Any]:

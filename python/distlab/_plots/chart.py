@@ -13,7 +13,7 @@ from distlab._base.checks import warn
 from distlab._base.style import Picture
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import companions, course, footnote, heat, idle, painter, sampled, scales, series
+from distlab._plots import bands, companions, course, footnote, heat, idle, painter, sampled, scales, series
 from distlab._plots import real as _real
 from distlab._plots.content import TIME, Content
 from distlab._plots.painter import Painter
@@ -227,10 +227,9 @@ class Chart:
         """The panels of one column of the result. Only the outer ones have labels."""
         is_main, is_legend = content is self.content, self._naming() == "legend"
         for k, (ax, (key, found)) in enumerate(zip(axes, _by_panel(content.series).items(), strict=True)):
+            is_named = (k if is_legend else k % across) == across - 1 or found[0].colour is not None
             is_left, is_below = k % across == 0, is_lowest and k + across >= len(axes)
-            self._paint(
-                ax, content, found, letters, is_main and (k if is_legend else k % across) == across - 1
-            )
+            self._paint(ax, content, found, letters, is_main and is_named)
             if is_main:
                 ax.set_title("\n".join(scales.folded(part, letters) for part in key), loc="left", fontsize=10)
             ax.set_xlabel(scales.folded(ax.get_xlabel(), letters) if is_below else "")
@@ -247,15 +246,22 @@ class Chart:
     def _companions(self, most: int) -> list[Content]:
         """The failures that get panels. The title tells of the others."""
         found = companions.of(self.content)
-        self.untold = [companions.in_words(one) for one in found[most:]]
+        self.untold = [companions.in_words(one) for one in found[most:]] + companions.of_course(self.content)
         return found[:most]
 
     def _annotate(self, axes: list[Axes]) -> str:
         """Add faults, the guess and why nothing moves. Returns the guess in words."""
         content, request = self.content, self.request
-        if content.over_time and self.kind == "lines":
-            for ax in axes:
-                self.words += course.mark(ax, {s.name: s.result for s in content.sources}, content.x.factor)
+        if content.over_time:
+            results = {source.name: source.result for source in content.sources}
+            for ax, panel in zip(axes, self.panels, strict=True):
+                self.words += course.mark(
+                    ax if self.kind == "lines" else None, results, content.x.factor, panel
+                )
+        if request.logx and (self.kind != "lines" or self.first[0].names):
+            self.words.append("logx has no effect, as the values of x are evenly spaced")
+        if request.ax is not None and self.kind == "heat":
+            bands.write_key(request.ax, self.words)
         if content.choice and content.choice.idle and len(content.sources) == 1:
             sweep, dim = content.sources[0].result, content.sources[0].plan.x
             assert isinstance(sweep, Sweep)
@@ -280,7 +286,7 @@ class Chart:
             for axis in (ax.xaxis, ax.yaxis):
                 axis.label.set(fontsize=11, color=style.INK)
         guessed = self._annotate(axes)
-        if figure is None and (above := "\n".join(filter(None, (request.title, guessed)))):
+        if figure is None and (above := "\n".join(filter(None, (request.title, *self.untold, guessed)))):
             if axes[0].get_legend() is not None:
                 axes[0].legend(frameon=False)
             axes[0].set_title(above)
@@ -305,7 +311,11 @@ class Chart:
 def _by_panel(found: Sequence[Series]) -> dict[tuple[str, ...], list[Series]]:
     """The lines of each panel. One that belongs to none stands in all."""
     keys = dict.fromkeys(one.panel for one in found if one.panel) or [()]
-    return {key: [one for one in found if one.panel in ((), key)] for key in keys}
+    panels = {key: [one for one in found if one.panel in ((), key)] for key in keys}
+    names = list(dict.fromkeys(one.name for one in found))
+    if all(len(some) >= len(names) for some in panels.values()):
+        return panels
+    return {key: [one._replace(colour=names.index(one.name)) for one in some] for key, some in panels.items()}
 
 
 def _share(axes: Sequence[Axes], name: str) -> None:

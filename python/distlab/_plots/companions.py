@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import numpy as np
 
+from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._outputs import failures, omitted
 from distlab._outputs.results import Sweep
@@ -33,7 +34,7 @@ def _columns(results: Sequence[Sweep | Run], shown: str) -> list[str]:
     """The most serious failure, those that strike where it does not, and what a latency leaves out."""
     model, happened = results[0].model, [failures.of_result(result) for result in results]
     serious = [one for one in failures.of_model(model) if any(one in some for some in happened)]
-    seen = {shown: _amounts(results, shown, one.good) for one in serious if one.column.name == shown}
+    seen = {f.column.name: _amounts(results, shown, f.good) for f in serious if f.column.name == shown}
     for one in serious:
         amounts = _amounts(results, one.column.name, one.good)
         is_spared = np.all([other <= ALIKE * other.max() for other in seen.values()], axis=0)
@@ -59,15 +60,33 @@ def of(content: Content) -> list[Content]:
     kinds = {(one.result.model.name, *one.measured) for one in sources}
     if not request.is_bare or content.over_time or len(kinds) != 1 or not sources[0].measured:
         return []
-    is_shared = all(one.plan.x in ("", sources[0].plan.x) for one in sources)
-    x = request.x or (sources[0].plan.x if is_shared else None) or None
-    like = Request(x, None, request.hue, xlabel=request.xlabel, band=request.band, logx=request.logx)
+    like = Request(request.x, None, request.hue, xlabel=request.xlabel, band=request.band, logx=request.logx)
     data = {one.name: one.result for one in sources}
     names = _columns(list(data.values()), sources[0].measured[0])
-    found = [Content(data, replace(like, y=name, theory=False, logy=False)) for name in names]
+    found = [Content(data, replace(like, y=name, theory=False, logy=False), content) for name in names]
     for one in found:
         one.y = one.y._replace(from_zero=not (one.y.percent and np.nanmin(_values(one)) > NEARLY_ALL))
     return [one for one in found if len(one.series) == len(content.series)]
+
+
+def of_course(content: Content) -> list[str]:
+    """The failures of whole runs, where a bare plot over time or a latency would not tell of them."""
+    found = []
+    is_silent = any(one.column.name.startswith("latency") and one.failed is None for one in content.series)
+    for source in content.sources if content.over_time else ():
+        result, words = source.result, ""
+        if is_silent and "latency" in result.model.metrics:
+            words = omitted.phrase(result.model, "latency", omitted.failed_share(result, "latency"))
+        if content.request.is_bare and not words:
+            for column, good in failures.of_result(result)[:1]:
+                values = np.asarray(result[column.name])
+                worst = units.value_text(
+                    (np.nanmin if good else np.nanmax)(values), units.in_percent(column), 3
+                )
+                words = f"{units.column_title(column)}: {worst}{' at worst' if values.size > 1 else ''}"
+        if words:
+            found.append(f"{words} ({source.name})" if source.name else words)
+    return found
 
 
 def in_words(content: Content) -> str:

@@ -15,7 +15,8 @@ from distlab._outputs.main_columns import default_column
 from distlab._outputs.movement import Choice
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import course, quantity, scales, series
+from distlab._outputs.varied import POINT
+from distlab._plots import captions, course, quantity, scales, series
 from distlab._plots.formula import NAME
 from distlab._plots.plan import Plan, make_plan
 from distlab._plots.request import Request
@@ -39,8 +40,9 @@ class Source:
 class Content:
     """The series of `data` in the units of the axes `x` and `y`."""
 
-    def __init__(self, data: object, request: Request) -> None:
-        self.request = request
+    def __init__(self, data: object, request: Request, like: Content | None = None) -> None:
+        """like: content whose dimensions have the same places."""
+        self.request, self._is_bare = request, (like.request if like else request).is_bare
         self.sources: list[Source] = []
         self.choice: Choice | None = None  # if the caller named no column
         entries = {str(name): one for name, one in data.items()} if isinstance(data, Mapping) else {"": data}
@@ -51,9 +53,13 @@ class Content:
             request.refuse("a plot of your own numbers; xlabel= and ylabel= name its axes", "x", "y", "hue")
         self.over_time = bool(results) and all(self._is_over_time(*one) for one in results.values())
         self._dims = {dim for one, _ in results.values() if not isinstance(one, Run) for dim in one.dims}
+        if not self._dims:
+            request.refuse("a plot of runs or single points", "hue")
         found: list[Series] = []
         for name, one in entries.items():
             found += [series.own(name, one)] if series.is_own(one) else self._of_result(name, *results[name])
+        if any(one.names and one.x is not None for one in found):
+            found = [_with_names(one) for one in found]
         self.x_title, self.x = self._x_axis(found)
         self.y_title, self.y = self._y_axis(found)
         self.series = _on_one_axis([self._shown(one) for one in series.with_own_measurements(found)])
@@ -81,7 +87,8 @@ class Content:
         if not sweep.dims and x in self._dims:
             x = None
         hue = None if hue in self._dims and hue not in sweep.dims else hue
-        return make_plan(sweep, x, hue, panels=self.request.ax is None, longest=self.request.is_bare), along
+        plan = make_plan(sweep, x, hue, panels=self.request.ax is None, longest=self._is_bare)
+        return plan._replace(spelled=self._is_bare and plan.x == POINT), along
 
     def _default(self, source: Source) -> str:
         result = source.result
@@ -102,6 +109,8 @@ class Content:
             source.plan, along = self._plan(result)
         y = quantity.of(result, self._default(source) if text is None else text)
         source.measured += y.measured
+        if along and along.failure and not y.failure:
+            y = y._replace(failed=along.failed, failure=along.failure)
         if isinstance(result, Run):
             return [series.of_point(y, along)]
         found = series.of_sweep(result, source.plan, y, self.request.real or (), along)
@@ -222,6 +231,13 @@ def _titles(columns: Sequence[Column]) -> tuple[str, list[str]]:
     if len({title.rpartition(": ")[2] for title in titles}) == 1:  # of several services
         return titles[0].rpartition(": ")[2], [title.rpartition(": ")[0] or "overall" for title in titles]
     return "Share" if all(column.share for column in columns) else units.quantity_name(first.unit), titles
+
+
+def _with_names(one: Series) -> Series:
+    """Numbers of a parameter as names, to stand beside a value such as "off"."""
+    if one.names or not isinstance(along := one.x, Field) or along is NO_FIELD:
+        return one
+    return series.with_names([one], lambda at, _: captions.value_name(float(at), along))[0]
 
 
 def _on_one_axis(found: list[Series]) -> list[Series]:

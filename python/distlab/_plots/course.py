@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping
 
 from distlab import _core
+from distlab._base import units
 from distlab._base.aliases import Axes
 from distlab._base.checks import warn
 from distlab._base.style import Picture
@@ -33,9 +35,13 @@ def lines(result: Run | Sweep, y: str | None, request: Request) -> list[Series]:
     return mean_course.lines(result, terms.default(result.model) if y is None else y, request)
 
 
-def mark(ax: Axes, results: Mapping[str, Run | Sweep], factor: float) -> list[str]:
+def mark(
+    ax: Axes | None, results: Mapping[str, Run | Sweep], factor: float, panel: tuple[str, ...] = ()
+) -> list[str]:
     """Shade the faults on an axis with `factor` units in a second. Returns words for the footnote."""
-    spans, words = faults.of_results(results, ax.get_xlim()[1] / factor)
+    spans, words = faults.of_results(results, math.inf if ax is None else ax.get_xlim()[1] / factor, panel)
+    if ax is None:  # a heat map has no place for them
+        return [*words, *(f"{name} at {units.quantity(at, 's')}" for name, at in marks.names(spans).items())]
     marks.mark_faults(ax, [span.scaled(factor) for span in spans])
     return words
 

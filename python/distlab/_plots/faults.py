@@ -84,7 +84,7 @@ def _who(names: Sequence[list[str]], having: Sequence[bool]) -> str:
 
 
 def of_results(
-    results: Mapping[str, Run | Sweep], end: float = math.inf
+    results: Mapping[str, Run | Sweep], end: float = math.inf, panel: tuple[str, ...] = ()
 ) -> tuple[list[FaultSpan], list[str]]:
     """What to mark in a picture of these results until `end`, and the words about what is not marked."""
     names, each, words = [], [], []
@@ -92,8 +92,10 @@ def of_results(
         if not readings.can_repeat(result):
             words.append("faults are not marked, because the saved runs cannot be repeated")
             continue
-        for parts, struck in zip(mean_course.point_names(result), of_result(result), strict=True):
-            if struck is not None:
+        points = mean_course.point_names(result)
+        own_panel = set(panel) & {part for parts in points for part in parts.values()}
+        for parts, struck in zip(points, of_result(result), strict=True):
+            if struck is not None and own_panel <= set(parts.values()):
                 names.append(list(filter(None, (name, *parts.values()))))
                 each.append([span for span in struck.spans if span.begin < end])
                 if untimed := [span.name for span in struck.spans if math.isinf(span.begin)]:

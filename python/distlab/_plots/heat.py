@@ -88,7 +88,7 @@ def _failures(ax: Axes, found: Sequence[Series]) -> list[str]:
     corners = cells + np.array([[0.5, 0.5], [0.2, 0.5], [0.5, 0.05]])
     ax.add_collection(PolyCollection(list(corners), fc=HARM, ec="white", lw=0.4), autolim=False)
     what = next(one.failure for one in found if one.failure)
-    return [f"red corner: over {omitted.percent(painter.LOSSY)} of the {what}, and are not counted"]
+    return [f"red corner: {painter.left_out(what)} (up to {omitted.percent(np.nanmax(shares))})"]
 
 
 def colour_bar(panels: Sequence[Axes], y: Scale) -> None:

@@ -45,12 +45,13 @@ Faults = (
 
 def mark_faults(ax: Axes, faults: Faults, named: bool = True) -> None:
     """Shade the time of each fault, and name each kind once. The axis has its label and its limits."""
+    unit = units.split_label(ax.get_xlabel())[1]
     if isinstance(faults, Mapping):
         spans = [FaultSpan(name, *(at if isinstance(at, tuple) else (at, at))) for name, at in faults.items()]
     elif isinstance(faults, list):
         spans = faults
     else:
-        scale = units.factor("s", ax.get_xlabel().rpartition("(")[2].rstrip(")"))
+        scale = units.factor("s", unit)
         spans = [span.scaled(scale) for span in faults._fault_spans()]
     (left, right), scale_y = ax.get_xlim(), ax.yaxis.get_transform()
     low, high = scale_y.transform(ax.get_ylim())
@@ -67,8 +68,13 @@ def mark_faults(ax: Axes, faults: Faults, named: bool = True) -> None:
     for endless, alpha in ((False, 0.09), (True, 0.05)):
         for begin, end in _stretches([span for span in spans if math.isinf(span.end) == endless]):
             ax.axvspan(begin, min(end, right), color=HARM, alpha=alpha, linewidth=0, zorder=1)
-    for text, begin in names(spans).items() if named else ():
-        labels.note(ax, max(begin, left), top, text, HARM)
+    texts = names(spans) if named else {}
+    for text, begin in texts.items():
+        is_crowded = len(set(texts.values())) > 1 and isinstance(
+            faults, list
+        )  # a name can land at another fault
+        when = units.joined(units.number(begin, 3), unit)
+        labels.note(ax, max(begin, left), top, f"{when}: {text}" if is_crowded else text, HARM)
     ax.set_xlim(left, right)
 
 

@@ -200,9 +200,11 @@ class Course:
         (name, (_, (mean, low, high))), *others = values.items()
         if others:
             mean, low, high = self._estimated(each, intervals.Range(-math.inf if (each < 0).any() else 0.0))
+            merged = self.formula(fixed | {name: one[1][0] for name, one in values.items()})
+            mean, low, high = merged, np.minimum(low, merged), np.maximum(high, merged)
         elif not self.formula.is_plain:
             part = quantity.Quantity(self.first.column, mean, low, high, low == high)
-            low, high, _ = quantity._ends(self.formula, fixed, name, part)
+            low, high, _ = quantity.ends_of(self.formula, fixed, name, part)
             mean = self.formula(fixed | {name: mean})
         differ = np.fmin.reduce(each) < np.fmax.reduce(each)
         return mean, np.where(differ, low, np.nan), np.where(differ, high, np.nan)

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Literal
+from weakref import WeakKeyDictionary
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -19,8 +20,9 @@ from distlab._outputs import limits, omitted
 from distlab._plots import bands, scales
 from distlab._plots import real as _real
 from distlab._plots.marks import HARM
+from distlab._plots.quantity import NO_RECOVERY
 from distlab._plots.scales import Scale
-from distlab._plots.series import Series
+from distlab._plots.series import Series, on_shared_names
 
 if TYPE_CHECKING:
     from matplotlib.typing import ColorType
@@ -33,6 +35,7 @@ NAME_WIDTH, SHORT_NAME = 26, 22  # characters
 DASHED, DOTTED = (0, (4, 2.5)), (0, (1, 2))
 DIAMOND: dict[str, Any] = {"marker": "D", "ms": 7, "mfc": "white", "mew": 1.6, "linestyle": "none"}
 GID = "series"
+_NAMES: WeakKeyDictionary[Axes, Sequence[str]] = WeakKeyDictionary()  # along x, for further sweeps
 
 
 @dataclass
@@ -53,12 +56,14 @@ class Painter:
     def lines(self, found: Sequence[Series]) -> list[str]:
         """A line for each series, or dots where its places have names."""
         earlier = [line for line in self.ax.lines if line.get_gid() == GID]
-        names = found[0].names
+        if found[0].names and earlier:
+            found = on_shared_names(found, _NAMES.get(self.ax, ()))
+        names = _NAMES[self.ax] = found[0].names
         if names:
             found = _side_by_side(found, min(0.14 * len(found), 0.7))[0]
         looks, spreads = _looks(found, len(earlier)), []
         for one, look, covered in zip(found, looks, _covered(found), strict=True):
-            joined = not names and len(one.at) > 1
+            joined = not (names or one.tags) and len(one.at) > 1
             self._line(one, look if joined else look._replace(line="none"), covered)
             band = joined and (len(one.at) > self.few or not one.dots)
             spreads.append(intervals(one, look.colour, band, look.marker))
@@ -145,6 +150,9 @@ class Painter:
             gid=GID,
             zorder=4,
         )
+        for at, value, tag in zip(one.at, mean, one.tags, strict=False):
+            if np.isfinite(at + value):
+                labels.note(self.ax, at, value, tag, look.colour)
         if one.typical is not None:
             self._plot(one.at, one.typical, color=look.colour, alpha=0.35, linewidth=4, zorder=3)
 
@@ -188,6 +196,9 @@ class Painter:
         values = np.concatenate([values, *(one.line.high for one in drawn)])
         scales.fit_values(axis, self.y, values, found[0].column.choices)
         words = bands.finish(self.ax, drawn, across=self.lying, agree=self.agree)
+        for text in self.ax.texts if axis.get_scale() == "log" else ():
+            if text.get_gid() == "end" and text.get_position()[1] < self.ax.get_ylim()[0]:
+                text.set_y(self.ax.get_ylim()[0])
         if self.naming == "legend":
             style.legend(self.ax)
         return [*words, *remarks(found), *self._infinite(found, colours), *self._failures(found, colours)]
@@ -233,6 +244,8 @@ class Painter:
 
     def _levels(self) -> None:
         for name, value in self.levels.items():
+            if self.y.log and value <= 0:
+                raise ValueError(f"the level {name!r} is not above 0, so the plot needs logy=False")
             draw = self.ax.axvline if self.lying else self.ax.axhline
             draw(value, color=style.QUIET, linewidth=1.5, linestyle=DOTTED, zorder=3)
             text = name if self.naming == "ends" else f"{name}: {self.y.text(value)}"
@@ -261,17 +274,18 @@ class Painter:
             if one.failed is None or not (lossy := one.failed >= LOSSY).any():
                 continue
             seen, size = lossy & np.isfinite(one.mean), 120 if len(one.at) <= MARKED and one.dots else 30
-            if (at := one.at[lossy & ~seen]).size:
-                self._plot(at, np.full(at.size, 0.975), marker="x", ls="none", color=HARM, transform=edge)
+            ink = HARM if len(found) == 1 or colour == style.INK else colour
+            k = int(np.where(lossy, one.failed, 0).argmax())
+            if (gone := np.flatnonzero(lossy & ~seen)).size:
+                top = np.full(gone.size, 0.975)
+                self._plot(one.at[gone], top, marker="x", ls="none", color=ink, transform=edge)
                 words.append(f"×: no value, as the {one.failure}")
+                k = int(gone[gone.size // 2])
             if seen.any():
                 self.ax.scatter(*self._xy(one.at[seen], one.mean[seen]), size, **ring)
-                words.append(
-                    f"red ring: over {omitted.percent(LOSSY)} of the {one.failure}, and are not counted"
-                )
-                k = int(np.where(seen, one.failed, 0).argmax())
-                ink = HARM if len(found) == 1 or colour == style.INK else colour
-                worst[float(one.failed[k]), float(one.at[k])] = one.mean[k], one.failure, ink
+                words.append(f"red ring: {left_out(one.failure)}")
+            value = one.mean[k] if seen[k] else 0.8 * max(self._xy(self.ax.get_xlim(), self.ax.get_ylim())[1])
+            worst[float(one.failed[k]), float(one.at[k])] = value, one.failure, ink
         is_small = self.letters < scales.LETTERS / 2
         for k, (share, place) in enumerate(sorted(worst, reverse=True)[: 1 if is_small else NOTES_MAX]):
             value, what, ink = worst[share, place]
@@ -284,6 +298,12 @@ class Painter:
 def intervals(one: Series, colour: ColorType, band: bool = False, marker: str = "o") -> bands.Intervals:
     """The intervals of a series, to be drawn."""
     return bands.Intervals(one.at, one.mean, one.low, one.high, colour, band, one.agree, marker)
+
+
+def left_out(failure: str) -> str:
+    """What the mark of a time with failures means."""
+    then = "so it is only a lower bound" if failure == NO_RECOVERY else "and are not counted"
+    return f"over {omitted.percent(LOSSY)} of the {failure}, {then}"
 
 
 def remarks(found: Sequence[Series]) -> list[str]:
@@ -327,7 +347,7 @@ def _looks(found: Sequence[Series], earlier: int) -> list[style.Look]:
     looks = [style.look(first + order.index(name), first + len(order)) for name, _ in families]
     for k, one in enumerate(found):
         if one.colour is not None:
-            looks[k] = style.look(one.colour, len(style.COLOURS))
+            looks[k] = style.look(one.colour % len(style.COLOURS), len(style.COLOURS))
     dashes = [style.LINES[number % len(style.LINES)] for _, number in families]
     return [look._replace(line=dash) for look, dash in zip(looks, dashes, strict=True)]
 

@@ -22,6 +22,7 @@ class Plan(NamedTuple):
     x: str = ""
     hue: str | None = None
     panels: tuple[str, ...] = ()
+    spelled: bool = False  # x is a design, whose points are named by their settings
 
 
 def _names(items: Iterable[object]) -> str:

@@ -25,6 +25,7 @@ from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
 from distlab._plots.formula import Formula
 
+NO_RECOVERY = "runs never recover"  # their time is only a lower bound
 STEPS = 9  # values within an interval at which a formula is tried
 
 
@@ -54,6 +55,8 @@ def of_column(result: Sweep | Run, name: str) -> Quantity:
     found = found._replace(measured=(column.name,), convert=np.asarray)
     if rule := omitted.left_out(result.model, column.name):
         found = found._replace(failed=omitted.failed_share(result, column.name), failure=rule.what)
+    if column.name == "recovery_time" and "recovered" in result.model.columns:
+        found = found._replace(failed=1 - np.asarray(result["recovered"]), failure=NO_RECOVERY)
     if isinstance(result, Run):
         return found._replace(theory=np.asarray(result.theory.get(column.name, np.nan)))
     found = found._replace(theory=result.theory(column.name))
@@ -121,7 +124,7 @@ def of(result: Sweep | Run, text: str) -> Quantity:
         return next(iter(parts.values()))
     values = fixed | {name: part.mean for name, part in parts.items()}
     mean = np.broadcast_to(formula(values), () if isinstance(result, Run) else result.shape)
-    ends = {name: _ends(formula, values, name, part) for name, part in parts.items()}
+    ends = {name: ends_of(formula, values, name, part) for name, part in parts.items()}
     low = high = np.full(mean.shape, np.nan)
     if len(parts) == 1:
         ((low, high, _),) = ends.values()
@@ -142,7 +145,7 @@ def of(result: Sweep | Run, text: str) -> Quantity:
     return found._replace(failed=latency.failed, failure=latency.failure, remark=remark, measured=measured)
 
 
-def _ends(formula: Formula, values: Mapping[str, Array], name: str, part: Quantity) -> tuple[Array, ...]:
+def ends_of(formula: Formula, values: Mapping[str, Array], name: str, part: Quantity) -> tuple[Array, ...]:
     """The least and the largest value of the formula within the interval of one column, and its direction.
 
     Where it turns back in between it may have a pole, so it has no limits.

@@ -26,8 +26,7 @@ SECONDS = units.TIME_UNITS | {
 }  # fmt: skip
 BYTES = units.SIZE_UNITS | {"KB": 1e3, "bit": 1 / 8, "kbit": 125.0, "Mbit": 125e3, "Gbit": 125e6}
 PARTS = {"%": 0.01, "percent": 0.01, "‰": 1e-3, "ppm": 1e-6}
-MULTIPLES = {"thousands": 1e3, "millions": 1e6, "billions": 1e9}
-WHOLES = {"thousand": 1e3, "million": 1e6} | {str(10**k): 10.0**k for k in range(2, 10)}  # "per 1000"
+MULTIPLES = {"hundred": 1e2, "thousand": 1e3, "k": 1e3, "million": 1e6, "billion": 1e9}
 
 
 class Scale(NamedTuple):
@@ -65,15 +64,21 @@ def _sized(word: str) -> tuple[str, float] | None:
 
 def readings(said: str) -> dict[str, float]:
     """The SI units that the end of a label can mean, with its size in each: "GB/day", "ms per request"."""
-    top, *below = (part.split() or [""] for part in re.split(r"/|\bper\b|\ban?\b|\beach\b", said))
-    above, time = _sized(top[0].rstrip(",;")), _sized(below[0][0].rstrip(",;")) if below else None
-    found = dict([above]) if above else {}
-    if not above and below and (whole := WHOLES.get(below[0][0].replace(",", ""))):
-        found[""] = 1 / whole
+    said = re.sub(r"(?<=\d)[,\s](?=\d{3}\b)", "", said)
+    top, *below = (_counted(part) for part in re.split(r"/|\bper\b|\ban?\b|\beach\b", said))
+    (count, above), (parts, time) = top, below[0] if below else (1.0, None)
+    unit, size = above or ("", 1.0)
+    found = {unit: count * size} if above else {"": count / parts} if parts > 1 and not time else {}
     if time and time[0] == "s":
-        unit, size = above or ("", 1.0)
-        found["" if unit == "s" else f"{unit or 1}/s"] = size / time[1]
+        found["" if unit == "s" else f"{unit or 1}/s"] = count * size / (parts * time[1])
     return found
+
+
+def _counted(text: str) -> tuple[float, tuple[str, float] | None]:
+    """The number and the unit with which words begin: "10 min", "thousand requests"."""
+    first, second, *_ = (*(word.rstrip(",;") for word in text.split()), "", "")
+    count = float(first) if first.isdecimal() else MULTIPLES.get(first.removesuffix("s"))
+    return (count, _sized(second)) if count else (1.0, _sized(first))
 
 
 def _typical(values: Array) -> float:
@@ -88,7 +93,7 @@ def _typical(values: Array) -> float:
 def _is_free_number(field: Field | Column, said: str) -> bool:
     """Whether a label can only describe the numbers: those of the caller's own axis, or a count per something."""
     if isinstance(field, Column):
-        return "formula" not in field and "per" in said.split() and "%" not in said
+        return "/" not in field.get("formula", "") and "per" in said.split() and "%" not in said
     return "type" not in field or "share" in field
 
 
@@ -112,9 +117,9 @@ def scale_of(
     meant = readings(said)
     if not (own or share or field.display) and _is_free_number(field, said):
         return Scale(label)
-    if said in MULTIPLES:
+    if multiple := MULTIPLES.get(said.removesuffix("s")):
         both = f"{units.split_label(label)[0]} ({said}, {field.unit})" if own else label
-        return Scale(both, None, 1 / MULTIPLES[said])
+        return Scale(both, None, 1 / multiple)
     if said == "count" and field.get("factors"):  # a rate times a time
         return Scale(label)
     if own in meant:
@@ -125,7 +130,13 @@ def scale_of(
             )
             factor = 1.0
         return Scale(label, None, factor)
-    if said and (said == own or (not own and (not meant or field.get("factors") or "_per_" in field.name))):
+    if said and (
+        said == own
+        or (
+            not own
+            and (not meant or field.get("factors") or "_per_" in field.name or said in field.name.split("_"))
+        )
+    ):
         return Scale(label)
     if meant:
         name = field.get("formula", field.name)

@@ -46,6 +46,7 @@ class Series(NamedTuple):
     hue: tuple[Field, str] | None = None  # the dimension and the value that it stands for
     family: tuple[str, int] | None = None  # lines of one name share a colour, and of one number a dash
     colour: int | None = None  # its number among the colours; None: by its place among the lines
+    tags: Sequence[str] = ()  # of points that are unrelated, and not joined
     dots: bool = True  # whether its points have markers
     steps: bool = False  # each value holds until the next
 
@@ -122,6 +123,8 @@ def of_sweep(
     field = dim_field(sweep, plan.x) | {"name": plan.x}
     values = captions.coordinates(sweep, plan.x, field)
     names = [] if is_numeric(values) else [captions.value_name(v, field) for v in values]
+    if plan.spelled and not names:
+        names = captions.design_names(sweep)
     at = np.arange(len(values), dtype=float) if names else np.array(values, float)
     along = {"at": at, "x": field, "names": names, "logx": not names and suits_log(field, at)}
     others = {dim: dim_field(sweep, dim) | {"name": dim} for dim in (*plan.panels, plan.hue) if dim}
@@ -136,15 +139,19 @@ def of_sweep(
             shade = captions.value_name(shades[line[-1]], others[plan.hue], unit=False)
             one = one._replace(name=titles[plan.hue][line[-1]], hue=(others[plan.hue], shade))
         if x is not None:
-            one = one._replace(at=x.mean[where], x=x.column, names=(), logx=False).taken(np.argsort(at))
+            one = one._replace(at=x.mean[where], x=x.column, names=(), logx=False, tags=names).taken(
+                np.argsort(at)
+            )
         yield one
 
 
-def on_shared_names(found: Sequence[Series]) -> list[Series]:
+def on_shared_names(found: Sequence[Series], first: Sequence[str] = ()) -> list[Series]:
     """Lines whose places have names, on one axis that has the names of all."""
-    if all(list(one.names) == list(found[0].names) for one in found):
+    if all(list(one.names) == list(first or found[0].names) for one in found):
         return list(found)
-    places = {name: k for k, name in enumerate(dict.fromkeys(n for one in found for n in one.names))}
+    places = {
+        name: k for k, name in enumerate(dict.fromkeys([*first, *(n for one in found for n in one.names)]))
+    }
     out = []
     for one in found:
         at, real = np.array([places[name] for name in one.names], float), one.real

@@ -12,7 +12,7 @@ from distlab._base.style import Picture
 from distlab._outputs import failures
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import faults, marks, mean_course, readings, scales, story, terms
+from distlab._plots import faults, marks, mean_course, scales, story, terms
 from distlab._plots.painter import Painter
 from distlab._plots.request import Request
 from distlab._plots.series import Series
@@ -115,7 +115,7 @@ class Stack:
         if brush.shapes and isinstance(self.result, Sweep):
             words.insert(0, f"band: {units.number(100 * self.result.confidence)} % interval")
         _name_gap(ax, shown[0])
-        if mean_course.FINITE in shown[0].remark:
+        if mean_course.FINITE in shown[0].remark and not self.has_faults:
             _shade_last_work(ax, shown[0])
         return words
 

@@ -53,7 +53,8 @@ def test_the_unit_of_a_label_converts_values_and_levels(exact, label, factor, sh
 @pytest.mark.parametrize(
     ("said", "unit", "size"),
     [("GB/day", "byte/s", 1e9 / 86400), ("per hour", "1/s", 1 / 3600), ("per 1000 reads", "", 1e-3),
-     ("min a year", "", 1 / 525_600), ("% of the keys", "", 0.01), ("Mbit/s", "byte/s", 125e3)],
+     ("min a year", "", 1 / 525_600), ("% of the keys", "", 0.01), ("Mbit/s", "byte/s", 125e3),
+     ("per 100 000", "", 1e-5), ("thousand requests/s", "1/s", 1e3), ("per 10 min", "1/s", 1 / 600)],
 )  # fmt: skip
 def test_units_in_words(said, unit, size):
     assert scales.readings(said)[unit] == pytest.approx(size)
@@ -195,3 +196,35 @@ def test_a_guess_is_drawn_in_the_units_of_the_plot(exact, tmp_path, monkeypatch)
 def test_mistakes_are_named(exact, options, words):
     with pytest.raises((TypeError, ValueError), match=words):
         exact.plot(**options)
+
+
+def test_a_label_only_names_the_numbers_of_an_own_axis():
+    s = dl.sweep(ANALYTIC, dl.axis("busy", RATES, lambda percent: {"arrival_rate": percent}))
+    assert np.allclose(lines(s.plot(y="utilisation", xlabel="Busy (%)").axes)[0].get_xdata(), RATES)
+
+
+def test_names_keep_their_places_on_the_callers_axes():
+    ax = Figure().add_subplot()
+    for rates in ({"low": 20, "high": 80}, {"high": 90, "low": 10}):
+        dl.sweep(ANALYTIC, arrival_rate=rates).plot(y="utilisation", ax=ax)
+    assert [text.get_text() for text in ax.get_xticklabels()] == ["low", "high"]
+    assert np.allclose(lines(ax)[1].get_xydata(), [[1, 0.9], [0, 0.1]])
+
+
+def test_a_storm_does_not_seem_to_recover():
+    s = dl.sweep(dl.preset("retry_storm"), retry_budget=["none", "throttle"], reps=2, threads=1)
+    assert "100 % of the runs never recover" in texts(s.plot(y="recovery_time").axes)
+    assert "100 % of the requests fail here" in texts(s.plot(x="time", y="latency_p99").axes)
+    assert not any("Recovery time" in ax.get_xlabel() for ax in s.compare("retry_budget").plot().figure.axes)
+
+
+def test_a_failure_that_strikes_elsewhere_gets_its_own_panel():
+    s = dl.sweep("transactions.engine", isolation=["read_committed", "snapshot"], keys=20, reps=2, threads=1)
+    assert s["lost_update"][1] == 0 < s["anomalies"][1]
+    assert {"Lost updates", "Anomalies"} <= {ax.get_ylabel() for ax in s.plot().figure.axes}
+
+
+def test_a_panel_has_only_its_own_faults():
+    plans = {"calm": None, "crash": "kind=crash, node=0, at=1s, lasts=1s"}
+    s = dl.sweep("consensus.raft", faults=plans, nodes=[3, 5, 7], duration=3, reps=1, threads=1)
+    assert [len(ax.patches) for ax in s.plot(x="time", y="nodes_up").axes] == [0, 1]

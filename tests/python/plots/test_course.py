@@ -43,7 +43,6 @@ def test_the_names_in_course_and_failures_exist(name):
     for word in (model._about.failures or "").split():
         assert word.removeprefix("1-") in model.columns
     assert bool(model._about.course) == bool(terms.series_of(model))
-    assert len(terms.panels(model)) <= terms.PANELS_MAX
     for panel in terms.panels(model):
         parts = [column.split(".") for column in panel]
         assert len({terms.columns_of(model.outputs[output])[key].unit for output, key in parts}) == 1
@@ -110,11 +109,13 @@ def test_a_long_series_keeps_its_peak():
     assert line.at.size < 2000 and line.mean.max() == run.series["series"]["queue_length"].max()
 
 
-def test_kept_series_and_too_many_lines_repeat_no_run(monkeypatch):
+def test_keep_changes_no_course_and_too_many_lines_repeat_no_run(monkeypatch):
     kept = dl.sweep(GRAPH, jobs=900, reps=2, keep="load", threads=1)
     many = dl.sweep(GRAPH, jobs=20, arrival_rate=range(1, 42), reps=1, threads=1)
+    (one,), (other,) = lines(kept, "goodput"), lines(dl.sweep(GRAPH, jobs=900, reps=2, threads=1), "goodput")
+    assert np.array_equal([one.at, one.mean], [other.at, other.mean])
+    assert one.mean[0] == pytest.approx(kept.series["load"]["goodput"][:, 0].mean())
     monkeypatch.delattr(readings, "_repeat")
-    assert lines(kept, "goodput")[0].mean[0] == pytest.approx(kept.series["load"]["goodput"][:, 0].mean())
     with pytest.raises(ValueError, match="at most 40 lines, not 41"):
         many.plot(x="time")
 
@@ -168,7 +169,7 @@ def test_a_column_keeps_its_colour_and_faults_are_the_first_setting(storm):
         next(line for line in one.axes.lines if "goodput" in line.get_label().lower())
         for one in (struck, calm)
     )
-    assert "=" in merged.get_label() and merged.get_color() == apart.get_color()
+    assert "\nand " in merged.get_label() and merged.get_color() == apart.get_color()
     for picture in (struck, storm.plot(x="time", y="latency_p99")):
         note = " ".join(picture.figure.get_supxlabel().split())
         assert note.startswith(f"{GRAPH} · faults: slow db") and "batch means" not in note
