@@ -162,7 +162,7 @@ def _families():
 def _complete_with_tab():
     """A shell can start after the import, so this is called again whenever a name is looked for."""
     if hasattr(sys.modules.get("IPython"), "get_ipython"):
-        from ._base import completion
+        from ._find import completion
 
         completion.install(sys.modules[__name__], lambda: [*__all__[:-1], "exercises", *_families()])
 

@@ -436,7 +436,7 @@ class Stored:
         return next((name for name in known if self._has_values(name)), known[0])
 
     def _ipython_key_completions_(self) -> list[str]:
-        """The columns, for a shell that does not have the completions of `_base.completion`."""
+        """The columns, for a shell that does not have the completions of `_find.completion`."""
         return self.model.columns.names
 
     def _has_values(self, name: str) -> bool:

@@ -16,7 +16,7 @@ from IPython.core.interactiveshell import InteractiveShell
 
 shell = InteractiveShell.instance()
 shell.run_cell("import sys, distlab as dl")
-assert "distlab._find" not in shell.user_ns["sys"].modules
+assert "distlab._find.offers" not in shell.user_ns["sys"].modules
 text = 'dl.sweep(\\n    "consensus.raft",\\n    election_t'
 with provisionalcompleter():
     print(*[one.text for one in shell.Completer.completions(text + ")", len(text))])

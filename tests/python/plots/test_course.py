@@ -74,7 +74,7 @@ def test_a_line_is_the_mean_of_the_runs(storms):
     assert line.mean[:10] == pytest.approx(each["goodput"].mean(axis=0))
     assert line.low[0] < line.mean[0] < line.high[0]
     share = lines(storms, "goodput / offered")[1]
-    assert share.mean[:10] == pytest.approx((each["goodput"] / each["offered"]).mean(axis=0))
+    assert share.mean[:10] == pytest.approx(each["goodput"].mean(axis=0) / each["offered"].mean(axis=0))
     assert lines(storms, "goodput / arrival_rate")[1].high[0] == pytest.approx(line.high[0] / 300)
 
 

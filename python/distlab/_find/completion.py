@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 import warnings
 from collections.abc import Callable, Mapping, Sequence
-from importlib import import_module
 from importlib.util import find_spec
 from types import ModuleType
 from typing import TYPE_CHECKING
@@ -44,9 +43,11 @@ def _in_brackets(
 ) -> SimpleMatcherResult:
     from IPython.core.completer import SimpleCompletion
 
+    from distlab._find.offers import at_end
+
     text = "\n".join([*context.full_text.split("\n")[: context.cursor_line], context.text_until_cursor])
     with warnings.catch_warnings(action="ignore"):  # of code that is not finished
-        word, offers = import_module("._find.offers", package.__name__).at_end(text, package, variables)
+        word, offers = at_end(text, package, variables)
     found = [SimpleCompletion(name, type=kind) for name, kind in offers.items()]
     if word and any(name.endswith("=") for name in offers):  # an argument can also be a variable
         found += [SimpleCompletion(name, type="instance") for name in variables if name.startswith(word)]
