@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 import numpy as np
 
@@ -15,6 +16,7 @@ if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
     from distlab._outputs.run import Run
 
+T = TypeVar("T")
 USUAL = "violations 1-success_ratio"
 
 
@@ -39,8 +41,10 @@ def of_model(model: Model) -> list[Failure]:
 
 
 def of_result(result: Run | Sweep) -> list[Failure]:
-    """Those that happened. Unless all runs recover, their time to recover is only a lower bound."""
-    found = {one.column.name: one for one in of_model(result.model) if (one.amount(result) > ROUNDING).any()}
-    if "recovered" in found:
-        found.pop("recovery_time", None)
-    return list(found.values())
+    """Those that happened."""
+    return telling({f.column.name: f for f in of_model(result.model) if (f.amount(result) > ROUNDING).any()})
+
+
+def telling(happened: Mapping[str, T]) -> list[T]:
+    """Of failures by column. Unless all runs recover, their time to recover is only a lower bound."""
+    return [one for name, one in happened.items() if name != "recovery_time" or "recovered" not in happened]

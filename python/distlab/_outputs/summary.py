@@ -45,7 +45,7 @@ def worst(sweep: Sweep) -> list[Worst]:
     if "worst" not in sweep._cache:
         # Each copy forgets its merged column, which is large if the sweep is.
         found = (_worst(sweep._like(), one) for one in failures.of_model(sweep.model))
-        sweep._cache["worst"] = [one for one in found if one is not None]
+        sweep._cache["worst"] = failures.telling({one.column.name: one for one in found if one is not None})
     return list(sweep._cache["worst"])
 
 

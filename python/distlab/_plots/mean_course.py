@@ -207,7 +207,7 @@ class Course:
             low, high, _ = quantity.ends_of(self.formula, fixed, name, part)
             mean = self.formula(fixed | {name: mean})
         differ = np.fmin.reduce(each) < np.fmax.reduce(each)
-        return mean, np.where(differ, low, np.nan), np.where(differ, high, np.nan)
+        return mean, np.where(differ, low, mean), np.where(differ, high, mean)
 
     def _line(self, point: int, key: int | None) -> Series | None:
         tracks = [track for track in self._tracks(self.first, point, key) if track.rows.size]

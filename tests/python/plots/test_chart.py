@@ -215,6 +215,7 @@ def test_a_storm_does_not_seem_to_recover():
     s = dl.sweep(dl.preset("retry_storm"), retry_budget=["none", "throttle"], reps=2, threads=1)
     assert "100 % of the runs never recover" in texts(s.plot(y="recovery_time").axes)
     assert "100 % of the requests fail here" in texts(s.plot(x="time", y="latency_p99").axes)
+    assert "recovery_time" not in s._repr_html_()
     assert not any("Recovery time" in ax.get_xlabel() for ax in s.compare("retry_budget").plot().figure.axes)
 
 
