@@ -15,17 +15,17 @@ from typing import TYPE_CHECKING, Any, overload
 
 from distlab._base import style
 from distlab._base.aliases import Axes
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
 from distlab._plots import compared, special
 from distlab._plots import loop as _loop
 from distlab._plots.compared import Histograms, Lines
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
-    from distlab._outputs.results import Sweep
-    from distlab._outputs.run import Run
 
-    Runs = Run | Mapping[str, Run]
-    Results = Sweep | Mapping[str, Sweep] | Runs
+Runs = Run | Mapping[str, Run]
+Results = Sweep | Mapping[str, Sweep] | Runs
 
 
 __all__ = [

@@ -83,7 +83,7 @@ def test_text_that_is_not_a_text():
 @pytest.mark.parametrize(
     "symbol, message",
     [
-        ("probe_old", "built for ABI 9.*compile it again"),
+        ("probe_old", "built for ABI 10.*compile it again"),
         ("probe_unnamed", "family.name"),
         ("probe_misnamed", "family.name"),
         ("probe_taken", "built-in"),
@@ -157,13 +157,15 @@ def test_describe_has_every_key():
             "theory_columns",
             "params_dtype",
             "metrics_dtype",
+            "failures",
+            "course",
             "essentials",
             "roles",
             "adapter",
         ]
         fields = d["params"] + d["metrics"] + [c for o in d["outputs"] for c in o["columns"]]
         for f in fields:
-            assert set(f) - {"applies", "applies_by_result"} == {
+            assert set(f) - {"applies", "applies_by_result", "label", "timing"} == {
                 "name",
                 "unit",
                 "display",

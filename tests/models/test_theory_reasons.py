@@ -102,8 +102,8 @@ def test_a_sweep_says_why_at_each_point() -> None:
 
 def test_a_plot_explains_the_gap_in_its_dashed_line() -> None:
     sweep = dl.sweep("queueing.station", patience=[None, "exponential(1s)"], jobs=100, reps=2)
-    (note,) = sweep.plot(y="latency_mean").figure.texts
-    assert "the closed form assumes that no job gives up" in " ".join(note.get_text().split())
+    note = sweep.plot(y="latency_mean").figure.get_supxlabel()
+    assert "the closed form assumes that no job gives up" in " ".join(note.split())
 
 
 def test_the_command_line_says_why(capsys: pytest.CaptureFixture[str]) -> None:

@@ -149,10 +149,10 @@ typedef struct dlab_model {
      * them. "1-success_ratio" is a share of good cases. Results show them first. NULL: "violations
      * 1-success_ratio", as far as the model has these. */
     const char *failures;
-    /* The picture of a run over time: panels with spaces between them, of which three are drawn, each with columns of one
-     * series: "load.offered|goodput load.latency_p99". NULL: the first columns of the series. The last
-     * column of the first panel is the default y. A system shows a component's second panel, or that of its
-     * failure. A further word NAME@TIME or NAME@TIME+LENGTH marks a fault whose times are parameters.
+    /* The picture of a run over time: panels with spaces between them, of which three are drawn, each with
+     * columns of one series: "load.offered|goodput load.latency_p99". NULL: the first columns of the series.
+     * The last column of the first panel is the default y. A system shows a component's second panel, or that
+     * of its failure. A further word NAME@TIME or NAME@TIME+LENGTH marks a fault whose times are parameters.
      * NAME@?PARAMETER is a fault without known times, which the footnote names unless the parameter is 0. */
     const char *course;
 } dlab_model;

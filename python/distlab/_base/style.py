@@ -177,12 +177,17 @@ class Picture:
         return (text if len(text) < 96 else text[:95] + "…") + ">"
 
 
+def check_axes(ax: object) -> None:
+    """Raise TypeError unless this can be the argument `ax`."""
+    if ax is not None and not (hasattr(ax, "plot") and hasattr(ax, "set_xlabel")):
+        raise TypeError(f"ax must be matplotlib axes, not {ax!r:.60}")
+
+
 def canvas(ax: Axes | None, size: tuple[float, float] = SIZE) -> tuple[Figure | None, Axes]:
     """(figure, axes): a new styled figure, or None and the caller's own axes."""
     require()
     if ax is not None:
-        if not (hasattr(ax, "plot") and hasattr(ax, "set_xlabel")):
-            raise TypeError(f"ax must be matplotlib axes, not {ax!r:.60}")
+        check_axes(ax)
         verbatim.spare(ax)
         return None, ax
     figure, (ax,) = panels(size, 1, 1)

@@ -197,7 +197,7 @@ class Chart:
             elif figure is not None and not self.lying:
                 ax.set_ylabel(scales.folded(ax.get_ylabel(), 38 if ax is axes[0] else 18))
             if ax is not axes[-1] and not self.lying:
-                ax.set_xlabel("")
+                ax.xaxis.label.set_visible(False)
                 ax.tick_params(labelbottom=False)
         if others and not self.lying:
             _share(axes, "x")

@@ -181,7 +181,7 @@ class Content:
         return one if self.request.theory else one._replace(theory=None, typical=None)
 
     def _is_log(self) -> bool:
-        """Useful work that collapses stays linear: a logarithmic axis would magnify the noise that is left."""
+        """Useful work that collapses stays linear: a log axis would magnify the noise that is left."""
         if self.request.logy is not None:
             return bool(self.request.logy)
         parts = [part for one in self.series for part in (one.mean, one.theory) if part is not None]

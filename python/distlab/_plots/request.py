@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from distlab import _core
+from distlab._base import style
 from distlab._base.aliases import Axes
 from distlab._base.checks import one_of, short
 from distlab._base.descriptors import Column
@@ -64,6 +65,7 @@ class Request:
         if self.guess is not None and not hasattr(self.guess, "draw_on"):
             raise TypeError(f"guess must be what lesson.guess returned, not {short(self.guess)}")
         _real.checked(self.real)
+        style.check_axes(self.ax)
 
     @property
     def is_bare(self) -> bool:

@@ -91,7 +91,7 @@ def _typical(values: Array) -> float:
 
 
 def _is_free_number(field: Field | Column, said: str) -> bool:
-    """Whether a label can only describe the numbers: those of the caller's own axis, or a count per something."""
+    """Whether a label only describes the numbers: those of the caller's axis, or a count per something."""
     if isinstance(field, Column):
         return "/" not in field.get("formula", "") and "per" in said.split() and "%" not in said
     return "type" not in field or "share" in field
@@ -125,9 +125,7 @@ def scale_of(
     if own in meant:
         factor = size / meant[own]
         if factor != 1 and any(math.isclose(factor, number) for number in field.get("factors", ())):
-            warn(
-                f"the unit in {label!r} converts the numbers; {field['formula']!r} has that factor too, so it counts once"
-            )
+            warn(f"the unit in {label!r} has the same factor as {field['formula']!r}, so it counts once")
             factor = 1.0
         return Scale(label, None, factor)
     if said and (

@@ -144,7 +144,7 @@ class Stack:
                 _make_headroom(ax)
             marks.mark_faults(ax, [span.scaled(x.factor) for span in self.spans], named=ax is axes[0])
             if ax is not axes[-1]:
-                ax.set_xlabel("")
+                ax.xaxis.label.set_visible(False)
                 ax.tick_params(labelbottom=False)
         axes[-1].xaxis.label.set(fontsize=11, color=style.INK)
         figure.align_ylabels(axes)

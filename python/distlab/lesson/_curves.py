@@ -81,7 +81,7 @@ class Curves:
         )
 
     def draw(self, ax: Axes, key: str, across: float, up: float) -> None:
-        """One curve on a plot whose numbers are these multiples of its own. It must not flatten the result."""
+        """One curve, times these factors. It must not flatten the result."""
         values, (low, high) = up * self.values[key], ax.get_ylim()
         ax.plot(
             across * self.x, values, color=GUESS, alpha=0.5, linewidth=7, solid_capstyle="round", zorder=3

@@ -231,7 +231,7 @@ class Poll:
         return {f"{name}label" if name in ("x", "y") else name: value for name, value in self._axes.items()}
 
     def draw_on(self, ax: Axes, x: Scale, y: Scale | None, last: float) -> str:
-        """For `dl.plot`: draw the reader's curve and range if the units fit, and return the guess in words."""
+        """Draw the reader's curve and range if the units fit, and return the guess in words."""
         if self.committed is None:
             return "Commit to a guess and draw this again, to see it here." if _page.person() else ""
         chosen = self.committed.get("choice", self.committed.get("order", []))

@@ -152,9 +152,9 @@ def test_lines_and_their_closed_form_are_named():
         return [text.get_text() for text in plots.lines(data).axes.texts]
 
     queues = dl.sweep("queueing.station", arrival_rate=[10, 20], discipline=["fifo", "lifo"], reps=2)
-    assert names((queues, "latency_mean"))[0] == "discipline: fifo"
+    assert names((queues, "latency_mean"))[0] == "Queue discipline: FIFO"
     one = {"mean": (queues.sel(discipline="fifo"), "latency_mean"), "goal": ([10, 20], [1, 1])}
-    assert names(one) == ["mean", "goal", "closed form (dashed) of\nmean"]
+    assert names(one) == ["mean", "goal", "closed form (dashed)\nof mean"]
 
 
 def test_measurements_follow_the_unit_of_their_line():
@@ -163,7 +163,7 @@ def test_measurements_follow_the_unit_of_their_line():
     sweep = dl.sweep(etcd, election_timeout=[1, 5], reps=2)
     ax = plots.lines({"simulated": (sweep, "downtime_mean", lambda value: value / 1000)}, real=real).axes
     drawn = [y for line in ax.lines if line.get_marker() == "D" for y in line.get_ydata()]
-    assert drawn == pytest.approx([row.real for row in real]) and "etcd" in ax.get_title("left")
+    assert drawn == pytest.approx([row.real for row in real]) and "etcd" in ax.texts[-1].get_text()
 
 
 def test_a_measurement_finds_its_line_if_the_model_has_another_name_for_its_setting():

@@ -81,7 +81,7 @@ def test_comparisons(sweep):
 
 def test_plots(sweep):
     ax = sweep.plot(y=["db.utilisation", "web.utilisation"]).figure.axes[0]
-    assert ax.get_xlabel() == "db: Workers"
+    assert ax.get_xlabel() == "db: Workers per replica"
     assert sweep.plot(y="db.latency").figure.axes[0].get_ylabel() == "db: Mean latency (ms)"
     assert any(
         np.allclose(line.get_ydata(), sweep["db.utilisation"]) for line in ax.lines if len(line.get_ydata())

@@ -106,7 +106,9 @@ def test_failures_are_counted():
 def test_compare_says_what_is_told_apart():
     s = dl.sweep("queueing.station", arrival_rate=[10, 80], servers=[1, 2], jobs=500, reps=5)
     text = shown(dl.compare(s, over="servers"))
-    assert "difference from servers 1" in text and "interval excludes 0" in text and "paired" in text
+    assert (
+        "Servers: 1" in text and "difference" in text and "interval excludes 0" in text and "paired" in text
+    )
     many = dl.sweep("queueing.station", arrival_rate=np.linspace(1, 90, 100), servers=[1, 2], jobs=10, reps=3)
     shown(dl.compare(many, over="servers"))
 

@@ -9,6 +9,7 @@ import pytest
 
 import distlab as dl
 from distlab import cli
+from distlab._base import units
 from distlab._inputs.system_presets import SYSTEMS
 
 PAGE = (Path(__file__).parents[4] / "docs/systems.md").read_text()
@@ -60,7 +61,7 @@ def test_the_default_plot_shows_the_failure_and_its_remedy(name, axis, values, c
     column = same.get(column, column)
     swept = dl.sweep(dl.preset(name), **{axis: values.split(",")}, reps=6, seed=1)
     ax = swept.plot().axes
-    assert ax.get_ylabel().lower().startswith(column.replace("_", " ")) and column in str(swept)
+    assert ax.get_ylabel().startswith(units.column_title(swept.column(column))) and column in str(swept)
     assert min(ax.lines[0].get_ydata()) < max(ax.lines[0].get_ydata()) / 2
 
 
