@@ -1,4 +1,4 @@
-/* Included before the files of a page's core that have fields. A page has the sentences and labels of the fields as
+/* Included before the files of a page's core that have fields. A page has the texts of the fields as
  * JSON, so the core leaves them out: the later initialiser replaces the field's own. */
 #include <distlab/field.h>
 

@@ -12,7 +12,7 @@ from types import FunctionType, ModuleType
 
 from distlab import _core
 from distlab._find import cursor
-from distlab._find.subject import Reader, Subject, takes_model
+from distlab._find.receiver import Reader, Receiver, takes_model
 from distlab._inputs import presets
 from distlab._inputs.model import Model
 from distlab._outputs.results import Sweep
@@ -34,7 +34,7 @@ def at_end(text: str, package: ModuleType, variables: Mapping[str, object]) -> t
         found = _in_call(reader, at.node, at)
     else:
         about = reader.value(at.node.value)
-        if not (at.is_text and isinstance(about, Subject)) or about.kind is Model:
+        if not (at.is_text and isinstance(about, Receiver)) or about.kind is Model:
             return "", {}
         found = _columns(about, at.word)
     matching = {name: kind for name, kind in found.items() if name.startswith(at.word)}
@@ -46,7 +46,7 @@ def _in_call(reader: Reader, call: ast.Call, at: cursor.Cursor) -> Offers:
     function, owner = reader.callee(call)
     if function is None:
         return {}
-    about = reader.subject(call, function, owner)
+    about = reader.receiver(call, function, owner)
     if not at.is_text:
         return {} if about is None else _keywords(call, function, about)
     argument, own = _argument(call, function, owner is not None), list(inspect.signature(function).parameters)
@@ -77,7 +77,7 @@ def _argument(call: ast.Call, function: FunctionType, is_bound: bool) -> str:
     return names[place] if 0 <= place < len(names) else ""
 
 
-def _keywords(call: ast.Call, function: FunctionType, about: Subject) -> Offers:
+def _keywords(call: ast.Call, function: FunctionType, about: Receiver) -> Offers:
     """The keywords that the call does not have yet."""
     _, *own = inspect.signature(function).parameters.values()
     names = [one.name for one in own if one.kind in (one.KEYWORD_ONLY, one.POSITIONAL_OR_KEYWORD)]
@@ -89,7 +89,7 @@ def _keywords(call: ast.Call, function: FunctionType, about: Subject) -> Offers:
     return {f"{name}=": "param" for name in names if name.isidentifier() and name not in given}
 
 
-def _names(about: Subject, argument: str, word: str) -> Offers:
+def _names(about: Receiver, argument: str, word: str) -> Offers:
     """What a string can name in an argument that is not a parameter of the model."""
     model = about.model
     if argument in COLUMNS:
@@ -106,7 +106,7 @@ def _names(about: Subject, argument: str, word: str) -> Offers:
     return dict.fromkeys(about.dims, "dimension") if argument in ("hue", "over", UNPACKED) else {}
 
 
-def _columns(about: Subject, word: str) -> Offers:
+def _columns(about: Receiver, word: str) -> Offers:
     return _by_part(about.columns(), word, about.model.column, "column")
 
 

@@ -143,8 +143,8 @@ class Chart:
     def _naming(self) -> Literal["ends", "legend"]:
         """Names beside the axes need a figure that makes room for them."""
         ax = self.request.ax
-        has_room = ax is None or ax.figure.figure.get_layout_engine() is not None
-        return "ends" if has_room and self.kind == "lines" and not self.first[0].names else "legend"
+        has_margin = ax is None or ax.figure.figure.get_layout_engine() is not None
+        return "ends" if has_margin and self.kind == "lines" and not self.first[0].names else "legend"
 
     def _paint(
         self, ax: Axes, content: Content, found: list[Series], letters: int, named: bool = True

@@ -352,12 +352,12 @@ def _looks(found: Sequence[Series], earlier: int) -> list[style.Look]:
     return [look._replace(line=dash) for look, dash in zip(looks, dashes, strict=True)]
 
 
-def _side_by_side(found: Sequence[Series], room: float) -> tuple[list[Series], float]:
-    """Series shifted so that they share this much room at each place, and the width of each."""
+def _side_by_side(found: Sequence[Series], span: float) -> tuple[list[Series], float]:
+    """Series shifted so that they share this span at each place, and the width of each."""
     places = np.concatenate([one.at for one in found])
     if len(np.unique(places)) == len(places):
         return list(found), 0.62
-    width, out = room / len(found), []
+    width, out = span / len(found), []
     for k, one in enumerate(found):
         shift = (k - (len(found) - 1) / 2) * width
         real = None if one.real is None else one.real + np.array([shift, 0, 0, 0])

@@ -25,7 +25,7 @@ RESULTS: dict[str, type] = {"run": Run, "sweep": Sweep, "sample": Sweep}  # by t
 
 
 @dataclass(frozen=True)
-class Subject:
+class Receiver:
     """A model or a result."""
 
     model: Model
@@ -74,15 +74,15 @@ def _named_rows(model: Model, rows: Array, pool: Sequence[Array]) -> dict[str, l
     return found
 
 
-def of_result(result: Run | Sweep) -> Subject:
+def of_result(result: Run | Sweep) -> Receiver:
     """A result that exists."""
     if isinstance(result, Run):
-        return Subject(result.model, Run, _named_rows(result.model, result._row, result._pool))
+        return Receiver(result.model, Run, _named_rows(result.model, result._row, result._pool))
     dims: dict[str, list[str]] = {
         dim: at.tolist() if at.dtype.kind == "U" else [] for dim, at in result.coords.items()
     }
     rows = _named_rows(result.model, result._rows[:1], result._pool)
-    return Subject(result.model, Sweep, rows, dims, list(result.aux))
+    return Receiver(result.model, Sweep, rows, dims, list(result.aux))
 
 
 def _own(value: object) -> object:
@@ -102,13 +102,13 @@ class Reader:
     def assign(self, name: str, node: ast.expr) -> None:
         """Follow an assignment. If it has run, its result knows more than its text."""
         value, known = self.value(node), self.value(ast.Name(name))
-        if isinstance(value, Subject) and isinstance(known, Subject):
+        if isinstance(value, Receiver) and isinstance(known, Receiver):
             is_same = (value.model.name, value.kind) == (known.model.name, known.kind)
             value = known if is_same and set(value.dims) <= set(known.dims) else value
         self.assigned[name] = known if value is None else value
 
     def value(self, node: ast.expr) -> object:
-        """What an expression stands for, with a Subject for a model or a result; None if that is unknown."""
+        """What an expression stands for, with a Receiver for a model or a result; None if that is unknown."""
         found: object = None
         match node:
             case ast.Constant(str(text)):
@@ -122,35 +122,35 @@ class Reader:
             case ast.Call():
                 found = self._returned(node)
         if isinstance(found, Model):
-            return Subject(found)
+            return Receiver(found)
         return of_result(found) if isinstance(found, Run | Sweep) else found
 
-    def callee(self, call: ast.Call) -> tuple[FunctionType | None, Subject | None]:
+    def callee(self, call: ast.Call) -> tuple[FunctionType | None, Receiver | None]:
         """The function or method of distlab that is called, and the model or result to which it is bound."""
         found, owner = self.value(call.func), None
-        if isinstance(found, Subject) and found.kind is Model:
+        if isinstance(found, Receiver) and found.kind is Model:
             return self.package.run, found
         if found is None and isinstance(call.func, ast.Attribute):
             left, name = self.value(call.func.value), call.func.attr
-            if isinstance(left, Subject):
+            if isinstance(left, Receiver):
                 forwards = (left.kind, name) in ((Model, "sweep"), (Sweep, "plot"))
                 found, owner = getattr(self.package if forwards else left.kind, name, None), left
         if isinstance(found, FunctionType) and str(found.__module__).partition(".")[0] == "distlab":
             return found, owner
         return None, None
 
-    def subject(self, call: ast.Call, function: FunctionType, owner: Subject | None) -> Subject | None:
+    def receiver(self, call: ast.Call, function: FunctionType, owner: Receiver | None) -> Receiver | None:
         """What a call is about, with the services that its arguments name."""
         named = [one.value for one in call.keywords if one.arg == "model"]
         first = owner or next(map(self.value, [*call.args[:1], *named]), None)
         if isinstance(first, str) and function is presets.preset:
             first = presets.preset(first) if first in presets.PRESETS else None
         elif isinstance(first, str) and first in _core.models() and takes_model(function):
-            first = Subject(find(first))
+            first = Receiver(find(first))
         given: dict[str, object] = {}
         if isinstance(first, presets.Preset):
-            given, first = dict(first), Subject(find(first.model))
-        if not isinstance(first, Subject):
+            given, first = dict(first), Receiver(find(first.model))
+        if not isinstance(first, Receiver):
             return None
         for one in call.keywords:
             more = {one.arg: self.value(one.value)} if one.arg else self.value(one.value)
@@ -167,7 +167,7 @@ class Reader:
             dropped = [name for name, node in given if isinstance(node, ast.Constant)]
             return replace(owner, dims={dim: at for dim, at in owner.dims.items() if dim not in dropped})
         kind = RESULTS.get(function.__name__) if function else None
-        if function is None or kind is None or (about := self.subject(call, function, owner)) is None:
+        if function is None or kind is None or (about := self.receiver(call, function, owner)) is None:
             return None
         axes = [name for name, node in given if isinstance(node, ast.List) and name in about.model.fields]
         return replace(about, kind=kind, dims=dict.fromkeys(axes, ()))
@@ -178,11 +178,11 @@ def takes_model(function: FunctionType) -> bool:
     return next(iter(inspect.signature(function).parameters), "") in ("model", "target")
 
 
-def _with_tables(about: Subject, given: Mapping[str, object]) -> Subject:
+def _with_tables(about: Receiver, given: Mapping[str, object]) -> Receiver:
     names = [one.name for one in about.model.fields if one.type == "table" and dotted.name_column(one)]
     tables = {name: given[name] for name in names if isinstance(_own(given.get(name)), str | Table)}
     if tables:
         with contextlib.suppress(ValueError, KeyError, TypeError):  # a table that is still being typed
             model, row, pool = setup.read(setup.setup(about.model, **tables))
-            return Subject(model.for_rows(row, pool), Model, _named_rows(model, row, pool))
+            return Receiver(model.for_rows(row, pool), Model, _named_rows(model, row, pool))
     return about
