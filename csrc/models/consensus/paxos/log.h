@@ -28,12 +28,22 @@ typedef struct paxos_log {
 
 typedef struct paxos_live {
     uint32_t phase, seen, heard, leader; /* leader: proposer + 1; at an acceptor, the lease holder */
-    uint32_t next, start;     /* the next free index; the first index of this leader's own commands */
-    uint32_t sent, saved;     /* `next` at the last heartbeat; the index of the last snapshot sent */
-    uint32_t behind, granted; /* sets of acceptors that need a snapshot, and that have renewed the lease */
-    uint32_t round, unused;
-    int64_t asked, until; /* node's clock: when this round began; the end of the lease */
+    uint32_t next, start;   /* the next free index; the first index of this leader's own commands */
+    uint32_t sent, saved;   /* `next` at the last heartbeat; the index of the last snapshot sent */
+    uint32_t behind, round; /* the set of acceptors that need a snapshot; the last round of heartbeats */
+    int64_t until;          /* node's clock: the end of the lease */
 } paxos_live;
+
+/* A round of heartbeats. A round trip can outlast several, so a leader keeps a ring of them. */
+typedef struct paxos_renewal {
+    int64_t asked;            /* node's clock: when the round began */
+    uint32_t granted, unused; /* the set of acceptors that have renewed the lease */
+} paxos_renewal;
+
+static inline paxos_renewal *log_renewal(const dlab_paxos_group *group, void *state, uint32_t round)
+{
+    return (paxos_renewal *)(void *)((unsigned char *)state + group->rounds_offset) + round % group->rounds;
+}
 
 /* One step of one node. */
 typedef struct log_step_context {

@@ -80,8 +80,7 @@ static void beat(const log_step_context *step)
     paxos_live *live = step->live;
     const int64_t interval = dlab_ns(step->group->params.heartbeat_interval);
     live->round++;
-    live->granted = 0;
-    live->asked = step->in->now;
+    *log_renewal(step->group, step->log, live->round) = (paxos_renewal){ .asked = step->in->now };
     tell_proposers(step, DLAB_PAXOS_HEARTBEAT, live->round);
     if (step->group->params.lease > 0) send_all(step, UINT32_MAX, DLAB_PAXOS_HEARTBEAT, live->round, NULL, 0);
     if (live->behind != 0)
@@ -211,11 +210,13 @@ static void take_lease(const log_step_context *step, const dlab_message *m)
 {
     const dlab_paxos_params *p = &step->group->params;
     paxos_live *live = step->live;
-    if (paxos_round(m) != live->round) return;
-    live->granted |= log_bit(step);
+    if (live->round - paxos_round(m) >= step->group->rounds) return;
+    paxos_renewal *round = log_renewal(step->group, step->log, (uint32_t)paxos_round(m));
+    const int64_t until = round->asked + dlab_ns(p->lease * (1 - p->lease_margin));
+    round->granted |= log_bit(step);
     /* The lease holds once every phase 1 quorum includes an acceptor that has granted it. */
-    if (__builtin_popcount(live->granted) > p->acceptors - p->phase1_quorum)
-        live->until = live->asked + dlab_ns(p->lease * (1 - p->lease_margin));
+    if (__builtin_popcount(round->granted) > p->acceptors - p->phase1_quorum && until > live->until)
+        live->until = until;
 }
 
 static void take_message(const log_step_context *step, const dlab_message *m)

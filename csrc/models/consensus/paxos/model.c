@@ -110,6 +110,13 @@ static bool has_long_snapshots(const dlab_paxos_group *group)
     return group->params.protocol == DLAB_PAXOS_MULTI && group->durable > DLAB_BODY_MAX;
 }
 
+/* An answer to a round of heartbeats that is older than the lease renews nothing. */
+static uint32_t rounds_in_lease(const dlab_paxos_params *p)
+{
+    enum { ROUNDS_MAX = 1 << 16 };
+    return (uint32_t)fmin(floor(p->lease / p->heartbeat_interval) + 1, ROUNDS_MAX);
+}
+
 static dlab_paxos_group group_of(const params *p)
 {
     static const dlab_paxos_bug planted[] = {
@@ -125,7 +132,8 @@ static dlab_paxos_group group_of(const params *p)
     dlab_paxos_group group = { .params = dlab_paxos_with_quorums(&p->paxos),
                                .bug = planted[p->bug],
                                .clients = dlab_retrying_client_rules_of(&p->clients, servers),
-                               .window = WINDOW_MIN };
+                               .window = WINDOW_MIN,
+                               .rounds = rounds_in_lease(&p->paxos) };
     dlab_paxos_lay_out(&group);
     const uint32_t for_snapshots = 2 * group.machine_bytes / SNAPSHOT_BYTES_PER_ENTRY;
     if (group.window < for_snapshots) group.window = for_snapshots;

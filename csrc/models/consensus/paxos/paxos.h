@@ -171,8 +171,9 @@ typedef struct dlab_paxos_group {
     dlab_client_rules clients;
     uint64_t *ignored; /* by proposer: counts new commands that find its log full; NULL in a search */
     uint32_t window;   /* maximum number of entries after a log's snapshot */
+    uint32_t rounds;   /* number of rounds of heartbeats whose answers can still renew the lease */
     /* From dlab_paxos_lay_out: the registers of a log, and where things lie in a node's block. */
-    uint32_t machine_bytes, ring_offset, durable, state_bytes;
+    uint32_t machine_bytes, ring_offset, durable, rounds_offset, state_bytes;
 } dlab_paxos_group;
 void dlab_paxos_lay_out(dlab_paxos_group *group);
 

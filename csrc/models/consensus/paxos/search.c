@@ -77,8 +77,11 @@ static void age(const dlab_core *core, uint32_t node, void *state, int64_t ns)
     const dlab_paxos_group *group = core->config;
     if (group->params.protocol != DLAB_PAXOS_MULTI || node >= group->clients.servers) return;
     paxos_live *v = (paxos_live *)(void *)((unsigned char *)state + group->durable);
-    v->asked = dlab_older(v->asked, ns);
     v->until = dlab_older(v->until, ns);
+    for (uint32_t k = 0; k < group->rounds; k++) {
+        paxos_renewal *round = log_renewal(group, state, k);
+        round->asked = dlab_older(round->asked, ns);
+    }
 }
 
 static void open_single(dlab_paxos_search_target *s)
@@ -117,6 +120,7 @@ void dlab_paxos_search_target_open(dlab_paxos_search_target *s, const dlab_paxos
     s->group = *like;
     s->group.backoff = NULL;
     s->group.window = 8;
+    if (s->group.rounds > 2) s->group.rounds = 2; /* enough for an answer that comes a round late */
     dlab_paxos_lay_out(&s->group);
     s->core = dlab_paxos_core(&s->group);
     s->target = (dlab_subject){ .core = &s->core,

@@ -116,7 +116,8 @@ void dlab_paxos_lay_out(dlab_paxos_group *group)
     group->machine_bytes = (uint32_t)(r->keys * sizeof(uint64_t) + r->clients * sizeof(paxos_session));
     group->ring_offset = (uint32_t)sizeof(paxos_log) + group->machine_bytes;
     group->durable = group->ring_offset + group->window * (uint32_t)sizeof(paxos_entry);
-    group->state_bytes =
+    group->rounds_offset =
         group->durable + (uint32_t)sizeof(paxos_live) + (r->clients + 1) / 2 * 2 * (uint32_t)sizeof(uint32_t);
+    group->state_bytes = group->rounds_offset + group->rounds * (uint32_t)sizeof(paxos_renewal);
     if (client > group->state_bytes) group->state_bytes = (uint32_t)client;
 }

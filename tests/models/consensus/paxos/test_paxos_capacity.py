@@ -54,3 +54,11 @@ def test_a_log_that_fills_while_no_quorum_answers_is_not_reported() -> None:
 def test_faults_end_at_duration_although_the_last_event_is_earlier(sync_interval: float | None) -> None:
     run = dl.run(PAXOS, faults="kind=crash, node=0, time=1ms", duration=2, sync_interval=sync_interval)
     assert run.undecided == 1
+
+
+@pytest.mark.parametrize("delay", [0.009, 0.011, 0.1, 0.4])
+def test_a_lease_holds_however_many_heartbeats_are_under_way(delay: float) -> None:
+    """A read then takes only the client's round trip. The lease lasts 0.9 s, and is renewed every 20 ms."""
+    far = {"delay": delay, "timeout": 2, "retry_timeout": 2, "op_timeout": 5, "duration": 15, "warmup": 8}
+    run = dl.run(PAXOS, protocol="multi", proposers=1, lease=1, read_fraction=1, **far)
+    assert run.read_latency_max == pytest.approx(2 * delay, rel=0.01) and run.violations == 0
