@@ -216,6 +216,35 @@ def test_other_events_with_a_time(model: str, how: dict[str, Any], name: str, va
     assert name in said and "comes too late" in said
 
 
+@pytest.mark.parametrize(
+    ("model", "how", "name"),
+    [
+        ("caching.tier", {}, "purge_at"),
+        ("caching.tier", {"change": 1}, "change_at"),
+        ("messaging.partitioned_log", {}, "power_loss_at"),
+        ("messaging.queue", {}, "broker_crash_at"),
+        ("messaging.queue", {"stuck_time": 0.1}, "stuck_at"),
+        ("messaging.queue", {"dependency_outage": 0.1}, "dependency_fails_at"),
+        ("messaging.queue", {"max_deliveries": 2, "dead_letter": True}, "redrive_at"),
+        ("replication.leader_follower_store", {"replay_lock": 0.1}, "stall_start"),
+        ("replication.leader_follower_store", {"long_txn": 0.1}, "stall_start"),
+    ],
+)
+def test_events_with_a_time_in_a_component(model: str, how: dict[str, Any], name: str) -> None:
+    """The slow service makes the run last 10 s, although a closed load suggests 0.2 s before it runs."""
+
+    def said(time: float) -> list[str]:
+        part = {"model": {"name": model, **how, name: time}}
+        rows = {"web": {"calls": "slow|part", "service": "1ms"}, "slow": {"service": "50ms"}, "part": part}
+        with notices.collected("unreached", "unused", "model") as found:
+            dl.run("services.graph", topology=rows, load="closed", clients=1, think_time=0, jobs=200)
+        return [text for one in found if name in (text := notices.sentences_of(one))]
+
+    assert not said(3)
+    (late,) = said(9000)
+    assert late.startswith(f"part: {name} = 9000 s comes too late")
+
+
 def test_an_enumeration_has_an_account() -> None:
     how = {"transaction_count": 1, "vote_no": 0.5}
     (said,) = unreached(dl.enumerate, "transactions.atomic_commit", **how, crash_step="log_collecting")

@@ -5,6 +5,7 @@
  * their values: by the reply to a write, or by a fetch. Of two writes that overlap, the callees may keep
  * either one, so neither makes a read of the other stale. A write whose call fails tells no cache, although
  * it may have taken effect. If the callees keep no data, a fetch gets what was written when it was sent. */
+#include "engine/frame/account.h"
 #include "models/caching/tier/internal.h"
 
 static const double RATE_MAX = 1e7, DURATION_MIN = 1e-3, DURATION_MAX = 1e6; /* of the parameters */
@@ -18,7 +19,9 @@ int dlab_tier_fit(dlab_tier_params *p, const dlab_demand *demand, dlab_error *er
     if (p->keys > 1) p->zipf = demand->zipf;
     p->read_rate = fmin(demand->read_rate, RATE_MAX);
     p->write_rate = fmin(demand->write_rate, RATE_MAX);
-    p->duration = fmin(fmax(demand->duration, DURATION_MIN), DURATION_MAX);
+    /* The demand's duration is an estimate, so only the run can tell whether an event comes too late. */
+    const double last_event = fmax(p->purge_at, p->change != 0 ? p->change_at : -1);
+    p->duration = fmin(fmax(fmax(demand->duration, last_event + 1), DURATION_MIN), DURATION_MAX);
     return DLAB_OK;
 }
 
@@ -205,6 +208,8 @@ double dlab_tier_serve(tier *t)
     t->warmup_ns = t->end_ns = DLAB_TIME_MAX;
     t->row_end_ns = dlab_ns(t->p->interval);
     if (t->ctx->err.code || dlab_port_serve(t->ctx, &callbacks)) return NAN;
+    dlab_asked_at(t->ctx, "purge_at", t->p->purge_at, dlab_seconds(t->port->end));
+    if (t->p->change != 0) dlab_asked_at(t->ctx, "change_at", t->p->change_at, dlab_seconds(t->port->end));
 
     t->end_ns = (t->port->end > now(t) ? t->port->end : now(t)) + 1;
     if (t->row_end_ns > t->end_ns) t->row_end_ns = t->end_ns;

@@ -127,6 +127,8 @@ static int account_for_times(const params *p, double end, dlab_ctx *ctx)
         dlab_asked_at(ctx, "partitions_added_at", p->log.partitions_added_at, end);
     if (p->group.dependency_outage > 0 && !(ctx->port != NULL && ctx->port->demand.has_callees))
         dlab_asked_at(ctx, "dependency_fails_at", p->group.dependency_fails_at, end);
+    if (ctx->port != NULL) /* alone, the model warns before it runs */
+        dlab_asked_at(ctx, "power_loss_at", p->log.power_loss_at, end);
     dlab_asked_at(ctx, "change_at", p->group.change_at, end);
     dlab_asked_at(ctx, "redrive_at", p->group.redrive_at, end);
     dlab_asked_at(ctx, "hang_at", p->txn.hang_at, end);

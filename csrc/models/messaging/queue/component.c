@@ -6,6 +6,7 @@
  * A dead letter that no redrive will return has not taken effect, and counts as lost.
  *
  * Rates and averages over time are measured from the end of the warm-up to the last write. */
+#include "engine/frame/account.h"
 #include "models/messaging/queue/internal.h"
 
 /* A call can fail in no time. A broker that redelivers at once would then never let time pass. */
@@ -221,9 +222,22 @@ static int64_t serve_backlog(void *self)
     return backlog(q) + q->count[DELAYED] + handed_out + (redrives ? q->count[DEAD] : 0);
 }
 
+/* A queue alone warns of these before it runs, but only the graph's run tells how long a component lives. */
+static void account_for_times(const queue_run *q, double end)
+{
+    const dlab_queue_settings *p = q->p;
+    dlab_asked_at(q->ctx, "broker_crash_at", p->broker_crash_at, end);
+    if (p->dead_letter && p->max_deliveries > 0 && p->ack == QUEUE_AFTER)
+        dlab_asked_at(q->ctx, "redrive_at", p->redrive_at, end);
+    if (p->stuck_time > 0) dlab_asked_at(q->ctx, "stuck_at", p->stuck_at, end);
+    if (p->dependency_outage > 0 && !q->ctx->port->demand.has_callees)
+        dlab_asked_at(q->ctx, "dependency_fails_at", p->dependency_fails_at, end);
+}
+
 static void end_measurement(const queue_component *x)
 {
     queue_run *q = x->q;
+    account_for_times(q, dlab_seconds(x->port->end));
     pass_time(q, x->port->end);
     (void)dlab_intervals_close(&q->intervals, now(q));
     q->until = x->last_write > q->from ? x->last_write : q->from;

@@ -236,6 +236,13 @@ static int begin(void *arg, dlab_world *w)
     return dlab_leader_follower_store_driver_begin(&x->component.driver, w);
 }
 
+static void account_for_stall(const params *p, dlab_ctx *ctx)
+{
+    const double end = ctx->port != NULL ? dlab_seconds(ctx->port->end) : p->duration + p->heal_time;
+    if (p->store.long_txn > 0 || p->store.replay_lock > 0)
+        dlab_asked_at(ctx, "stall_start", p->store.stall_start, end);
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -245,9 +252,6 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_sampler samplers[4];
     uint16_t beside[DLAB_LEADER_FOLLOWER_STORE_APPLICATIONS_MAX];
     if (open_store(p, &c, samplers, ctx)) return ctx->err.code;
-    if (ctx->port == NULL && (p->store.long_txn > 0 || p->store.replay_lock > 0))
-        dlab_asked_at(ctx, "stall_start", p->store.stall_start,
-                      trial_params.duration + trial_params.heal_time);
     dlab_leader_follower_store_skip_unused(&c, &trial_params, &p->client_delay, ctx);
     for (uint32_t k = 0; k < c.applications; k++) beside[k] = (uint16_t)(k % c.copies);
     dlab_core core = dlab_leader_follower_store_core(&c);
@@ -300,6 +304,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (ctx->port != NULL && dlab_leader_follower_store_attach(&x.component, &trial)) return ctx->err.code;
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) {
+        account_for_stall(p, ctx);
         dlab_leader_follower_store_driver_forget_unheld(driver, &trial.world);
         dlab_leader_follower_store_component_end(&x.component);
         code = dlab_leader_follower_store_driver_end(driver);
