@@ -177,7 +177,13 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const double needed = dlab_coordination_service_rounds_time(p, 0, pool);
     const int64_t fanout = p->service.watch_fanout, watchers = fanout > 0 ? fanout : p->clients - 1;
     const double notifying = (double)watchers * p->service.notify_time / (double)p->nodes;
-    if (granted != p->service.session_timeout)
+    const double trip = 2 * dlab_distribution_mean(&p->delay, pool);
+    if (trip >= p->service.retry_timeout)
+        (void)snprintf(text, size,
+                       "retry_timeout = %g s is not above a round trip of %g s: clients give up most "
+                       "connections before the server has answered",
+                       p->service.retry_timeout, trip);
+    else if (granted != p->service.session_timeout)
         (void)snprintf(text, size, "the servers grant a session_timeout of %g s instead of %g s", granted,
                        p->service.session_timeout);
     else if (p->service.heartbeat_interval >= p->service.election_timeout)

@@ -168,14 +168,19 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const params *p = params_;
     const dlab_lease_lock_params *l = &p->lock;
     const double margin = dlab_clocks_margin(&p->clocks);
-    const double trip =
-        2 * fmax(dlab_distribution_mean(&p->delay, pool), dlab_distribution_mean(&p->resource_delay, pool));
+    const double to_store = 2 * dlab_distribution_mean(&p->delay, pool);
+    const double trip = fmax(to_store, 2 * dlab_distribution_mean(&p->resource_delay, pool));
     if (trip >= l->timeout)
         (void)snprintf(
             text, size,
             "timeout = %g s is not above a round trip of %g s: most requests are repeated or given "
             "up before the reply comes",
             l->timeout, trip);
+    else if (l->algorithm != DLAB_LEASE_LOCK_SESSION && to_store >= l->renew)
+        (void)snprintf(text, size,
+                       "renew = %g s is not above a round trip of %g s: a holder counts only the answers to "
+                       "its latest renewal, so it loses its lease",
+                       l->renew, to_store);
     else if (l->algorithm == DLAB_LEASE_LOCK_REDLOCK && l->fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE)
         (void)snprintf(text, size,
                        "the stores of redlock have no common counter, so a later holder may have a lower "

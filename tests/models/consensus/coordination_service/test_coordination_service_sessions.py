@@ -177,3 +177,12 @@ def test_invariants_hold_while_clients_are_cut_off_and_servers_fail(recipe: str,
     assert runs["violations"].sum() == 0
     assert min(runs[name].sum() for name in ("elections", "false_expiries", "client_partitions")) > 0
     assert (runs["acquired"] + runs["notifications"]).sum() > 20
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize("system", ["zookeeper", "etcd"])
+def test_clients_that_cannot_connect_in_time_are_reported(system: str) -> None:
+    far = {"system": system, "clients": 3, "delay": 0.2, "election_timeout": 3, "warmup": 15, "seed": 1}
+    assert dl.run(MODEL, **far, retry_timeout=0.5).acquired == 3
+    with pytest.warns(dl.DistlabWarning, match="retry_timeout = 0.3 s is not above a round trip of 0.4 s"):
+        assert dl.run(MODEL, **far).acquired == 0

@@ -256,3 +256,11 @@ def test_the_series_adds_up_to_the_metrics():
     assert series["throughput"].mean() == pytest.approx(run.throughput)
     assert series["corruption_rate"].mean() == pytest.approx(run.throughput * run.corrupted) and run.corrupted
     assert series["waiting"].mean() == pytest.approx(run.holds / 2000 * run.wait_mean, rel=0.01)  # Little
+
+
+@pytest.mark.filterwarnings("error")
+def test_renewals_that_overtake_their_answers_are_reported():
+    far = {"delay": "40ms", "lease": 2, "pause": 0, "duration": 200, "seed": 1}
+    assert dl.run(MODEL, **far, renew="90ms").given_up == 0
+    with pytest.warns(dl.DistlabWarning, match="renew = 0.07 s is not above a round trip of 0.08 s"):
+        assert dl.run(MODEL, **far, renew="70ms").given_up > 0.5
