@@ -225,6 +225,20 @@ static int emit_requests(const pipeline *v)
     return DLAB_OK;
 }
 
+/* `corrected` can turn one long wait into thousands of values, and the exact sketch stores them all. */
+static int explain_memory(const pipeline *v)
+{
+    dlab_ctx *ctx = v->ctx;
+    const dlab_error cause = ctx->err;
+    if (cause.code != DLAB_ELIMIT || ctx->steps >= ctx->steps_max || !v->p->corrected ||
+        v->p->sketch.sketch != DLAB_SKETCH_EXACT)
+        return cause.code;
+    ctx->err.code = DLAB_OK;
+    return dlab_fail(&ctx->err, cause.code,
+                     "%.200s; sketch = exact stores every value that corrected adds: choose another sketch",
+                     cause.text);
+}
+
 int dlab_quantile_pipeline_run(const params *p, const dlab_traffic *traffic, int32_t aggregation, metrics *m,
                                dlab_ctx *ctx)
 {
@@ -251,5 +265,5 @@ int dlab_quantile_pipeline_run(const params *p, const dlab_traffic *traffic, int
         v->run_end = dlab_quantile_pipeline_show_replies(p, &v->measured, v->width, ctx);
     }
     dlab_histogram_record_all(&v->m->true_latency, v->measured.latency, (size_t)p->traffic.jobs);
-    return take_all(v) ? ctx->err.code : evaluate(v);
+    return take_all(v) ? explain_memory(v) : evaluate(v);
 }
