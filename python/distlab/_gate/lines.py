@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from distlab._gate import services
-from distlab._inputs.setup import read
+from distlab._inputs.setup import appended
 
 WEIGHTS = {"blocker": 3, "major": 2, "minor": 1}
 GRAPH, RAFT, LOG = "services.graph", "consensus.raft", "messaging.partitioned_log"
@@ -51,20 +51,26 @@ def _plan(*rows: str) -> str:
     return f"faults+=({'; '.join(rows)})"
 
 
+def _can_be_cut(text: str) -> bool:
+    """Ask the model, which alone knows which of its parameters count servers."""
+    try:
+        appended(text, "faults=(kind=isolate, node=0, time=0s)")
+    except ValueError:
+        return False
+    return True
+
+
 def _sized(usual: Injections, alone: str = "") -> Injections:
     """A single server cannot be cut off from others: it gets the fault `alone`, or the line is left out."""
 
     def injections(text: str) -> Sequence[tuple[str, str, str]]:
-        model, row, _ = read(text)
-        servers = row["followers"] + 1 if model.name == STORE else row[_SERVERS[model.name]]
-        if servers > 1:
+        if _can_be_cut(text):
             return usual(text)
         return [(target, setting, alone) for target, setting, _ in usual(text) if alone]
 
     return injections
 
 
-_SERVERS = {RAFT: "nodes", LOG: "brokers"}
 _CRASH = "kind=crash, node=0, time=4s"
 _CUT_AND_CRASH = _plan("kind=isolate, node=0, time=3s, duration=1s", _CRASH)
 _EVERY_READ = "heal_time=0, stop_on_violation=false"

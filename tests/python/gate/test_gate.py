@@ -247,6 +247,13 @@ def test_a_single_server_fails(system, line):
     assert dl.readiness_gate(system, reps=2).verdicts()[line] == "fail"
 
 
+def test_the_model_says_whether_a_server_can_be_cut_off():
+    """A leader without followers can still lose its witnesses."""
+    store = "replication.leader_follower_store(followers=0, witnesses={}, write_rate=10)"
+    assert "split_brain" not in dl.readiness_gate(store.format(0), reps=2).verdicts()
+    assert dl.readiness_gate(store.format(2), reps=2).verdicts()["split_brain"] == "pass"
+
+
 @pytest.mark.parametrize(
     ("part", "line", "metric"),
     [("orders", "failover", "unavailability"), ("shop", "recovery", "recovery_time")],
