@@ -92,6 +92,14 @@ dlab_account_entry *dlab_account_asked(dlab_ctx *ctx, const char *component, con
     return entry_of(ctx, component, subject, item, true);
 }
 
+void dlab_account_missed(dlab_ctx *ctx, const dlab_account_entry *asked)
+{
+    dlab_account_entry missed = *asked;
+    missed.asked = false;
+    missed.count = 1;
+    (void)entry_like(ctx->account, &missed, &ctx->err);
+}
+
 void dlab_asked(dlab_ctx *ctx, const char *subject, uint64_t item, bool took_part, const char *format, ...)
 {
     dlab_account_entry *e = entry_of(ctx, component_of(ctx), subject, item, true);

@@ -32,6 +32,9 @@ void dlab_account_free(dlab_account *account);
 dlab_account_entry *dlab_account_asked(dlab_ctx *ctx, const char *component, const char *subject,
                                        uint64_t item);
 
+/* Keep the sentence of such an entry, which has taken no part, also if it takes part in other runs. */
+void dlab_account_missed(dlab_ctx *ctx, const dlab_account_entry *asked);
+
 /* The item of a row that begins at this time, in seconds. The points of a sweep can give it different times,
  * and each has to take part. Those within 0.4 % may count as one, which limits the size of an account. */
 uint64_t dlab_item_at(size_t row, double time); /* its highest 12 bits are 0 */

@@ -147,6 +147,9 @@ void dlab_faults_missed(dlab_faults *f, uint32_t row)
     else dlab_append(&to, "its node is its own peer");
     if (timed) dlab_append(&to, " at %g s", f->rows[row].time);
     else dlab_append(&to, " whenever it is due");
+
+    /* It has no second chance, and a point without its fault would look better than the others. */
+    if (timed && !(f->rows[row].rate > 0)) dlab_account_missed(f->host.ctx, e);
 }
 
 void dlab_faults_close(const dlab_faults *f, int64_t end)

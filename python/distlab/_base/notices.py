@@ -9,7 +9,7 @@ from typing import Literal, NamedTuple
 
 Kind = Literal[
     "unused",  # a setting does not apply
-    "unreached",  # a fault, crash point or service took no part in any run
+    "unreached",  # a fault, crash point or service took no part in any run, or a fault found nobody in one
     "flat_axis",  # all results along an axis are equal
     "model",  # what a model says about its settings or its run, such as overload
     "unsettled",  # the runs of a point have not reached a steady state

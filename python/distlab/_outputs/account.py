@@ -52,11 +52,24 @@ def merged(accounts: Sequence[Sequence[Entry] | None]) -> list[Entry]:
 
 def notices(entries: Sequence[Entry], source: str, shape: Sequence[int] = (1, 1)) -> list[Notice]:
     """One notice for each subject that is a reason to warn. `shape` is (points, repetitions)."""
+    took_part = {(entry.name, entry.item): entry.times > 0 for entry in entries if entry.asked}
     by_name: dict[tuple[str, bool], list[Entry]] = {}
+    missed: dict[str, Entry] = {}
     for entry in entries:
-        if entry.asked == (entry.times == 0):
+        if not entry.asked and (entry.name, entry.item) in took_part:
+            if took_part[entry.name, entry.item]:
+                missed.setdefault(entry.name, entry)
+        elif entry.asked == (entry.times == 0):
             by_name.setdefault((entry.name, entry.asked), []).append(entry)
-    return [_notice(found, source, *shape) for found in by_name.values()]
+    found = [_notice(some, source, *shape) for some in by_name.values()]
+    return found + [_missed(entry, source, shape[0]) for entry in missed.values()]
+
+
+def _missed(entry: Entry, source: str, points: int) -> Notice:
+    """Of a fault at a fixed time that strikes in some runs, and finds nobody in others."""
+    place = f", such as one at point {entry.point}" if points > 1 else ""
+    sentence = f"{entry.text} (in some runs{place}, which therefore lack this fault)"
+    return Notice("unreached", sentence, (entry.name,), (entry.item & ROW,), source)
 
 
 def _notice(found: Sequence[Entry], source: str, points: int, reps: int) -> Notice:

@@ -76,6 +76,17 @@ def test_a_role_that_nobody_has(how: dict[str, Any], sentence: str) -> None:
     ]
 
 
+@pytest.mark.parametrize("how", [{"threads": 1}, {"executor": "processes", "threads": 2}])
+def test_a_point_whose_fault_finds_no_leader_is_named(how: dict[str, Any]) -> None:
+    """With a timeout of a second there is no leader yet, and that point would seem the most available."""
+    crash = {**RAFT, "faults": "kind=crash, node=leader, at=0.9s", "reps": 3, **how}
+    assert unreached(dl.sweep, "consensus.raft", election_timeout=[0.15, 1], **crash) == [
+        "row 0 of faults strikes nobody: there is no leader at 0.9 s "
+        "(in some runs, such as one at point 1, which therefore lack this fault)"
+    ]
+    assert not unreached(dl.sweep, "consensus.raft", election_timeout=[0.15, 0.2], **crash)
+
+
 def test_a_random_fault_may_miss_by_chance() -> None:
     assert not unreached(dl.run, "consensus.raft", **RAFT, loss=1, faults="kind=crash, node=leader, rate=1")
 
