@@ -13,7 +13,7 @@ import warnings
 
 import numpy as np
 import pytest
-from hypothesis import HealthCheck, assume, given, settings
+from hypothesis import HealthCheck, assume, example, given, settings
 from hypothesis import strategies as st
 
 import distlab as dl
@@ -265,6 +265,7 @@ def result():
 
 @several
 @given(value=junk, other=junk)
+@example(value=".", other=0)
 def test_results(result, value, other):
     attempt(lambda: result.sel(servers=value), "servers", "ambiguous")
     attempt(lambda: result.sel(capacity=value), "capacity")

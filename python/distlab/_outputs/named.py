@@ -94,7 +94,10 @@ class Part:
 
 def histogram_column(model: Model, metric: str) -> str:
     """Check the name of a histogram such as "db.latency", and return a column that is computed from it."""
-    field = dotted.metric(model, metric)
+    try:
+        field = dotted.metric(model, metric)
+    except KeyError as error:
+        raise type(error)(f"{error.args[0]}; expected the name of a histogram") from None
     if field.type != "histogram" or field.name != metric.rpartition(".")[2]:
         raise ValueError(f"{model.name}: {metric} is not a histogram")
     return model.column(metric).name
