@@ -106,6 +106,22 @@ static int check_servers(const dlab_core *core, uint32_t servers, bool needed, d
     return DLAB_OK;
 }
 
+/* The first code of the clients in a list of the schema is 0 if it was left out. `first` and `second` are the
+ * names with which their part of that list begins. */
+static int check_first_code(const dlab_core *core, const char *member, uint32_t code, const dlab_label *list,
+                            const char *first, const char *second, dlab_error *err)
+{
+    if (code != 0 || list == NULL || list[0].name == NULL) return DLAB_OK;
+    for (uint32_t k = 0; list[k + 1].name != NULL; k++) {
+        if (strcmp(list[k].name, first) != 0 || strcmp(list[k + 1].name, second) != 0) continue;
+        if (k == 0) break;
+        return REFUSE("the rules in .clients have .%s = 0, but in the core's .schema the clients' %s begin "
+                      "with code %u, \"%s\"",
+                      member, member, k, first);
+    }
+    return DLAB_OK;
+}
+
 /* `stock`: each client is a node. It takes the steps of clients.h if the rules can send. */
 static int check_clients(const dlab_core *core, const dlab_client_rules *r, bool stock, dlab_error *err)
 {
@@ -121,7 +137,10 @@ static int check_clients(const dlab_core *core, const dlab_client_rules *r, bool
     if (has < needs)
         return REFUSE(".%s = %zu, but a client needs dlab_client_bytes() = %zu",
                       dlab_core_is_small(core, r->servers) ? "small_bytes" : "state_bytes", has, needs);
-    return DLAB_OK;
+    const dlab_trace_schema *names = core->schema;
+    if (names == NULL) return DLAB_OK;
+    if (check_first_code(core, "timers", r->timers, names->timers, "think", "retry", err)) return err->code;
+    return check_first_code(core, "notes", r->notes, names->notes, "invokes", "answered", err);
 }
 
 /* A promise of linearizability with nodes that may be clients, and no rules for them, would go unchecked. */
@@ -230,7 +249,27 @@ static int check_requests(const dlab_subject *s, dlab_error *err)
             return REFUSE(".requests[%u] is for node %u, which is not among .servers = %u, and .clients is "
                           "missing",
                           k, node, s->servers);
+        if (node >= s->servers && core->schema != NULL &&
+            check_first_code(core, "requests", s->clients->requests, core->schema->requests, "read", "write",
+                             err))
+            return err->code;
     }
+    return DLAB_OK;
+}
+
+/* Without a check, a proof is about the history alone, so no other invariant may wait for one. */
+static int check_invariants_are_seen(const dlab_subject *s, int linearizable, dlab_error *err)
+{
+    const dlab_core *core = s->core;
+    const int count = core->check == NULL ? dlab_core_invariants(core) : 0;
+    if (count > 0 && s->clients == NULL)
+        return REFUSE("%s is missing and no history is checked, so a search could not find a violation",
+                      ".check");
+    for (int k = 0; k < count && linearizable >= 0; k++)
+        if (k != linearizable && !is_progress(core->schema->invariants[k]))
+            return REFUSE(".check is missing, so a search could not find a violation of \"%.60s\". If only "
+                          "runs judge that invariant, give a .check that returns -1",
+                          core->schema->invariants[k]);
     return DLAB_OK;
 }
 
@@ -273,8 +312,5 @@ int dlab_search_target_check(const dlab_subject *s, const dlab_scope *scope, dla
         check_history_is_seen(core, s->clients, s->servers, s->linearizable, err) ||
         check_named(core, linearizable, err) || check_requests(s, err) || check_renaming(s, err))
         return err->code;
-    if (core->check == NULL && s->clients == NULL && dlab_core_invariants(core) > 0)
-        return REFUSE("%s is missing and no history is checked, so a search could not find a violation",
-                      ".check");
-    return DLAB_OK;
+    return check_invariants_are_seen(s, linearizable.invariant, err);
 }

@@ -279,6 +279,41 @@ static void members_of_trial_and_subject(void **state)
     WITH(my.target.subject = NULL, SEARCH, ".subject");
 }
 
+/* Node 1 is a client. Its codes follow the others in each list of the schema. */
+static void set_client(void)
+{
+    static const char *const names[] = { "safe", "linearizable", "progress", NULL };
+#define TIMERS(X) X(IDLE, "idle") X(OWN, "own") DLAB_CLIENT_TIMERS(X, TIMER)
+#define NOTES(X) X(OWN, "own") DLAB_CLIENT_NOTES(X, NOTE)
+#define REQUESTS(X) X(OWN, "own") DLAB_CLIENT_REQUESTS(X, ASK)
+    static const dlab_label timers[] = { TIMERS(DLAB_LABEL_){ .name = NULL } },
+                            notes[] = { NOTES(DLAB_LABEL_){ .name = NULL } },
+                            requests[] = { REQUESTS(DLAB_LABEL_){ .name = NULL } };
+    set_right();
+    my.schema = (dlab_trace_schema){ .timers = timers, .notes = notes, .requests = requests };
+    my.schema.invariants = names;
+    my.rules.timers = 2;
+    my.rules.notes = my.rules.requests = my.request.node = my.request.kind = 1;
+    my.trial.clients = my.subject.clients = &my.rules;
+    my.trial.servers = my.subject.servers = my.subject.request_count = 1;
+    my.trial.linearizable = my.subject.linearizable = 1;
+    my.trial.progress = -1;
+    my.subject.requests = &my.request;
+}
+
+static void members_beside_clients(void **state)
+{
+    static const char *const judged[] = { "progress", "linearizable", NULL };
+    (void)state;
+    start_with(set_client, BOTH);
+    WITH(my.rules.timers = 0, BOTH, ".timers = 0");
+    WITH(my.rules.notes = 0, BOTH, ".notes = 0");
+    WITH(my.rules.requests = 0, SEARCH, ".requests = 0");
+    WITH(my.core.check = NULL, SEARCH, ".check is missing");
+    my.schema.invariants = judged;
+    assert_string_equal(search(DLAB_STRATEGY_BREADTH_FIRST).text, "holds");
+}
+
 static void members_of_the_model(void **state)
 {
     static const dlab_table no_columns[] = { { "own", .row_size = 8 }, { .name = NULL } };
@@ -436,6 +471,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(members_of_the_core),
         cmocka_unit_test(members_of_trial_and_subject),
+        cmocka_unit_test(members_beside_clients),
         cmocka_unit_test(members_of_the_model),
         cmocka_unit_test(zero_names_the_first_invariant_only_if_that_is_meant),
         cmocka_unit_test(members_of_a_machine),

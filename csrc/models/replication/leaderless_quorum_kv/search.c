@@ -26,11 +26,20 @@ static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
                              : (uint64_t)s->sequence << 40 | (uint64_t)s->waiting << 32 | (uint32_t)s->answer;
 }
 
+/* A search checks the history. Only runs judge whether versions are exact. */
+static int check_nothing_else(const dlab_core *core, const dlab_view *view)
+{
+    (void)core;
+    (void)view;
+    return -1;
+}
+
 void dlab_leaderless_quorum_kv_search_target_open(dlab_leaderless_quorum_kv_search_target *s,
                                                   const dlab_leaderless_quorum_kv *like, bool linearizable)
 {
     s->kv = *like;
     s->core = dlab_leaderless_quorum_kv_core(&s->kv);
+    if (linearizable) s->core.check = check_nothing_else;
     const dlab_leaderless_quorum_kv *c = &s->kv;
     s->target =
         (dlab_subject){ .core = &s->core,
