@@ -40,7 +40,7 @@ FIELDS = [
     "topics",
     "mutant",
 ]
-OPTIONAL = ("decide", "explains", "teaches", "fast")
+OPTIONAL = ("decide", "explains", "teaches", "fast", "expects")
 SHARED = {"id", "path", "level", "needs", "leads_to", "topics"}  # what a lesson cannot say itself
 LEVELS = ["beginner", "intermediate", "advanced"]
 

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import warnings
 from pathlib import Path
 
 import nbformat
 import pytest
 from nbclient import NotebookClient
 
+from distlab._base.checks import warn
+from distlab._base.notices import Notice
+from distlab.lesson import _guarantees
 from kernels import Nursery
-from test_notebooks import environment
+from test_notebooks import FOLDER, environment
 from test_old_copies import NAME, PATH, Releases
 
 VOID = 'dl.run("consensus.raft", misdirect=0.01, crash_rate=1, duration=2, seed={});'
@@ -46,3 +50,27 @@ def test_only_the_learners_cells_warn(
     finally:
         nursery.close()
     assert {cell.source: category in str(cell.outputs) for cell in notebook.cells} == warns
+
+
+def test_a_lesson_hides_only_the_notices_that_it_expects(monkeypatch: pytest.MonkeyPatch) -> None:
+    shown: list[str] = []
+    overload, idle = (
+        Notice("model", "full", source="queue"),
+        Notice("unused", "idle", ("retries",), source="a"),
+    )
+    monkeypatch.setattr(warnings, "showwarning", lambda message, *_: shown.append(str(message)))
+    with warnings.catch_warnings(action="always"):
+        _guarantees.expect({"unused": ["timeout"]})
+        _guarantees.expect({"model": ["queue"], "unused": ["retries"]})
+        warn(overload)  # as in a learner's cell
+        _guarantees.silence()
+        warn(overload, idle)
+        warn(overload._replace(source="cache"))
+        warn(overload._replace(kind="left_out", sentence="pause"))
+        warn(idle, idle._replace(names=("timeout",), sentence="long"))
+        warnings.warn("foreign", stacklevel=1)
+    assert shown == ["queue: full", "cache: full", "queue: pause", "a: idle; long", "foreign"]
+
+
+def test_no_lesson_filters_a_warning_by_its_text() -> None:
+    assert [path.name for path in FOLDER.glob("*/*.ipynb") if b"filterwarnings" in path.read_bytes()] == []

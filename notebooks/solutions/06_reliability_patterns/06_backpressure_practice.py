@@ -1,10 +1,13 @@
 """The conclusions of L06.06. The tests run them with the notebook's variables."""
 
+from distlab._base import notices
+
 STALL = dl.faults(dl.fault("pause", node=1, at=1, lasts=10))
 
 
 def longer(**changes):
-    return dl.sweep(FLOW, **indexer | dict(jobs=100_000, reps=3, seed=2) | changes)
+    with notices.collected("unused"):  # push never blocks
+        return dl.sweep(FLOW, **indexer | dict(jobs=100_000, reps=3, seed=2) | changes)
 
 
 def claim_window():

@@ -1,19 +1,47 @@
 """Lessons break a model's assumptions on purpose, and make short runs whose conclusions are tested.
 
-Only the learner's own cells warn of a broken guarantee, or of runs that have not settled.
+Only the learner's own cells warn of a broken guarantee, of runs that have not settled, or of what the
+lesson's entry `expects`.
 """
 
 from __future__ import annotations
 
 import re
 import warnings
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 
-from distlab._base.checks import GuaranteeWarning, SettlingWarning
+from distlab._base.checks import GuaranteeWarning, SettlingWarning, notices_of
+from distlab._base.notices import Notice
 from distlab.lesson import _page
 
 ANY_TEXT = "."  # tells these filters from one that the learner has set
 SILENT = (GuaranteeWarning, SettlingWarning)
 FILTERS = [("ignore", re.compile(ANY_TEXT, re.IGNORECASE), category, None, 0) for category in SILENT]
+
+
+@dataclass
+class _Unexpected:
+    """Stands in for `warnings.showwarning`, because a filter sees only the class and text of a warning."""
+
+    show: Callable[..., None]
+    expected: Mapping[str, Sequence[str]]  # kind of notice -> its sources, or the parameters that it names
+
+    def __call__(self, message: Warning | str, *where: object, **more: object) -> None:
+        is_lessons_cell = FILTERS[0] in warnings.filters
+        if not (is_lessons_cell and all(map(self._is_expected, notices_of(message)))):
+            self.show(message, *where, **more)
+
+    def _is_expected(self, notice: Notice) -> bool:
+        return not {notice.source, *notice.names}.isdisjoint(self.expected.get(notice.kind, ()))
+
+
+def expect(expected: Mapping[str, Sequence[str]]) -> None:
+    """While `silence` lasts, show no warning that has only these notices. It replaces an earlier call."""
+    show: Callable[..., None] = warnings.showwarning
+    if isinstance(show, _Unexpected):
+        show = show.show
+    warnings.showwarning = _Unexpected(show, expected) if expected else show
 
 
 def silence(_result: object = None) -> None:

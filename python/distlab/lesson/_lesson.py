@@ -95,6 +95,7 @@ class Lesson(Gated, Drawings, Activities):
 
     def _configure(self) -> None:
         _parameters.explain(self.entry["models"] if "teaches" in self.entry else ())
+        _guarantees.expect(self.entry.get("expects", {}))
         fast.limits.clear()
         fast.limits.update(self.fast({}, self.entry.get("fast", {})))
 
@@ -102,10 +103,10 @@ class Lesson(Gated, Drawings, Activities):
         """Go on with the entry and the key of the notebook's own edition."""
         if self._edition == (edition.digest if edition.is_old else ""):
             return
-        sizes = self.entry.get("fast"), self.entry.get("models")
+        former = self.entry
         self.entry, self.key, self.is_old = edition.entry, edition.key, edition.is_old
         self._edition = edition.digest if edition.is_old else ""
-        if sizes != (self.entry.get("fast"), self.entry.get("models")):
+        if any(former.get(name) != self.entry.get(name) for name in ("fast", "models", "expects")):
             self._configure()
         if self.is_old and not self._is_told:
             self._is_told = True

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from distlab._base.checks import warn
+from distlab._base.notices import Notice
 
 
 def listed(settings: Mapping[str, str]) -> str:
@@ -51,7 +52,7 @@ class Coverage:
     def warn(self) -> None:
         """Issue one warning that names every ignored setting, if there is any."""
         if self.ignored:
-            warn(f"search_schedules ignores {self._ignored()}")
+            warn(Notice("unused", f"search_schedules ignores {self._ignored()}", tuple(self.ignored)))
 
     def _ignored(self) -> str:
         """The names, grouped by their reason."""
