@@ -151,12 +151,21 @@ def test_no_private_name_is_imported_from_another_package():
     assert wrong == []
 
 
+def is_switched(value, factor):
+    """Whether a product is a literal times a condition, or repeats words, which only a condition does."""
+    if isinstance(value, ast.Constant) and re.search(r"[a-z]+ [a-z]+", str(value.value)):
+        return True
+    is_literal = isinstance(value, ast.List | ast.JoinedStr | ast.Constant)
+    is_condition = isinstance(factor, ast.Compare) or ast.unparse(factor).startswith(("bool(", "not "))
+    return is_literal and is_condition
+
+
 def test_no_text_or_list_is_multiplied_by_a_condition():
     wrong = [
         f"{module}:{node.lineno}"
         for module, node in nodes_of_kind(ast.BinOp)
-        if isinstance(node.op, ast.Mult) and isinstance(node.left, ast.List | ast.JoinedStr | ast.Constant)
-        if isinstance(node.right, ast.Compare) or ast.unparse(node.right).startswith(("bool(", "not "))
+        if isinstance(node.op, ast.Mult)
+        if is_switched(node.left, node.right) or is_switched(node.right, node.left)
     ]
     assert wrong == []
 

@@ -119,7 +119,7 @@ def going_on(lesson: Lesson) -> Iterator[None]:
             raise
         lesson.left_out.append(f"{type(error).__name__}: {error}")
         words = _page.fold("The error", f"<code>{escape(lesson.left_out[-1])}</code>")
-        _page.show(_page.box(LEFT_OUT + words * lesson.open, "amber"))
+        _page.show(_page.box(LEFT_OUT + words if lesson.open else LEFT_OUT, "amber"))
 
 
 def run(lesson: Lesson, entry: JsonObject, name: str, cell: Cell, names: dict[str, Any]) -> object:

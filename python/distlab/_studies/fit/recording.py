@@ -84,7 +84,8 @@ def read(space: Space, table: Labelled, limits: Mapping[str, Any]) -> tuple[Seri
     implied |= kind_of_load(space, table) | _sampling(space, sources, clock.step)
     given = {name: values for name, values in given.items() if table.having(SETTING, name=name)}
     trial = Trial(space, sources, {name: values[0] for name, values in given.items()}, limits)
-    end = trial.lengthen(implied, float(clock.time.max() - clock.before + clock.step * trial.intervals))
+    covered = clock.step if trial.intervals else 0.0  # by the last row
+    end = trial.lengthen(implied, float(clock.time.max() - clock.before + covered))
     _tell(table, implied, trial)
     tell_default_load(space, table, implied)
     kept = _rows_in_run(table, clock, trial, end)
@@ -208,7 +209,7 @@ def _clock(table: Labelled, k: int, intervals: bool) -> Clock:
         if edge == "time" and not dated:
             told += f" (otherwise pass {table.advice(k, 'start' if ends else 'end')})"
     table.notes.append(told + ".")
-    return Clock(time + step * (ends and dated), step, step * ends)
+    return Clock(time + step if ends and dated else time, step, step if ends else 0.0)
 
 
 def _duration(seconds: float) -> str:
@@ -372,9 +373,10 @@ def _tell(table: Labelled, implied: Mapping[str, Any], trial: Trial) -> None:
 def _rows_in_run(table: Labelled, clock: Clock, trial: Trial, end: float) -> Array:
     """Leave out the rows before and after the run. Returns the others."""
     begins, counted = clock.time - clock.before, trial.length and table.field(trial.length).type == "int"
-    early = begins < -clock.step / 2 * trial.intervals
+    half = clock.step / 2 if trial.intervals else 0.0
+    early = begins < -half
     end = end - max(trial.spacing.values()) if counted else end  # the last interval is a part of one
-    late = begins + clock.step / 2 * trial.intervals > end * (1 + 1e-6)
+    late = begins + half > end * (1 + 1e-6)
     if late.any() and trial.length is None:
         table.notes.append(
             f"The model's series ends at about {_duration(end)}; its last state is taken to stay."

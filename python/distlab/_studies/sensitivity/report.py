@@ -116,8 +116,9 @@ def _order(result: Sensitivity) -> str:
         first = f"{_listed(rivals)} cannot be told apart for the first rank."
     else:
         first = f"{rivals[0]} matters most."
-    tied = any(len(set(result.effects[name].ranks)) > 1 for name in clear)
-    return first + tied * " A range of ranks shows where the order is open; more points narrow it."
+    if any(len(set(result.effects[name].ranks)) > 1 for name in clear):
+        return f"{first} A range of ranks shows where the order is open; more points narrow it."
+    return first
 
 
 def _pairs(result: Sensitivity) -> str:

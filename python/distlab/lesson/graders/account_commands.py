@@ -114,7 +114,7 @@ class Store:
         self._note("you", f"return {paid}")
         made = {
             OVERDRAWN: min(self._balances) < 0,
-            MISREPORTED: self._own != [-amount] * paid,
+            MISREPORTED: self._own != ([-amount] if paid else []),
             REFUSED: not paid and min(self._balances) >= amount,
             WASTEFUL: self._is_wasteful,
         }

@@ -100,7 +100,9 @@ def _session(router: Router, number: int) -> Iterator[Request]:
             lsn = next((other for other in range(applied, 0, -1) if other not in saved), 0)
             mistake, feed = BACK if lsn < feed else "", max(feed, lsn)
         router.on_read(lsn)
-        yield Request(f"| read the {what} | {state} | {name} | {lsn} |", mistake or NEEDLESS * is_needless)
+        if is_needless and not mistake:
+            mistake = NEEDLESS
+        yield Request(f"| read the {what} | {state} | {name} | {lsn} |", mistake)
 
 
 def _table(requests: Sequence[Request]) -> str:

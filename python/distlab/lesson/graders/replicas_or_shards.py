@@ -11,8 +11,8 @@ CACHE_SERVERS, HIT_RATIO = 3, 0.5
 
 def grader(shards: int, replicas: int, cache: str, seed: int = 1) -> Finding:
     """Simulate one shard that has lost a replica, and show what the others spend their time on."""
-    cached = cache == "cache"
-    writes, reads, left = WRITES / shards, READS * (1 - HIT_RATIO * cached) / shards, replicas - 1
+    hit_ratio, cache_servers = (HIT_RATIO, CACHE_SERVERS) if cache == "cache" else (0, 0)
+    writes, reads, left = WRITES / shards, READS * (1 - hit_ratio) / shards, replicas - 1
     made = run(
         "replication.leader_follower_store",
         followers=left,
@@ -34,6 +34,6 @@ def grader(shards: int, replicas: int, cache: str, seed: int = 1) -> Finding:
     )
     return Finding(
         Goal("Utilisation of the busiest replica", 100 * made["utilisation"], "%", at_most=85),
-        Goal("Servers", shards * (1 + replicas) + CACHE_SERVERS * cached, at_most=18),
+        Goal("Servers", shards * (1 + replicas) + cache_servers, at_most=18),
         run=work,
     )

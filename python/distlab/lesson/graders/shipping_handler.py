@@ -243,5 +243,6 @@ def grader(handler: Handler) -> Finding:
                 for name, r in zip("AB", records, strict=True)
             )
             table = "\n".join([f"| {' | '.join(titles)} |", "|---|---|", *rows])
-            return Finding(Goal(aim + ", despite a crash" * crashes, False), run=table, note=mistake)
+            missed = f"{aim}, despite a crash" if crashes else aim
+            return Finding(Goal(missed, False), run=table, note=mistake)
     return Finding(*(Goal(aim, True) for aim in (*CASES, DISTINCT)))
