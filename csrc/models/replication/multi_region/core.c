@@ -163,6 +163,7 @@ static uint32_t lane(const dlab_core *core, uint32_t node, const void *state, ui
 /* What the invariants remember, by home and by key. Writes are counted as in `updates` of a cell. */
 typedef struct ghost {
     uint32_t epoch[DLAB_MULTI_REGION_REGIONS_MAX]; /* by home; 0 until it first moves */
+    uint8_t holder[DLAB_MULTI_REGION_REGIONS_MAX]; /* by home: the region that took it last, + 1; likewise */
     /* The set of homes just taken over, their new region, and those whose old region was up. */
     uint32_t taken, taker, from_other;
     uint32_t broken, lost; /* broken: invariant + 1 */
@@ -171,6 +172,7 @@ typedef struct ghost {
     uint32_t due, unused; /* due: 1 while taken, proven or broken is not 0 */
     struct {
         uint32_t accepted, acknowledged, kept; /* kept: the writes that survived the last move of the home */
+        uint32_t epoch;                        /* of the version that `accepted` counts */
     } of[];
 } ghost;
 
@@ -195,6 +197,9 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     if (o->kind != DLAB_APPLY || !dlab_multi_region_has_homes(c)) return;
     if (m->kind == DLAB_MULTI_REGION_TAKES) {
         const uint32_t home = takeover_home(m);
+        /* A region that was cut off can complete a takeover after the home has moved on. That changes nothing
+         * unless it accepts a write, which then has an old epoch. */
+        if (takeover_epoch(m) < g->epoch[home]) return;
         g->epoch[home] = takeover_epoch(m);
         g->taken |= 1u << home;
         g->from_other = (g->from_other & ~(1u << home)) | (uint32_t)takeover_from_other(m) << home;
@@ -203,6 +208,7 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
     } else if (m->kind == DLAB_MULTI_REGION_ACCEPTS) {
         if (epoch < g->epoch[dlab_multi_region_home(c, key)]) g->broken = DLAB_MULTI_REGION_ONE_HOME + 1;
         else g->of[key].accepted = updates;
+        g->of[key].epoch = epoch;
         g->due |= g->broken != 0;
     } else if (m->kind == DLAB_MULTI_REGION_ACKNOWLEDGES) {
         if (epoch < g->epoch[dlab_multi_region_home(c, key)]) g->lost += updates > g->of[key].kept;
@@ -214,12 +220,23 @@ static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dl
 static __attribute__((noinline)) void check_takeover(const dlab_multi_region *c, const dlab_view *view,
                                                      ghost *g)
 {
-    for (uint32_t key = 0; key < c->clients.keys; key++) {
-        const uint32_t home = dlab_multi_region_home(c, key),
-                       has = multi_region_cell_at(dlab_view_node(view, g->taker), key)->updates;
+    const multi_region_region *taker = multi_region_region_of(c, dlab_view_node(view, g->taker));
+    for (uint32_t home = 0; home < c->regions; home++) {
         if ((g->taken >> home & 1) == 0) continue;
-        if (g->from_other >> home & 1 && has < g->of[key].accepted)
+        /* A home can move on before its new region has taken it. That one has no writes to hand over. */
+        const uint32_t holder = g->holder[home] > 0 ? g->holder[home] - 1u : home;
+        if (taker->map.before[home] != holder) g->from_other &= ~(1u << home);
+        g->holder[home] = (uint8_t)(g->taker + 1);
+    }
+    for (uint32_t key = 0; key < c->clients.keys; key++) {
+        const multi_region_cell *cell = multi_region_cell_at(dlab_view_node(view, g->taker), key);
+        const uint32_t home = dlab_multi_region_home(c, key), has = cell->updates,
+                       epoch = home_version_epoch(cell->version);
+        if ((g->taken >> home & 1) == 0) continue;
+        /* A write that an earlier failover left behind can return with a later epoch and fewer updates. */
+        if (g->from_other >> home & 1 && has < g->of[key].accepted && epoch <= g->of[key].epoch)
             g->broken = DLAB_MULTI_REGION_CAUGHT_UP + 1;
+        g->of[key].epoch = epoch;
         if (g->of[key].acknowledged > has) g->lost += g->of[key].acknowledged - has;
         g->of[key].accepted = g->of[key].acknowledged = g->of[key].kept = has;
     }
@@ -293,7 +310,7 @@ dlab_core dlab_multi_region_core(dlab_multi_region *c)
         .timers = DLAB_MULTI_REGION_TIMER_COUNT,
         .state_bytes = c->region_bytes > user ? c->region_bytes : user,
         .durable = c->skips_disk ? 0 : c->durable,
-        .ghost_bytes = sizeof(ghost) + c->clients.keys * sizeof(uint32_t[3]),
+        .ghost_bytes = sizeof(ghost) + c->clients.keys * sizeof(((ghost *)NULL)->of[0]),
         .outputs_max = 160 + per_client * c->clients.clients + chunks + 4 * c->regions,
         .bytes_max = (uint32_t)(c->clients.keys * sizeof(multi_region_cell) + 32 * 1024),
         .body_max = (uint32_t)(body > sizeof(multi_region_pending) ? body : sizeof(multi_region_pending)),

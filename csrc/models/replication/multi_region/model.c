@@ -253,6 +253,8 @@ static int begin(void *arg, dlab_world *w)
 static const dlab_guarantee guarantees[] = {
     DLAB_NEEDS("linearizable", "pattern = quorum and not retry_timeout"),
     DLAB_ASSUMES("linearizable", DLAB_CLOCKS_AGREE " and " DLAB_NO_FAULT_OF_TIME),
+    /* A home that wakes from a pause takes one more write under its old lease. */
+    DLAB_ASSUMES("one_home_at_a_time", "pattern = active_active|quorum or not faults.kind = pause"),
     DLAB_GUARANTEES_END,
 };
 

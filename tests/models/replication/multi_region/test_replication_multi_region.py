@@ -285,3 +285,30 @@ def test_a_restarted_region_takes_no_home_before_it_has_a_map():
     )
     run = dl.run(MODEL, faults=plan, seed=6702)
     assert run.lost > 0 and run.violations == 0
+
+
+# Homes move every few seconds, often before the last move is complete.
+RESTLESS: dict[str, Any] = {
+    "detect": 2,
+    "failback_delay": 1,
+    "failover_success": 1,
+    "dns_ttl": 1,
+    "outage": 0,
+}
+RESTLESS |= {"duration": 100, "clients": 20, "client_rate": 20, "write_fraction": 0.5, "keys": 10}
+
+
+@pytest.mark.filterwarnings("error::distlab.GuaranteeWarning")
+def test_moves_that_overtake_each_other_violate_nothing() -> None:
+    plan = "kind=clog, target=each, rate=0.15, lasts=exponential(3)"
+    sweep = dl.sweep(MODEL, **RESTLESS, pattern="home_per_key", faults=plan, reps=200, seed=5)
+    assert not sweep.array["violations"].any()
+
+
+@pytest.mark.filterwarnings("error::distlab.GuaranteeWarning")
+def test_a_pause_voids_the_guarantee_of_one_home() -> None:
+    plan = {"faults": "kind=pause, target=each, rate=0.05, lasts=exponential(4)", "seed": 5}
+    with pytest.warns(dl.GuaranteeWarning, match="one_home_at_a_time.*pause"):
+        broken = dl.sweep(MODEL, **RESTLESS, **plan, reps=150).array["broken"]
+    assert set(broken) == {0, dl.models()[MODEL].metrics["broken"]["choices"].index("one_home_at_a_time")}
+    assert dl.run(MODEL, **RESTLESS, **plan, pattern="active_active").violations == 0
