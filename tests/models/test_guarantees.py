@@ -5,6 +5,8 @@ import warnings
 import pytest
 
 import distlab as dl
+from distlab import _core
+from distlab._inputs import design
 
 RAFT = {"duration": 2, "heal_time": 0, "warmup": 0.5}
 SSI = {"isolation": "ssi", "shards": 4, "timestamps": "clock", "keys": 200, "transaction_count": 300}
@@ -95,3 +97,12 @@ def test_the_help_has_every_invariant_and_condition(model):
     text = "".join(model.docstring().split())
     for one in model.guarantees:
         assert all("".join(words.split()) in text for words in (one.name, *one.needs, *one.assumes))
+
+
+@pytest.mark.parametrize(("interval", "promised"), [(5, True), (38, False)])
+def test_the_leaderless_store_promises_progress_only_if_it_pings_in_time(interval, promised):
+    model = dl.models()["replication.leaderless_quorum_kv"]
+    setting = {"faults": "kind=isolate, target=each, rate=1, lasts=1", "handoff_interval": interval}
+    assert dl.sweep(model, **setting, reps=10, seed=1).array["stuck"].any() != promised
+    plan = design.plan(model, (), setting)
+    assert ("progress" in _core.guaranteed(model.name, plan.rows, plan.pool)) == promised

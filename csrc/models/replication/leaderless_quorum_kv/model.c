@@ -148,6 +148,8 @@ static const dlab_guarantee guarantees[] = {
     DLAB_NEEDS("progress", DLAB_GOOD_NETWORK
                " and op_timeout >= 20*delay and op_timeout >= 20*fsync and "
                "(not replica_timeout or replica_timeout >= 20*delay and replica_timeout >= 20*fsync)"),
+    /* A replica that was silent is not asked again until it has answered a ping. */
+    DLAB_NEEDS("progress", "not replica_timeout or heal_time >= handoff_interval"),
     DLAB_ASSUMES("linearizable",
                  DLAB_NO_LOST_DISK " and (not flush_interval and not duplicate or " DLAB_NO_CRASH ")"),
     /* A server reads its disk only when it restarts. */
