@@ -25,6 +25,14 @@ def test_columns_that_rare_crashes_decide_are_covered(model, columns):
         assert covering.judged(model, name, "", sweeps.stats(name), population[name]).coverage >= 0.9, name
 
 
+def test_runs_that_differ_by_nanoseconds_agree():
+    """About one run in 80 is hit hard. Many others are shifted in their eighth digit."""
+    sweep = covering.quietly("services.autoscaler", reps=400, faults=covering.crashes("services.autoscaler"))
+    sweeps = covering.drawn(sweep, np.arange(400).reshape(-1, covering.REPS))
+    for name in ("latency_mean", "latency_p99"):
+        assert covering.judged("", name, "", sweeps.stats(name), sweep[name]).coverage >= 0.95, name
+
+
 def test_pairs_that_seldom_come_apart_are_covered():
     rng, held = np.random.default_rng(1), []
     for _ in range(400):

@@ -83,7 +83,13 @@ static double margin(double se, double skewness, double ahead, double behind, co
     return fmin(found, ahead - gamma_limit(ahead, se, level));
 }
 
-static bool agree(double a, double b) { return fabs(a - b) <= DLAB_ROUNDING * fabs(b); }
+/* A fault that shifts a run by nanoseconds tells nothing about one that hits it. Near the end of the range,
+ * as for an availability of six nines, a small difference is all that there is to measure. */
+static bool agree(double a, double b, const dlab_quantity_range *range)
+{
+    const double trifle = 1e-6 * fmin(fabs(b), range->max - b);
+    return fabs(a - b) <= fmax(DLAB_ROUNDING * fabs(b), trifle);
+}
 
 /* The common value is found by the majority vote of Boyer and Moore. */
 bool dlab_nearly_all_agree(const double *num, const double *den, size_t n, const dlab_quantity_range *range)
@@ -95,11 +101,11 @@ bool dlab_nearly_all_agree(const double *num, const double *den, size_t n, const
         const double value = den != NULL ? num[i] / den[i] : num[i];
         if (isnan(value)) continue;
         if (lead == 0) common = value;
-        lead = agree(value, common) ? lead + 1 : lead - 1;
+        lead = agree(value, common, range) ? lead + 1 : lead - 1;
     }
     for (size_t i = 0; i < n; i++) {
         const double value = den != NULL ? num[i] / den[i] : num[i];
-        if (agree(value, common)) same++;
+        if (agree(value, common, range)) same++;
         else if (!isnan(value)) other++;
     }
     return other <= FEW && same > other && !dlab_is_no_hit(common, range);
