@@ -19,6 +19,7 @@ from distlab._base.aliases import Axes, Figure
 if TYPE_CHECKING:
     from matplotlib.artist import Artist
     from matplotlib.backend_bases import RendererBase
+    from matplotlib.lines import Line2D
     from matplotlib.typing import ColorType
     from numpy.typing import ArrayLike
 
@@ -28,6 +29,7 @@ DPI = 100  # pixels an inch that all sizes here are meant for
 GAP = 1.25  # line spacing of names at the margin, in heights of their letters
 MARGIN = 1.015  # where they begin, in widths of the axes
 STEP = 4.0  # pixels between two points of a line that is looked at
+NEAR = 14.0  # pixels between a note and what it names, beyond which a line ties them
 TOUCH = 1.0  # pixels two texts may share
 RINGS, SPOKES = 9, 16  # places tried around the thing that a note names
 SETTLED: weakref.WeakSet[Figure] = weakref.WeakSet()  # figures that are being drawn after `settle`
@@ -110,10 +112,19 @@ def _spread(wanted: list[float], heights: list[float], low: float, high: float) 
     return places
 
 
-def _settle_ends(ax: Any, renderer: RendererBase, ties: bool = True) -> None:
+def _tie(x: ArrayLike, y: ArrayLike, colour: ColorType, **look: Any) -> Line2D:
+    """A thin line from a label to what it names."""
+    from matplotlib.lines import Line2D
+
+    return Line2D(x, y, color=colour, linewidth=0.8, gid="tie", in_layout=False, **look)
+
+
+def _settle_ends(ax: Any, renderer: RendererBase) -> list[Line2D]:
+    """Returns the ties of the names that had to move."""
     names = [text for text in ax.texts if text.get_gid() == "end" and text.get_visible()]
+    ties: list[Line2D] = []
     if not names:
-        return
+        return ties
     frame = _box(ax, renderer)
     heights = [GAP * _box(text, renderer).high - GAP * _box(text, renderer).low for text in names]
     wanted = [float(ax.transData.transform((ax.get_xlim()[1], text._distlab_at))[1]) for text in names]
@@ -123,19 +134,11 @@ def _settle_ends(ax: Any, renderer: RendererBase, ties: bool = True) -> None:
         names, _spread(wanted, heights, frame.low, top), wanted, heights, strict=True
     ):
         text.set_y(ax.transData.inverted().transform((frame.left, y))[1])
-        if ties and abs(y - was) > 0.75 * height:  # tie a name to its line where it had to move
-            ends = [(was - frame.low), (y - frame.low)]
-            tie = ax.plot(
-                [1.002, MARGIN - 0.003],
-                [e / (frame.high - frame.low) for e in ends],
-                transform=ax.transAxes,
-                color=text.get_color(),
-                linewidth=0.8,
-                clip_on=False,
-                zorder=1,
-            )
-            tie[0].set_in_layout(False)
-            tie[0].set_gid("tie")
+        if abs(y - was) > 0.75 * height:
+            ends = [(end - frame.low) / (frame.high - frame.low) for end in (was, y)]
+            look = {"transform": ax.transAxes, "clip_on": False, "zorder": 1}
+            ties.append(_tie([1.002, MARGIN - 0.003], ends, text.get_color(), **look))
+    return ties
 
 
 # Notes inside of the axes
@@ -205,10 +208,12 @@ def _dense(path: ArrayLike | Sequence[ArrayLike]) -> np.ndarray:
     return np.concatenate(parts)
 
 
-def _settle_notes(ax: Any, renderer: RendererBase, ties: bool = True) -> None:
+def _settle_notes(ax: Any, renderer: RendererBase) -> list[Line2D]:
+    """Returns the ties of the notes that found no room beside what they name."""
     notes = [text for text in ax.texts if text.get_gid() == "note" and text.get_visible()]
+    ties: list[Line2D] = []
     if not notes:
-        return
+        return ties
     frame, points = _box(ax, renderer), drawn_points(ax)
     taken = [
         _box(t, renderer) for t in ax.texts if t.get_gid() != "note" and t.get_visible() and t.get_text()
@@ -231,12 +236,11 @@ def _settle_notes(ax: Any, renderer: RendererBase, ties: bool = True) -> None:
         assert best is not None
         taken.append(best[2])
         text.set_position(back.transform(best[1]))
-        far = math.hypot(best[1][0] - x, best[1][1] - y) > 1.2 * math.hypot(wide / 2, tall)
-        if ties and far:
-            near = back.transform(_edge(best[2], x, y))
-            tie = ax.plot(*zip(text.xy, near, strict=True), color=text.get_color(), linewidth=0.8, zorder=8)
-            tie[0].set_in_layout(False)
-            tie[0].set_gid("tie")
+        edge = _edge(best[2], x, y)
+        if math.dist(edge, (x, y)) > NEAR * ax.figure.dpi / DPI:
+            xs, ys = zip(text.xy, back.transform(edge), strict=True)
+            ties.append(_tie(xs, ys, text.get_color(), transform=ax.transData, zorder=8))
+    return ties
 
 
 def _around(x: float, y: float, wide: float, tall: float) -> Iterable[tuple[float, float]]:
@@ -267,12 +271,14 @@ def _settle_when_drawn(ax: Axes) -> None:
 
 
 def _settle_axes(ax: Any, renderer: RendererBase) -> None:
-    """No line can be added while the axes are drawn, so these labels get no ties."""
+    """No line can be added while the axes are drawn, so these ties are drawn at once."""
     if ax.figure not in SETTLED:
         for tie in (line for line in ax.lines if line.get_gid() == "tie"):
             tie.set_visible(False)
-        _settle_ends(ax, renderer, ties=False)
-        _settle_notes(ax, renderer, ties=False)
+        for tie in [*_settle_ends(ax, renderer), *_settle_notes(ax, renderer)]:
+            tie.set_figure(ax.figure)
+            tie.set_clip_box(ax.bbox)
+            tie.draw(renderer)
 
 
 def settle(figure: Any) -> None:
@@ -284,8 +290,8 @@ def settle(figure: Any) -> None:
             tie.remove()
     renderer = figure.canvas.get_renderer()
     for ax in figure.axes:
-        _settle_ends(ax, renderer)
-        _settle_notes(ax, renderer)
+        for tie in [*_settle_ends(ax, renderer), *_settle_notes(ax, renderer)]:
+            ax.add_artist(tie)
 
 
 def _texts(figure: Figure, renderer: RendererBase) -> list[tuple[str, Box]]:

@@ -82,11 +82,13 @@ def fitted(lines: Sequence[Intervals], others: ArrayLike = (), from_zero: bool =
     lines = [line._replace(value=np.where(np.isfinite(line.value), line.value, np.nan)) for line in lines]
     agreeing = [np.zeros(len(line.at), bool) if line.agree is None else line.agree for line in lines]
     widths = [line.high - line.low for line in lines]
-    widest = _finite(*(width[~agree] for width, agree in zip(widths, agreeing, strict=True))).max(initial=0)
+    measured = [_finite(width[~agree]) for width, agree in zip(widths, agreeing, strict=True)]
+    of_all = _finite(*measured).max(initial=0)
     largest = np.abs(_finite(*(line.value for line in lines))).max(initial=0)
     (floor, ceiling), out = _reach(lines, others, from_zero), []
-    for line, agree, width in zip(lines, agreeing, widths, strict=True):
+    for line, agree, width, own in zip(lines, agreeing, widths, measured, strict=True):
         known = np.isfinite(line.value) & ~np.isnan(width)
+        widest = own.max() if line.band and own.size else of_all  # a band that swells looks like a trend
         hollow = known & agree & (width > min(BOUND_MAX * widest, BOUND_SHARE * largest))
         below = known & ~hollow & ((line.low < floor) | np.isinf(line.low))
         above = known & ~hollow & ((line.high > ceiling) | np.isinf(line.high))

@@ -245,8 +245,10 @@ class Chart:
 
     def _companions(self, most: int) -> list[Content]:
         """The failures that get panels. The title tells of the others."""
-        found = companions.of(self.content)
-        self.untold = [companions.in_words(one) for one in found[most:]] + companions.of_course(self.content)
+        every = [(one, companions.few_events(one)) for one in companions.of(self.content)]
+        found = [one for one, few in every if not few]
+        self.untold = [few for _, few in every if few] + [companions.in_words(one) for one in found[most:]]
+        self.untold += companions.of_course(self.content)
         return found[:most]
 
     def _annotate(self, axes: list[Axes]) -> str:
@@ -296,7 +298,10 @@ class Chart:
             above = "\n".join(filter(None, (scales.folded(guessed, 80), axes[0].get_title("left"))))
             axes[0].set_title(above, loc="left", fontsize=10, color=style.INK)
         if logs := [name for name in "xy" if getattr(axes[0], f"get_{name}scale")() == "log"]:
-            self.words.append(f"logarithmic {' and '.join(logs)}")
+            is_alone = "y" in logs and any(ax.get_yscale() != "log" for ax in axes)
+            self.words.append(
+                f"logarithmic {' and '.join(logs)}{' (y: of the main panel)' if is_alone else ''}"
+            )
         has_theory = request.theory and self.kind != "heat"
         note = "" if figure is None else footnote.text(content, self.shapes, self.words, has_theory)
         models = ", ".join(dict.fromkeys(one.result.model.name for one in content.sources))

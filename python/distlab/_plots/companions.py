@@ -17,6 +17,7 @@ from distlab._plots.painter import LOSSY
 from distlab._plots.request import Request
 
 ALIKE = 0.06  # of their height, within which two curves have the same shape
+FEW = 10  # events in all runs together, up to which their curve would be noise
 NEARLY_ALL = 0.9  # a share that stays above this has an axis that does not start at 0
 
 
@@ -47,7 +48,8 @@ def _columns(results: Sequence[Sweep | Run], shown: str) -> list[str]:
         name = max(rule.columns, key=lambda name: _amounts(results, name).max())
         if _is_new(amounts := _amounts(results, name, rule.good), seen):
             seen[name] = amounts
-    return [name for name in seen if name != shown]
+    main = _amounts(results, shown)
+    return [name for name in seen if not np.array_equal(_amounts(results, name), main)]
 
 
 def _values(content: Content) -> Array:
@@ -78,15 +80,27 @@ def of_course(content: Content) -> list[str]:
         if is_silent and "latency" in result.model.metrics:
             words = omitted.phrase(result.model, "latency", omitted.failed_share(result, "latency"))
         if content.request.is_bare and not words:
-            for column, good in failures.of_result(result)[:1]:
-                values = np.asarray(result[column.name])
-                worst = units.value_text(
-                    (np.nanmin if good else np.nanmax)(values), units.in_percent(column), 3
+            for column, _ in failures.of_result(result)[:1]:
+                values, shown = np.asarray(result[column.name]), units.in_percent(column)
+                ends = dict.fromkeys(
+                    units.value_text(end(values), shown, 3) for end in (np.nanmin, np.nanmax)
                 )
-                words = f"{units.column_title(column)}: {worst}{' at worst' if values.size > 1 else ''}"
+                words = f"{units.column_title(column)}: {' to '.join(ends)} in the whole run"
         if words:
             found.append(f"{words} ({source.name})" if source.name else words)
     return found
+
+
+def few_events(content: Content) -> str:
+    """Such as "Stuck sagas: a total of 1 in 72 runs", if chance decides where they are; else empty."""
+    sweeps = [one.result for one in content.sources if isinstance(one.result, Sweep) and one.result.reps > 1]
+    if len(sweeps) < len(content.sources) or content.column.kind != "count":
+        return ""
+    runs = [sweep.array[content.column.name].reshape(-1, sweep.reps) for sweep in sweeps]
+    total = sum(int(some[some > 0].sum()) for some in runs)
+    if total > FEW or any((some > 0).all(axis=1).any() for some in runs):
+        return ""
+    return f"{content.y_title}: a total of {total} in {units.number(sum(some.size for some in runs))} runs"
 
 
 def in_words(content: Content) -> str:

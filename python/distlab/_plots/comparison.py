@@ -14,7 +14,7 @@ from distlab._base.descriptors import Column
 from distlab._base.intervals import EXTREMES
 from distlab._outputs import leading, omitted
 from distlab._outputs.leading import Change
-from distlab._plots import bands, scales, sides
+from distlab._plots import bands, captions, scales, sides, story
 from distlab._plots.marks import HARM
 from distlab._plots.painter import DASHED, LOSSY, Painter
 from distlab._plots.plan import is_numeric, suits_log
@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 FOREST_MAX = 60  # rows of a forest plot
 BARS_MAX, ALL_BARS_MAX = 12, 20  # of one column, and of all columns together
 NAME_WIDTH, LETTERS = 36, 44  # characters of a row's name, and along a panel
+LONG_TICK = 10_000  # from which a panel has room for fewer ticks
 WIDTH, ROW, LINES_HEIGHT = 10.0, 0.3, 2.2  # inches
 BASELINE, VARIANT = "#B4B4B4", "#6FB1DA"  # light enough for whiskers
 HOLLOW = "hollow grey dot: the interval includes 0"
@@ -81,10 +82,15 @@ def plot_compare(
 def _note(named: Sides, changes: Sequence[Change], words: Sequence[str]) -> str:
     comparison = named.comparison
     notes = comparison._notes(*(one.column.name for one in changes))
+    notes += [text for sweep in comparison._sweeps for text in story.reported(sweep)]
     for one in changes:
         if np.isnan(one.base).any() or np.isnan(one.value).any():
             notes.append(f"{units.column_title(one.column)} has no value at some points.")
-    return " · ".join(dict.fromkeys([comparison.model.name, named.method(), *words, *notes]))
+    drawn = (comparison.over, *comparison.dims)
+    shared = (
+        captions.shared_settings([(one, drawn) for one in comparison._sweeps]) if comparison._sweeps else []
+    )
+    return " · ".join(dict.fromkeys([comparison.model.name, *shared, named.method(), *words, *notes]))
 
 
 def _row_height(names: Sequence[str]) -> float:
@@ -221,8 +227,9 @@ def _bars(left: Axes, right: Axes, named: Sides, change: Change, names: Mapping[
     words += _forest(right, named.comparison, values.column, rows)
     right.set(ylim=left.get_ylim(), yticks=[], xlabel=_difference_label(values.column))
     right.spines["left"].set_visible(False)
-    left.locator_params(axis="x", nbins=5)
-    right.locator_params(axis="x", nbins=4)
+    for ax, bins in ((left, 5), (right, 4)):
+        is_long = max(map(abs, ax.get_xlim())) >= LONG_TICK
+        ax.locator_params(axis="x", nbins=bins - 2 if is_long else bins)
     if len(rows) < change.value.size:
         words.append(
             f"only {len(rows)} of {change.value.size} differences: where the first column changes most"

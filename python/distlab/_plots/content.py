@@ -201,7 +201,8 @@ class Content:
             return what
         if first.hue and both:
             along += f" and {units.in_sentence(units.field_title(first.hue[0]))}"
-        return f"{what}, by {along}" if first.names or " that " in what else f"{what} against {along}"
+        has_clause = any(word in f"{what} {along}" for word in (" that ", " when ", " until "))
+        return f"{what}, by {along}" if first.names or has_clause else f"{what} against {along}"
 
 
 def _joined(*names: str) -> str:

@@ -63,7 +63,7 @@ def _cautions(content: Content, source: Source, has_theory: bool) -> list[str]:
         if has_theory:
             parts += _gap_in_theory(sweep, source.measured)
         if sweep.points <= omitted.POINTS_MAX and not sweep.failures:
-            parts += story.cautions(sweep)[:1]
+            parts += story.cautions(sweep)[: 1 + len(story.reported(sweep))]
         if sweep.failures:
             parts.append(f"{_counted(len(sweep.failures), 'failed run')} left out")
     return [f"{source.name}: {part}" if source.name else part for part in parts]

@@ -71,7 +71,7 @@ class Painter:
         before = np.concatenate([np.empty((0, 2)), *(np.asarray(line.get_xydata()) for line in earlier)])
         words = self._details(found, [look.colour for look in looks], spreads, before[:, 1])
         if any(_covered(found)) and not names:
-            words.append("a wide line lies under another")
+            words.append("lines that coincide are drawn with different widths")
         if names:
             scales.name_places(self.ax, self.x, names, self.letters)
         else:

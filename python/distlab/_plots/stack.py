@@ -116,7 +116,7 @@ class Stack:
             words.insert(0, f"band: {units.number(100 * self.result.confidence)} % interval")
         _name_gap(ax, shown[0])
         if mean_course.FINITE in shown[0].remark and not self.has_faults:
-            _shade_last_work(ax, shown[0])
+            words += _shade_last_work(ax, shown[0])
         return words
 
     def _title(self, phrases: list[str]) -> str:
@@ -148,7 +148,8 @@ class Stack:
                 ax.tick_params(labelbottom=False)
         axes[-1].xaxis.label.set(fontsize=11, color=style.INK)
         figure.align_ylabels(axes)
-        phrases = [*story.failed(self.result), *self.growing]
+        stalls = [] if self.has_faults else story.stalled(self.panels[0])
+        phrases = [*stalls, *story.failed(self.result), *self.growing]
         title = self._title(phrases) if request.title is None else request.title
         words += [*self.words, *story.untold(phrases, title), *story.cautions(self.result)]
         if any(x.factor * span.begin > axes[0].get_xlim()[1] for span in self.spans):
@@ -167,12 +168,17 @@ def _make_headroom(ax: Axes) -> None:
     ax.set_ylim(low, high + 0.14 * (high - low))
 
 
-def _shade_last_work(ax: Axes, throughput: Series) -> None:
-    """A run that has nearly finished must not look as if it had collapsed."""
+def _shade_last_work(ax: Axes, throughput: Series) -> list[str]:
+    """A run that has nearly finished must not look as if it had collapsed. Returns a key if it needs one."""
     done = np.cumsum(np.nan_to_num(throughput.mean) * np.gradient(throughput.at))
     begin, end = throughput.at[np.searchsorted(done, 0.97 * done[-1])], throughput.at[-1]
     ax.axvspan(begin, end, color=style.QUIET, alpha=0.1, linewidth=0)
-    labels.note(ax, (begin + end) / 2, 0.7 * ax.get_ylim()[1], "the last 3 % of the work", style.QUIET)
+    name = "the last 3 % of the work"
+    if end - begin < 0.28 * end:
+        return [f"grey: {name}"]
+    place = {"transform": ax.get_xaxis_transform(), "ha": "center", "va": "center"}
+    ax.text((begin + end) / 2, 0.8, name, color=style.QUIET, fontsize=10, **place)
+    return []
 
 
 def _name_gap(ax: Axes, one: Series) -> None:

@@ -20,6 +20,7 @@ TOLD_MAX = 3
 TITLE_MAX = 72  # characters, beyond which no third failure is told
 WAITING = ("queue_length", "backlog", "in_system", "consumer_lag")  # the vocabulary's names
 LONG_QUEUE = 20
+STALL, STALL_INTERVALS = 0.2, 10  # the shortest standstill that is told: of the run, and in intervals
 
 
 def _violation(result: Run | Sweep) -> str:
@@ -83,6 +84,22 @@ def growing(lines: Sequence[Series]) -> list[str]:
     return []
 
 
+def stalled(lines: Sequence[Series]) -> list[str]:
+    """Of the longest time without any throughput, if it is long and much of the work is done after it."""
+    for one in (one for one in lines if one.column.metric == "throughput"):
+        busy = one.at[one.mean > 0]
+        if busy.size < 3:
+            continue
+        gaps = np.diff(busy)
+        k, step = int(gaps.argmax()), float(np.median(gaps))
+        seconds = float(gaps[k]) - step
+        is_long = seconds > max(STALL * one.at[-1], STALL_INTERVALS * step)
+        if is_long and np.nansum(one.mean[one.at > busy[k]]) > 0.1 * np.nansum(one.mean):
+            time = captions.value_name(float(f"{seconds:.2g}"), Field(name="time", unit="s"))
+            return [f"nothing completes for {time}"]
+    return []
+
+
 def of_faults(spans: list[marks.FaultSpan]) -> str:
     """The title of a result without failures. It claims no more than that there were faults."""
     names = list(marks.names(spans))
@@ -111,11 +128,16 @@ def untold(phrases: Sequence[str], heading: str) -> list[str]:
 
 
 def cautions(result: Run | Sweep) -> list[str]:
-    """What the model says of these settings, such as that there is no steady state."""
+    """What the runs have reported, and what the model says of these settings, such as overload."""
     if result.model.written or (isinstance(result, Run) and type(result) is not Run):
         return []
     said = model_notices.of_rows(result.model, readings.settings(result), result._pool)
-    return [notice.sentence for notice in said if notice.kind == "model"]
+    return reported(result) + [notice.sentence for notice in said if notice.kind == "model"]
+
+
+def reported(result: Run | Sweep) -> list[str]:
+    """The first warning of its runs, such as that of a fault which struck nobody."""
+    return [text.replace(f"{result.model.name}: ", "", 1) for text in result._warned[:1]]
 
 
 def note(result: Run | Sweep, slide: bool, *more: str) -> str:

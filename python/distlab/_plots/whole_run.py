@@ -53,7 +53,8 @@ def _finish(
 def _histogram(run: Run, name: str, request: Request, tail: bool, is_bare: bool) -> Picture | Axes:
     request.refuse("the plot of a distribution", *UNUSED, "logy")
     (edges, counts), field = run.histogram(name), run.model.metrics[name]
-    lost = "" if run.unrecorded else omitted.phrase(run.model, name, omitted.failed_share(run, name))
+    share = None if run.unrecorded else omitted.failed_share(run, name)
+    lost = omitted.phrase(run.model, name, share)
     total = float(np.sum(counts))
     if total == 0:
         raise ValueError(f"the histogram {name!r} of this run is empty" + (lost and f": {lost}"))
@@ -71,7 +72,9 @@ def _histogram(run: Run, name: str, request: Request, tail: bool, is_bare: bool)
     if lost:
         _warn_inside(ax, scales.folded(f"{lost}, and are not in this curve", 30), tail)
     shown = f"Distribution of {units.in_sentence(units.field_title(field))} in one run"
-    return _finish(run, request, figure, ax, shown, f"{units.number(total, 9)} values")
+    rule = omitted.left_out(run.model, name) if share == 0 else None
+    whole = f"none of the {rule.what}" if rule else ""
+    return _finish(run, request, figure, ax, shown, f"{units.number(total, 9)} values", whole)
 
 
 def _warn_inside(ax: Axes, text: str, left: bool) -> None:
@@ -132,13 +135,17 @@ def _bars(run: Run, request: Request) -> Picture | Axes:
     (shown, failed), theory = _bar_columns(run, request.is_bare), dict(run.theory or {})
     figure, ax = style.canvas(request.ax, (style.SIZE[0] + 1.6, max(2.3, 1.5 + 0.36 * len(shown))))
     alike = shown[0] | {"label": None, "share": all(c.share for c in shown)}
-    x = scales.scale_of(alike, "Share" if alike.share else units.quantity_name(alike.unit), request.xlabel)
+    title = "Share" if alike.share else units.quantity_name(alike.unit)
+    largest = np.array([max(abs(run.metrics[c.name]) for c in shown)]) if request.is_bare else None
+    x = scales.scale_of(alike, title, request.xlabel, largest)
     places, colours = np.arange(len(shown))[::-1], [HARM if c in failed else style.COLOURS[0] for c in shown]
     ax.barh(places, [run.metrics[c.name] * x.factor for c in shown], height=0.55, color=colours)
     for place, column in zip(places, shown, strict=True):
         value = run.metrics[column.name] * x.factor
         known = theory.get(column.name, math.nan) * x.factor
         text = x.text(value, 4)
+        if request.is_bare and request.xlabel is None and column.unit and not math.isfinite(known):
+            text = _own_unit(run, column)
         if math.isfinite(known):
             ax.plot([known], [place], color=style.INK, marker="|", markersize=20, markeredgewidth=1.8)
             text += f"  (closed form {x.text(known, 4)})"
@@ -150,5 +157,11 @@ def _bars(run: Run, request: Request) -> Picture | Axes:
     ax.margins(x=0.12)
     (style.percent_ticks if x.percent else style.plain_ticks)(ax.xaxis)
     ax.set_xlabel(x.label)
-    first = units.value_text(run[shown[0].name], units.in_percent(shown[0]), 3)
-    return _finish(run, request, figure, ax, f"{units.column_title(shown[0])}: {first}")
+    return _finish(run, request, figure, ax, f"{units.column_title(shown[0])}: {_own_unit(run, shown[0])}")
+
+
+def _own_unit(run: Run, column: Column) -> str:
+    """A value in the unit that suits it."""
+    value = run[column.name]
+    handy = column | {"display": units.fitting_display(column, abs(value))}
+    return units.value_text(value, units.in_percent(handy), 3)
