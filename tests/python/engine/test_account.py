@@ -80,10 +80,11 @@ def test_a_role_that_nobody_has(how: dict[str, Any], sentence: str) -> None:
 def test_a_point_whose_fault_finds_no_leader_is_named(how: dict[str, Any]) -> None:
     """With a timeout of a second there is no leader yet, and that point would seem the most available."""
     crash = {**RAFT, "faults": "kind=crash, node=leader, at=0.9s", "reps": 3, **how}
-    assert unreached(dl.sweep, "consensus.raft", election_timeout=[0.15, 1], **crash) == [
+    (said,) = unreached(dl.sweep, "consensus.raft", election_timeout=[0.15, 1], **crash)
+    assert said == (
         "row 0 of faults strikes nobody: there is no leader at 0.9 s "
         "(in some runs, such as one at point 1, which therefore lack this fault)"
-    ]
+    )
     assert not unreached(dl.sweep, "consensus.raft", election_timeout=[0.15, 0.2], **crash)
 
 
