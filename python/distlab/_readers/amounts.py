@@ -72,9 +72,9 @@ def check_stated(where: str, written: Unit, stated: str | None) -> None:
     """The unit in a table applies. An argument that names another one gets a warning, or an error."""
     given = unit_of(stated) if stated else None
     if given and given.si != written.si:
-        raise ValueError(f"{where}: the row of units says {written.text}, which cannot be read as {stated}")
+        raise ValueError(f"{where}: the table says {written.text}, which cannot be read as {stated}")
     if given and given.size != written.size:
-        warn(f"{where}: the numbers are read as {written.text}, as the row of units says, not as {stated}")
+        warn(f"{where}: the numbers are read as {written.text}, as the table says, not as {stated}")
 
 
 def check_title(where: str, title: str, stated: Unit) -> None:
@@ -115,10 +115,10 @@ def is_blank(cell: object) -> bool:
 
 def has_numbers(cells: Iterable[Any]) -> bool:
     """Whether any cell is a number, with or without a unit."""
-    return any(_parts(str(cell)) for cell in cells)
+    return any(number_and_unit(str(cell)) for cell in cells)
 
 
-def _parts(text: str) -> tuple[str, Unit | None] | None:
+def number_and_unit(text: str) -> tuple[str, Unit | None] | None:
     """The number and the unit of a cell."""
     if PLAIN.fullmatch(text):
         return text, None
@@ -138,7 +138,7 @@ def decimal_sign(columns: Iterable[Sequence[Any] | np.ndarray]) -> str | None:
     found = Numbers("", 0, None, False)
     for cells in columns:
         for cell in () if isinstance(cells, np.ndarray) else cells[:ROWS_SEEN]:
-            if isinstance(cell, str) and ("," in cell or "." in cell) and (parts := _parts(cell)):
+            if isinstance(cell, str) and ("," in cell or "." in cell) and (parts := number_and_unit(cell)):
                 found.add(0, parts[0])
     return next(iter(found.proof)) if len(found.proof) == 1 else None
 
@@ -171,7 +171,9 @@ def of_cells(
                 cell / np.timedelta64(1, "s") if isinstance(cell, np.timedelta64) else cell.total_seconds()
             )
             out[row], own[row] = seconds, Unit("s", "s", 1.0)
-        elif not (parts := _parts(str(cell))) or not (isinstance(cell, str) or math.isfinite(float(cell))):
+        elif not (parts := number_and_unit(str(cell))) or not (
+            isinstance(cell, str) or math.isfinite(float(cell))
+        ):
             raise ValueError(
                 f"{where[0]}: {where[1]} {lines[row]}: expected a finite number in "
                 f"column {short(title)}, got "

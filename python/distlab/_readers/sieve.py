@@ -33,11 +33,12 @@ COMPARED = 10_000  # measurements that are kept in memory to be compared with a 
 SHOWN = 3  # numbers of lines in a warning
 
 TOTAL = r"(?:sub-?)?totaa?l[es]?|sum(?:me|m?a)?|somme|gesamt\w*|ergebnis|итого|合[计計]|aggregated|overall"
-MEAN = r"average|avg|mean"
+MEAN = r"average|avg|mean|mittelwert|durchschnitt|moyenne|promedio|среднее|平均[值値]?"
 STATISTIC = r"min(?:imum)?|max(?:imum)?|median|std ?dev|stdev"  # also usual names of steps and scenarios
 STEMS = (  # each of the words above contains one
     "tota", "sum", "somme", "gesamt", "ergebnis", "итого", "合", "aggregated", "overall", "average", "avg",
-    "mean", "min", "max", "median", "std",
+    "mean", "min", "max", "median", "std", "mittelwert", "durchschnitt", "moyenne", "promedio", "среднее",
+    "平均",
 )  # fmt: skip
 STEM = re.compile(rf"(?<![\w/])(?:sub|grand_)?(?:{'|'.join(STEMS)})")
 LABEL = re.compile(

@@ -11,6 +11,7 @@ from typing import Any
 from distlab._base.aliases import Array
 from distlab._base.checks import short, warn
 from distlab._readers import tables
+from distlab._readers.amounts import number_and_unit
 from distlab._readers.decimals import is_number
 from distlab._readers.header import position
 
@@ -46,7 +47,7 @@ def read(source: Any, columns: object, where: Mapping[str, object] | None) -> tu
         raise TypeError("fit_scalability needs two arrays, the path of a CSV file or a DataFrame")
     named = next((column for column in columns if isinstance(column, str)), None)
     name, kind, titles, rows = tables.preview(source, named)
-    numeric = [any(is_number(row[k]) for row in rows if k < len(row)) for k in range(len(titles))]
+    numeric = [any(_is_amount(row[k]) for row in rows if k < len(row)) for k in range(len(titles))]
     for key in where or {}:
         if (place := position(str(key), titles)) is not None:
             numeric[place] = False
@@ -63,6 +64,12 @@ def read(source: Any, columns: object, where: Mapping[str, object] | None) -> tu
         if found.unit:
             told += f"; {role} in {found.unit.text}"
     return nodes.values, throughput.values, told
+
+
+def _is_amount(cell: str) -> bool:
+    """Whether a cell is a plain number or a rate. One such as "30s" is neither nodes nor a throughput."""
+    _, unit = number_and_unit(cell) or ("", None)
+    return is_number(cell) or (unit is not None and unit.si in ("1/s", "byte/s"))
 
 
 def _check_series(name: str, titles: list[str], numeric: list[bool], rows: list[list[str]]) -> None:

@@ -34,6 +34,8 @@ READERS = {  # each gives one value for each row
 ADDITIONS = {  # the rows below the header, and the lines that are left out
     "total": ([*ROWS, "Total,,2750,150"], "line 8"),
     "average": ([*ROWS, "Average,,458.3,25"], "line 8"),
+    "average in German": ([*ROWS, "Mittelwert,,458.3,25"], "line 8"),
+    "average in French": ([*ROWS, ",Moyenne,458.3,25"], "line 8"),
     "total among texts": ([*ROWS, "63,Grand Total:,2750,150"], "line 8"),
     "average among texts": ([*ROWS, ",Average,458.3,25"], "line 8"),
     "short total": ([*ROWS, "Summe,2750"], "line 8"),
@@ -98,6 +100,27 @@ def test_a_row_of_units_takes_precedence(read, reader):
     found, said = read(READERS[reader], [",,,us", *ROWS])
     assert [1000 * value for value in found] == pytest.approx(read(READERS[reader], ROWS)[0])
     assert "not as ms" in said or "the argument unit" in said
+
+
+@pytest.mark.parametrize("reader", ["fit", "from_csv", "fit_scalability"])
+def test_cells_may_have_units(read, reader):
+    rows = [re.sub(r"(\d+),(\d+)$", r"\1 req/s,\2ms", row) for row in ROWS]
+    rows[-1] = "32,b,48000/min,0.06 s"
+    assert read(READERS[reader], rows)[0] == pytest.approx(read(READERS[reader], ROWS)[0])
+
+
+@pytest.mark.parametrize(
+    ("rows", "error"),
+    [
+        ([*ROWS, "64,a,800,1s"], "line 8: the cell has the unit s, but others"),
+        (["1,a,100,5ms", "2,a,190,5KiB"], "line 3: the unit KiB does not fit"),
+        ([UNITS, *ROWS, "64,a,800,5%"], "line 9: the unit % does not fit"),
+        (["1,a,100,5KiB"], "cannot be read as ms"),
+    ],
+)
+def test_units_of_cells_that_do_not_fit_are_refused(read, rows, error):
+    with pytest.raises(ValueError, match=error):
+        read(READERS["from_csv"], rows)
 
 
 @pytest.mark.parametrize("reader", READERS)
@@ -242,3 +265,9 @@ def test_from_csv_follows_its_argument_and_warns_of_another_unit_in_the_title(tm
 def test_from_csv_is_silent_unless_two_units_differ(tmp_path, title, unit):
     (tmp_path / "a.csv").write_text(f"key,{title}\na,1\nb,2\n", encoding="utf-8")
     assert dl.empirical.from_csv(tmp_path / "a.csv", title, unit=unit).samples.size == 2
+
+
+def test_a_column_of_durations_is_no_candidate_for_the_nodes(read):
+    rows = ["30s," + re.sub("[abc],", "", row).rpartition(",")[0] for row in ROWS]
+    found, _ = read(READERS["fit_scalability"], rows, "time,a,b")
+    assert found == read(READERS["fit_scalability"], ROWS)[0]
