@@ -62,3 +62,9 @@ def test_a_new_program_loads_nothing_that_is_only_kept():
     code = "import sys, distlab as dl; str(dl.sweep('queueing.station', reps=2)); print(*sys.modules)"
     loaded = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout
     assert "distlab._outputs" in loaded and "distlab._legacy" not in loaded
+
+
+def test_a_fit_that_0_2_0_has_pickled_predicts_as_it_did():
+    """It has varied `service.sigma` of queueing.station."""
+    fit = pickle.loads((Path(__file__).parents[1] / "stored/fit_0_2_0.pickle").read_bytes())
+    assert re.search(r"12\.4 ms \(.*\) +80 ms \(", str(fit.predict(arrival_rate=40)))

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Mapping, Sequence
+from functools import cached_property
 from typing import Any
 
 import numpy as np
@@ -48,7 +49,6 @@ class Space:
 
     runnable: Any
     model: Model
-    _parts: dict[str, list[str]]  # the factors that a design holds as part of a distribution, by its name
 
     def __init__(self, model: Any, vary: Vary, fixed: Mapping[str, Any], *, axes: bool = False) -> None:
         """axes: whether `fixed` may contain axes."""
@@ -65,7 +65,6 @@ class Space:
         self.runnable = self.model
         self.factors = tuple(self._factor(name, given) for name, given in vary.items())
         self._check_names(fixed)
-        self._parts = shapes.by_distribution(self.model, self.names)
         self.fixed = self._others(self._given, axes)
         self.corners = self._corners()
         self.plan = design.plan(self.model, (), self.fixed, self.corners, check=False)
@@ -82,11 +81,15 @@ class Space:
             for name, given in vary.items()
         )
         self._check_names(fixed)
-        self._parts = shapes.by_distribution(self.model, self.names, means=True)
         self.fixed = self._others(fixed, axes)
         self.corners = self._corners()
         built_in = [name for name in self.corners.dtype.names or () if name not in own]
         self.plan = design.plan(self.model, (), {}, self.corners[built_in] if built_in else None, check=False)
+
+    @cached_property
+    def _parts(self) -> dict[str, list[str]]:
+        """The factors that a design holds as part of a distribution, by its name. Old pickles lack them."""
+        return shapes.by_distribution(self.model, self.names, means=self.is_cluster)
 
     def _factor(self, name: str, given: object) -> Factor:
         return factor(self.model, self.model.field(name), given)
