@@ -176,8 +176,8 @@ def _shade_last_work(ax: Axes, throughput: Series) -> list[str]:
     name = "the last 3 % of the work"
     if end - begin < 0.28 * end:
         return [f"grey: {name}"]
-    place = {"transform": ax.get_xaxis_transform(), "ha": "center", "va": "center"}
-    ax.text((begin + end) / 2, 0.8, name, color=style.QUIET, fontsize=10, **place)
+    along = ax.get_xaxis_transform()
+    ax.text((begin + end) / 2, 0.8, name, transform=along, color=style.QUIET, fontsize=10, ha="center")
     return []
 
 
