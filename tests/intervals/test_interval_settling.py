@@ -95,3 +95,10 @@ def test_a_large_settled_sweep_does_not_warn():
     """With a fixed level for each point, some of these 500 would."""
     loads = np.linspace(10, 70, 500)
     assert not unsettled("queueing.station", arrival_rate=loads, jobs=5000, crn=False)[1]
+
+
+def test_a_settled_point_warns_at_most_once_in_100():
+    """A single point spends all of that chance on one test, and the skewness of its waits adds to it."""
+    call, seeds = {"arrival_rate": 60, "jobs": 3000}, range(930200, 934200)
+    warned = sum(bool(unsettled("queueing.station", **call, seed=seed)[1]) for seed in seeds)
+    assert warned <= len(seeds) / 100

@@ -15,8 +15,8 @@
 #include "engine/containers/rows.h"
 
 /* The chances of a false alarm in a sweep. Systems start empty, so most of it is spent on values that
- * rise. */
-#define FALSE_RISE 0.007
+ * rise. The mean of a quarter is more skewed than a few runs show, which can double this chance. */
+#define FALSE_RISE 0.004
 #define FALSE_FALL 0.001
 #define DRIFT_LEAST 0.02 /* of the mean; a drift of this size moves the mean by a quarter of it */
 #define WORTH_LEAST 16   /* independent values in a run; below this, queues cover less than 90 % */
