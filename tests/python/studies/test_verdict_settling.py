@@ -185,3 +185,9 @@ def test_a_campaign_says_that_its_runs_are_too_short_to_tell():
             bound=9,
             worse="higher",
         )
+
+
+def test_a_campaign_says_that_its_runs_are_too_few_to_tell():
+    overload = {"subject": "queueing.station(jobs=3000)", "fault": "arrival_rate=105"}
+    with pytest.warns(dl.SettlingWarning, match="4 runs are too few to test whether they have settled"):
+        dl.run("lab.fault_campaign", **overload, metric="latency_mean", worse="higher", bound=100, runs=4)

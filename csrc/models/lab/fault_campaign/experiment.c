@@ -450,7 +450,7 @@ static int conduct(progress *g)
     if (x->finding.verdict == DLAB_FINDING_HOLDS && !g->about_runs) {
         g->unsettled = dlab_campaign_is_unsettled(&g->trends, x->fault, ctx);
         if (g->lasting && !g->unsettled)
-            dlab_campaign_warn_of_short_runs(g->treated.group.last_count, x->fault, ctx);
+            dlab_campaign_warn_of_untested(g->treated.runs, g->treated.group.last_count, x->fault, ctx);
     }
     if (ctx->err.code != DLAB_OK) return ctx->err.code;
     if (g->unsettled) x->finding.verdict = DLAB_FINDING_INCONCLUSIVE;

@@ -43,12 +43,14 @@ bool dlab_campaign_is_unsettled(dlab_trends *group, const char *fault, dlab_ctx 
     return any;
 }
 
-void dlab_campaign_warn_of_short_runs(double values, const char *fault, dlab_ctx *ctx)
+void dlab_campaign_warn_of_untested(int64_t runs, double values, const char *fault, dlab_ctx *ctx)
 {
-    if (values < 10 || values >= 4 * DLAB_HISTOGRAM_FIRST_MARK) return;
-    dlab_happened(
-        ctx, "settling", 1,
-        "the experiment with %.60s holds only for runs of this length: %.0f values are too few to test "
-        "whether they have settled; make the runs of the subject longer",
-        *fault != '\0' ? fault : "no fault", values);
+    const char *name = *fault != '\0' ? fault : "no fault";
+    const bool is_short = values < 4 * DLAB_HISTOGRAM_FIRST_MARK;
+    if (values < 10 || (!is_short && runs >= DLAB_SETTLING_RUNS)) return;
+    dlab_happened(ctx, "settling", 1,
+                  "the experiment with %.60s holds only for runs of this length: %.0f %s are too few to test "
+                  "whether they have settled; %s",
+                  name, is_short ? values : (double)runs, is_short ? "values" : "runs",
+                  is_short ? "make the runs of the subject longer" : "raise runs");
 }

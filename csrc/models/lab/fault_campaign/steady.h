@@ -20,7 +20,7 @@ bool dlab_campaign_trends_end(dlab_campaign_saved saved, dlab_ctx *ctx);
 /* Whether the group has not settled, of which the call then warns. An error is left in the context. */
 bool dlab_campaign_is_unsettled(dlab_trends *group, const char *fault, dlab_ctx *ctx);
 
-/* Warn if runs with this many values each are too short for that test. Single values are no queue. */
-void dlab_campaign_warn_of_short_runs(double values, const char *fault, dlab_ctx *ctx);
+/* Warn if the runs, or the values in each, are too few for that test. Single values are no queue. */
+void dlab_campaign_warn_of_untested(int64_t runs, double values, const char *fault, dlab_ctx *ctx);
 
 #endif
