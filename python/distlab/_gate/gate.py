@@ -430,7 +430,7 @@ def _evidence(
     asked, treated, model = case.asked, rows[rows["treated"]], _system.model_in(case.system)
     values, controls = treated["value"].astype(float), rows[~rows["treated"]]["value"].astype(float)
     column = model.column(asked.column)
-    runs = rule.Runs(column, model._range(asked.column), values, controls, level, seconds)
+    runs = rule.Runs(column, model._range(asked.column), values, controls, level, seconds, reps_max=REPS_MAX)
     interval, answer, why = _judged(case, runs, swept)
     verdict, reason = VERDICTS[answer], ""
     sign = 1 if asked.sign in ("<", "<=") else -1

@@ -17,6 +17,7 @@ import numpy as np
 
 from distlab._base import intervals
 from distlab._base.aliases import Array
+from distlab._base.checks import REPS_MAX
 from distlab._base.descriptors import Column
 from distlab._outputs import limits
 from distlab._studies.whatif.assertion import Assert, position
@@ -53,6 +54,7 @@ class Runs(NamedTuple):
     base_drift: Drift | None = None
     length: tuple[str, float] | None = None  # the parameter for the length of a run, and its value
     endless: bool = False  # a closed form says that the true value is infinite
+    reps_max: int = REPS_MAX  # that the call accepts
 
 
 class Reason(NamedTuple):
@@ -196,6 +198,8 @@ def _more(runs: Runs, why: str, needed: float, verb: str = "should") -> Reason:
     """Advise at least this number of repetitions."""
     reps = _rounded(max(needed, len(runs.values) + 1))
     text = f"{why}; reps={reps} {verb} decide it"
+    if reps > runs.reps_max:
+        text += f", but at most {runs.reps_max} are allowed"
     return Reason(text, reps=reps, seconds=runs.seconds * reps / len(runs.values))
 
 
