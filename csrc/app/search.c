@@ -8,6 +8,7 @@
 #include "engine/explorer/explorer.h"
 #include "engine/explorer/machine_guard.h"
 #include "engine/frame/frame.h"
+#include "engine/protocol/cluster/cluster_proof.h"
 
 enum { ROUND_RUNS = 10000, IDLE_ROUNDS = 4, TAIL_RUNS = 1000 }; /* limits for shortening a schedule */
 
@@ -224,6 +225,11 @@ int dlab_search_schedules(dlab_schedule_search *s, dlab_error *err)
     dlab_exploration_set(&s->found, &s->options);
     const int done = s->replay != NULL ? replay_schedule(s, err) : dlab_explore(&s->found, err);
     s->found.parallel = NULL;
+    const bool is_proof = done == DLAB_OK && s->replay == NULL && s->found.verdict == DLAB_VERDICT_YES;
+    if (is_proof && s->cluster != NULL && dlab_cluster_confirm_proof(s->cluster, err)) {
+        s->found.verdict = DLAB_VERDICT_UNKNOWN;
+        return DLAB_EINVAL;
+    }
     if (done != DLAB_OK || s->replay != NULL || !s->options.shrink || s->found.verdict != DLAB_VERDICT_NO ||
         s->options.strategy == DLAB_STRATEGY_BREADTH_FIRST || s->found.schedule.list.count == 0)
         return done;

@@ -1,7 +1,9 @@
 /* See cluster.h. Updates the ghost state of the core and checks its invariants after a step. */
 #include <string.h>
 
+#include "engine/base/guard.h"
 #include "engine/protocol/cluster/cluster_internal.h"
+#include "engine/protocol/cluster/cluster_proof.h"
 #include "engine/explorer/level.h"
 
 /* Unpack the states of all nodes for the invariants. Most are already there from the previous check. */
@@ -14,6 +16,13 @@ static void load_states(const dlab_cluster *c, workspace *b, const uint32_t *num
         b->running[i] = b->incarnation.down == 0;
         b->loaded[i] = numbers[i];
     }
+}
+
+/* Threads share the flag, so it is written only once. */
+static void raise_flag(atomic_bool *flag)
+{
+    if (!atomic_load_explicit(flag, memory_order_relaxed))
+        atomic_store_explicit(flag, true, memory_order_relaxed);
 }
 
 /* Pass the outputs of an effect to the core's `observe` and to the clients' history. */
@@ -34,6 +43,7 @@ static int observe_outputs(dlab_cluster *c, workspace *b, uint32_t actor, const 
                                              .body = t + 1 } };
         at += sizeof *t + ((t->length + 7u) & ~7u);
         if (o.kind != DLAB_NOTE && c->core->observe != NULL) c->core->observe(c->core, b->guarded, actor, &o);
+        else if (o.kind != DLAB_NOTE) raise_flag(&c->unobserved);
         if (o.kind == DLAB_NOTE && c->linearizable.invariant >= 0 && actor >= rules->servers &&
             dlab_past_note(p, rules, actor - rules->servers,
                            (const dlab_client *)(const void *)(b->states + actor * c->stride),
@@ -75,6 +85,7 @@ int dlab_cluster_check(dlab_cluster *c, workspace *b, head *h, const uint32_t *n
     const int code = observe_outputs(c, b, actor, number != 0 ? dlab_store_at(&c->store, number) : &nothing);
     const int invariant = code == DLAB_OK ? broken(c, b, actor, &found) : -1;
     (void)dlab_core_check_ghost(c->core, b->guarded, own + DLAB_GUARD_BYTES, &found);
+    if (c->core->observe == NULL && dlab_guard_written(b->guarded, 0, own) > 0) raise_flag(&c->ghost_written);
     memcpy(b->ghost, b->guarded, own);
     memset(b->guarded, 0, own);
     if (is_mistake(c, &found) || code != DLAB_OK) return DLAB_ELIMIT;
@@ -82,4 +93,15 @@ int dlab_cluster_check(dlab_cluster *c, workspace *b, head *h, const uint32_t *n
     const size_t size = dlab_pack(b->ghost, c->ghost_bytes, b->packed);
     h->ghost = dlab_store_keep(&c->store, b->packed, size);
     return h->ghost != 0 ? DLAB_OK : DLAB_ELIMIT;
+}
+
+int dlab_cluster_confirm_proof(const dlab_cluster *c, dlab_error *err)
+{
+    if (c->core->ghost_bytes == 0 || !atomic_load(&c->unobserved) || atomic_load(&c->ghost_written))
+        return DLAB_OK;
+    return dlab_fail(
+        err, DLAB_EINVAL,
+        "%s: .observe is missing, and nothing has written the ghost, so .check has not seen what the "
+        "nodes apply or reply. If it needs no ghost, set .ghost_bytes = 0",
+        dlab_core_name(c->core));
 }

@@ -119,6 +119,8 @@ struct dlab_cluster {
     atomic_flag opening;
     atomic_bool full;     /* messages were lost because in_flight others were in flight */
     unsigned char *first; /* the first state */
+    /* Of a core without `observe`: a step has put out an APPLY or a REPLY; a check has written the ghost. */
+    atomic_bool unobserved, ghost_written;
 };
 
 static inline dlab_cluster *cluster_of(const dlab_machine *m)
