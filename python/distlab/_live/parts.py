@@ -6,13 +6,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 
 import numpy as np
 
 from distlab._markup import markup
 from distlab._pages.cores import CORE, DRILL, HERE, available, core_for, core_text
-from distlab._stage.script import IMPORT
+from distlab._stage.script import bundle
 
 __all__ = ["CORE", "DRILL", "HERE", "available", "core_for"]
 FIGURE = ("numbers", "core", "chart", "results", "preview", "live")
@@ -34,20 +33,19 @@ def _embedded(settings: str) -> str:
     words = np.frombuffer(data + bytes(-len(data) % 4), ">u4").astype(np.int64)
     digits = words[:, None] // 85 ** np.arange(4, -1, -1) % 85 + ord("(")
     text = digits.astype(np.uint8).tobytes().decode().replace("<", "!")
-    code = _short((HERE / "embedded.js").read_text(encoding="utf-8")).replace("export ", "")
+    code = bundle("embedded", HERE)
     return (
         f'<script type="text/plain" id="distlab-core" data-bytes="{len(data)}">{text}</script>'
         f"<script>{{{code}offerCore();}}</script>"
     )
 
 
-def scripts(names: Sequence[str], start: str, core: str | None = None, settings: str = "") -> str:
+def scripts(names: tuple[str, ...], start: str, core: str | None = None, settings: str = "") -> str:
     """The elements that bring the core and these scripts; `start` is the call that begins.
 
     core: the address of a shared `core_script`; by default the page holds the `core_for` its settings.
     """
-    code = "\n".join(_short((HERE / f"{name}.js").read_text(encoding="utf-8")) for name in names)
-    worker = _short((HERE / "worker.js").read_text(encoding="utf-8"))
+    code, worker = bundle(names, HERE), bundle("worker", HERE)
     held = _embedded(settings) if core is None else f'<script src="{core}"></script>'
     return (
         f'{held}<script type="text/plain" id="distlab-worker">{worker}</script>'
@@ -61,13 +59,3 @@ def figures(page: str, core: str | None = None) -> str:
         return ""
     settings = " ".join(spec for _, spec in re.findall(r"""data-spec=(["'])(.*?)\1""", page))
     return markup.style(style("live")) + scripts(FIGURE, "startFigures();", core, settings)
-
-
-def _short(text: str) -> str:
-    """A script without imports, indentation, and comments that stand on lines of their own.
-
-    The scripts of a page share one scope, so their top-level names must differ.
-    """
-    text = IMPORT.sub("", text)
-    text = re.sub(r"^\s*/\*.*?\*/\n", "", text, flags=re.DOTALL | re.MULTILINE)
-    return re.sub(r"^\s+", "", text, flags=re.MULTILINE)

@@ -1,4 +1,4 @@
-"""The player's modules as one script, and the embedded JavaScript engine that draws still frames with it."""
+"""Modules as one script, and the embedded JavaScript engine that draws still frames with the player's."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from distlab._stage.recording import Recording
 
 FOLDER = Path(__file__).parent / "player"
 IMPORT = re.compile(r'^import \{[^}]*\}\s+from "([\w./]+\.js)";\n', re.MULTILINE)
+COMMENT = re.compile(r"/\*[*\s].*?\*/| // [^\n]*", re.DOTALL)  # not a mark such as "/*data*/" in a string
 MEMORY_MAX = 2 << 30
 
 
@@ -21,19 +22,25 @@ def _source(path: Path) -> str:
     return path.read_text(encoding="utf-8")
 
 
-@functools.cache
-def bundle(entry: str, folder: Path = FOLDER) -> str:
-    """A module after all that it imports, without imports, exports, comments and indentation.
-
-    The modules share one scope then, so their top-level names must differ.
-    """
-    imports, waiting = {}, [folder.resolve() / f"{entry}.js"]
+def _with_imports(entry: Path) -> list[Path]:
+    """A module after all that it imports."""
+    imports, waiting = {}, [entry]
     while waiting:
         name = waiting.pop()
         imports[name] = [(name.parent / other).resolve() for other in IMPORT.findall(_source(name))]
         waiting += [other for other in imports[name] if other not in imports]
-    code = "".join(IMPORT.sub("", _source(name)) for name in TopologicalSorter(imports).static_order())
-    code = re.sub(r"/\*.*?\*/| // [^\n]*", "", code, flags=re.DOTALL)
+    return list(TopologicalSorter(imports).static_order())
+
+
+@functools.cache
+def bundle(entries: str | tuple[str, ...], folder: Path = FOLDER) -> str:
+    """One module or several, each after all that it imports, without imports, exports, comments and indents.
+
+    The modules share one scope then, so their top-level names must differ.
+    """
+    names = (entries,) if isinstance(entries, str) else entries
+    paths = dict.fromkeys(path for name in names for path in _with_imports(folder.resolve() / f"{name}.js"))
+    code = COMMENT.sub("", "".join(IMPORT.sub("", _source(path)) for path in paths))
     return re.sub(r"^\s*(export )?", "", code, flags=re.MULTILINE)
 
 

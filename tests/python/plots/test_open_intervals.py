@@ -15,6 +15,7 @@ from distlab._base import units
 from distlab._live import parts
 from distlab._outputs import cells
 from distlab._plots import bands, compared, grouped, painter
+from distlab._stage import script
 
 INF = math.inf
 UNREADABLE = re.compile(r"\binf\b|\bnan\b|∞|\b0 ± 0\b", re.IGNORECASE)
@@ -150,8 +151,7 @@ def test_the_closed_form_of_a_maximum_is_drawn_with_the_mean_of_the_maxima():
 
 def test_the_chart_of_a_page_draws_every_kind():
     engine = pytest.importorskip("quickjs").Context()
-    sources = ((parts.HERE / f"{name}.js").read_text() for name in ("numbers", "results", "chart", "views"))
-    engine.eval("\n".join(map(parts._short, sources)).replace("export ", ""))
+    engine.eval(script.bundle(("chart", "views"), parts.HERE))
     points = [(0, 0, 1400), (1, 0.8, 1.3), (2, 1.5, "Infinity")]
     points = [f"{{x: {x}, mean: {m}, low: {low}, high: {high}}}" for x, (m, low, high) in enumerate(points)]
     engine.eval(f"const curves = [{{name: 'simulated', points: [{', '.join(points)}]}}];")
