@@ -1,5 +1,6 @@
 /* The scene of a page of the site. It plays at once; the core comes later, from a script that pages share. */
 
+import { loadScript } from "../../python/distlab/_live/loader.js";
 import { mount } from "../../python/distlab/_stage/player/mount.js";
 import { workerSimulator } from "../../python/distlab/_stage/player/simulator.js";
 import { prefersStill, READING } from "../../python/distlab/_stage/player/transport.js";
@@ -10,13 +11,14 @@ import { prefersStill, READING } from "../../python/distlab/_stage/player/transp
 /** @type {(selector: string) => HTMLElement} */
 export const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 
-/** @type {(address: string) => Promise<string>} */
-const coreFrom = (src) =>
-  new Promise((resolve, reject) => {
-    const onload = () => resolve(Reflect.get(globalThis, "distlabCore"));
-    const onerror = () => reject(new Error("The simulator could not be loaded. Reload the page."));
-    document.head.append(Object.assign(document.createElement("script"), { src, onload, onerror }));
-  });
+/**
+ * @param {string} address
+ * @returns {Promise<string>}
+ */
+async function coreFrom(address) {
+  await loadScript(address, "The simulator could not be loaded. Reload the page.");
+  return Reflect.get(globalThis, "distlabCore");
+}
 
 /**
  * Say above the scene that the core is late or missing: the player's own note may be below the screen.

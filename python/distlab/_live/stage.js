@@ -1,5 +1,7 @@
 /* A model's example on the stage. scenes.py writes the player and each scene as files of their own. */
 
+import { loadScript } from "./loader.js";
+
 /** @import {Player} from "../_stage/player/player.js" */
 /** @typedef {(host: HTMLElement, payload: unknown) => Promise<Player>} StartPlayer */
 
@@ -15,21 +17,20 @@ export class StageView {
   }
 
   /**
-   * What a script of the folder `scenes` brings. Unlike `fetch`, this also works from disk.
+   * What a script of the folder `scenes` brings.
    * @param {string} name
    */
   load(name) {
+    const src = `scenes/${name}.js`;
     const loading =
       this.files.get(name) ??
-      new Promise((resolve, reject) => {
-        const script = Object.assign(document.createElement("script"), { src: `scenes/${name}.js` });
-        script.onload = () => resolve(Reflect.get(script, "brings"));
-        script.onerror = () => {
+      loadScript(src, `The scene cannot be shown, because ${src} could not be loaded.`).then(
+        (script) => Reflect.get(script, "brings"),
+        (error) => {
           this.files.delete(name);
-          reject(new Error(`The scene cannot be shown, because scenes/${name}.js could not be loaded.`));
-        };
-        document.head.append(script);
-      });
+          throw error;
+        },
+      );
     this.files.set(name, loading);
     return loading;
   }
