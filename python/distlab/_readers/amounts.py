@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import re
 import unicodedata
+from array import array
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
@@ -118,6 +119,12 @@ def has_numbers(cells: Iterable[Any]) -> bool:
     return any(number_and_unit(str(cell)) for cell in cells)
 
 
+def is_duration(text: str) -> bool:
+    """Whether a cell is a number with a unit of time."""
+    _, unit = number_and_unit(text) or ("", None)
+    return unit is not None and unit.si == "s"
+
+
 def number_and_unit(text: str) -> tuple[str, Unit | None] | None:
     """The number and the unit of a cell."""
     if PLAIN.fullmatch(text):
@@ -141,6 +148,49 @@ def decimal_sign(columns: Iterable[Sequence[Any] | np.ndarray]) -> str | None:
             if isinstance(cell, str) and ("," in cell or "." in cell) and (parts := number_and_unit(cell)):
                 found.add(0, parts[0])
     return next(iter(found.proof)) if len(found.proof) == 1 else None
+
+
+class CellUnits:
+    """The units that the cells of a column have beside their numbers, as in "12.5ms" and "1.2s"."""
+
+    def __init__(self, found: Numbers) -> None:
+        self._found = found
+        self._places, self._sizes = array("q"), array("d")
+        self._first: tuple[int, Unit] | None = None  # with its line
+
+    def add(self, line: int, text: str) -> bool:
+        """Add a cell to the numbers if it is a number with a unit."""
+        number, unit = number_and_unit(text) or ("", None)
+        if unit is None or not unit.si or not self._found.add(line, number):
+            return False
+        self._first = self._first or (line, unit)
+        self._check(line, unit, self._first[1])
+        self._places.append(len(self._found.values) - 1)
+        self._sizes.append(unit.size)
+        return True
+
+    def convert(self, values: np.ndarray, unit: Unit | None) -> Unit | None:
+        """Bring the values to the unit of the column, or else to that of the first cell, and return it."""
+        if self._first is None:
+            return unit
+        line, first = self._first
+        places = np.array(self._places)
+        if unit is None and np.delete(values, places).any():
+            raise ValueError(
+                f"{self._found.name}: line {line}: the cell has the unit {first.text}, but others in column "
+                f"{self._found.column} have none; write a unit in all of them, or in none"
+            )
+        unit = unit or first
+        self._check(line, first, unit)
+        values[places] *= np.array(self._sizes) / unit.size
+        return unit
+
+    def _check(self, line: int, unit: Unit, wanted: Unit) -> None:
+        if unit.si != wanted.si:
+            raise ValueError(
+                f"{self._found.name}: line {line}: the unit {unit.text} does not fit column "
+                f"{self._found.column}, which is in {wanted.text}"
+            )
 
 
 class Amounts(NamedTuple):

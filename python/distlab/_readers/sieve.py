@@ -8,6 +8,7 @@ their lines are kept for the user. A summary has a label such as "Total" or "Ave
   as services and keys do, its numbers must also be the sums or means of those above.
 
 A label that can as well be a name or a setting, such as "average load" or "max", needs numbers that agree.
+"All", which pandas writes for its margins, is a summary only in the last row, and only if all numbers agree.
 What looks like a summary and is read as data gets a warning.
 
 Rows pass in blocks, so that a long file takes little memory and most rows need no closer look.
@@ -35,17 +36,19 @@ SHOWN = 3  # numbers of lines in a warning
 TOTAL = r"(?:sub-?)?totaa?l[es]?|sum(?:me|m?a)?|somme|gesamt\w*|ergebnis|итого|合[计計]|aggregated|overall"
 MEAN = r"average|avg|mean|mittelwert|durchschnitt|moyenne|promedio|среднее|平均[值値]?"
 STATISTIC = r"min(?:imum)?|max(?:imum)?|median|std ?dev|stdev"  # also usual names of steps and scenarios
+MARGIN = "All"  # also a usual setting, as of acks
 STEMS = (  # each of the words above contains one
     "tota", "sum", "somme", "gesamt", "ergebnis", "итого", "合", "aggregated", "overall", "average", "avg",
     "mean", "min", "max", "median", "std", "mittelwert", "durchschnitt", "moyenne", "promedio", "среднее",
-    "平均",
+    "平均", "all",
 )  # fmt: skip
-STEM = re.compile(rf"(?<![\w/])(?:sub|grand_)?(?:{'|'.join(STEMS)})")
+STEM = re.compile(rf"(?<![\w/])(?!all\w)(?:sub|grand_)?(?:{'|'.join(STEMS)})")
 LABEL = re.compile(
     rf"(?<!\S)[*(\[]*(?:grand[ _-])?(?:(?P<total>{TOTAL})|(?P<mean>{MEAN})|(?P<statistic>{STATISTIC}))"
     r"[*)\]:.]*(?!\S)",
     re.IGNORECASE,
 )
+MARGIN_LABEL = re.compile(rf"(?P<margin>{MARGIN})")
 SUBTOTAL = re.compile(r"sub-?total", re.IGNORECASE)
 EXTREME = re.compile(r"\W*(?:(?P<min>min)|max)(?:imum)?\W*", re.IGNORECASE)
 DATED = re.compile(r"\[?([A-Za-z]{3},? +){0,2}(\d+ +)*\d+([-/:]\w|\.\d+\.\d)")
@@ -157,17 +160,23 @@ class Sieve:
         elif self._is_remark(cells, is_short):
             self.leave(line, REMARK)
         elif place is not None and self._count and len(self._held) < SUMMARIES_MAX:
+            if MARGIN in (cells[place], *(held[at].strip() for (_, held), at in self._held)):
+                yield from self._released()
             self._held.append((row, place))
         else:
-            for held, at in self._held:
-                self._check_inner(held, at)
-                self._remember(held[1])
-                yield self._taken(held)
-            self._held = []
+            yield from self._released()
             if place is not None:
                 self._check_inner(row, place)
             if has_labels:
                 self._remember(cells)
+            yield self._taken(row)
+
+    def _released(self) -> Iterator[Row]:
+        """The labelled rows that were held back, once it is known that they do not end the table."""
+        held, self._held = self._held, []
+        for row, place in held:
+            self._check_inner(row, place)
+            self._remember(row[1])
             yield self._taken(row)
 
     def _check_inner(self, row: Row, place: int) -> None:
@@ -178,7 +187,10 @@ class Sieve:
         if is_usual_name or any(map(DATED.match, cells)):
             return
         has_few_labels = len(self.names) < SUMMARIES_MAX  # bounds the number of comparisons
-        if _is_heading(label) or SUBTOTAL.search(label) or (has_few_labels and self._any_adds_up(cells)):
+        adds_up = has_few_labels and (
+            self._adds_up(cells, place, "margin") if label == MARGIN else self._any_adds_up(cells)
+        )
+        if _is_heading(label) or SUBTOTAL.search(label) or adds_up:
             self.unsure.append((line, label))
 
     def _remember(self, cells: list[str]) -> None:
@@ -240,12 +252,14 @@ class Sieve:
         """A label of several words must begin its row: "above average" in a column of notes is none."""
         for place, cell in enumerate(cells):
             found = None if cell in self.names else _label(cell)
-            if found and (found[0] == cell or self._leads(cells, place)):
+            if found and cell != MARGIN and (found[0] == cell or self._leads(cells, place)):
                 return place
-        return None
+        return cells.index(MARGIN) if MARGIN in cells and MARGIN not in self.names else None
 
     def _is_summary_anywhere(self, cells: list[str], place: int) -> bool:
         """Whether a labelled row is a summary even if data follow it."""
+        if cells[place] == MARGIN:
+            return False
         if not self._is_numeric(place):
             return not self.named_rows and SUBTOTAL.search(cells[place]) is not None
         if EXTREME.fullmatch(cells[place]):  # "max" is also a rate without a limit
@@ -293,7 +307,7 @@ class Sieve:
             elif kind == "statistic":
                 is_in_block = len(held) > 1 and not self.named_rows
                 is_summary = below_summary or (is_in_block and self._has_extremes(cells, place))
-            elif self.named_rows:
+            elif self.named_rows or kind == "margin":
                 is_summary = below_summary or self._adds_up(cells, place, kind)
             else:
                 is_summary = below_summary or self._ends_measurements(cells, label)
@@ -310,7 +324,7 @@ class Sieve:
 
     def _adds_up(self, cells: list[str], place: int, kind: str | None) -> bool:
         """Whether each other cell is the sum or the mean of its column, and one is what the label says."""
-        if not 2 <= self._count <= self.named_rows:
+        if not 2 <= self._count <= self._above_max:
             return False
         kinds: set[str] = set()
         for k, (title, cell) in enumerate(zip(self.titles, cells, strict=False)):
@@ -321,7 +335,7 @@ class Sieve:
             if found is None:
                 return False
             kinds.add(found)
-        return kind in kinds
+        return bool(kinds & {"total", "mean"}) if kind == "margin" else kind in kinds
 
 
 def padded(cells: list[str], width: int) -> list[str]:
@@ -358,7 +372,9 @@ def _label(cell: str) -> re.Match[str] | None:
     if len(cell) > LABEL_MAX or cell[:1].isdigit() or "=" in cell.replace("(n=", ""):
         return None
     found = LABEL.search(cell)
-    return None if found and found["statistic"] and found[0] != cell else found
+    if found is None:
+        return MARGIN_LABEL.fullmatch(cell)
+    return None if found["statistic"] and found[0] != cell else found
 
 
 def _kind(label: str) -> str | None:

@@ -12,7 +12,6 @@ from __future__ import annotations
 import csv
 import math
 import os
-from array import array
 from collections.abc import Iterable, Iterator, Mapping
 from functools import cached_property
 from itertools import chain
@@ -24,7 +23,7 @@ from distlab._base.checks import short, warn
 from distlab._base.files import LEGACY, open_text
 from distlab._base.spreadsheets import unescaped
 from distlab._readers import header, sieve
-from distlab._readers.amounts import Unit, number_and_unit
+from distlab._readers.amounts import CellUnits, Unit
 from distlab._readers.decimals import Numbers, is_number
 from distlab._readers.header import EmptyError, Header, Row, filled
 from distlab._readers.lines import COMMENT, first_lines, spaced_rows, with_tabs, without_titles
@@ -42,49 +41,6 @@ class NumberColumn(NamedTuple):
     unit: Unit | None  # from a row of units, or from the cells
     sieve: Sieve
     title: str  # empty without a header
-
-
-class _CellUnits:
-    """The units that the cells of a column have beside their numbers, as in "12.5ms" and "1.2s"."""
-
-    def __init__(self, found: Numbers) -> None:
-        self._found = found
-        self._places, self._sizes = array("q"), array("d")
-        self._first: tuple[int, Unit] | None = None  # with its line
-
-    def add(self, line: int, text: str) -> bool:
-        """Add a cell to the numbers if it is a number with a unit."""
-        number, unit = number_and_unit(text) or ("", None)
-        if unit is None or not unit.si or not self._found.add(line, number):
-            return False
-        self._first = self._first or (line, unit)
-        self._check(line, unit, self._first[1])
-        self._places.append(len(self._found.values) - 1)
-        self._sizes.append(unit.size)
-        return True
-
-    def convert(self, values: np.ndarray, unit: Unit | None) -> Unit | None:
-        """Bring the values to the unit of the column, or else to that of the first cell, and return it."""
-        if self._first is None:
-            return unit
-        line, first = self._first
-        places = np.array(self._places)
-        if unit is None and np.delete(values, places).any():
-            raise ValueError(
-                f"{self._found.name}: line {line}: the cell has the unit {first.text}, but others in column "
-                f"{self._found.column} have none; write a unit in all of them, or in none"
-            )
-        unit = unit or first
-        self._check(line, first, unit)
-        values[places] *= np.array(self._sizes) / unit.size
-        return unit
-
-    def _check(self, line: int, unit: Unit, wanted: Unit) -> None:
-        if unit.si != wanted.si:
-            raise ValueError(
-                f"{self._found.name}: line {line}: the unit {unit.text} does not fit column "
-                f"{self._found.column}, which is in {wanted.text}"
-            )
 
 
 def numbers(
@@ -109,7 +65,7 @@ def numbers(
         name = os.path.basename(path) or "text"
         table = TableReader(stream, name, column, delimiter, wide=wide)
         found = Numbers(name, column, decimal, delimiter is None and table.delimiter == ";")
-        with_units, skipped, last = _CellUnits(found), 0, 0
+        with_units, skipped, last = CellUnits(found), 0, 0
         for line, text in table.cells(where):
             if found.add(line, text) or (not skip and with_units.add(line, text)):
                 last = line

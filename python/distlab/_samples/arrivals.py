@@ -18,11 +18,11 @@ from distlab._base.doubts import doubt
 from distlab._base.files import LEGACY
 from distlab._inputs.table import ROWS_MAX, Table
 from distlab._readers import header
-from distlab._readers.decimals import is_number
+from distlab._readers.amounts import is_duration
 from distlab._readers.logs import Column, Log, open_log, plural
 from distlab._samples import log_fields, timestamps
 from distlab._samples.log_table import LogTable
-from distlab._samples.timestamps import NS, Times
+from distlab._samples.timestamps import NS, Times, is_amount
 
 TICKS = ((NS, "whole seconds"), (10**6, "whole milliseconds"))
 LEADING = re.compile(r'"?([+-]?\d+(?:,\d+(?="?(?:[;\t|"]))|\.\d*)?(?:[eE][+-]?\d+)?)(?![\w:/.-])')
@@ -153,7 +153,7 @@ def _of_rows(
     places = log_fields.time_places(log, column, any_name=True)
     if not places:
         first = log.values(0)
-        if log.kind != "table" or not first or not (is_number(first[0]) or timestamps.CLOCK.search(first[0])):
+        if log.kind != "table" or not first or not (is_amount(first[0]) or timestamps.CLOCK.search(first[0])):
             raise ValueError(f"{log.name}: name the column with the times ({log.listed()})")
         warn(f"{log.name}: the first column, {log.names[0]!r}, is read as the time; name it to confirm it")
         places = [0]
@@ -175,13 +175,13 @@ def _of_rows(
         log.leave(line, "without a time")
         counts.pop(line, None)
 
-    times = log_fields.times_of(cells, log.name, log_fields.unit_of(log, places, unit), skip)
+    times = log_fields.times_of(cells, log, places, unit, skip)
     taken = {"time": " + ".join(log.names[k] for k in places)}
     if (
         column is None
         and len(log.names) > 1
         and not times.start
-        and all(map(is_number, log.values(places[0])))
+        and all(map(is_amount, log.values(places[0])))
     ):
         _check_order(times, log.name, f"the numbers in {taken['time']!r}")
     if at_count is None:
@@ -208,7 +208,9 @@ def _of_lines(log: Log, unit: str | None) -> Found:
     form = timestamps.form_of(head)
     numbers = [match[1] for text in head if (match := LEADING.match(text))]
     epochs = 2 * sum(bool(timestamps.EPOCH.fullmatch(text)) for text in numbers) > len(head)
-    if log.mostly(NAMED_EPOCH.search):
+    if log.mostly(is_duration):
+        taken = "each line"
+    elif log.mostly(NAMED_EPOCH.search):
         cells = [(line, match[1] if (match := NAMED_EPOCH.search(text)) else "") for line, text in cells]
         taken = "the epoch in each line"
     elif 2 * len(numbers) >= len(head) and (form is None or epochs or unit is not None):
@@ -224,7 +226,7 @@ def _of_lines(log: Log, unit: str | None) -> Found:
     else:
         taken = "the first timestamp of each line"
         _check_second(log, form)
-    times = log_fields.times_of(cells, log.name, unit, lambda line: log.leave(line, "without a time"))
+    times = log_fields.times_of(cells, log, [], unit, lambda line: log.leave(line, "without a time"))
     if "number" in taken and not epochs and log.mostly(lambda text: not LEADING.fullmatch(text.strip())):
         _check_order(times, log.name, "the numbers with which the lines begin")
         more = "; if the comma is a decimal sign, write a point" if log.mostly(TWO_NUMBERS.fullmatch) else ""

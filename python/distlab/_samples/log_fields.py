@@ -16,7 +16,7 @@ from distlab._readers import amounts
 from distlab._readers.decimals import is_number
 from distlab._readers.logs import UNIT, Column, Log
 from distlab._samples import timestamps
-from distlab._samples.timestamps import Cell, Times
+from distlab._samples.timestamps import Cell, Times, is_amount
 
 TIMES = (  # the start of a request before its end, and fine clocks before coarse ones
     "StartUTC", "EdgeStartTimestamp", "start_time", "msec", "time", "timestamp", "ts", "time_iso8601",
@@ -93,7 +93,7 @@ def _by_name(log: Log, any_name: bool) -> list[int]:
     for place in named:
         if places := _dated(log, place):
             return places
-    plain = [k for k in named if _mostly(log, k, lambda v: is_number(v) or timestamps.CLOCK.search(v))]
+    plain = [k for k in named if _mostly(log, k, lambda v: is_amount(v) or timestamps.CLOCK.search(v))]
     usual = (log.places(["time", "timestamp"]) or plain)[:1]
     return (_unnamed(log, usual) if any_name else []) or usual
 
@@ -110,7 +110,7 @@ def _unnamed(log: Log, named: list[int]) -> list[int]:
     return list(found[0]) if found else []
 
 
-def unit_of(log: Log, places: list[int], unit: str | None) -> str | None:
+def _unit_of(log: Log, places: list[int], unit: str | None) -> str | None:
     """The unit of a column of numbers: from a row of units, as given, or from a name such as "time (ms)"."""
     if places and (written := log.unit(places[0], "s", "time")) and _mostly(log, places[0], is_number):
         amounts.check_stated(log.name, written, unit)
@@ -119,11 +119,17 @@ def unit_of(log: Log, places: list[int], unit: str | None) -> str | None:
     return found[1] if found and found[1] != "bytes" and _mostly(log, places[0], is_number) else unit
 
 
-def times_of(cells: Sequence[Cell], name: str, unit: str | None, skip: Callable[[int], None] | None) -> Times:
-    """The times of cells. `skip` gets the lines without one, which are an error if it is None."""
+def times_of(
+    cells: Sequence[Cell], log: Log, places: list[int], unit: str | None, skip: Callable[[int], None] | None
+) -> Times:
+    """The times of cells from these fields, or from whole lines if there are no fields.
+
+    `skip` gets the lines without a time, which are an error if it is None.
+    """
+    name, unit = log.name, _unit_of(log, places, unit)
     cells = timestamps.with_halves_behind(cells)
     head = [text for _, text in cells[:50] if text]
-    numbers = 2 * sum(map(is_number, head)) >= len(head)
+    numbers = 2 * sum(map(is_amount, head)) >= len(head)
     form = None if numbers and unit is not None else timestamps.form_of(head)
     if form is not None and unit is not None:
         raise ValueError(f"{name}: unit has no effect, because the times are not numbers: {short(head[0])}")
@@ -137,8 +143,8 @@ def times_of(cells: Sequence[Cell], name: str, unit: str | None, skip: Callable[
         return False
 
     if form is None:
-        kept = [cell for cell in cells if PLAIN.fullmatch(cell[1]) or is_number(cell[1]) or lacks(*cell)]
-        return timestamps.of_number_cells(kept, name, unit)
+        kept = [cell for cell in cells if PLAIN.fullmatch(cell[1]) or is_amount(cell[1]) or lacks(*cell)]
+        return timestamps.of_number_cells(kept, name, unit, log.units.get(places[0]) if places else None)
     found = ((line, text, form.search(text)) for line, text in cells)
     matches = ((line, match) for line, text, match in found if match or lacks(line, text))
     return timestamps.of_matches(((line, match) for line, match in matches if match), name)

@@ -17,7 +17,7 @@ import numpy as np
 from distlab._base.checks import one_of, short, unknown, warn
 from distlab._base.units import TIME_UNITS
 from distlab._inputs.table import ROWS_MAX, Table
-from distlab._readers.decimals import Numbers, is_number
+from distlab._readers.decimals import Numbers
 from distlab._readers.header import LINES, first_of, is_table
 from distlab._readers.logs import CONTROL, Column, Log, open_log, plural
 from distlab._samples import log_fields, timestamps
@@ -223,8 +223,8 @@ def _collect(log: Log, columns: dict[str, Column], where: Where, unit: str | Non
     if at_size is not None and any(sizes.values):
         found["size"], taken["size"] = np.round(sizes.done() * scale), log.names[at_size]
     if at_time:
-        times = log_fields.times_of(stamps, name, log_fields.unit_of(log, at_time, unit), None)
-        if columns["time"] is None and not times.start and is_number(stamps[0][1]):
+        times = log_fields.times_of(stamps, log, at_time, unit, None)
+        if columns["time"] is None and not times.start and timestamps.is_amount(stamps[0][1]):
             _check_order(times, name, log.names[at_time[0]])
         found["time"] = (times.ns[runs] - times.ns.min()) / timestamps.NS
         taken["time"], said = " + ".join(log.names[k] for k in at_time), f"{said} over {times.span}"

@@ -17,7 +17,8 @@ import numpy as np
 from distlab._base import units
 from distlab._base.checks import short, warn
 from distlab._base.doubts import doubt
-from distlab._readers.decimals import Numbers
+from distlab._readers.amounts import CellUnits, Unit, check_stated, is_duration
+from distlab._readers.decimals import Numbers, is_number
 
 NS = 10**9
 HOUR, DAY = 3600 * NS, 86_400 * NS
@@ -143,19 +144,28 @@ def go_up_and_down(times: Times) -> bool:
     return bool(turns > max(4, steps.size / 10) and np.abs(steps).mean() > np.std(times.ns) / 2)
 
 
-def of_number_cells(cells: Sequence[Cell], name: str, unit: str | None) -> Times:
-    """The same for texts, with either decimal sign."""
+def is_amount(text: str) -> bool:
+    """Whether a time is written as a number, with or without a unit."""
+    return is_number(text) or is_duration(text)
+
+
+def of_number_cells(cells: Sequence[Cell], name: str, unit: str | None, written: Unit | None) -> Times:
+    """The same for texts, with either decimal sign, and perhaps with units. written: from a row of units."""
     try:
         return of_numbers(np.array([int(text) for _, text in cells], np.int64), name, unit)
     except (ValueError, OverflowError):
         found = Numbers(name, "time", None, False)
+    with_units = CellUnits(found)
     for line, text in cells:
-        if not found.add(line, text):
+        if not found.add(line, text) and not with_units.add(line, text):
             raise ValueError(f"{name}: line {line}: expected a time, got {short(text)}")
     try:
         values = found.done()
     except ValueError as error:
         raise ValueError(re.sub("pass decimal=.*", "write it with a decimal point", str(error))) from None
+    if own := with_units.convert(values, written):
+        check_stated(name, own, unit)
+        unit = own.text.replace("µ", "u")
     return of_numbers(values, name, unit)
 
 

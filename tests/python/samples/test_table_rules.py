@@ -38,6 +38,10 @@ ADDITIONS = {  # the rows below the header, and the lines that are left out
     "average in French": ([*ROWS, ",Moyenne,458.3,25"], "line 8"),
     "total among texts": ([*ROWS, "63,Grand Total:,2750,150"], "line 8"),
     "average among texts": ([*ROWS, ",Average,458.3,25"], "line 8"),
+    "margin of sums": ([*ROWS, "All,,2750,150"], "line 8"),
+    "margin of means": ([*ROWS, "All,,458.333333,25.0"], "line 8"),
+    "margin among texts": ([*ROWS, "63,All,2750,25"], "line 8"),
+    "total of all": ([*ROWS, "Total,All,2750,150"], "line 8"),
     "short total": ([*ROWS, "Summe,2750"], "line 8"),
     "total on top": (["Total,,2750,150", *ROWS], "line 2"),
     "subtotal": ([*ROWS[:2], "Subtotal,,290,22", *ROWS[2:]], "line 4"),
@@ -87,6 +91,9 @@ def test_an_addition_changes_nothing_and_is_named(read, reader, addition):
         "mean,mean,mean,mean,mean,mean",
         "a,b,c,d,e,/cart/total",
         "a,b,c,d,e,above average",
+        "a,b,All,d,e,f",
+        "a,b,c,d,All,All",
+        "a,b,c,d,e,all",
     ],
 )
 def test_data_that_resemble_a_summary_are_kept(read, reader, keys):
@@ -102,7 +109,36 @@ def test_a_row_of_units_takes_precedence(read, reader):
     assert "not as ms" in said or "the argument unit" in said
 
 
-@pytest.mark.parametrize("reader", ["fit", "from_csv", "fit_scalability"])
+@pytest.mark.parametrize("reader", READERS)
+def test_a_last_row_of_all_is_data_unless_every_number_agrees(read, reader):
+    found, said = read(READERS[reader], [*ROWS, "64,All,2750,70"])
+    assert len(found) == len(ROWS) + 1 and "'All' is read as data" in said
+
+
+@pytest.mark.parametrize("reader", ["from_csv", "arrivals", "requests"])
+def test_cells_with_and_without_units_need_a_row_of_units(read, reader):
+    with pytest.raises(ValueError, match="line 8: the cell has the unit s, but others"):
+        read(READERS[reader], [*ROWS, "64,a,800,1s"])
+    found, _ = read(READERS[reader], [UNITS, *ROWS, "64,a,800,1s"])
+    assert found == pytest.approx(read(READERS[reader], [*ROWS, "64,a,800,1000"])[0])
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize(
+    "source",
+    [
+        "time\n0\n500ms\n1s\n",
+        "key,ts\na,0µs\nb,500 ms\nc,1 s\n",
+        "0 ms\n500 ms\n1000 ms\n",
+        ["0s", "500ms", "1s"],
+        {"time": ["0s", "500ms", "1s"]},
+    ],
+)
+def test_times_of_arrivals_may_have_units(source):
+    assert dl.arrivals(source)["arrival_times"].columns["time"].tolist() == [0, 0.5, 1]
+
+
+@pytest.mark.parametrize("reader", ["fit", "from_csv", "fit_scalability", "arrivals", "requests"])
 def test_cells_may_have_units(read, reader):
     rows = [re.sub(r"(\d+),(\d+)$", r"\1 req/s,\2ms", row) for row in ROWS]
     rows[-1] = "32,b,48000/min,0.06 s"
