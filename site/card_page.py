@@ -18,7 +18,6 @@ from distlab._markup.markup import escape
 from distlab._pages import cores
 from distlab._stage import page, script
 from distlab._stage.scene import Scene
-from distlab._stage.source import ModelRun
 from distlab._studies.space.goals import is_about_the_runs
 
 SCRIPTS = Path(__file__).resolve().parent / "front"
@@ -45,13 +44,11 @@ def stage(scene: Scene, site: Site, up: str, extra: str, entry: str, *arguments:
 
     extra: more style for the player. entry: a module and its function, such as "card.openCard".
     """
-    assert isinstance(scene._source, ModelRun)
     payload = scene._payload(has_core=True)
-    rerun = page.rerun(scene._source, payload["design"])
     options = [option["set"] for control in payload["controls"] for _, option in control["options"]]
-    names = " ".join(text for one in (rerun["set"], *options) for text in one.values())
-    address = site.core(f"{payload['title']} {names}")
-    data = page.embedded(payload | {"rerun": rerun, "address": up + address})
+    chosen = [text for option in options for text in option.values()]
+    address = site.core(" ".join([page.core_settings(payload), *chosen]))
+    data = page.embedded(payload | {"address": up + address})
     worker = (parts.HERE / "worker.js").read_text(encoding="utf-8")
     module, function = entry.split(".")
     given = ", ".join([f"{page.player_style()} + {json.dumps(extra)}", *arguments])

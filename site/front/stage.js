@@ -6,7 +6,8 @@ import { workerSimulator } from "../../python/distlab/_stage/player/simulator.js
 import { prefersStill, READING } from "../../python/distlab/_stage/player/transport.js";
 
 /** @import {Player} from "../../python/distlab/_stage/player/player.js" */
-/** @import {Payload, Simulator} from "../../python/distlab/_stage/player/session.js" */
+/** @import {Simulator} from "../../python/distlab/_stage/player/session.js" */
+/** @import {Repeatable} from "../../python/distlab/_stage/player/simulator.js" */
 
 /** @type {(selector: string) => HTMLElement} */
 export const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
@@ -45,10 +46,10 @@ function tellOfCore(player, ready) {
  * @returns {Promise<{player: Player, core: Promise<string>}>}
  */
 export async function openStage(css) {
-  /** @type {Payload & {address: string, rerun: {set: Record<string, string>, columns: string[]}}} */
+  /** @type {Repeatable & {address: string}} */
   const payload = JSON.parse(find("#scene").textContent ?? "");
   const [core, worker] = [coreFrom(payload.address), find("#distlab-worker").textContent ?? ""];
-  const simulator = core.then((wasm) => workerSimulator(payload, { wasm, worker, ...payload.rerun }));
+  const simulator = core.then((wasm) => workerSimulator(payload, { wasm, worker }));
   simulator.catch(() => undefined); // each request reports it
   /** @type {Simulator} */
   const simulate = async (set, window, open) => (await simulator)(set, window, open);

@@ -7,7 +7,6 @@ from collections.abc import Iterable
 from distlab._inputs.model import Model
 from distlab._stage import design, page, script
 from distlab._stage.show import show
-from distlab._stage.source import ModelRun
 
 PLAYER = """async (host, payload) => {
 const player = await mount(host, payload, STYLE, { simulate: pageSimulator(payload) });
@@ -22,10 +21,7 @@ def has_scene(model: Model) -> bool:
 
 
 def _example(model: Model) -> str:
-    scene = show(model)
-    payload, run = scene._payload(has_core=True), scene._source
-    if isinstance(run, ModelRun):
-        payload["rerun"] = page.rerun(run, payload["design"])
+    payload = show(model)._payload(has_core=True)
     return f"document.currentScript.brings = {page.embedded(payload)};\n"
 
 

@@ -148,26 +148,24 @@ def player_style() -> str:
     return embedded(script.style("stage") + script.style("choice") + script.style("player"))
 
 
-def rerun(run: ModelRun, design: JsonObject) -> JsonObject:
-    """What a core is asked, to repeat a run."""
-    return {
-        "set": recipe.settings_of(run.model, run.row, run.pool),
-        "columns": _design.named(design, "result"),
-    }
+def with_rerun(about: JsonObject, source: Source) -> JsonObject:
+    """A payload with what a core is asked, to repeat its run. Only the run of a model can be repeated."""
+    if not isinstance(source, ModelRun):
+        return about
+    settings = recipe.settings_of(source.model, source.row, source.pool)
+    return about | {"rerun": {"set": settings, "columns": _design.named(about["design"], "result")}}
 
 
-def _core_of(run: ModelRun, design: JsonObject) -> JsonObject:
-    """What simulator.js needs to repeat a run in a worker."""
-    asked = rerun(run, design)
-    return asked | {
-        "wasm": cores.core_text(" ".join([run.model.name, *asked["set"].values()])),
-        "worker": (cores.HERE / "worker.js").read_text(encoding="utf-8"),
-    }
+def core_settings(about: JsonObject) -> str:
+    """The model and the settings of a payload `with_rerun`, as the text by which a core is chosen."""
+    return " ".join([about["title"], *about["rerun"]["set"].values()])
 
 
-def document(about: JsonObject, simulated: ModelRun | None) -> str:
-    """A whole page that plays a scene, with the core if it is to simulate this run again."""
-    about = about | ({} if simulated is None else {"core": _core_of(simulated, about["design"])})
+def document(about: JsonObject) -> str:
+    """A whole page that plays a scene. A payload `with_rerun` gets the core, to simulate its run again."""
+    if "rerun" in about:
+        worker = (cores.HERE / "worker.js").read_text(encoding="utf-8")
+        about = about | {"core": {"wasm": cores.core_text(core_settings(about)), "worker": worker}}
     data = f'<script type="application/json" id="scene">{embedded(about)}</script>'
     code = self_extracting(f"{script.bundle('page')}\nopenPage({player_style()});")
     plain = f"<noscript>{markup.escape(about['question'])} This page needs JavaScript.</noscript>"
@@ -185,7 +183,7 @@ def block(about: JsonObject, twin: str = "", *, player: bool = True) -> str:
     code = self_extracting(f"{script.bundle('mount')}\nmountBlocks({player_style()});") if player else ""
     mark = f' data-twin="{twin}"' if twin else ""
     if "rerun" in about:  # a page chooses its core by the models that these attributes name
-        mark += f' data-spec="{markup.escape(" ".join([about["title"], *about["rerun"]["set"].values()]))}"'
+        mark += f' data-spec="{markup.escape(core_settings(about))}"'
     steps = "".join(f"<li>{step['html']}</li>" for step in about.get("steps", ()))
     without = "<p>This scene plays in a trusted notebook. Trust it, or run the cell again.</p>"
     without += steps and f"<ol>{steps}</ol>"

@@ -275,7 +275,7 @@ class Scene:
         return Still(json.loads(drawn), " ".join(map(self._caption, times)))
 
     def _payload(self, has_core: bool = False) -> JsonObject:
-        """All that the player needs to play without Python. A core records a component when it is opened."""
+        """All that the player needs without Python. A core repeats the run, also to open a component."""
         is_whole = math.isfinite(self._asked[1]) and self.window[1] == min(
             self._asked[1], self._take.recording.last
         )
@@ -288,7 +288,7 @@ class Scene:
             | ({} if has_core and name != self._open else {"recording": pack(take.recording)})
             for name, take in self._take.components.items()
         ]
-        return page.payload(self._source, self._design, self._example, window) | {
+        about = page.payload(self._source, self._design, self._example, window) | {
             "recording": pack(self._take.recording),
             "outcome": self._outcome(self._take),
             "names": self._names,
@@ -297,6 +297,7 @@ class Scene:
             "components": components,
             "open": self._open,
         }
+        return page.with_rerun(about, self._source) if has_core else about
 
     def _answer(
         self, changes: Mapping[str, str], window: Window, component: str = ""
@@ -320,9 +321,8 @@ class Scene:
         why_not = page.why_no_core(self._source)
         if live is not None and boolean("live", live) and why_not:
             raise ValueError(f"live=True: {why_not}")
-        source = self._source
-        simulated = source if isinstance(source, ModelRun) and not why_not and live is not False else None
-        return files.write_text(path, [page.document(self._payload(simulated is not None), simulated)])
+        has_core = not why_not and live is not False
+        return files.write_text(path, [page.document(self._payload(has_core))])
 
     def _repr_html_(self) -> str:
         return page.block(self._payload())

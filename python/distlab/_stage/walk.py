@@ -94,9 +94,9 @@ class Walk:
         """The same, with what a page's core needs to simulate the run again, if a click can harm it."""
         source, payload = self.scene._source, self.payload()
         can_be_harmed = payload["faults"] is not None and payload["design"].get("harms")
-        if not isinstance(source, ModelRun) or not can_be_harmed or page.why_no_core(source):
+        if not can_be_harmed or page.why_no_core(source):
             return payload
-        return payload | {"rerun": page.rerun(source, payload["design"])}
+        return page.with_rerun(payload, source)
 
     def strip(self) -> Still:
         """A frame for each step, as the walk is printed."""

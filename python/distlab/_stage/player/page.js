@@ -7,8 +7,7 @@ import { safe } from "./svg.js";
 import { prefersStill, READING } from "./transport.js";
 
 /** @import {Player} from "./player.js" */
-/** @import {Payload} from "./session.js" */
-/** @import {Core} from "./simulator.js" */
+/** @import {Core, Repeatable} from "./simulator.js" */
 
 /**
  * Show what the address says.
@@ -42,7 +41,7 @@ export async function keepInAddress(player, changed) {
 /** @param {string} css */
 export async function openPage(css) {
   const host = /** @type {HTMLElement} */ (document.querySelector("main"));
-  /** @type {Payload & {core?: Core}} */
+  /** @type {Repeatable & {core?: Core}} `rerun` comes with the core */
   const payload = JSON.parse(document.getElementById("scene")?.textContent ?? "");
   const simulate = payload.core && workerSimulator(payload, payload.core);
   const before =

@@ -35,7 +35,7 @@ import { Scene } from "./scene.js";
  * @property {Step[]} [steps] of a walk
  * @property {"scene" | "space-time"} [view] the first one
  * @property {boolean} [lesson] it stands in a lesson
- * @property {{set: Texts, columns: string[]}} [rerun] for the core of a lesson's page
+ * @property {{set: Texts, columns: string[]}} [rerun] for a core: parameters, and columns of captions
  * @property {string} [seed]
  * @property {number} [rep]
  * @property {Record<string, string>} [literals] parameters as Python, without the faults

@@ -9,19 +9,17 @@ import { partOf } from "./session.js";
  * @typedef {object} Core
  * @property {string} wasm gzip in base 64
  * @property {string} worker the script of the playground's worker
- * @property {Record<string, string>} set the run's parameters as texts
- * @property {string[]} columns those that captions use
  */
+/** @typedef {Payload & Required<Pick<Payload, "rerun">>} Repeatable */
 
 const STEPS_MAX = 2e9; // about a minute
 
 /**
  * The request of page/page.h.
- * @type {(payload: Payload, core: Core, set: Record<string, string>, window: number[], open?: string)
- *   => string}
+ * @type {(payload: Repeatable, set: Record<string, string>, window: number[], open?: string) => string}
  */
-function requestOf(payload, core, set, window, open) {
-  const { title, seed, rep, rowsMax } = payload;
+function requestOf(payload, set, window, open) {
+  const { title, seed, rep, rowsMax, rerun } = payload;
   const { names } = partOf(payload, open);
   return [
     `model ${title}`,
@@ -29,9 +27,9 @@ function requestOf(payload, core, set, window, open) {
     `first ${rep}`,
     `steps ${STEPS_MAX}`,
     `scene ${window.join(" ")} ${rowsMax}`,
-    ...Object.entries({ ...core.set, ...set }).map(([name, text]) => `set ${name} ${text}`),
+    ...Object.entries({ ...rerun.set, ...set }).map(([name, text]) => `set ${name} ${text}`),
     ...(open ? [`set component_tables ${open}.scene`] : []),
-    ...core.columns.map((name) => `get ${name}`),
+    ...rerun.columns.map((name) => `get ${name}`),
     ...(names?.split("\n") ?? []).map((name) => `name ${name}`),
   ].join("\n");
 }
@@ -48,11 +46,12 @@ const answerOf = (worker, message) =>
 
 /**
  * Requests are answered one after the other. A worker that has run out of memory is replaced.
- * @param {Payload} payload
+ * @param {Repeatable} payload
  * @param {Core} core
  * @returns {Simulator}
  */
 export function workerSimulator(payload, core) {
+  const { columns } = payload.rerun;
   const start = async () => {
     const worker = new Worker(URL.createObjectURL(new Blob([core.worker], { type: "text/javascript" })));
     await answerOf(worker, { core: await inflate(core.wasm) });
@@ -64,11 +63,11 @@ export function workerSimulator(payload, core) {
   /** @type {Simulator} */
   const simulate = async (set, window, open) => {
     const worker = await started;
-    const request = new TextEncoder().encode(requestOf(payload, core, set, window, open));
+    const request = new TextEncoder().encode(requestOf(payload, set, window, open));
     const { error, broken, bytes, values } = await answerOf(worker, {
       kind: "scene",
       request,
-      columns: core.columns.length,
+      columns: columns.length,
     });
     if (broken) {
       worker.terminate();
@@ -77,7 +76,7 @@ export function workerSimulator(payload, core) {
     if (error) throw new Error(error);
     return {
       recording: readRecording(bytes),
-      result: Object.fromEntries(core.columns.map((name, k) => [name, values[4 * k]])),
+      result: Object.fromEntries(columns.map((name, k) => [name, values[4 * k]])),
     };
   };
   return (set, window, open) => {
@@ -99,7 +98,7 @@ export function pageSimulator(payload) {
   /** @type {Simulator | undefined} */
   let simulate;
   return (set, window, open) => {
-    simulate ??= workerSimulator(payload, { wasm, worker, ...rerun });
+    simulate ??= workerSimulator({ ...payload, rerun }, { wasm, worker });
     return simulate(set, window, open);
   };
 }
