@@ -12,7 +12,7 @@ import numpy as np
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
 from distlab._plots import mean_course, readings
-from distlab._plots.marks import FaultSpan
+from distlab._plots.marks import FaultSpan, spans_of
 
 REPS_SEEN = 3  # runs of a point whose faults are compared; each is simulated again
 OWN_MAX = 3  # faults that are marked although not all lines have them
@@ -25,7 +25,7 @@ class Struck(NamedTuple):
     has_others: bool
 
 
-_known: weakref.WeakKeyDictionary[Run | Sweep, list[Struck | None]] = weakref.WeakKeyDictionary()
+_known: weakref.WeakKeyDictionary[Sweep, list[Struck | None]] = weakref.WeakKeyDictionary()
 
 
 def _shared(each: Sequence[Sequence[FaultSpan]]) -> list[FaultSpan]:
@@ -67,9 +67,9 @@ def _of_point(sweep: Sweep, point: int) -> Struck | None:
 
 def of_result(result: Run | Sweep) -> list[Struck | None]:
     """Those of each point; None where all runs have failed."""
-    if result not in _known and isinstance(result, Run):
-        _known[result] = [Struck(result._fault_spans(), False)]
-    elif result not in _known and isinstance(result, Sweep):
+    if isinstance(result, Run):
+        return [Struck(spans_of(result), False)]
+    if result not in _known:
         _known[result] = [_of_point(result, point) for point in range(result.points)]
     return _known[result]
 

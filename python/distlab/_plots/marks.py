@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import weakref
 from collections.abc import Mapping
 from typing import NamedTuple
 
@@ -42,6 +43,15 @@ Faults = (
     Run | list[FaultSpan] | Mapping[str, float | tuple[float, float]]
 )  # or by name, in the unit of the axis
 
+_spans: weakref.WeakKeyDictionary[Run, list[FaultSpan]] = weakref.WeakKeyDictionary()
+
+
+def spans_of(run: Run) -> list[FaultSpan]:
+    """The faults of a run. It is simulated again to find them, once for all its plots."""
+    if run not in _spans:
+        _spans[run] = run._fault_spans()
+    return _spans[run]
+
 
 def mark_faults(ax: Axes, faults: Faults, named: bool = True) -> None:
     """Shade the time of each fault, and name each kind once. The axis has its label and its limits."""
@@ -52,7 +62,7 @@ def mark_faults(ax: Axes, faults: Faults, named: bool = True) -> None:
         spans = faults
     else:
         scale = units.factor("s", unit)
-        spans = [span.scaled(scale) for span in faults._fault_spans()]
+        spans = [span.scaled(scale) for span in spans_of(faults)]
     (left, right), scale_y = ax.get_xlim(), ax.yaxis.get_transform()
     low, high = scale_y.transform(ax.get_ylim())
     top = float(scale_y.inverted().transform([low + 0.93 * (high - low)])[0])

@@ -225,3 +225,13 @@ def test_a_cluster_over_time(tmp_path):
         dl.load(tmp_path / "sweep.npz").plot(x="time")
     run.save(tmp_path / "run.npz")
     assert "Fraction" in dl.load(tmp_path / "run.npz").plot().axes.get_ylabel()
+
+
+def test_the_faults_of_a_run_are_simulated_once_for_all_its_plots(monkeypatch):
+    run = dl.run(RAFT, duration=3, faults="kind=crash, node=0, at=1s, lasts=1s", keep="series")
+    asked, find_faults = [], dl.Run._fault_spans
+    monkeypatch.setattr(dl.Run, "_fault_spans", lambda one: asked.append(one) or find_faults(one))
+    for _ in range(2):
+        assert any("crash" in text.get_text() for text in run.plot("series").axes.texts)
+    assert [span[:3] for span in faults.of_results({"": run})[0]] == [("crash", 1, 2)]
+    assert len(asked) == 1
