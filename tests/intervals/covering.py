@@ -149,11 +149,11 @@ QUEUES = {
     "balancer": ("services.load_balancer", lambda load: {"offered_load": load, "balancer": "random"}, 100),
     "graph": (
         "services.graph",
-        lambda load: {"arrival_rate": 100 * load, "topology": "name=db, workers=1"},
+        lambda load: {"arrival_rate": 100 * load, "topology": "name=db, workers=1, queue=none, timeout=none"},
         100,
     ),
 }
-LOADS = (0.5, 0.8, 0.9, 0.95, 0.98, 0.99)
+LOADS = (0.5, 0.8, 0.9, 0.93, 0.95, 0.98, 0.99)
 TAILS = {"mean": 1, "p50": math.log(2), "p99": math.log(100), "p999": math.log(1000)}
 
 

@@ -23,3 +23,10 @@ def test_a_queue_is_covered_or_warns(queue, load):
     held, warned = covering.against_closed_form(queue, load, range(SWEEPS))
     assert min(held.values()) >= stats.binom.ppf(0.001, SWEEPS, 0.93) / SWEEPS, held
     assert load > 0.8 or warned <= stats.binom.ppf(0.999, SWEEPS, 0.01) / SWEEPS
+
+
+@pytest.mark.parametrize("queue", covering.QUEUES)
+def test_a_queue_that_stands_for_mm1_loses_no_request(queue):
+    model, settings, _ = covering.QUEUES[queue]
+    sweep = covering.quietly(model, reps=2, **settings(0.98))
+    assert "success_ratio" not in sweep.model.metrics or sweep["success_ratio"] > 0.999
