@@ -2,9 +2,11 @@
 
 import { loadScript } from "../../python/distlab/_live/loader.js";
 import { mount } from "../../python/distlab/_stage/player/mount.js";
+import { coreOfPage } from "../../python/distlab/_stage/player/packed.js";
 import { workerSimulator } from "../../python/distlab/_stage/player/simulator.js";
 import { prefersStill, READING } from "../../python/distlab/_stage/player/transport.js";
 
+/** @import {Gzipped} from "../../python/distlab/_stage/player/packed.js" */
 /** @import {Player} from "../../python/distlab/_stage/player/player.js" */
 /** @import {Simulator} from "../../python/distlab/_stage/player/session.js" */
 /** @import {Repeatable} from "../../python/distlab/_stage/player/simulator.js" */
@@ -12,13 +14,10 @@ import { prefersStill, READING } from "../../python/distlab/_stage/player/transp
 /** @type {(selector: string) => HTMLElement} */
 export const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 
-/**
- * @param {string} address
- * @returns {Promise<string>}
- */
+/** @param {string} address */
 async function coreFrom(address) {
   await loadScript(address, "The simulator could not be loaded. Reload the page.");
-  return Reflect.get(globalThis, "distlabCore");
+  return /** @type {Gzipped} */ (coreOfPage());
 }
 
 /**
@@ -43,7 +42,7 @@ function tellOfCore(player, ready) {
 
 /**
  * @param {string} css
- * @returns {Promise<{player: Player, core: Promise<string>}>}
+ * @returns {Promise<{player: Player, core: Promise<Gzipped>}>}
  */
 export async function openStage(css) {
   /** @type {Repeatable & {address: string}} */

@@ -1,5 +1,9 @@
 /* Requests to the core. Each asker has one request at most: a newer one replaces it. */
 
+import { coreOfPage, inflate } from "../_stage/player/packed.js";
+
+/** @import {Gzipped} from "../_stage/player/packed.js" */
+
 const REPLACE_AFTER = 400; // ms that a run may take before a newer request of the same asker stops it
 const REQUEST_STEPS = 2e9; // of all runs of a request together: about a minute
 
@@ -35,7 +39,7 @@ export class Core {
   shared = {};
 
   /**
-   * @param {string} packed the core, gzipped, in base 64
+   * @param {Gzipped} packed the core
    * @param {string} script worker.js
    */
   constructor(packed, script) {
@@ -118,7 +122,7 @@ export class Core {
   }
 
   async start() {
-    this.shared.module ??= unpacked(this.packed).then((bytes) => WebAssembly.compile(bytes));
+    this.shared.module ??= inflate(this.packed).then((bytes) => WebAssembly.compile(bytes));
     const core = await this.shared.module;
     const worker = new Worker(this.script);
     await new Promise((ready, failed) => {
@@ -145,18 +149,9 @@ export class Core {
   }
 }
 
-/** @param {string} text gzipped bytes in base 64 */
-async function unpacked(text) {
-  const binary = atob(text.trim());
-  const bytes = new Uint8Array(binary.length); // Uint8Array.from is many times slower
-  for (let k = 0; k < bytes.length; k++) bytes[k] = binary.charCodeAt(k);
-  const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));
-  return new Response(stream).arrayBuffer();
-}
-
 /** The core that this page carries, in itself or in a script beside it; null where there is none. */
 export function openCore() {
-  const packed = Reflect.get(globalThis, "distlabCore");
+  const packed = coreOfPage();
   const script = document.getElementById("distlab-worker")?.textContent;
   return packed && script && globalThis.WebAssembly && globalThis.DecompressionStream
     ? new Core(packed, script)

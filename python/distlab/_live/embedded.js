@@ -1,5 +1,6 @@
 /* A core that a page holds in itself is written in base 85, which is a sixteenth shorter than base 64.
- * Scripts find it as `distlabCore`, in base 64, like one that pages share. parts.py writes it. */
+ * parts.py writes it, and scripts find it as `distlabCoreBytes`. Scenes that were stored in a notebook's
+ * outputs by release 0.2.0 look for `distlabCore`, in base 64. Each form is made at its first use. */
 
 /**
  * Five digits make four bytes. The digits begin at "(", and "!" stands for "<".
@@ -13,19 +14,34 @@ function fromBase85(text, size) {
     for (let at = 5 * k; at < 5 * k + 5; at++) word = 85 * word + text.charCodeAt(at) - 40;
     bytes.setUint32(4 * k, word);
   }
+  return new Uint8Array(bytes.buffer, 0, size);
+}
+
+/** @param {Uint8Array} bytes */
+function toBase64(bytes) {
   let plain = "";
-  for (let at = 0; at < size; at += 8192)
-    plain += String.fromCharCode(...new Uint8Array(bytes.buffer, at, Math.min(8192, size - at)));
+  for (let at = 0; at < bytes.length; at += 8192)
+    plain += String.fromCharCode(...bytes.subarray(at, at + 8192));
   return btoa(plain);
+}
+
+/**
+ * @param {string} name of a global variable
+ * @param {() => unknown} make
+ */
+function offer(name, make) {
+  /** @type {unknown} */
+  let value;
+  const get = () => {
+    value ??= make();
+    return value;
+  };
+  Object.defineProperty(globalThis, name, { get, configurable: true });
 }
 
 export function offerCore() {
   const held = document.getElementById("distlab-core");
-  /** @type {string | undefined} */
-  let text;
-  const get = () => {
-    text ??= fromBase85((held?.textContent ?? "").trim().replaceAll("!", "<"), Number(held?.dataset.bytes));
-    return text;
-  };
-  Object.defineProperty(globalThis, "distlabCore", { get, configurable: true });
+  const digits = () => (held?.textContent ?? "").trim().replaceAll("!", "<");
+  offer("distlabCoreBytes", () => fromBase85(digits(), Number(held?.dataset.bytes)));
+  offer("distlabCore", () => toBase64(Reflect.get(globalThis, "distlabCoreBytes")));
 }

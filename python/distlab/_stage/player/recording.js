@@ -1,5 +1,7 @@
 /* A recording as tables of columns: from the bytes of the core, or from the packed form in a page. */
 
+import { inflate } from "./packed.js";
+
 /** @import {Plain} from "./types.js" */
 /** @typedef {Record<string, ArrayLike<number>>} Table */
 /**
@@ -36,17 +38,6 @@ export function readRecording(buffer) {
     }
   });
   return { begin, end: Math.min(end, last), last, texts, tables };
-}
-
-/**
- * @param {string} text gzip in base 64
- * @returns {Promise<ArrayBuffer>}
- */
-export function inflate(text) {
-  const binary = atob(text);
-  const bytes = new Uint8Array(binary.length); // Uint8Array.from is many times slower
-  for (let k = 0; k < bytes.length; k++) bytes[k] = binary.charCodeAt(k);
-  return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"))).arrayBuffer();
 }
 
 /**

@@ -1,13 +1,15 @@
 /* The core as WebAssembly in a worker of the page, which simulates a run again. */
 
-import { inflate, readRecording } from "./recording.js";
+import { coreOfPage, inflate } from "./packed.js";
+import { readRecording } from "./recording.js";
 import { partOf } from "./session.js";
 
+/** @import {Gzipped} from "./packed.js" */
 /** @import {Payload, Simulator} from "./session.js" */
 /**
  * What page.py puts into a page that simulates.
  * @typedef {object} Core
- * @property {string} wasm gzip in base 64
+ * @property {Gzipped} wasm
  * @property {string} worker the script of the playground's worker
  */
 /** @typedef {Payload & Required<Pick<Payload, "rerun">>} Repeatable */
@@ -92,7 +94,7 @@ export function workerSimulator(payload, core) {
  * @returns {Simulator | undefined}
  */
 export function pageSimulator(payload) {
-  const wasm = Reflect.get(globalThis, "distlabCore");
+  const wasm = coreOfPage();
   const [worker, { rerun }] = [document.getElementById("distlab-worker")?.textContent, payload];
   if (!wasm || !worker || !rerun) return undefined;
   /** @type {Simulator | undefined} */

@@ -1,7 +1,7 @@
 /* A task: its scene, its form, and the verdict on an answer with the run that shows why. */
 
 import { mount } from "../../_stage/player/mount.js";
-import { inflate } from "../../_stage/player/recording.js";
+import { inflate } from "../../_stage/player/packed.js";
 import { onAnswer, setStatus } from "./fields.js";
 
 /** @import {Answer} from "./fields.js" */

@@ -1,0 +1,28 @@
+/* What a page holds in compressed form: recordings, and the core. */
+
+/** @typedef {Uint8Array<ArrayBuffer> | string} Gzipped the bytes, or their text in base 64 */
+
+/** @param {string} text */
+function fromBase64(text) {
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length); // Uint8Array.from is many times slower
+  for (let k = 0; k < bytes.length; k++) bytes[k] = binary.charCodeAt(k);
+  return bytes;
+}
+
+/**
+ * @param {Gzipped} packed
+ * @returns {Promise<ArrayBuffer>}
+ */
+export async function inflate(packed) {
+  const bytes = typeof packed === "string" ? fromBase64(packed) : packed;
+  return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"))).arrayBuffer();
+}
+
+/**
+ * The core that this page holds in itself (see embedded.js), or that a shared script has brought.
+ * @returns {Gzipped | undefined}
+ */
+export function coreOfPage() {
+  return Reflect.get(globalThis, "distlabCoreBytes") ?? Reflect.get(globalThis, "distlabCore");
+}
