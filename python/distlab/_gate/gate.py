@@ -30,7 +30,7 @@ from distlab._inputs.design import axis
 from distlab._inputs.model import find
 from distlab._inputs.of_preset import of_setup
 from distlab._inputs.setup import appended, read
-from distlab._outputs import merged, omitted
+from distlab._outputs import merged, omitted, tails
 from distlab._outputs.results import Sweep
 from distlab._studies.whatif import assertion, judged, rule, steady
 from distlab._studies.whatif.study import Variants
@@ -412,6 +412,7 @@ def _judged(
     if drift and case.lengthened and _outlasts_drift(asked, interval, side.value, treated):
         drift = None
     runs = runs._replace(samples=judged.count(treated, runs.column, 0), drift=drift, endless=endless)
+    runs = runs._replace(heavy=tails.heavy(treated, runs.column))
     if drift or runs.base_drift:
         runs = runs._replace(length=judged.length(*read(subject)[:2]))
     verdict, reason = rule.check(asked, interval, runs)

@@ -15,7 +15,7 @@ import numpy as np
 from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.intervals import EXTREMES, MISSES_AN_UPSET, RANDOM_FAULTS
-from distlab._outputs import omitted
+from distlab._outputs import omitted, tails
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Column
@@ -193,4 +193,6 @@ def remarks(sweep: Sweep, names: Sequence[str], points: Sequence[int] | None = N
     lines += [agreement_sentence(min(agreeing), sweep.confidence)] if agreeing else []
     if any(has_random_faults(sweep, column.name) for column in columns):
         lines.append(_faults_sentence(sweep.reps, sweep.confidence))
+    if heavy := next(filter(None, (tails.heavy(sweep, column) for column in columns)), ""):
+        lines.append(f"{tails.sentence(heavy)}.")
     return lines + [extreme_sentence(some, sweep.reps) for some in extremes.values()]

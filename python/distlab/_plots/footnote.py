@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab._base import units
-from distlab._outputs import limits, omitted
+from distlab._outputs import limits, omitted, tails
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
 from distlab._plots import bands, captions, story
@@ -99,6 +99,9 @@ def text(content: Content, shapes: Sequence[str], words: Sequence[str], has_theo
     parts += [word for word in words if not bands.tells_of_limits(word)]
     if shape and any(limits.has_random_faults(sweep, name) for sweep, names in sweeps for name in names):
         parts.append("faults strike at random, so a rare run can move a mean beyond its interval")
+    heavy = (tails.heavy(sweep, sweep.column(name)) for sweep, names in sweeps for name in names)
+    if shape and (setting := next(filter(None, heavy), "")):
+        parts.append(tails.sentence(setting))
     parts += _missing(content)
     parts += [part for one in sources for part in _cautions(content, one, has_theory)]
     return " · ".join(dict.fromkeys(parts))

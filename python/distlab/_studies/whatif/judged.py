@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from distlab._outputs import merged
+from distlab._outputs import merged, tails
 from distlab._outputs.unsettled import length_of
 from distlab._studies.whatif import assertion, rule
 
@@ -109,6 +109,7 @@ def runs_of(sweep: Sweep, name: str, point: int, seconds: float) -> rule.Runs:
         drift(sweep, column, 0),
         length(sweep.model, sweep._rows[point]),
         bool(sweep.endless(name).flat[point]),
+        heavy=tails.heavy(sweep, column, point),
     )
 
 

@@ -55,6 +55,7 @@ class Runs(NamedTuple):
     length: tuple[str, float] | None = None  # the parameter for the length of a run, and its value
     endless: bool = False  # a closed form says that the true value is infinite
     reps_max: int = REPS_MAX  # that the call accepts
+    heavy: str = ""  # a setting with a heavy tail, on which this mean depends
 
 
 class Reason(NamedTuple):
@@ -128,7 +129,21 @@ def check(asked: Assert, interval: Sequence[float], runs: Runs) -> tuple[str, Re
     hopeless = runs.endless and math.isnan(interval[1])  # longer runs would give it no interval either
     if not hopeless and (drift := _spoiling(asked, verdict, runs)):
         return "undecided", _unsettled(drift, runs)
-    return verdict, _advice(asked, interval, runs) if verdict == "undecided" else Reason()
+    wider = _beyond_tail(interval, runs.confidence) if runs.heavy else interval
+    if position(asked, wider) != "undecided":
+        return verdict, Reason()
+    advice = _advice(asked, wider, runs)
+    if verdict != "undecided" and advice.reps:
+        why = f"{runs.heavy} has a heavy tail, so the truth can lie above the interval"
+        advice = _more(runs, why, advice.reps, "may")
+    return "undecided", advice
+
+
+def _beyond_tail(interval: Sequence[float], confidence: float) -> tuple[float, float, float]:
+    """With an upper limit from Cantelli's inequality, which holds for any distribution, not from the normal."""
+    value, low, high = interval
+    factor = math.sqrt(confidence / (1 - confidence)) / NormalDist().inv_cdf((1 + confidence) / 2)
+    return value, low, value + max(factor, 1) * (high - value)
 
 
 def _over_zero(runs: Runs) -> tuple[float, float, float]:
