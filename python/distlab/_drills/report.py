@@ -7,18 +7,18 @@ from functools import cached_property
 
 from distlab._base import units
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import text_table
 from distlab._drills import graphs, page, staging
 from distlab._drills.incident import Incident, Play
 from distlab._drills.remedies import Case
 from distlab._drills.terms import Grades, clock, located, span
 from distlab._drills.verdicts import Verdict, correction, verdicts_of
-from distlab._markup.markup import Number, code, escape, prose, quiet, statement, table
+from distlab._markup.markup import code, escape, prose, quiet, statement
+from distlab._markup.report import Table, numeric, plain
 from distlab._stage.scene import Scene
 
 POLICIES = ("reference", "random", "none", "oracle")
 HEAD = ["player", "score", "diagnosis", "mitigated after", "users harmed", "data lost"]
-WIDTH = 100  # of a printed reason
+WIDTH = 100  # of a printed line
 LEGEND = (
     "The reference sees the same telemetry as you, random guesses, none makes no move, and the oracle reads "
     "the full trace. Users harmed: {users}. Data lost: acknowledged writes or messages."
@@ -39,10 +39,10 @@ def cells(name: str, play: Play) -> list[str]:
     ]
 
 
-def grades_table(plays: dict[str, Play]) -> str:
+def grades_table(plays: dict[str, Play]) -> Table:
     """Players side by side."""
-    rows = [[name, *map(Number, cells(name, play)[1:])] for name, play in plays.items()]
-    return table([HEAD[0], *map(Number, HEAD[1:])], rows)
+    rows = [cells(name, play) for name, play in plays.items()]
+    return Table(HEAD, rows, [plain, *(numeric for _ in HEAD[1:])], width=WIDTH)
 
 
 def revealed(play: Play) -> str:
@@ -159,7 +159,7 @@ class DrillReport:
             ),
             f"<p>{prose(self.correction)}.</p>" if self.correction else "",
             stage,
-            grades_table(self._plays),
+            grades_table(self._plays).html(),
             quiet(LEGEND.format(users=prose(self._play.briefing.users))),
             *(f"<p>{escape(line)}</p>" for line in self._moves()),
             verdicts_list(self.verdicts),
@@ -170,11 +170,10 @@ class DrillReport:
     def __repr__(self) -> str:
         truth = self.truth
         found = f"The cause was {located(truth.cause, truth.place)}, from {clock(round(truth.start))} on."
-        rows = [cells(name, play) for name, play in self._plays.items()]
         head = [f"{found} {self._said()}", *textwrap.wrap(self.correction, WIDTH)]
         reasons = [
             textwrap.fill(f"({k}) {one}", WIDTH, subsequent_indent="    ")
             for k, one in enumerate(self.verdicts, 1)
         ]
-        parts = [head, [text_table(rows, HEAD)], self._moves(), reasons]
+        parts = [head, [grades_table(self._plays).text()], self._moves(), reasons]
         return "\n\n".join("\n".join(part) for part in parts if part)

@@ -9,7 +9,7 @@ import numpy as np
 
 from distlab._base import fast, intervals, units
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import REPS_MAX, Named, check_seed, integer, real, short, text_table, warn
+from distlab._base.checks import REPS_MAX, Named, check_seed, integer, real, short, warn
 from distlab._drills import page
 from distlab._drills.drill import Drill, Exhausted
 from distlab._drills.incident import COLUMNS, MODEL, Incident, checked
@@ -17,6 +17,7 @@ from distlab._drills.report import DrillReport
 from distlab._drills.terms import Grades, span
 from distlab._engine.sweep import sweep
 from distlab._markup.markup import Number, escape, quiet, table
+from distlab._markup.report import Report, Table, numeric, plain
 
 Policy = Callable[[Drill], object]
 BASELINES = ("reference", "random")
@@ -147,17 +148,21 @@ class PolicyScore:
             f"seed {first.seed}; {100 * self.confidence:g} % intervals"
         )
 
+    def _report(self) -> Report:
+        report = Report(self._about())
+        report.table(Table(HEAD, self._rows(), [plain, *(numeric for _ in HEAD[1:])], width=120))
+        report.paragraphs(*self._findings())
+        return report
+
     def __repr__(self) -> str:
-        return "\n".join([self._about(), text_table(self._rows(), HEAD, 120), *self._findings()])
+        return self._report().text()
 
     def _repr_html_(self) -> str:
-        rows = [[escape(name), *map(Number, rest)] for name, *rest in self._rows()]
         causes = [
             [c, *(Number(f"{v:.0f}") for v in scores.values())] for c, scores in self.by_cause().items()
         ]
         return page.block(
-            table([HEAD[0], *map(Number, HEAD[1:])], rows),
-            *(f"<p>{escape(line)}</p>" for line in self._findings()),
+            *self._report().body(frame=str),
             page.fold("Score by cause", table(["cause", *(Number(escape(p)) for p in self.grades)], causes)),
             quiet(self._about()),
         )

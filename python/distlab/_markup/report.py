@@ -118,6 +118,10 @@ class Report:
         """Add a table. If `sentences` say the same, the text has them in its place."""
         self._add(table.text() if sentences is None else "\n".join(sentences), table)
 
+    def listing(self, text: str) -> None:
+        """Add lines whose breaks and indentation matter."""
+        self._add(text, f'<pre style="white-space:pre-wrap">{markup.escape(text)}</pre>')
+
     def footer(self, text: str) -> None:
         """Add a line that only a notebook shows. Words between backquotes become code."""
         self._add("", markup.quiet(markup.prose(text)))

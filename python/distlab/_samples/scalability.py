@@ -12,8 +12,8 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Axes, FilePath
-from distlab._base.checks import one_of, real, short, text_table, warn
-from distlab._markup.markup import escape
+from distlab._base.checks import one_of, real, short, warn
+from distlab._markup.report import Report, Table
 from distlab._samples import load_test
 
 if TYPE_CHECKING:
@@ -147,19 +147,26 @@ class ScalabilityFit:
 
     def summary(self) -> str:
         """Return the fitted values with their intervals, and notes, as text."""
+        return self._report().text()
+
+    def _report(self) -> Report:
         level = units.number(100 * self.confidence)
         rows = []
         for name in ANSWERS:
             texts = [_text(name, v) for v in getattr(self, name)]
             known = texts[1] != "nan"
             rows.append([units.words(name), texts[0], f"{texts[1]} to {texts[2]}" if known else "unknown"])
-        head = (
+        report = Report(
             f"universal scalability law, {self.nodes.size} measurements from "
             f"{units.number(float(self.nodes.min()))} to {units.number(float(self.nodes.max()))} nodes"
         )
-        head += f"\nread {self.source}" if self.source else ""
-        table = text_table(rows, ["", "estimate", f"{level} % interval"])
-        return "\n\n".join([head, table, *self.notes])
+        report.notes(f"read {self.source}" if self.source else "")
+        report.gap()
+        report.table(Table(["", "estimate", f"{level} % interval"], rows, width=100))
+        for note in self.notes:
+            report.gap()
+            report.paragraphs(note)
+        return report
 
     @overload
     def plot(self, ax: None = None, *, slide: bool = False) -> Picture: ...
@@ -185,7 +192,7 @@ class ScalabilityFit:
         return f"<distlab scalability fit: {parts}, peak at {peak} nodes>"
 
     def _repr_html_(self) -> str:
-        return f"<pre>{escape(self.summary())}</pre>"
+        return self._report().html()
 
 
 def _widened(rows: np.ndarray, others: np.ndarray) -> np.ndarray:

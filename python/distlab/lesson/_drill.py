@@ -95,7 +95,7 @@ class LessonDrill:
             f"{staging.block(staging.after(played, plays['none'], verdicts))}"
             f"<p>The reference policy: {escape(page.moves_text(played.moves) or 'no move')}.</p>"
             f"{report.verdicts_list(verdicts)}"
-            f"{report.grades_table({'reference': played} | plays)}{report.course(played)}"
+            f"{report.grades_table({'reference': played} | plays).html()}{report.course(played)}"
         )
         return page.block(
             page.alert(drill),

@@ -12,12 +12,12 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Axes
-from distlab._base.checks import DistlabWarning, boolean, notices_of, one_of, real, short, text_table, warn
+from distlab._base.checks import DistlabWarning, boolean, notices_of, one_of, real, short, warn
 from distlab._engine.run import run
 from distlab._inputs import params as parameters
 from distlab._inputs.model import find
 from distlab._inputs.table import Table
-from distlab._markup.markup import escape
+from distlab._markup import report
 from distlab._samples.requests import read_requests
 from distlab._studies.caches import libcachesim
 
@@ -79,16 +79,23 @@ class MissRatios:
 
     def summary(self) -> str:
         """The miss ratios as a table of text."""
+        return self._report().text()
+
+    def _report(self) -> report.Report:
         rows = [
             [str(capacity), *(f"{100 * ratios[k]:.2f}" for ratios in self.miss_ratio.values())]
             for k, capacity in enumerate(self.capacities)
         ]
-        read = f"read {self.source}\n" if self.source else ""
-        return (
-            f"{read}{self.requests} requests for {self.keys} keys; first requests, which miss in any cache: "
-            f"{100 * self.curve['miss_ratio'][-1]:.2f} %\nmiss ratio (%) by capacity:\n"
-            + text_table(rows, [self.unit, *self.miss_ratio], width=300)
+        out = report.Report()
+        out.notes(f"read {self.source}" if self.source else "")
+        out.paragraphs(
+            f"{self.requests} requests for {self.keys} keys; first requests, which miss in any cache: "
+            f"{100 * self.curve['miss_ratio'][-1]:.2f} %",
+            "miss ratio (%) by capacity:",
         )
+        head = [self.unit, *self.miss_ratio]
+        out.table(report.Table(head, rows, [report.numeric for _ in head], width=300))
+        return out
 
     @overload
     def plot(self, ax: None = None, *, y: str = "miss_ratio", slide: bool = False) -> Picture: ...
@@ -117,7 +124,7 @@ class MissRatios:
         return self.summary()
 
     def _repr_html_(self) -> str:
-        return f"<pre>{escape(self.summary())}</pre>"
+        return self._report().html()
 
 
 def miss_ratios(

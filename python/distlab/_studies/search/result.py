@@ -10,9 +10,8 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Axes
-from distlab._base.checks import text_table
 from distlab._inputs.choices import COIN, Choices
-from distlab._markup.markup import escape
+from distlab._markup.report import Report, Table
 from distlab._stage.opening import of_schedule
 from distlab._stage.source import Traced
 from distlab._studies.search.coverage import Coverage, listed
@@ -206,6 +205,20 @@ class ScheduleSearch:
 
     def summary(self) -> str:
         """Return the verdict, how much was seen, and the schedule, as text."""
+        return self._report().text()
+
+    def _report(self) -> Report:
+        report = Report()
+        report.paragraphs(self.verdict)
+        report.gap()
+        report.table(Table(("", ""), self._facts(), width=100))
+        if self._steps or self.broken:
+            lines = self.script.splitlines()
+            report.gap()
+            report.listing("\n".join(lines if len(lines) <= SHOWN else [*lines[:SHOWN], "     ..."]))
+        return report
+
+    def _facts(self) -> list[tuple[str, str]]:
         rows = [("target", self.target), ("strategy", self.strategy)]
         elsewhere = {*self._coverage.presets, *self.ignored}  # the verdict names these
         chosen = {name: text for name, text in self.scope.items() if name not in elsewhere}
@@ -226,11 +239,7 @@ class ScheduleSearch:
         if self.holds is None and not self.failures and self.runs > 0 and self.strategy in INDEPENDENT:
             bound = -math.expm1(math.log(0.05) / self.runs)
             rows += [("share of schedules that fail", f"below {bound:.2g} (95 %)")]
-        parts = [self.verdict, text_table(rows, ("", ""))]
-        if self._steps or self.broken:
-            lines = self.script.splitlines()
-            parts.append("\n".join(lines if len(lines) <= SHOWN else [*lines[:SHOWN], "     ..."]))
-        return "\n\n".join(parts)
+        return rows
 
     def _more_rows(self) -> list[tuple[str, str]]:
         return []
@@ -268,4 +277,4 @@ class ScheduleSearch:
         return f"<distlab search of {self.target}: {answer}, {self.states:,} states>"[:100]
 
     def _repr_html_(self) -> str:
-        return f"<pre style='white-space: pre-wrap'>{escape(self.summary())}</pre>"
+        return self._report().html()
