@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from distlab._outputs.layout import Stored
     from distlab._outputs.results import Sweep
 
-    Point = tuple[Model, Array, Sequence[Array]]  # a model, one row of parameters, and its pool
+    Point = tuple[Model, Array, Sequence[Array]]  # a model, rows of parameters, and their pool
     Fixed = Callable[[str], Collection[str]]  # takes the name of the model
 
 SAMPLE = 16  # rows that are compared first
@@ -156,21 +156,10 @@ class Unused:
                 warn(Notice("flat_axis", sentence, (dim,), source=sweep.model.name))
 
     def _warn(self, names: tuple[str, ...], metrics: np.ndarray | None) -> None:
-        if not names:
-            return
-        model, rows = self.plan.model, np.ascontiguousarray(self.plan.rows.reshape(-1))
-        flat = None if metrics is None else np.ascontiguousarray(metrics.reshape(-1))
-        asked = tuple(dict.fromkeys(self.like[name] for name in names))
-        found = _core.inapplicable(model.name, rows, self.plan.pool, asked, self.kept, flat)
-        conditions = {
-            name: condition
-            for parameter, condition, changed, _ in found
-            for name in names
-            if self.like[name] == parameter and (changed or name != parameter)
-        }
-        self.named.update(conditions)
-        fixed = self.fixed(model.name) if conditions and self.fixed else ()
-        _warn_about(model.name, {name: why for name, why in conditions.items() if name not in fixed})
+        if names:
+            point = (self.plan.model, self.plan.rows, self.plan.pool)
+            like = {name: self.like[name] for name in names}
+            self.named.update(_warn_unused([point], like, self.kept, metrics, self.fixed))
 
 
 def warn_of_account(
@@ -190,21 +179,50 @@ def unmet(point: Point, names: Iterable[str], kept: Collection[str] | None = Non
 
     The condition is None if the parameter has its default value.
     """
-    model, row, pool = point
-    asked = tuple(name for name in names if name in model._conditional)
-    found = _core.inapplicable(model.name, row.reshape(1), pool, asked, None if kept is None else list(kept))
-    return {name: condition if changed else None for name, condition, changed, _ in found}
+    return _unmet(point, {name: name for name in names}, kept, None)
+
+
+def _unmet(
+    point: Point, like: Mapping[str, str], kept: Collection[str] | None, metrics: np.ndarray | None
+) -> dict[str, str | None]:
+    """The same for settings that apply like certain parameters. A cell or an argument counts as changed."""
+    model, rows, pool = point
+    rows = np.ascontiguousarray(rows.reshape(-1))
+    flat = None if metrics is None else np.ascontiguousarray(metrics.reshape(-1))
+    asked = tuple(parameter for parameter in dict.fromkeys(like.values()) if parameter in model._conditional)
+    found = _core.inapplicable(model.name, rows, pool, asked, None if kept is None else list(kept), flat)
+    return {
+        name: condition if changed or name != parameter else None
+        for parameter, condition, changed, _ in found
+        for name in like
+        if like[name] == parameter
+    }
 
 
 def warn_unused(points: Iterable[Point], names: Iterable[str], kept: Collection[str] | None = None) -> None:
-    """The first warning of `Unused`, for points that do not share a plan."""
-    left: dict[str, str | None] = dict.fromkeys(names)
-    name = ""
+    """Warn about the parameters among these that were changed, but apply at none of the points."""
+    _warn_unused(points, {name: name for name in names}, kept, None, None)
+
+
+def _warn_unused(
+    points: Iterable[Point],
+    like: Mapping[str, str],
+    kept: Collection[str] | None,
+    metrics: np.ndarray | None,
+    fixed: Fixed | None,
+) -> Collection[str]:
+    """The same for settings, which are returned. The `fixed` among them get no warning."""
+    left: dict[str, str | None] = dict.fromkeys(like)
+    model = ""
     for point in points:
-        name, left = point[0].name, {k: left[k] or why for k, why in unmet(point, left, kept).items()}
+        found = _unmet(point, {name: like[name] for name in left}, kept, metrics)
+        model, left = point[0].name, {name: left[name] or why for name, why in found.items()}
         if not left:
-            return
-    _warn_about(name, {k: why for k, why in left.items() if why})
+            return ()
+    conditions = {name: why for name, why in left.items() if why}
+    quiet = fixed(model) if conditions and fixed else ()
+    _warn_about(model, {name: why for name, why in conditions.items() if name not in quiet})
+    return conditions
 
 
 def _warn_about(model: str, conditions: Mapping[str, str]) -> None:
