@@ -209,6 +209,7 @@ static int strike(void *self, dlab_faults *faults, const dlab_fault *fault, bool
     return c->ctx->err.code;
 }
 
+/* Unlike the changes of a fault_timeline, these faults take their turn among the events of an instant. */
 static int open_faults(chain *c)
 {
     const dlab_fault_host host = { .self = c,

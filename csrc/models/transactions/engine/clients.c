@@ -272,6 +272,8 @@ static int at_time(void *self, int64_t time, bool ends, uint32_t node, size_t pr
     return s->db->ctx->err.code;
 }
 
+/* A fault_timeline does not serve here: it keeps no factor for slow disks, and its changes would not take
+ * their turn among the clients' events of the same instant. */
 static int open_faults(simulation *s, dlab_ref plan, dlab_ctx *ctx)
 {
     if (plan.count == 0) return DLAB_OK;
