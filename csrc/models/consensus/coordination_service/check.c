@@ -51,11 +51,11 @@ void dlab_coordination_service_observe(const dlab_core *core, void *memory, uint
         c->term = g->term;
         return;
     case DLAB_COORDINATION_SERVICE_SEES:
-        if (k->p.read == DLAB_COORDINATION_SERVICE_READ_SYNC && is_stale(c, term, revision))
+        if (k->params.read == DLAB_COORDINATION_SERVICE_READ_SYNC && is_stale(c, term, revision))
             g->broken = DLAB_COORDINATION_SERVICE_BROKEN_SYNC + 1;
         return;
     case DLAB_COORDINATION_SERVICE_SEES_BOTH:
-        if (k->p.transactions == DLAB_COORDINATION_SERVICE_TRANSACTIONS_ALL && is_torn_read(&o->message))
+        if (k->params.transactions == DLAB_COORDINATION_SERVICE_TRANSACTIONS_ALL && is_torn_read(&o->message))
             g->broken = DLAB_COORDINATION_SERVICE_BROKEN_TRANSACTION + 1;
         return;
     case DLAB_COORDINATION_SERVICE_LEARNS:

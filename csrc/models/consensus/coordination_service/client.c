@@ -12,11 +12,11 @@
 static client_context client_at(const dlab_coordination_service *k, uint32_t node, void *state,
                                 const dlab_input *in, dlab_outputs *out)
 {
-    return (client_context){ .k = k,
+    return (client_context){ .config = k,
                              .me = node,
                              .op = state,
-                             .s = (dlab_coordination_service_client *)(void *)((unsigned char *)state +
-                                                                               k->client_offset),
+                             .client = (dlab_coordination_service_client *)(void *)((unsigned char *)state +
+                                                                                    k->client_offset),
                              .in = in,
                              .out = out };
 }
@@ -29,7 +29,7 @@ static bool sets_watch(const dlab_coordination_service_client *s)
 
 static void send(client_context *x, uint32_t kind, uint32_t a, uint64_t b)
 {
-    const dlab_coordination_service_client *s = x->s;
+    const dlab_coordination_service_client *s = x->client;
     const dlab_coordination_service_body body = { .connection = s->connection,
                                                   .session = s->session,
                                                   .revision = s->seen,
@@ -45,26 +45,26 @@ static void send(client_context *x, uint32_t kind, uint32_t a, uint64_t b)
         s->kind == DLAB_COORDINATION_SERVICE_TRANSACT                                          ? 2
         : s->kind == DLAB_COORDINATION_SERVICE_SET || s->kind == DLAB_COORDINATION_SERVICE_CAS ? 1
                                                                                                : 0;
-    if (values > 0) m->wire = (uint32_t)fmin(64 + values * x->k->p.value_bytes, UINT32_MAX);
+    if (values > 0) m->wire = (uint32_t)fmin(64 + values * x->config->params.value_bytes, UINT32_MAX);
 }
 
 static void arm_retry(client_context *x)
 {
-    dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_AGAIN, x->k->retry_ns, x->k->retry_ns);
+    dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_AGAIN, x->config->retry_ns, x->config->retry_ns);
 }
 
-static bool is_java(const client_context *x) { return x->k->zab && x->s->session != 0; }
+static bool is_java(const client_context *x) { return x->config->zab && x->client->session != 0; }
 
 static void connect(client_context *x, bool elsewhere)
 {
-    dlab_coordination_service_client *s = x->s;
-    if (elsewhere) s->server = (s->server + 1) % x->k->raft.servers;
+    dlab_coordination_service_client *s = x->client;
+    if (elsewhere) s->server = (s->server + 1) % x->config->raft.servers;
     s->connection++;
     s->connected = false;
     send(x, DLAB_COORDINATION_SERVICE_CONNECT, s->session, sets_watch(s) ? 0 : s->watch);
     s->backs_off = 0;
     if (is_java(x)) dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_SOCKET, s->server, 0);
-    const int64_t wait = is_java(x) ? x->k->session_ns / x->k->raft.servers : x->k->retry_ns;
+    const int64_t wait = is_java(x) ? x->config->session_ns / x->config->raft.servers : x->config->retry_ns;
     dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_AGAIN, wait, wait);
 }
 
@@ -72,12 +72,12 @@ static void connect(client_context *x, bool elsewhere)
  * to 1 s, and for another second once it has tried all servers (ClientCnxn.java, StaticHostProvider.java). */
 static void move_on(client_context *x)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     if (!is_java(x)) {
         connect(x, true);
         return;
     }
-    s->server = (s->server + 1) % x->k->raft.servers;
+    s->server = (s->server + 1) % x->config->raft.servers;
     s->connection++;
     s->connected = false;
     s->backs_off = 1;
@@ -88,19 +88,19 @@ static void move_on(client_context *x)
 /* Time until the client gives up a silent server. */
 static int64_t patience(const client_context *x)
 {
-    return x->s->heard_at + x->k->session_ns / 3 * 2 - x->in->now;
+    return x->client->heard_at + x->config->session_ns / 3 * 2 - x->in->now;
 }
 
 static void ping(client_context *x)
 {
-    const int64_t third = x->k->session_ns / 3, wait = patience(x) < third ? patience(x) : third;
-    send(x, DLAB_COORDINATION_SERVICE_PING, x->s->session, 0);
+    const int64_t third = x->config->session_ns / 3, wait = patience(x) < third ? patience(x) : third;
+    send(x, DLAB_COORDINATION_SERVICE_PING, x->client->session, 0);
     dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_PING_DUE, wait, wait);
 }
 
 void dlab_coordination_service_request(client_context *x, uint32_t kind, uint32_t directory, uint64_t value)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     s->sequence++;
     s->kind = (uint16_t)kind;
     s->directory = (uint16_t)directory;
@@ -114,7 +114,7 @@ void dlab_coordination_service_request(client_context *x, uint32_t kind, uint32_
 /* Handle the end of the session: tell the recipe and open a new session. */
 static void lose_session(client_context *x)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_LOST, s->session, 0);
     s->session = 0;
     dlab_coordination_service_recipe_lost(x);
@@ -123,7 +123,7 @@ static void lose_session(client_context *x)
 
 static void connected(client_context *x, const dlab_coordination_service_body *body)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     if (s->connected) return;
     s->connected = true;
     s->last_server = (uint16_t)s->server;
@@ -143,7 +143,7 @@ static void connected(client_context *x, const dlab_coordination_service_body *b
 
 static void take_reply(client_context *x, const dlab_message *m)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     const dlab_coordination_service_body *body = m->body;
     if (!s->pending || message_sequence(m) != s->sequence) return;
     if (s->kind == DLAB_COORDINATION_SERVICE_OPEN && body->status != DLAB_COORDINATION_SERVICE_OK) {
@@ -172,14 +172,14 @@ static void take_reply(client_context *x, const dlab_message *m)
 
 static void take_changed(client_context *x, const dlab_message *m)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     const dlab_coordination_service_body *body = m->body;
     if (s->watch == 0 || changed_watch(m) != s->watch) return;
     if (body->revision > s->seen) s->seen = body->revision;
     s->early = sets_watch(s);
     if (s->early) return;
     /* An etcd event names the revision that it follows. Ignore a duplicate, and reconnect after a gap. */
-    if (x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD &&
+    if (x->config->params.system == DLAB_COORDINATION_SERVICE_ETCD &&
         s->watch_directory == DLAB_COORDINATION_SERVICE_DATA && body->modified != s->watch_modified &&
         body->status == DLAB_COORDINATION_SERVICE_OK) {
         if (body->modified > s->watch_modified) connect(x, false);
@@ -191,8 +191,8 @@ static void take_changed(client_context *x, const dlab_message *m)
 static void take_message(client_context *x, const dlab_message *m)
 {
     const dlab_coordination_service_body *body = m->body;
-    if (m->kind < DLAB_COORDINATION_SERVICE_CONNECT || body->connection != x->s->connection) return;
-    if (body->status != DLAB_COORDINATION_SERVICE_GONE) x->s->heard_at = x->in->now;
+    if (m->kind < DLAB_COORDINATION_SERVICE_CONNECT || body->connection != x->client->connection) return;
+    if (body->status != DLAB_COORDINATION_SERVICE_GONE) x->client->heard_at = x->in->now;
     switch (m->kind) {
     case DLAB_COORDINATION_SERVICE_CONNECTED: connected(x, body); return;
     case DLAB_COORDINATION_SERVICE_REPLY: take_reply(x, m); return;
@@ -200,22 +200,22 @@ static void take_message(client_context *x, const dlab_message *m)
     default: break;
     }
     if (body->status == DLAB_COORDINATION_SERVICE_GONE) move_on(x);
-    else if (body->status == DLAB_COORDINATION_SERVICE_ENDED && message_session(m) == x->s->session)
+    else if (body->status == DLAB_COORDINATION_SERVICE_ENDED && message_session(m) == x->client->session)
         lose_session(x);
 }
 
 /* An attempt to connect has timed out, or the wait before the next one is over. */
 static void reconnect(client_context *x)
 {
-    const dlab_coordination_service_client *s = x->s;
-    if (is_java(x) && x->in->now - s->heard_at >= x->k->session_ns / 3 * 4) lose_session(x);
+    const dlab_coordination_service_client *s = x->client;
+    if (is_java(x) && x->in->now - s->heard_at >= x->config->session_ns / 3 * 4) lose_session(x);
     if (s->backs_off && (s->closed >> s->server & 1u) == 0) connect(x, false);
     else move_on(x);
 }
 
 static void take_port(client_context *x, uint32_t server, bool closed)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     s->closed = closed ? s->closed | 1u << server : s->closed & ~(1u << server);
     if (s->server != server || s->backs_off) return;
     if (closed) move_on(x);
@@ -224,7 +224,7 @@ static void take_port(client_context *x, uint32_t server, bool closed)
 
 static void take_timer(client_context *x, uint32_t timer)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     if (timer == DLAB_COORDINATION_SERVICE_TIMER_ACT) {
         dlab_coordination_service_recipe_act(x);
     } else if (timer == DLAB_COORDINATION_SERVICE_TIMER_PING_DUE) {
@@ -246,8 +246,8 @@ void dlab_coordination_service_client_step(const dlab_coordination_service *k, u
 {
     client_context x = client_at(k, node, state, in, out);
     if (in->kind == DLAB_ON_START) {
-        x.s->server = node % k->raft.servers;
-        x.s->sequence = x.s->connection = (uint32_t)(in->now / 100000);
+        x.client->server = node % k->raft.servers;
+        x.client->sequence = x.client->connection = (uint32_t)(in->now / 100000);
         connect(&x, false);
     } else if (in->kind == DLAB_ON_MESSAGE && !in->message->corrupt) {
         take_message(&x, in->message);

@@ -252,7 +252,7 @@ typedef struct dlab_coordination_service {
     dlab_raft raft;
     dlab_raft_service service;
     dlab_core core; /* Raft's own */
-    dlab_coordination_service_params p;
+    dlab_coordination_service_params params;
     dlab_client_rules rules;  /* of the history */
     const dlab_sampler *hold; /* NULL: it takes no time */
     int32_t bug;

@@ -65,7 +65,7 @@ static dlab_raft_params raft_params(const dlab_coordination_service_params *p, u
 
 static void set_times(dlab_coordination_service *k, double start)
 {
-    const dlab_coordination_service_params *p = &k->p;
+    const dlab_coordination_service_params *p = &k->params;
     k->session_ns = dlab_ns(dlab_coordination_service_granted(p));
     k->expiry_ns = dlab_ns(dlab_coordination_service_expiry_step(p));
     k->start_ns = dlab_ns(start);
@@ -78,8 +78,8 @@ static void set_times(dlab_coordination_service *k, double start)
 
 uint32_t dlab_coordination_service_watchers(const dlab_coordination_service *k, uint32_t client)
 {
-    const uint32_t all = (uint32_t)k->p.watch_fanout, watching = k->clients - 1;
-    if (all == 0 || k->p.recipe != DLAB_COORDINATION_SERVICE_RECIPE_CONFIG) return 1;
+    const uint32_t all = (uint32_t)k->params.watch_fanout, watching = k->clients - 1;
+    if (all == 0 || k->params.recipe != DLAB_COORDINATION_SERVICE_RECIPE_CONFIG) return 1;
     return client == 0 ? 0 : all / watching + (client <= all % watching);
 }
 
@@ -104,9 +104,9 @@ void dlab_coordination_service_lay_out(dlab_coordination_service *k)
 void dlab_coordination_service_open(dlab_coordination_service *k, const dlab_coordination_service_params *p,
                                     uint32_t servers, uint32_t clients, double start, int32_t bug)
 {
-    *k = (dlab_coordination_service){ .p = *p, .clients = clients, .bug = bug };
+    *k = (dlab_coordination_service){ .params = *p, .clients = clients, .bug = bug };
     k->zab = dlab_coordination_service_is_zab(p);
-    k->p.read = dlab_coordination_service_read_mode(p);
+    k->params.read = dlab_coordination_service_read_mode(p);
     /* Raft has one extra client for the leader's own commands. Its keys are the directories. */
     k->raft = (dlab_raft){ .p = raft_params(p, clients),
                            .servers = servers,

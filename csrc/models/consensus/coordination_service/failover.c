@@ -10,7 +10,7 @@ enum { DOUBLINGS_MAX = 8 };
 
 static uint32_t leader_of(const server_context *x)
 {
-    return dlab_raft_live_of(&x->k->raft, x->state)->leader;
+    return dlab_raft_live_of(&x->config->raft, x->state)->leader;
 }
 
 static void close_connection(server_context *x, uint32_t client, uint32_t connection)
@@ -53,7 +53,7 @@ void dlab_coordination_service_zab_port_closed(server_context *x, uint32_t serve
     const dlab_message forget = { .to = (uint16_t)x->me, .kind = DLAB_RAFT_ASK_FORGET_LEADER };
     dlab_input in = *x->in;
     in.message = &forget;
-    x->k->core.step(x->core, x->me, x->state, &in, x->out);
+    x->config->core.step(x->core, x->me, x->state, &in, x->out);
     dlab_set_timer(x->out, DLAB_RAFT_TIMER_ELECTION, 0, 0); /* retime() gives it its length */
 }
 
@@ -61,7 +61,7 @@ void dlab_coordination_service_zab_port_closed(server_context *x, uint32_t serve
  * the wait for a better vote, which doubles with each attempt. Raft needs chance to break ties. */
 static void retime(const server_context *x, dlab_output *timer)
 {
-    const int64_t silence = x->k->raft.election_timeout_ns,
+    const int64_t silence = x->config->raft.election_timeout_ns,
                   first = dlab_ns(DLAB_COORDINATION_SERVICE_ELECTION_WAIT);
     const int64_t doubled = first << x->live->attempts, longest = silence > first ? silence : first;
     const int64_t wait = doubled < longest ? doubled : longest;
@@ -77,7 +77,7 @@ void dlab_coordination_service_zab_after(server_context *x, uint32_t leader, uin
     for (dlab_output *o = x->out->at + outputs; o < x->out->at + x->out->count; o++)
         if (o->kind == DLAB_SET_TIMER && o->timer == DLAB_RAFT_TIMER_ELECTION) retime(x, o);
     if (leader == 0 || leader == leader_of(x)) return;
-    for (uint32_t i = 0; i < x->k->clients; i++)
+    for (uint32_t i = 0; i < x->config->clients; i++)
         if (x->links[i].connection != 0) close_connection(x, i, x->links[i].connection);
     dlab_coordination_service_forget_links(x);
 }

@@ -69,7 +69,7 @@ static inline bool dlab_coordination_service_has_streams(const dlab_coordination
 
 /* One step of one server. */
 typedef struct server_context {
-    const dlab_coordination_service *k;
+    const dlab_coordination_service *config;
     const dlab_core *core; /* the service's core, which is passed on to Raft's step function */
     uint32_t me;
     void *state;
@@ -94,7 +94,7 @@ static inline dlab_coordination_service_node *coordination_nodes(const dlab_coor
 static inline server_context server_at(const dlab_coordination_service *k, uint32_t server, void *state)
 {
     server_context x = {
-        .k = k, .me = server, .state = state, .tree = dlab_coordination_service_tree_of(k, state)
+        .config = k, .me = server, .state = state, .tree = dlab_coordination_service_tree_of(k, state)
     };
     x.live = (dlab_coordination_service_live *)(void *)((unsigned char *)state + k->live_offset);
     x.heard = (int64_t *)(void *)(x.live + 1);
@@ -108,11 +108,11 @@ static inline uint32_t coordination_sync_words(const dlab_coordination_service *
 }
 static inline uint64_t *coordination_syncing(const server_context *x)
 {
-    return (uint64_t *)(void *)(x->links + x->k->clients);
+    return (uint64_t *)(void *)(x->links + x->config->clients);
 }
 static inline uint16_t *coordination_watch_index(const server_context *x)
 {
-    return (uint16_t *)(void *)(coordination_syncing(x) + coordination_sync_words(x->k));
+    return (uint16_t *)(void *)(coordination_syncing(x) + coordination_sync_words(x->config));
 }
 
 /* The client's read no longer waits for a sync, if it did. */
@@ -125,7 +125,7 @@ static inline void coordination_end_sync(server_context *x, uint32_t client)
 
 static inline bool coordination_leads(const server_context *x)
 {
-    return dlab_raft_live_of(&x->k->raft, x->state)->role == DLAB_RAFT_ROLE_LEADER;
+    return dlab_raft_live_of(&x->config->raft, x->state)->role == DLAB_RAFT_ROLE_LEADER;
 }
 
 /* tree.c: the replicated state. */
@@ -176,10 +176,10 @@ void dlab_coordination_service_touch(server_context *x, uint32_t client, uint32_
 
 /* The context of one step of one client (client.c, recipes.c). */
 typedef struct client_context {
-    const dlab_coordination_service *k;
+    const dlab_coordination_service *config;
     uint32_t me;
     dlab_client *op; /* the operation on data, for the history */
-    dlab_coordination_service_client *s;
+    dlab_coordination_service_client *client;
     const dlab_input *in;
     dlab_outputs *out;
 } client_context;

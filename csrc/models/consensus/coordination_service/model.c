@@ -112,14 +112,14 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_disks disks = {
         .fsync = p->fsync, .group_commit = true, .disk_capacity = INFINITY, .sector = 512
     };
-    dlab_coordination_service_driver driver = { .k = &k,
-                                                .p = &p->pauses,
-                                                .m = &m->service,
+    dlab_coordination_service_driver driver = { .config = &k,
+                                                .pauses = &p->pauses,
+                                                .metrics = &m->service,
                                                 .ctx = ctx,
                                                 .from = dlab_ns(p->warmup),
                                                 .delay = dlab_ns(fmin(
                                                     dlab_distribution_mean(&p->delay, ctx->pool), 1e6)) };
-    const bool linearizable = k.p.read == DLAB_COORDINATION_SERVICE_READ_LINEARIZABLE;
+    const bool linearizable = k.params.read == DLAB_COORDINATION_SERVICE_READ_LINEARIZABLE;
     dlab_trial trial = { .params = &trial_params,
                          .core = &core,
                          .servers = k.raft.servers,

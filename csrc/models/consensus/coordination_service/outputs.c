@@ -42,9 +42,9 @@ static void read_series(const dlab_trial *t, void *reading)
     const dlab_coordination_service_driver *d = t->arg;
     const dlab_world *w = &t->world;
     series_row *row = reading;
-    row->acquire_rate.num = (double)d->m->acquired;
-    row->notification_rate.num = (double)d->m->notifications;
-    row->expiry_rate.num = (double)d->m->expired_sessions;
+    row->acquire_rate.num = (double)d->metrics->acquired;
+    row->notification_rate.num = (double)d->metrics->notifications;
+    row->expiry_rate.num = (double)d->metrics->expired_sessions;
     row->message_rate.num = (double)w->net.sent;
     row->holders.num = (double)d->holders;
     row->nodes_up.num = dlab_nodes_up(w, t->servers);

@@ -9,7 +9,7 @@
  * config: the first client writes; the others read and watch. */
 #include "models/consensus/coordination_service/internal.h"
 
-static int32_t recipe(const client_context *x) { return x->k->p.recipe; }
+static int32_t recipe(const client_context *x) { return x->config->params.recipe; }
 static bool queues(const client_context *x)
 {
     return recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_LOCK ||
@@ -17,7 +17,7 @@ static bool queues(const client_context *x)
 }
 static bool writes(const client_context *x)
 {
-    return recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG && x->me == x->k->raft.servers;
+    return recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG && x->me == x->config->raft.servers;
 }
 
 static void act_after(client_context *x, int64_t ns)
@@ -29,10 +29,10 @@ static void act_after(client_context *x, int64_t ns)
  * for transfers. */
 static void try_next(client_context *x)
 {
-    const int64_t since = x->in->now - x->k->start_ns, wait = since < 0 ? -since : 0;
+    const int64_t since = x->in->now - x->config->start_ns, wait = since < 0 ? -since : 0;
     if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER)
-        dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_ACT, wait, wait + 2 * x->k->pace_ns);
-    else act_after(x, since < 0 ? -since : x->k->pace_ns - since % x->k->pace_ns);
+        dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_ACT, wait, wait + 2 * x->config->pace_ns);
+    else act_after(x, since < 0 ? -since : x->config->pace_ns - since % x->config->pace_ns);
 }
 
 /* --- Requests */
@@ -46,7 +46,7 @@ static void create(client_context *x, uint32_t directory, uint32_t session, uint
 /* Read a node and set a watch on it. */
 static void read_and_watch(client_context *x, uint32_t kind, uint32_t directory, uint32_t name)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     s->watch = s->sequence + 1;
     s->watch_directory = directory;
     s->watch_name = name;
@@ -79,7 +79,7 @@ static void end_operation(client_context *x, bool known, bool failed, uint64_t v
 static void read_value(client_context *x, bool watches)
 {
     begin_operation(x, DLAB_CLIENT_READ, 0);
-    if (x->k->p.read == DLAB_COORDINATION_SERVICE_READ_SYNC)
+    if (x->config->params.read == DLAB_COORDINATION_SERVICE_READ_SYNC)
         dlab_apply(x->out, DLAB_COORDINATION_SERVICE_SYNCS, x->op->sequence, 0);
     if (watches) read_and_watch(x, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_DATA, 1);
     else
@@ -90,27 +90,28 @@ static void read_value(client_context *x, bool watches)
 /* A value that no client has written before. */
 static uint32_t new_value(client_context *x)
 {
-    return dlab_value_written(x->me - x->k->raft.servers + 1, ++x->s->writes);
+    return dlab_value_written(x->me - x->config->raft.servers + 1, ++x->client->writes);
 }
 
 /* --- Rounds */
 
 static void hold(client_context *x)
 {
-    x->s->phase = DLAB_COORDINATION_SERVICE_HOLD;
-    x->s->wants = false;
-    x->s->watch = 0;
-    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_HOLDS, x->s->round + 1, x->s->node);
-    act_after(x, x->k->hold != NULL ? dlab_sample_wait(x->k->hold, x->in->rng) : 0);
+    x->client->phase = DLAB_COORDINATION_SERVICE_HOLD;
+    x->client->wants = false;
+    x->client->watch = 0;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_HOLDS, x->client->round + 1, x->client->node);
+    act_after(x, x->config->hold != NULL ? dlab_sample_wait(x->config->hold, x->in->rng) : 0);
 }
 
 static void end_round(client_context *x)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     s->round++;
     s->node = 0;
-    s->phase = x->k->p.rounds > 0 && s->round >= x->k->p.rounds ? DLAB_COORDINATION_SERVICE_DONE
-                                                                : DLAB_COORDINATION_SERVICE_REST;
+    s->phase = x->config->params.rounds > 0 && s->round >= x->config->params.rounds
+                   ? DLAB_COORDINATION_SERVICE_DONE
+                   : DLAB_COORDINATION_SERVICE_REST;
     if (s->phase != DLAB_COORDINATION_SERVICE_REST) return;
     if (recipe(x) >= DLAB_COORDINATION_SERVICE_RECIPE_CAS) try_next(x);
     else act_after(x, 0);
@@ -118,12 +119,12 @@ static void end_round(client_context *x)
 
 static uint32_t barrier_of(const client_context *x)
 {
-    return DLAB_COORDINATION_SERVICE_BARRIER + x->s->round % 2;
+    return DLAB_COORDINATION_SERVICE_BARRIER + x->client->round % 2;
 }
 
 static void ask_again(client_context *x)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     s->phase = DLAB_COORDINATION_SERVICE_BUSY;
     if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_HERD_LOCK) {
         dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_TRIES, s->round + 1, 0);
@@ -140,8 +141,8 @@ static void ask_again(client_context *x)
 
 static void begin_round(client_context *x)
 {
-    dlab_coordination_service_client *s = x->s;
-    if (!writes(x) && dlab_coordination_service_watchers(x->k, x->me - x->k->raft.servers) == 0) {
+    dlab_coordination_service_client *s = x->client;
+    if (!writes(x) && dlab_coordination_service_watchers(x->config, x->me - x->config->raft.servers) == 0) {
         s->phase = DLAB_COORDINATION_SERVICE_DONE; /* this client represents no watcher */
         return;
     }
@@ -170,8 +171,8 @@ static void begin_round(client_context *x)
 static void replace(client_context *x)
 {
     const uint64_t value = cas_value(x->op->answer, new_value(x));
-    x->s->phase = DLAB_COORDINATION_SERVICE_BUSY;
-    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_TRIES, x->s->round + 1, 0);
+    x->client->phase = DLAB_COORDINATION_SERVICE_BUSY;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_TRIES, x->client->round + 1, 0);
     begin_operation(x, DLAB_CLIENT_CAS, value);
     dlab_coordination_service_request(x, DLAB_COORDINATION_SERVICE_CAS, DLAB_COORDINATION_SERVICE_DATA,
                                       value);
@@ -180,10 +181,10 @@ static void replace(client_context *x)
 /* End the hold: a leader crashes, any other client deletes its node. */
 static void release(client_context *x)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_RELEASES, s->round + 1, s->node);
     if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_LEADER) {
-        dlab_die(x->out, x->k->restart_ns, x->k->restart_ns);
+        dlab_die(x->out, x->config->restart_ns, x->config->restart_ns);
         return;
     }
     const uint32_t directory = recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_BARRIER
@@ -196,22 +197,22 @@ static void release(client_context *x)
 
 void dlab_coordination_service_recipe_begin(client_context *x)
 {
-    const int64_t wait = x->k->start_ns - x->in->now;
-    if (x->s->phase != DLAB_COORDINATION_SERVICE_REST) return;
+    const int64_t wait = x->config->start_ns - x->in->now;
+    if (x->client->phase != DLAB_COORDINATION_SERVICE_REST) return;
     if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_TRANSFER) try_next(x);
     else act_after(x, wait > 0 ? wait : 0);
 }
 
 void dlab_coordination_service_recipe_act(client_context *x)
 {
-    if (x->s->session == 0) return; /* it begins when there is a session again */
-    switch (x->s->phase) {
+    if (x->client->session == 0) return; /* it begins when there is a session again */
+    switch (x->client->phase) {
     case DLAB_COORDINATION_SERVICE_REST: begin_round(x); return;
     case DLAB_COORDINATION_SERVICE_HAS_READ: replace(x); return;
     case DLAB_COORDINATION_SERVICE_HOLD: release(x); return;
     case DLAB_COORDINATION_SERVICE_WAIT:
         if (recipe(x) != DLAB_COORDINATION_SERVICE_RECIPE_CONFIG) return;
-        x->s->phase = DLAB_COORDINATION_SERVICE_BUSY;
+        x->client->phase = DLAB_COORDINATION_SERVICE_BUSY;
         read_value(x, true);
         return;
     default: return;
@@ -222,8 +223,8 @@ void dlab_coordination_service_recipe_act(client_context *x)
  * continues, because it needs no session. */
 void dlab_coordination_service_recipe_lost(client_context *x)
 {
-    dlab_coordination_service_client *s = x->s;
-    const bool streams = x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD &&
+    dlab_coordination_service_client *s = x->client;
+    const bool streams = x->config->params.system == DLAB_COORDINATION_SERVICE_ETCD &&
                          recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG;
     const bool held = s->phase == DLAB_COORDINATION_SERVICE_HOLD,
                gives = s->pending && s->kind == DLAB_COORDINATION_SERVICE_DELETE;
@@ -234,23 +235,23 @@ void dlab_coordination_service_recipe_lost(client_context *x)
     s->watch = 0;
     if (held) dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_RELEASES, s->round + 1, 0);
     s->round += held || gives;
-    const bool ends = x->k->p.rounds > 0 && recipe(x) != DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
-    s->phase =
-        ends && s->round >= x->k->p.rounds ? DLAB_COORDINATION_SERVICE_DONE : DLAB_COORDINATION_SERVICE_REST;
+    const bool ends = x->config->params.rounds > 0 && recipe(x) != DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
+    s->phase = ends && s->round >= x->config->params.rounds ? DLAB_COORDINATION_SERVICE_DONE
+                                                            : DLAB_COORDINATION_SERVICE_REST;
 }
 
 /* --- Replies */
 
 static void try_later(client_context *x)
 {
-    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_REFUSED, x->s->seen, 0);
-    x->s->phase = DLAB_COORDINATION_SERVICE_REST;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_REFUSED, x->client->seen, 0);
+    x->client->phase = DLAB_COORDINATION_SERVICE_REST;
     try_next(x);
 }
 
 static void created(client_context *x, uint32_t status, uint32_t name)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     const bool made = status == DLAB_COORDINATION_SERVICE_OK;
     if (name == DLAB_COORDINATION_SERVICE_NO_SPACE) {
         try_later(x);
@@ -272,11 +273,11 @@ static void created(client_context *x, uint32_t status, uint32_t name)
  * barrier. */
 static void listed(client_context *x, uint32_t value)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     if (s->kind == DLAB_COORDINATION_SERVICE_BEFORE) {
         if (value == 0) hold(x);
         else read_and_watch(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_LOCK, value);
-    } else if (value >= x->k->clients) {
+    } else if (value >= x->config->clients) {
         create(x, DLAB_COORDINATION_SERVICE_READY, 0, s->round + 1);
     } else {
         read_and_watch(x, DLAB_COORDINATION_SERVICE_EXISTS, DLAB_COORDINATION_SERVICE_READY, s->round + 1);
@@ -286,7 +287,7 @@ static void listed(client_context *x, uint32_t value)
 /* Handle the reply to `exists`: wait for the watch, unless the awaited change has already happened. */
 static void take_exists(client_context *x, bool exists, uint32_t modified)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     const bool ready = s->directory == DLAB_COORDINATION_SERVICE_READY;
     s->watch_modified = modified;
     if (ready && exists) {
@@ -305,7 +306,7 @@ static void take_exists(client_context *x, bool exists, uint32_t modified)
 
 static void got_value(client_context *x, uint32_t value, uint32_t modified)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     end_operation(x, true, false, value, modified);
     if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CAS) {
         s->phase = DLAB_COORDINATION_SERVICE_HAS_READ;
@@ -316,14 +317,14 @@ static void got_value(client_context *x, uint32_t value, uint32_t modified)
     s->watch_modified = modified;
     dlab_apply(x->out, DLAB_COORDINATION_SERVICE_LEARNS, 1, modified);
     if (s->early) act_after(x, 0);
-    else if (x->k->poll_ns > 0) act_after(x, x->k->poll_ns);
+    else if (x->config->poll_ns > 0) act_after(x, x->config->poll_ns);
 }
 
 /* Finish a round that has nothing to release. */
 static void succeed(client_context *x)
 {
-    x->s->wants = false;
-    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_HOLDS, x->s->round + 1, 0);
+    x->client->wants = false;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_HOLDS, x->client->round + 1, 0);
     end_round(x);
 }
 
@@ -335,10 +336,10 @@ static void wrote(client_context *x, uint32_t status, uint32_t value, uint32_t m
     end_operation(x, !refused, !ok, value, modified);
     if (refused) {
         try_later(x);
-    } else if (x->s->kind == DLAB_COORDINATION_SERVICE_CAS && ok) {
+    } else if (x->client->kind == DLAB_COORDINATION_SERVICE_CAS && ok) {
         succeed(x);
     } else {
-        x->s->phase = DLAB_COORDINATION_SERVICE_REST;
+        x->client->phase = DLAB_COORDINATION_SERVICE_REST;
         try_next(x);
     }
 }
@@ -350,7 +351,7 @@ static void moved(client_context *x, int outcome)
     } else if (outcome == DLAB_COORDINATION_SERVICE_REFUSED) {
         try_later(x);
     } else if (outcome == DLAB_COORDINATION_SERVICE_FAILS) {
-        x->s->phase = DLAB_COORDINATION_SERVICE_REST;
+        x->client->phase = DLAB_COORDINATION_SERVICE_REST;
         try_next(x);
     }
 }
@@ -362,7 +363,7 @@ void dlab_coordination_service_recipe_reply(client_context *x, uint32_t status, 
         moved(x, dlab_coordination_service_transfer_reply(x, status, value));
         return;
     }
-    switch (x->s->kind) {
+    switch (x->client->kind) {
     case DLAB_COORDINATION_SERVICE_CREATE: created(x, status, (uint32_t)value); return;
     case DLAB_COORDINATION_SERVICE_BEFORE:
     case DLAB_COORDINATION_SERVICE_COUNT: listed(x, (uint32_t)value); return;
@@ -379,8 +380,8 @@ void dlab_coordination_service_recipe_reply(client_context *x, uint32_t status, 
  * event, the client reads again. */
 static void value_changed(client_context *x, uint32_t status, uint64_t event)
 {
-    dlab_coordination_service_client *s = x->s;
-    const bool streams = x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD;
+    dlab_coordination_service_client *s = x->client;
+    const bool streams = x->config->params.system == DLAB_COORDINATION_SERVICE_ETCD;
     if (streams && status == DLAB_COORDINATION_SERVICE_OK) {
         const uint32_t modified = revision_of(event);
         dlab_apply(x->out, DLAB_COORDINATION_SERVICE_LEARNS, modified - s->watch_modified, modified);
@@ -399,7 +400,7 @@ static void value_changed(client_context *x, uint32_t status, uint64_t event)
 
 void dlab_coordination_service_recipe_woken(client_context *x, uint32_t status, uint64_t event)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     if (s->phase != DLAB_COORDINATION_SERVICE_WAIT) return;
     dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_WOKEN, s->watch, event);
     if (recipe(x) == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG) {

@@ -8,7 +8,7 @@ enum { EVENT_PAUSE = DLAB_EVENT_MODEL, EVENT_WAKE, EVENT_CUT, EVENT_REJOIN };
 
 int dlab_coordination_service_driver_open(dlab_coordination_service_driver *d)
 {
-    const uint32_t n = d->k->clients;
+    const uint32_t n = d->config->clients;
     dlab_ctx *ctx = d->ctx;
     d->rngs = dlab_alloc(ctx, n, sizeof *d->rngs);
     d->wanted_at = dlab_alloc(ctx, n, sizeof *d->wanted_at);
@@ -18,14 +18,14 @@ int dlab_coordination_service_driver_open(dlab_coordination_service_driver *d)
     d->learned = dlab_alloc(ctx, n, sizeof *d->learned);
     d->released_at = d->two_since = -1;
     if (ctx->err.code ||
-        dlab_sampler_init_optional(&d->pause, &d->p->client_pause, ctx->pool, &ctx->arena, &ctx->err))
+        dlab_sampler_init_optional(&d->pause, &d->pauses->client_pause, ctx->pool, &ctx->arena, &ctx->err))
         return ctx->err.code;
     for (uint32_t i = 0; i < n; i++)
         dlab_stream(ctx, &d->rngs[i], dlab_purpose_of("consensus.keeper.pauses"), i);
-    if (d->p->client_partition_rate == 0) return DLAB_OK;
+    if (d->pauses->client_partition_rate == 0) return DLAB_OK;
     d->partition_rngs = dlab_alloc(ctx, n, sizeof *d->partition_rngs);
-    if (ctx->err.code ||
-        dlab_sampler_init_optional(&d->partition, &d->p->client_partition, ctx->pool, &ctx->arena, &ctx->err))
+    if (ctx->err.code || dlab_sampler_init_optional(&d->partition, &d->pauses->client_partition, ctx->pool,
+                                                    &ctx->arena, &ctx->err))
         return ctx->err.code;
     for (uint32_t i = 0; i < n; i++)
         dlab_stream(ctx, &d->partition_rngs[i], dlab_purpose_of("consensus.keeper.partitions"), i);
@@ -39,26 +39,26 @@ static int plan(dlab_coordination_service_driver *d, dlab_world *w, uint32_t eve
 {
     const double gap = dlab_rng_exponential(rng) / rate;
     const int64_t at = dlab_world_now(w) + dlab_ns(gap < 1e6 ? gap : 1e6);
-    return dlab_world_at(w, at, event, d->k->raft.servers + client, 0, 0);
+    return dlab_world_at(w, at, event, d->config->raft.servers + client, 0, 0);
 }
 
 static int plan_pause(dlab_coordination_service_driver *d, dlab_world *w, uint32_t client)
 {
-    return plan(d, w, EVENT_PAUSE, client, &d->rngs[client], d->p->client_pause_rate);
+    return plan(d, w, EVENT_PAUSE, client, &d->rngs[client], d->pauses->client_pause_rate);
 }
 
 static int plan_partition(dlab_coordination_service_driver *d, dlab_world *w, uint32_t client)
 {
-    return plan(d, w, EVENT_CUT, client, &d->partition_rngs[client], d->p->client_partition_rate);
+    return plan(d, w, EVENT_CUT, client, &d->partition_rngs[client], d->pauses->client_partition_rate);
 }
 
 /* Begin or end holding back the messages between a client and all servers. */
 static int partition(dlab_coordination_service_driver *d, dlab_world *w, uint32_t node, bool begins)
 {
-    const uint32_t client = node - d->k->raft.servers;
+    const uint32_t client = node - d->config->raft.servers;
     dlab_world_tell(w, begins ? DLAB_TRACE_FAULT : DLAB_TRACE_HEAL, DLAB_FAULT_ISOLATE, node, DLAB_NO_NODE, 0,
                     0, 0);
-    for (uint32_t i = 0; i < d->k->raft.servers; i++) {
+    for (uint32_t i = 0; i < d->config->raft.servers; i++) {
         dlab_net_clog(&w->net, node, i, begins ? 1 : -1);
         dlab_net_clog(&w->net, i, node, begins ? 1 : -1);
         if (!begins && (dlab_world_unclog(w, node, i) || dlab_world_unclog(w, i, node))) break;
@@ -69,7 +69,7 @@ static int partition(dlab_coordination_service_driver *d, dlab_world *w, uint32_
                          begins ? "unreachable" : "reachable");
         dlab_scene_own_fault(d->ctx->scene, dlab_world_now(w), node, "isolate", begins);
     }
-    d->m->client_partitions += !begins;
+    d->metrics->client_partitions += !begins;
     if (!begins) return plan_partition(d, w, client);
     const int64_t length = dlab_sample_wait(&d->partition, &d->partition_rngs[client]);
     return dlab_world_at(w, dlab_world_now(w) + length, EVENT_REJOIN, node, 0, 0);
@@ -79,7 +79,7 @@ static int partition(dlab_coordination_service_driver *d, dlab_world *w, uint32_
  * Everybody else learns of either one delay later. */
 static int announce_crashes(dlab_coordination_service_driver *d, dlab_world *w)
 {
-    for (uint32_t i = 0; i < d->k->raft.servers; i++) {
+    for (uint32_t i = 0; i < d->config->raft.servers; i++) {
         const bool down = w->nodes[i].status == DLAB_NODE_DOWN;
         if (down == ((d->down >> i & 1u) != 0)) continue;
         d->down ^= 1u << i;
@@ -106,16 +106,16 @@ static int accept_socket(dlab_coordination_service_driver *d, dlab_world *w, uin
 int dlab_coordination_service_driver_begin(void *arg, dlab_world *w)
 {
     dlab_coordination_service_driver *d = arg;
-    for (uint32_t i = 0; d->p->client_pause_rate > 0 && i < d->k->clients; i++)
+    for (uint32_t i = 0; d->pauses->client_pause_rate > 0 && i < d->config->clients; i++)
         if (plan_pause(d, w, i)) return d->ctx->err.code;
-    for (uint32_t i = 0; d->partition_rngs != NULL && i < d->k->clients; i++)
+    for (uint32_t i = 0; d->partition_rngs != NULL && i < d->config->clients; i++)
         if (plan_partition(d, w, i)) return d->ctx->err.code;
     return DLAB_OK;
 }
 
 static int disturb(dlab_coordination_service_driver *d, dlab_world *w, const dlab_event *event)
 {
-    const uint32_t client = event->node - d->k->raft.servers;
+    const uint32_t client = event->node - d->config->raft.servers;
     if (event->kind >= EVENT_CUT) return partition(d, w, event->node, event->kind == EVENT_CUT);
     if (event->kind == EVENT_WAKE)
         return dlab_world_wake(w, event->node) ? d->ctx->err.code : plan_pause(d, w, client);
@@ -130,7 +130,7 @@ int dlab_coordination_service_driver_event(void *arg, dlab_world *w, const dlab_
 {
     dlab_coordination_service_driver *d = arg;
     const int code = disturb(d, w, event);
-    if (d->k->clients > DLAB_COORDINATION_SERVICE_FEW_CLIENTS) w->actor = event->node;
+    if (d->config->clients > DLAB_COORDINATION_SERVICE_FEW_CLIENTS) w->actor = event->node;
     return code;
 }
 
@@ -138,25 +138,25 @@ int dlab_coordination_service_driver_event(void *arg, dlab_world *w, const dlab_
 
 static bool is_exclusive(const dlab_coordination_service_driver *d)
 {
-    return d->k->p.recipe <= DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
+    return d->config->params.recipe <= DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
 }
 
 static void record(dlab_histogram *h, int64_t ns) { dlab_histogram_record(h, ns > 0 ? ns : 0); }
 
 static void ends_round(dlab_coordination_service_driver *d, uint32_t client)
 {
-    d->m->finished +=
-        ++d->had[client] == d->k->p.rounds && d->k->p.recipe != DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
+    d->metrics->finished += ++d->had[client] == d->config->params.rounds &&
+                            d->config->params.recipe != DLAB_COORDINATION_SERVICE_RECIPE_LEADER;
 }
 
 static void holds(dlab_coordination_service_driver *d, int64_t now, uint32_t client)
 {
-    d->m->acquired++;
-    if (d->k->p.recipe >= DLAB_COORDINATION_SERVICE_RECIPE_CAS)
+    d->metrics->acquired++;
+    if (d->config->params.recipe >= DLAB_COORDINATION_SERVICE_RECIPE_CAS)
         ends_round(d, client); /* these recipes have no release */
-    record(&d->m->acquire_latency, now - d->wanted_at[client]);
+    record(&d->metrics->acquire_latency, now - d->wanted_at[client]);
     if (!is_exclusive(d)) return;
-    if (d->holders == 0 && d->released_at >= 0) record(&d->m->handoff, now - d->released_at);
+    if (d->holders == 0 && d->released_at >= 0) record(&d->metrics->handoff, now - d->released_at);
     if (++d->holders == 2) d->two_since = now;
     if (dlab_recording(d->ctx))
         dlab_scene_value(d->ctx->scene, now, DLAB_NOBODY, "holders", (double)d->holders);
@@ -169,7 +169,7 @@ static void releases(dlab_coordination_service_driver *d, int64_t now, uint32_t 
     d->holders--;
     if (d->holders == 0) d->released_at = now;
     if (d->holders != 1 || d->two_since < 0) return;
-    d->m->two_holders += (double)(now - d->two_since) * 1e-9;
+    d->metrics->two_holders += (double)(now - d->two_since) * 1e-9;
     d->two_since = -1;
 }
 
@@ -177,15 +177,15 @@ static void releases(dlab_coordination_service_driver *d, int64_t now, uint32_t 
 static void session_ends(dlab_coordination_service_driver *d, const dlab_world *w, uint32_t node,
                          uint32_t session)
 {
-    const uint32_t client = node - d->k->raft.servers;
+    const uint32_t client = node - d->config->raft.servers;
     if (session <= d->ended[client]) return;
     d->ended[client] = session;
-    d->m->expired_sessions++;
+    d->metrics->expired_sessions++;
     if (dlab_recording(d->ctx))
         dlab_scene_event(d->ctx->scene, dlab_world_now(w), node, DLAB_NOBODY, "expires");
-    d->m->false_expiries +=
+    d->metrics->false_expiries +=
         w->nodes[node].status != DLAB_NODE_DOWN &&
-        (dlab_coordination_service_client_of(d->k, dlab_world_state(w, node))->session == session ||
+        (dlab_coordination_service_client_of(d->config, dlab_world_state(w, node))->session == session ||
          d->given_up[client] == session);
 }
 
@@ -211,24 +211,24 @@ static void learns(dlab_coordination_service_driver *d, int64_t now, uint32_t cl
 {
     const uint32_t knew = d->learned[client];
     /* One message of a stream can hold several events. */
-    d->m->notifications +=
-        changes > 1 ? (changes - 1) * (int64_t)dlab_coordination_service_watchers(d->k, client) : 0;
+    d->metrics->notifications +=
+        changes > 1 ? (changes - 1) * (int64_t)dlab_coordination_service_watchers(d->config, client) : 0;
     d->learned[client] = revision;
     /* Record the lag of every change that the client had missed. */
     for (uint32_t r = knew + 1; knew > 0 && r <= revision && r <= d->written; r++)
-        record(&d->m->update_lag, now - d->written_at[r]);
+        record(&d->metrics->update_lag, now - d->written_at[r]);
 }
 
 int dlab_coordination_service_driver_output(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
 {
     dlab_coordination_service_driver *d = arg;
     const int64_t now = dlab_world_now(w);
-    const uint32_t client = node - d->k->raft.servers;
+    const uint32_t client = node - d->config->raft.servers;
     if (o->kind == DLAB_APPLY && o->message.kind == DLAB_COORDINATION_SERVICE_LEARNS)
         learns(d, now, client, learned_changes(&o->message), observed_revision(&o->message));
     if (o->kind == DLAB_APPLY && o->message.kind == DLAB_COORDINATION_SERVICE_SEES_BOTH) {
-        d->m->torn_reads.num += is_torn_read(&o->message);
-        d->m->torn_reads.den++;
+        d->metrics->torn_reads.num += is_torn_read(&o->message);
+        d->metrics->torn_reads.den++;
     }
     if (o->kind != DLAB_NOTE) return DLAB_OK;
     switch (o->message.kind) {
@@ -236,12 +236,12 @@ int dlab_coordination_service_driver_output(void *arg, dlab_world *w, uint32_t n
     case DLAB_COORDINATION_SERVICE_NOTE_HOLDS: holds(d, now, client); break;
     case DLAB_COORDINATION_SERVICE_NOTE_RELEASES: releases(d, now, client); break;
     case DLAB_COORDINATION_SERVICE_NOTE_WOKEN:
-        d->m->notifications += dlab_coordination_service_watchers(d->k, client);
+        d->metrics->notifications += dlab_coordination_service_watchers(d->config, client);
         break;
     case DLAB_COORDINATION_SERVICE_NOTE_LOST: d->given_up[client] = message_session(&o->message); break;
-    case DLAB_COORDINATION_SERVICE_NOTE_TRIES: d->m->attempts++; break;
-    case DLAB_COORDINATION_SERVICE_NOTE_LISTS: d->m->relists++; break;
-    case DLAB_COORDINATION_SERVICE_NOTE_REFUSED: d->m->refused_writes++; break;
+    case DLAB_COORDINATION_SERVICE_NOTE_TRIES: d->metrics->attempts++; break;
+    case DLAB_COORDINATION_SERVICE_NOTE_LISTS: d->metrics->relists++; break;
+    case DLAB_COORDINATION_SERVICE_NOTE_REFUSED: d->metrics->refused_writes++; break;
     case DLAB_COORDINATION_SERVICE_NOTE_ENDS:
         session_ends(d, w, ended_client(&o->message), ended_session(&o->message));
         break;
@@ -255,13 +255,13 @@ int dlab_coordination_service_driver_output(void *arg, dlab_world *w, uint32_t n
 /* Count elections: each new term that has a leader is one. */
 static void look_for_leader(dlab_coordination_service_driver *d, const dlab_world *w)
 {
-    const dlab_raft *raft = &d->k->raft;
+    const dlab_raft *raft = &d->config->raft;
     for (uint32_t i = 0; i < raft->servers; i++) {
         const void *state = dlab_world_state(w, i);
         const uint32_t term = dlab_raft_hard_of(state)->term;
         if (term <= d->term || dlab_raft_live_of(raft, state)->role != DLAB_RAFT_ROLE_LEADER) continue;
         d->term = term;
-        d->m->elections += dlab_world_now(w) >= d->from;
+        d->metrics->elections += dlab_world_now(w) >= d->from;
     }
 }
 
@@ -270,18 +270,18 @@ bool dlab_coordination_service_driver_after(void *arg, dlab_world *w)
 {
     dlab_coordination_service_driver *d = arg;
     look_for_leader(d, w);
-    if (d->k->zab && announce_crashes(d, w)) return true;
+    if (d->config->zab && announce_crashes(d, w)) return true;
     if (dlab_recording(d->ctx)) dlab_coordination_service_show_tree(d, w);
-    return d->m->finished == d->k->clients;
+    return d->metrics->finished == d->config->clients;
 }
 
 void dlab_coordination_service_driver_end(dlab_coordination_service_driver *d, const dlab_world *w)
 {
-    d->m->granted_timeout = dlab_coordination_service_granted(&d->k->p);
-    if (d->two_since >= 0) d->m->two_holders += (double)(dlab_world_now(w) - d->two_since) * 1e-9;
-    for (uint32_t i = 0; i < d->k->raft.servers; i++) {
+    d->metrics->granted_timeout = dlab_coordination_service_granted(&d->config->params);
+    if (d->two_since >= 0) d->metrics->two_holders += (double)(dlab_world_now(w) - d->two_since) * 1e-9;
+    for (uint32_t i = 0; i < d->config->raft.servers; i++) {
         const double bytes =
-            (double)dlab_coordination_service_tree_of(d->k, dlab_world_state(w, i))->allocated;
-        if (bytes > d->m->memory) d->m->memory = bytes;
+            (double)dlab_coordination_service_tree_of(d->config, dlab_world_state(w, i))->allocated;
+        if (bytes > d->metrics->memory) d->metrics->memory = bytes;
     }
 }

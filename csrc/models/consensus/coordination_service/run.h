@@ -29,9 +29,9 @@ typedef struct dlab_coordination_service_metrics {
 extern const dlab_field dlab_coordination_service_metric_fields[];
 
 typedef struct dlab_coordination_service_driver {
-    const dlab_coordination_service *k;
-    const dlab_coordination_service_pauses *p;
-    dlab_coordination_service_metrics *m;
+    const dlab_coordination_service *config;
+    const dlab_coordination_service_pauses *pauses;
+    dlab_coordination_service_metrics *metrics;
     dlab_ctx *ctx;
     int64_t from;  /* ns: measure from then on */
     int64_t delay; /* ns: the mean delay of a message */

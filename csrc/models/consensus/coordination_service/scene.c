@@ -22,7 +22,7 @@ static const char *path_of(char *text, uint32_t directory, uint32_t name)
 /* A countdown begins whenever the newest leader hears of a session. While none runs, nobody counts. */
 static void show_countdowns(const dlab_coordination_service_driver *d, const dlab_world *w)
 {
-    const dlab_coordination_service *k = d->k;
+    const dlab_coordination_service *k = d->config;
     const int64_t now = dlab_world_now(w);
     for (uint32_t i = 0; i < k->raft.servers; i++) {
         const server_context x = server_at(k, i, (void *)(uintptr_t)dlab_world_state(w, i));
@@ -45,7 +45,7 @@ static void show_countdowns(const dlab_coordination_service_driver *d, const dla
 
 void dlab_coordination_service_show_tree(dlab_coordination_service_driver *d, const dlab_world *w)
 {
-    const dlab_coordination_service *k = d->k;
+    const dlab_coordination_service *k = d->config;
     const dlab_place place = DLAB_PLACE("tree", DLAB_NOBODY);
     const int64_t now = dlab_world_now(w);
     char path[PATH_BYTES];

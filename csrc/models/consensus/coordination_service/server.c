@@ -8,23 +8,26 @@ enum { ENDED_MAX = 4 }; /* sessions ended in one step */
 
 static const dlab_raft_live *raft_of(const server_context *x)
 {
-    return dlab_raft_live_of(&x->k->raft, x->state);
+    return dlab_raft_live_of(&x->config->raft, x->state);
 }
 static uint32_t term_of(const server_context *x) { return dlab_raft_hard_of(x->state)->term; }
-static bool is_etcd(const server_context *x) { return x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD; }
+static bool is_etcd(const server_context *x)
+{
+    return x->config->params.system == DLAB_COORDINATION_SERVICE_ETCD;
+}
 
 /* Hand a command to Raft here, as if the client had sent it to this server. */
 static void submit(server_context *x, uint32_t client, uint32_t kind, uint32_t directory, uint32_t sequence,
                    uint64_t value)
 {
-    const dlab_raft_command body = { .client = (uint16_t)(x->k->raft.servers + client),
+    const dlab_raft_command body = { .client = (uint16_t)(x->config->raft.servers + client),
                                      .key = (uint16_t)directory,
                                      .kind = (uint16_t)kind };
     const dlab_message m = command_message(x->me, &body, sequence, value);
     dlab_input in = *x->in;
     in.kind = DLAB_ON_MESSAGE;
     in.message = &m;
-    x->k->core.step(x->core, x->me, x->state, &in, x->out);
+    x->config->core.step(x->core, x->me, x->state, &in, x->out);
 }
 
 /* --- Answers */
@@ -35,7 +38,7 @@ static void serve_read(server_context *x, uint32_t client)
     dlab_coordination_service_body body = { .term = l->term };
     const uint32_t name = (uint32_t)l->value, watch = watch_of(l->value);
     const uint64_t value =
-        dlab_coordination_service_read(x->k, x->tree, l->kind, l->directory, name, &body.modified);
+        dlab_coordination_service_read(x->config, x->tree, l->kind, l->directory, name, &body.modified);
     /* As in ZooKeeper, reading a missing node sets no watch. The exceptions are the barrier's ready node and
      * the shared value, whose creation clients wait for. */
     const bool sets = watch != 0 && (body.modified != 0 || l->directory == DLAB_COORDINATION_SERVICE_READY ||
@@ -55,7 +58,7 @@ void dlab_coordination_service_answer(const dlab_raft *raft, uint32_t server, vo
     server_context x = server_at((const dlab_coordination_service *)(const void *)raft, server, state);
     const uint32_t client = result->client - raft->servers;
     x.out = out;
-    if (client >= x.k->clients || x.links[client].request != sequence ||
+    if (client >= x.config->clients || x.links[client].request != sequence ||
         result->status > DLAB_RAFT_RESULT_FAILED)
         return; /* a refused request gets no reply: the client retries */
     dlab_coordination_service_link *l = &x.links[client];
@@ -84,7 +87,7 @@ void dlab_coordination_service_answer(const dlab_raft *raft, uint32_t server, vo
 
 static void caught_up(server_context *x)
 {
-    for (uint32_t word = 0; word < coordination_sync_words(x->k); word++)
+    for (uint32_t word = 0; word < coordination_sync_words(x->config); word++)
         for (uint64_t rest = coordination_syncing(x)[word]; rest != 0; rest &= rest - 1) {
             const uint32_t client = 64 * word + (uint32_t)__builtin_ctzll(rest);
             const dlab_coordination_service_link *l = &x->links[client];
@@ -132,11 +135,11 @@ static void take_read(server_context *x, uint32_t client)
     dlab_coordination_service_link *l = &x->links[client];
     const bool data =
         l->directory == DLAB_COORDINATION_SERVICE_DATA || l->directory >= DLAB_COORDINATION_SERVICE_LEFT;
-    const int32_t mode = data ? x->k->p.read : DLAB_COORDINATION_SERVICE_READ_SERIALIZABLE;
+    const int32_t mode = data ? x->config->params.read : DLAB_COORDINATION_SERVICE_READ_SERIALIZABLE;
     if (mode == DLAB_COORDINATION_SERVICE_READ_LINEARIZABLE) {
         submit(x, client, DLAB_RAFT_OP_READ, 0, l->request, 0);
     } else if (mode == DLAB_COORDINATION_SERVICE_READ_SYNC &&
-               x->k->bug != DLAB_COORDINATION_SERVICE_BUG_SYNC) {
+               x->config->bug != DLAB_COORDINATION_SERVICE_BUG_SYNC) {
         sync(x, client, l->request);
     } else {
         l->term = term_of(x);
@@ -157,7 +160,7 @@ static bool is_connected(server_context *x, uint32_t client, const dlab_coordina
 
 static void take_ask(server_context *x, const dlab_message *m)
 {
-    const uint32_t client = m->from - x->k->raft.servers;
+    const uint32_t client = m->from - x->config->raft.servers;
     const dlab_coordination_service_body *body = m->body;
     dlab_coordination_service_link *l = &x->links[client];
     if (!is_connected(x, client, body)) return;
@@ -172,11 +175,11 @@ static void take_ask(server_context *x, const dlab_message *m)
         take_read(x, client);
         return;
     }
-    const dlab_raft_session *s = dlab_raft_session_of(&x->k->raft, x->state, client);
+    const dlab_raft_session *s = dlab_raft_session_of(&x->config->raft, x->state, client);
     if (s->sequence == message_sequence(m)) { /* a retry of an executed command */
         const dlab_raft_command result = { .client = m->from, .status = (uint8_t)s->result };
-        dlab_coordination_service_answer(&x->k->raft, x->me, x->state, &result, message_sequence(m), s->value,
-                                         x->out);
+        dlab_coordination_service_answer(&x->config->raft, x->me, x->state, &result, message_sequence(m),
+                                         s->value, x->out);
         return;
     }
     submit(x, client, l->kind, l->directory, message_sequence(m), message_value(m));
@@ -193,7 +196,7 @@ void dlab_coordination_service_touch(server_context *x, uint32_t client, uint32_
     if (coordination_leads(x)) {
         if (place == DLAB_COORDINATION_SERVICE_SESSIONS) return;
         int64_t *heard = &x->heard[client * DLAB_COORDINATION_SERVICE_SESSIONS + place];
-        if (!is_etcd(x) || *heard == 0 || x->in->now - *heard < x->k->session_ns) *heard = x->in->now;
+        if (!is_etcd(x) || *heard == 0 || x->in->now - *heard < x->config->session_ns) *heard = x->in->now;
     } else if (!is_etcd(x)) {
         x->links[client].touched = 1;
     } else if (leader != 0) {
@@ -204,7 +207,7 @@ void dlab_coordination_service_touch(server_context *x, uint32_t client, uint32_
 /* "Send back the ping with our session data" (ZooKeeper, Learner.java). */
 static void report_touches(server_context *x, uint32_t leader)
 {
-    for (uint32_t i = 0; i < x->k->clients; i++) {
+    for (uint32_t i = 0; i < x->config->clients; i++) {
         dlab_coordination_service_link *l = &x->links[i];
         if (!l->touched) continue;
         l->touched = 0;
@@ -214,7 +217,7 @@ static void report_touches(server_context *x, uint32_t leader)
 
 static void take_ping(server_context *x, const dlab_message *m)
 {
-    const uint32_t client = m->from - x->k->raft.servers, session = message_session(m);
+    const uint32_t client = m->from - x->config->raft.servers, session = message_session(m);
     const dlab_coordination_service_body *asked = m->body;
     if (!is_connected(x, client, asked) || raft_of(x)->leader == 0) return;
     dlab_coordination_service_body body = { .status = DLAB_COORDINATION_SERVICE_OK };
@@ -227,15 +230,15 @@ static void take_ping(server_context *x, const dlab_message *m)
 /* Submit a command of the leader's own, which gets no reply. */
 static void propose(server_context *x, uint32_t kind, uint64_t value)
 {
-    submit(x, x->k->clients, kind, 0, raft_of(x)->last + 1, value);
+    submit(x, x->config->clients, kind, 0, raft_of(x)->last + 1, value);
 }
 
 /* A new leader restarts every session, because it does not know when the old one received pings. etcd adds an
  * election timeout (lessor.Promote). */
 static void begin_term(server_context *x)
 {
-    const uint32_t n = x->k->clients * DLAB_COORDINATION_SERVICE_SESSIONS;
-    const int64_t extension = is_etcd(x) ? x->k->raft.election_timeout_ns : 0;
+    const uint32_t n = x->config->clients * DLAB_COORDINATION_SERVICE_SESSIONS;
+    const int64_t extension = is_etcd(x) ? x->config->raft.election_timeout_ns : 0;
     x->live->term = term_of(x);
     x->live->compacted_at = x->in->now;
     for (uint32_t i = 0; i < n; i++) x->heard[i] = x->in->now + extension;
@@ -245,12 +248,13 @@ static void end_silent_sessions(server_context *x)
 {
     const uint32_t *open = coordination_sessions(x->tree);
     uint32_t ended = 0;
-    for (uint32_t i = 0; i < x->k->clients * DLAB_COORDINATION_SERVICE_SESSIONS && ended < ENDED_MAX; i++) {
+    for (uint32_t i = 0; i < x->config->clients * DLAB_COORDINATION_SERVICE_SESSIONS && ended < ENDED_MAX;
+         i++) {
         if (open[i] == 0) continue;
         if (x->heard[i] == 0) x->heard[i] = x->in->now;
-        if (x->in->now - x->heard[i] < x->k->session_ns) continue;
+        if (x->in->now - x->heard[i] < x->config->session_ns) continue;
         /* If this command is lost, the next check repeats it. */
-        x->heard[i] = x->in->now + x->k->expiry_ns - x->k->session_ns;
+        x->heard[i] = x->in->now + x->config->expiry_ns - x->config->session_ns;
         propose(x, DLAB_COORDINATION_SERVICE_CLOSE,
                 close_value(i / DLAB_COORDINATION_SERVICE_SESSIONS, open[i]));
         ended++;
@@ -266,7 +270,7 @@ static bool is_due(const server_context *x, int64_t since, double seconds)
 
 static void maintain_history(server_context *x)
 {
-    const dlab_coordination_service_params *p = &x->k->p;
+    const dlab_coordination_service_params *p = &x->config->params;
     if (!is_etcd(x)) return;
     if (is_due(x, x->live->compacted_at, p->compaction)) {
         x->live->compacted_at = x->in->now;
@@ -278,7 +282,8 @@ static void maintain_history(server_context *x)
 
 static void expiry_due(server_context *x)
 {
-    dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, x->k->expiry_ns, x->k->expiry_ns);
+    dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, x->config->expiry_ns,
+                   x->config->expiry_ns);
     if (!coordination_leads(x)) return;
     end_silent_sessions(x);
     maintain_history(x);
@@ -330,15 +335,15 @@ void dlab_coordination_service_server_step(const dlab_core *core, uint32_t node,
     x.out = out;
     if (in->kind == DLAB_ON_MESSAGE && in->message->corrupt) return;
     const uint32_t leader = raft_of(&x)->leader, outputs = out->count;
-    if (!take_own(&x)) x.k->core.step(core, node, state, in, out);
-    if (x.k->zab) dlab_coordination_service_zab_after(&x, leader, outputs);
+    if (!take_own(&x)) x.config->core.step(core, node, state, in, out);
+    if (x.config->zab) dlab_coordination_service_zab_after(&x, leader, outputs);
     if (coordination_leads(&x) && x.live->term != term_of(&x)) begin_term(&x);
     if (!is_etcd(&x) && in->kind == DLAB_ON_MESSAGE && in->message->kind == DLAB_RAFT_HEARTBEAT &&
         raft_of(&x)->leader == in->message->from + 1u)
         report_touches(&x, in->message->from);
     if (in->kind == DLAB_ON_START) {
         x.live->index = x.tree->index;
-        dlab_set_timer(out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, x.k->expiry_ns, x.k->expiry_ns);
+        dlab_set_timer(out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, x.config->expiry_ns, x.config->expiry_ns);
     }
     if (x.live->index != x.tree->index) { /* a snapshot replaced the tree: no watch has seen these changes */
         x.live->index = x.tree->index;

@@ -11,7 +11,7 @@ enum { READS, READS_SECOND, MOVES, TAKES, ADDS, READS_AGAIN };
 
 static void ask(client_context *x, uint32_t step, uint32_t kind, uint32_t directory, uint64_t value)
 {
-    x->s->step = step;
+    x->client->step = step;
     dlab_coordination_service_request(x, kind, directory, value);
 }
 
@@ -23,17 +23,17 @@ static void change(client_context *x, uint32_t step, uint32_t kind, uint32_t dir
 /* Attempt a move, based on the values that were last read. */
 static void move(client_context *x)
 {
-    const dlab_coordination_service_client *s = x->s;
+    const dlab_coordination_service_client *s = x->client;
     dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_TRIES, s->round + 1, 0);
-    if (x->k->p.transactions == DLAB_COORDINATION_SERVICE_TRANSACTIONS_NONE)
+    if (x->config->params.transactions == DLAB_COORDINATION_SERVICE_TRANSACTIONS_NONE)
         change(x, TAKES, DLAB_COORDINATION_SERVICE_CAS, DLAB_COORDINATION_SERVICE_LEFT, s->left);
     else change(x, MOVES, DLAB_COORDINATION_SERVICE_TRANSACT, DLAB_COORDINATION_SERVICE_LEFT, s->left);
 }
 
 void dlab_coordination_service_transfer_begin(client_context *x)
 {
-    const bool once = x->k->p.transactions == DLAB_COORDINATION_SERVICE_TRANSACTIONS_ALL;
-    if (x->s->step == ADDS)
+    const bool once = x->config->params.transactions == DLAB_COORDINATION_SERVICE_TRANSACTIONS_ALL;
+    if (x->client->step == ADDS)
         ask(x, READS_AGAIN, DLAB_COORDINATION_SERVICE_GET, DLAB_COORDINATION_SERVICE_ARRIVED, 1);
     else
         ask(x, READS, once ? DLAB_COORDINATION_SERVICE_GET_BOTH : DLAB_COORDINATION_SERVICE_GET,
@@ -42,15 +42,15 @@ void dlab_coordination_service_transfer_begin(client_context *x)
 
 static void has_read(client_context *x, uint32_t left, uint32_t arrived)
 {
-    x->s->left = left;
-    x->s->arrived = arrived;
+    x->client->left = left;
+    x->client->arrived = arrived;
     dlab_apply(x->out, DLAB_COORDINATION_SERVICE_SEES_BOTH, left, arrived);
     move(x);
 }
 
 int dlab_coordination_service_transfer_reply(client_context *x, uint32_t status, uint64_t value)
 {
-    dlab_coordination_service_client *s = x->s;
+    dlab_coordination_service_client *s = x->client;
     const bool ok = status == DLAB_COORDINATION_SERVICE_OK,
                no_space = !ok && (uint32_t)value == DLAB_COORDINATION_SERVICE_NO_SPACE;
     switch (s->step) {
@@ -77,7 +77,7 @@ int dlab_coordination_service_transfer_reply(client_context *x, uint32_t status,
         else s->step = READS;
         return ok ? DLAB_COORDINATION_SERVICE_MOVED : DLAB_COORDINATION_SERVICE_GOES_ON;
     default: /* a failed etcd transaction runs its else branch, which reads the keys for a retry */
-        if (ok || no_space || x->k->p.system != DLAB_COORDINATION_SERVICE_ETCD) break;
+        if (ok || no_space || x->config->params.system != DLAB_COORDINATION_SERVICE_ETCD) break;
         s->left = (uint32_t)value;
         move(x);
         return DLAB_COORDINATION_SERVICE_GOES_ON;

@@ -58,8 +58,8 @@ uint64_t dlab_coordination_service_read(const dlab_coordination_service *k,
 /* ZooKeeper has the latest data only. etcd also has every older version that has not been compacted. */
 static void measure(const dlab_coordination_service *k, dlab_coordination_service_tree *tree)
 {
-    const bool etcd = k->p.system == DLAB_COORDINATION_SERVICE_ETCD;
-    const uint64_t bytes = (etcd ? tree->versions : tree->count) * (uint64_t)k->p.value_bytes;
+    const bool etcd = k->params.system == DLAB_COORDINATION_SERVICE_ETCD;
+    const uint64_t bytes = (etcd ? tree->versions : tree->count) * (uint64_t)k->params.value_bytes;
     if (!etcd || bytes > tree->allocated) tree->allocated = bytes;
 }
 
@@ -67,7 +67,7 @@ static void measure(const dlab_coordination_service *k, dlab_coordination_servic
  * operator clears the alarm (etcd, api/v3rpc/quota.go). */
 static bool has_capacity(server_context *x, uint32_t values)
 {
-    const dlab_coordination_service_params *p = &x->k->p;
+    const dlab_coordination_service_params *p = &x->config->params;
     if (p->system == DLAB_COORDINATION_SERVICE_ETCD &&
         (double)x->tree->allocated + values * p->value_bytes > p->space_quota)
         x->tree->alarm = 1;
@@ -81,13 +81,13 @@ static void report(server_context *x, const dlab_coordination_service_node *node
 
 static void remove_node(server_context *x, uint32_t place)
 {
-    dlab_coordination_service_node *nodes = coordination_nodes(x->k, x->tree);
+    dlab_coordination_service_node *nodes = coordination_nodes(x->config, x->tree);
     const dlab_coordination_service_node gone = nodes[place];
     x->tree->revision++;
     x->tree->count--;
     memmove(&nodes[place], &nodes[place + 1], (x->tree->count - place) * sizeof *nodes);
     memset(&nodes[x->tree->count], 0, sizeof *nodes);
-    measure(x->k, x->tree);
+    measure(x->config, x->tree);
     report(x, &gone);
 }
 
@@ -101,10 +101,10 @@ static uint32_t end_session(server_context *x, uint32_t client, uint32_t session
     x->heard[client * DLAB_COORDINATION_SERVICE_SESSIONS + place] = 0;
     tree->ended++;
     dlab_coordination_service_drop(x, client, session);
-    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_ENDS, client + x->k->raft.servers, session);
-    if (x->k->bug == DLAB_COORDINATION_SERVICE_BUG_EPHEMERAL) return DLAB_RAFT_RESULT_OK;
+    dlab_remark(x->out, DLAB_COORDINATION_SERVICE_NOTE_ENDS, client + x->config->raft.servers, session);
+    if (x->config->bug == DLAB_COORDINATION_SERVICE_BUG_EPHEMERAL) return DLAB_RAFT_RESULT_OK;
     for (uint32_t i = 0; i < tree->count;) {
-        if (coordination_nodes(x->k, tree)[i].owner == session) remove_node(x, i);
+        if (coordination_nodes(x->config, tree)[i].owner == session) remove_node(x, i);
         else i++;
     }
     return DLAB_RAFT_RESULT_OK;
@@ -112,7 +112,7 @@ static uint32_t end_session(server_context *x, uint32_t client, uint32_t session
 
 static uint32_t open_session(server_context *x, const dlab_raft_entry *e, uint32_t *value)
 {
-    const uint32_t client = e->client - x->k->raft.servers;
+    const uint32_t client = e->client - x->config->raft.servers;
     const uint32_t place = dlab_coordination_service_session_slot(x->tree, client, 0);
     if (place == DLAB_COORDINATION_SERVICE_SESSIONS || x->tree->alarm)
         return DLAB_RAFT_RESULT_FAILED; /* no free session slot, or no space */
@@ -124,9 +124,10 @@ static uint32_t open_session(server_context *x, const dlab_raft_entry *e, uint32
 /* Insert or replace a node at the current revision. */
 static void write_node(server_context *x, const dlab_coordination_service_node *node)
 {
-    dlab_coordination_service_node *nodes = coordination_nodes(x->k, x->tree);
-    const uint32_t place = place_of(x->k, x->tree, node->directory, node->name);
-    const bool there = dlab_coordination_service_find(x->k, x->tree, node->directory, node->name) != NULL;
+    dlab_coordination_service_node *nodes = coordination_nodes(x->config, x->tree);
+    const uint32_t place = place_of(x->config, x->tree, node->directory, node->name);
+    const bool there =
+        dlab_coordination_service_find(x->config, x->tree, node->directory, node->name) != NULL;
     if (!there) {
         memmove(&nodes[place + 1], &nodes[place], (x->tree->count - place) * sizeof *nodes);
         x->tree->count++;
@@ -135,7 +136,7 @@ static void write_node(server_context *x, const dlab_coordination_service_node *
     nodes[place].modified = x->tree->revision;
     x->tree->versions++;
     x->tree->recent++;
-    measure(x->k, x->tree);
+    measure(x->config, x->tree);
     report(x, &nodes[place]);
 }
 
@@ -149,26 +150,28 @@ static void put_node(server_context *x, const dlab_coordination_service_node *no
 static void forget_round(server_context *x, uint32_t round)
 {
     const dlab_coordination_service_node *old =
-        round > 2 ? dlab_coordination_service_find(x->k, x->tree, DLAB_COORDINATION_SERVICE_READY, round - 2)
-                  : NULL;
-    if (old != NULL) remove_node(x, (uint32_t)(old - coordination_nodes(x->k, x->tree)));
+        round > 2
+            ? dlab_coordination_service_find(x->config, x->tree, DLAB_COORDINATION_SERVICE_READY, round - 2)
+            : NULL;
+    if (old != NULL) remove_node(x, (uint32_t)(old - coordination_nodes(x->config, x->tree)));
 }
 
 /* Create a node (see owned_name). Session 0 makes it persistent; name 0 takes the next sequential name. */
 static uint32_t create_node(server_context *x, const dlab_raft_entry *e, uint32_t *value)
 {
     dlab_coordination_service_tree *tree = x->tree;
-    const uint32_t client = e->client - x->k->raft.servers, owner = owner_of(e->value);
+    const uint32_t client = e->client - x->config->raft.servers, owner = owner_of(e->value);
     uint32_t name = (uint32_t)e->value;
     *value = DLAB_COORDINATION_SERVICE_NO_SESSION;
     if (owner != 0 &&
         dlab_coordination_service_session_slot(tree, client, owner) == DLAB_COORDINATION_SERVICE_SESSIONS)
         return DLAB_RAFT_RESULT_FAILED;
     *value = DLAB_COORDINATION_SERVICE_NO_SPACE;
-    if (tree->count == x->k->nodes_max || !has_capacity(x, 1)) return DLAB_RAFT_RESULT_FAILED;
+    if (tree->count == x->config->nodes_max || !has_capacity(x, 1)) return DLAB_RAFT_RESULT_FAILED;
     *value = 0;
     if (name == 0) name = ++tree->names;
-    else if (dlab_coordination_service_find(x->k, tree, e->key, name) != NULL) return DLAB_RAFT_RESULT_FAILED;
+    else if (dlab_coordination_service_find(x->config, tree, e->key, name) != NULL)
+        return DLAB_RAFT_RESULT_FAILED;
     if (e->key == DLAB_COORDINATION_SERVICE_READY) forget_round(x, name);
     put_node(x, &(dlab_coordination_service_node){
                     .directory = e->key, .name = name, .owner = owner, .client = client });
@@ -180,9 +183,9 @@ static uint32_t create_node(server_context *x, const dlab_raft_entry *e, uint32_
 static uint32_t delete_own(server_context *x, const dlab_raft_entry *e)
 {
     const dlab_coordination_service_node *n =
-        dlab_coordination_service_find(x->k, x->tree, e->key, (uint32_t)e->value);
+        dlab_coordination_service_find(x->config, x->tree, e->key, (uint32_t)e->value);
     if (n == NULL || n->owner != owner_of(e->value)) return DLAB_RAFT_RESULT_FAILED;
-    remove_node(x, (uint32_t)(n - coordination_nodes(x->k, x->tree)));
+    remove_node(x, (uint32_t)(n - coordination_nodes(x->config, x->tree)));
     return DLAB_RAFT_RESULT_OK;
 }
 
@@ -190,8 +193,8 @@ static uint32_t delete_own(server_context *x, const dlab_raft_entry *e)
 static uint32_t set(server_context *x, const dlab_raft_entry *e, uint32_t *value)
 {
     uint32_t modified;
-    *value = (uint32_t)dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, e->key, 1,
-                                                      &modified);
+    *value = (uint32_t)dlab_coordination_service_read(x->config, x->tree, DLAB_COORDINATION_SERVICE_GET,
+                                                      e->key, 1, &modified);
     if (e->kind == DLAB_COORDINATION_SERVICE_CAS && *value != expected_of(e->value))
         return DLAB_RAFT_RESULT_FAILED;
     *value = DLAB_COORDINATION_SERVICE_NO_SPACE;
@@ -214,15 +217,15 @@ static uint32_t transact(server_context *x, const dlab_raft_entry *e, uint32_t *
 {
     const uint32_t expected = expected_of(e->value), new = (uint32_t)e->value;
     uint32_t modified;
-    const uint64_t both = dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET_BOTH,
-                                                         DLAB_COORDINATION_SERVICE_LEFT, 1, &modified);
+    const uint64_t both = dlab_coordination_service_read(
+        x->config, x->tree, DLAB_COORDINATION_SERVICE_GET_BOTH, DLAB_COORDINATION_SERVICE_LEFT, 1, &modified);
     *value = left_of(both);
     if (both != both_keys(expected, expected)) return DLAB_RAFT_RESULT_FAILED;
     *value = DLAB_COORDINATION_SERVICE_NO_SPACE;
     if (!has_capacity(x, 2)) return DLAB_RAFT_RESULT_FAILED;
     x->tree->revision++;
     write_half(x, DLAB_COORDINATION_SERVICE_LEFT, new);
-    if (x->k->bug == DLAB_COORDINATION_SERVICE_BUG_HALF) x->tree->late = new;
+    if (x->config->bug == DLAB_COORDINATION_SERVICE_BUG_HALF) x->tree->late = new;
     else write_half(x, DLAB_COORDINATION_SERVICE_ARRIVED, new);
     *value = new;
     return DLAB_RAFT_RESULT_OK;
@@ -240,7 +243,7 @@ static uint32_t compact_history(server_context *x, bool everything)
     if (!everything) return DLAB_RAFT_RESULT_OK;
     tree->allocated = 0;
     tree->alarm = 0;
-    measure(x->k, tree);
+    measure(x->config, tree);
     return DLAB_RAFT_RESULT_OK;
 }
 

@@ -13,14 +13,14 @@ void dlab_coordination_service_send(server_context *x, uint32_t client, uint32_t
 {
     if (body->connection == 0) body->connection = x->links[client].connection;
     body->revision = x->tree->revision;
-    dlab_message *m = dlab_send(x->out, x->k->raft.servers + client, kind, a, b, body, sizeof *body);
+    dlab_message *m = dlab_send(x->out, x->config->raft.servers + client, kind, a, b, body, sizeof *body);
     if (kind == DLAB_COORDINATION_SERVICE_CHANGED)
-        m->wire *= dlab_coordination_service_watchers(x->k, client);
+        m->wire *= dlab_coordination_service_watchers(x->config, client);
 }
 
 static bool streams(const server_context *x, const dlab_coordination_service_link *l)
 {
-    return x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD &&
+    return x->config->params.system == DLAB_COORDINATION_SERVICE_ETCD &&
            l->watch_directory == DLAB_COORDINATION_SERVICE_DATA;
 }
 
@@ -30,8 +30,8 @@ static uint32_t unreported_revision(const server_context *x, const dlab_coordina
 {
     uint32_t modified;
     if (l->watch == 0 || !streams(x, l)) return 0;
-    *value = dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, l->watch_directory,
-                                            l->watch_name, &modified);
+    *value = dlab_coordination_service_read(x->config, x->tree, DLAB_COORDINATION_SERVICE_GET,
+                                            l->watch_directory, l->watch_name, &modified);
     return modified > l->told ? modified : 0;
 }
 
@@ -39,15 +39,15 @@ static uint32_t unreported_revision(const server_context *x, const dlab_coordina
  * another, and each of their watchers takes notify_time. */
 static void notify_next(server_context *x, uint32_t first)
 {
-    const uint32_t n = x->k->clients;
+    const uint32_t n = x->config->clients;
     uint64_t value;
     x->live->notifying = 0;
-    if (x->live->events == 0 && !dlab_coordination_service_has_streams(&x->k->p)) return;
+    if (x->live->events == 0 && !dlab_coordination_service_has_streams(&x->config->params)) return;
     for (uint32_t i = 0; i < n && x->live->notifying == 0; i++) {
         const uint32_t client = (first + i) % n;
         const dlab_coordination_service_link *l = &x->links[client];
         if (l->due == 0 && unreported_revision(x, l, &value) == 0) continue;
-        const int64_t time = dlab_coordination_service_watchers(x->k, client) * x->k->notify_ns;
+        const int64_t time = dlab_coordination_service_watchers(x->config, client) * x->config->notify_ns;
         x->live->notifying = client + 1;
         dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_NOTIFY, time, time);
     }
@@ -71,7 +71,7 @@ static void fire(server_context *x, uint32_t client, uint32_t revision)
     l->watch = 0;
     x->live->events += l->due == 0;
     l->due = revision + 1;
-    if (x->k->notify_ns == 0) send_event(x, client);
+    if (x->config->notify_ns == 0) send_event(x, client);
     else if (x->live->notifying == 0) notify_next(x, client);
 }
 
@@ -81,7 +81,7 @@ enum { SEVERAL = UINT16_MAX };
 
 static uint16_t *bucket_of(const server_context *x, uint32_t directory, uint32_t name)
 {
-    return &coordination_watch_index(x)[(name + directory * (x->k->buckets / 8)) % x->k->buckets];
+    return &coordination_watch_index(x)[(name + directory * (x->config->buckets / 8)) % x->config->buckets];
 }
 
 static bool watches_in(const server_context *x, uint32_t client, const uint16_t *bucket)
@@ -102,11 +102,12 @@ static void index_watch(server_context *x, uint32_t client)
 void dlab_coordination_service_changed(server_context *x, const dlab_coordination_service_node *node,
                                        uint32_t revision)
 {
-    uint16_t *bucket = x->k->buckets > 0 ? bucket_of(x, node->directory, node->name) : NULL;
+    uint16_t *bucket = x->config->buckets > 0 ? bucket_of(x, node->directory, node->name) : NULL;
     const uint32_t known = bucket != NULL ? *bucket : SEVERAL;
     if (known == 0) return;
     if (bucket != NULL) *bucket = 0;
-    for (uint32_t i = known == SEVERAL ? 0 : known - 1; i < (known == SEVERAL ? x->k->clients : known); i++) {
+    for (uint32_t i = known == SEVERAL ? 0 : known - 1; i < (known == SEVERAL ? x->config->clients : known);
+         i++) {
         const dlab_coordination_service_link *l = &x->links[i];
         const bool hit =
             l->watch != 0 && l->watch_name == node->name && l->watch_directory == node->directory;
@@ -131,7 +132,7 @@ static void send_changes(server_context *x, uint32_t client)
     const uint32_t modified = unreported_revision(x, l, &value);
     if (modified == 0) return;
     dlab_coordination_service_body body = { .status = DLAB_COORDINATION_SERVICE_OK, .modified = l->told };
-    const bool slow = x->k->notify_ns > 0 && modified - l->told > STREAM_BUFFER;
+    const bool slow = x->config->notify_ns > 0 && modified - l->told > STREAM_BUFFER;
     if (l->too_old || (slow && is_compacted(x, l))) {
         body.status = DLAB_COORDINATION_SERVICE_COMPACTED;
         l->fired = l->watch;
@@ -146,8 +147,8 @@ static void send_changes(server_context *x, uint32_t client)
 void dlab_coordination_service_stream(server_context *x)
 {
     x->live->stream = 0;
-    for (uint32_t i = 0; x->k->notify_ns == 0 && i < x->k->clients; i++) send_changes(x, i);
-    if (x->k->notify_ns > 0 && x->live->notifying == 0) notify_next(x, 0);
+    for (uint32_t i = 0; x->config->notify_ns == 0 && i < x->config->clients; i++) send_changes(x, i);
+    if (x->config->notify_ns > 0 && x->live->notifying == 0) notify_next(x, 0);
 }
 
 /* The notification timer fires: send the current client's event and go on to the next client. */
@@ -168,8 +169,8 @@ void dlab_coordination_service_set_watch(server_context *x, uint32_t client, uin
     l->too_old = 0;
     l->watch_directory = directory;
     l->watch_name = name;
-    if (x->k->buckets > 0) index_watch(x, client);
-    (void)dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_GET, directory, name,
+    if (x->config->buckets > 0) index_watch(x, client);
+    (void)dlab_coordination_service_read(x->config, x->tree, DLAB_COORDINATION_SERVICE_GET, directory, name,
                                          &l->told);
 }
 
@@ -183,7 +184,7 @@ static void forget_link(server_context *x, uint32_t client)
 /* Forget all connections, with their requests and watches. */
 void dlab_coordination_service_forget_links(server_context *x)
 {
-    for (uint32_t client = 0; client < x->k->clients; client++) forget_link(x, client);
+    for (uint32_t client = 0; client < x->config->clients; client++) forget_link(x, client);
     x->live->syncs = 0;
 }
 
@@ -198,14 +199,14 @@ void dlab_coordination_service_drop(server_context *x, uint32_t client, uint32_t
 static void renew_watch(server_context *x, uint32_t client, const dlab_coordination_service_body *body)
 {
     uint32_t modified;
-    if (body->watch == 0 || x->k->bug == DLAB_COORDINATION_SERVICE_BUG_WATCH) return;
+    if (body->watch == 0 || x->config->bug == DLAB_COORDINATION_SERVICE_BUG_WATCH) return;
     dlab_coordination_service_set_watch(x, client, body->watch, body->watch_directory, body->watch_name);
-    (void)dlab_coordination_service_read(x->k, x->tree, DLAB_COORDINATION_SERVICE_EXISTS,
+    (void)dlab_coordination_service_read(x->config, x->tree, DLAB_COORDINATION_SERVICE_EXISTS,
                                          body->watch_directory, body->watch_name, &modified);
     if (streams(x, &x->links[client])) {
         x->links[client].told = body->modified;
         x->links[client].too_old = is_compacted(x, &x->links[client]);
-        if (x->k->notify_ns == 0) send_changes(x, client);
+        if (x->config->notify_ns == 0) send_changes(x, client);
         else dlab_coordination_service_stream(x);
     } else if (modified != body->modified) {
         fire(x, client, modified);
@@ -221,7 +222,7 @@ void dlab_coordination_service_accept(server_context *x, uint32_t client,
     const bool open =
         body->session == 0 || dlab_coordination_service_session_slot(x->tree, client, body->session) <
                                   DLAB_COORDINATION_SERVICE_SESSIONS;
-    if (dlab_raft_live_of(&x->k->raft, x->state)->leader == 0 || body->connection <= l->connection ||
+    if (dlab_raft_live_of(&x->config->raft, x->state)->leader == 0 || body->connection <= l->connection ||
         x->tree->revision < body->revision || (!open && x->tree->index < body->session))
         return;
     forget_link(x, client);
@@ -229,13 +230,13 @@ void dlab_coordination_service_accept(server_context *x, uint32_t client,
     dlab_coordination_service_body answer = { .status = open ? DLAB_COORDINATION_SERVICE_OK
                                                              : DLAB_COORDINATION_SERVICE_ENDED };
     dlab_coordination_service_send(x, client, DLAB_COORDINATION_SERVICE_CONNECTED, body->session, 0, &answer);
-    if (open || x->k->p.system == DLAB_COORDINATION_SERVICE_ETCD) renew_watch(x, client, body);
+    if (open || x->config->params.system == DLAB_COORDINATION_SERVICE_ETCD) renew_watch(x, client, body);
     if (open && body->session != 0) dlab_coordination_service_touch(x, client, body->session);
 }
 
 void dlab_coordination_service_take_connect(server_context *x, const dlab_message *m)
 {
-    const uint32_t client = m->from - x->k->raft.servers;
-    if (!x->k->zab || dlab_coordination_service_zab_admits(x, client, m->body))
+    const uint32_t client = m->from - x->config->raft.servers;
+    if (!x->config->zab || dlab_coordination_service_zab_admits(x, client, m->body))
         dlab_coordination_service_accept(x, client, m->body);
 }

@@ -54,7 +54,7 @@ typedef struct server_state {
 
 typedef struct events {
     dlab_fanout_source source;
-    dlab_fanout *f;
+    dlab_fanout *fanout;
     dlab_ctx *ctx;
     dlab_scheduler scheduler;
     DLAB_POOL(request_state) requests;
@@ -74,10 +74,10 @@ static visit *visit_of(const events *v, uint64_t id) { return &request_of(v, id)
 static void count_unanswered(events *v, const request_state *r)
 {
     int64_t replies = 0;
-    for (int64_t i = 0; i < v->f->calls; i++)
+    for (int64_t i = 0; i < v->fanout->calls; i++)
         if (r->latencies[i] >= 0) r->latencies[replies++] = r->latencies[i];
-    if (r->number >= v->source.skip) dlab_fanout_count_partial(v->f, r->latencies, replies);
-    dlab_fanout_note(v->f, r->number, r->arrival, r->latencies, replies);
+    if (r->number >= v->source.skip) dlab_fanout_count_partial(v->fanout, r->latencies, replies);
+    dlab_fanout_note(v->fanout, r->number, r->arrival, r->latencies, replies);
 }
 
 /* Drop one reference to a request; the last one frees its slot. */
@@ -86,7 +86,7 @@ static void release(events *v, uint32_t slot)
     request_state *const r = &v->requests.rows[slot];
     if (--r->references > 0) return;
     if (dlab_recording(v->ctx))
-        dlab_fanout_show_request(v->f, r->number, r->arrival, r->latencies, v->scheduler.now);
+        dlab_fanout_show_request(v->fanout, r->number, r->arrival, r->latencies, v->scheduler.now);
     if (r->unanswered > 0) count_unanswered(v, r);
     dlab_pool_give(&v->requests, next_free, slot);
 }
@@ -109,13 +109,13 @@ static int emit_visit(events *v, uint64_t id, int outcome)
     const dlab_fanout_call row = { .request = r->number,
                                    .call = place / 2,
                                    .copy = place % 2,
-                                   .server = (int64_t)c->server % v->f->p->replicas,
+                                   .server = (int64_t)c->server % v->fanout->params->replicas,
                                    .arrival = (double)r->arrival * 1e-9,
                                    .sent = place % 2 ? (double)r->hedge_after * 1e-9 : 0,
                                    .start = c->start < 0 ? NAN : (double)(c->start - r->arrival) * 1e-9,
                                    .end = (double)(v->scheduler.now - r->arrival) * 1e-9,
                                    .outcome = outcome };
-    return dlab_fanout_report_call(v->f, &row);
+    return dlab_fanout_report_call(v->fanout, &row);
 }
 
 /* A visit ends, in service or in the queue: count its server time and emit its row. */
@@ -124,11 +124,11 @@ static int leave(events *v, uint64_t id, int outcome)
     const request_state *const r = request_of(v, id);
     visit *const c = visit_of(v, id);
     const double time = c->start < 0 ? 0 : (double)(v->scheduler.now - c->start);
-    const bool free = v->f->copies_are_free && is_copy(id);
+    const bool free = v->fanout->copies_are_free && is_copy(id);
     c->state = GONE;
     if (!free) v->finished += time;
-    if (!free && r->number >= v->source.skip) v->f->m->server_time.num += time * 1e-9;
-    return v->f->reports_calls ? emit_visit(v, id, outcome) : DLAB_OK;
+    if (!free && r->number >= v->source.skip) v->fanout->metrics->server_time.num += time * 1e-9;
+    return v->fanout->reports_calls ? emit_visit(v, id, outcome) : DLAB_OK;
 }
 
 static int cancel(events *v, uint64_t id);
@@ -138,12 +138,12 @@ static int cancel_other(events *v, uint64_t id)
 {
     const uint64_t other = twin_of(id);
     const visit *const c = visit_of(v, other);
-    const bool tied = v->f->p->cancel == DLAB_CANCEL_START;
+    const bool tied = v->fanout->params->cancel == DLAB_CANCEL_START;
     if (c->state != WAITING && (tied || c->state != IN_SERVICE)) return DLAB_OK;
-    if (v->f->copies_are_free && is_copy(other)) return DLAB_OK;
-    if (v->f->cancel_delay == 0) return cancel(v, other);
+    if (v->fanout->copies_are_free && is_copy(other)) return DLAB_OK;
+    if (v->fanout->cancel_delay == 0) return cancel(v, other);
     request_of(v, id)->references++;
-    return schedule(v, v->f->cancel_delay, CANCELLATION, other, NULL);
+    return schedule(v, v->fanout->cancel_delay, CANCELLATION, other, NULL);
 }
 
 static int start(events *v, uint32_t index, uint64_t id)
@@ -153,14 +153,14 @@ static int start(events *v, uint32_t index, uint64_t id)
     s->serving = id;
     c->state = IN_SERVICE;
     c->start = v->scheduler.now;
-    if (v->f->faults != NULL) {
-        const dlab_node_work work = dlab_timeline_attempt(v->f->faults, index, c->start, c->service);
+    if (v->fanout->faults != NULL) {
+        const dlab_node_work work = dlab_timeline_attempt(v->fanout->faults, index, c->start, c->service);
         c->service = work.end - c->start;
         c->fails = work.failed;
         if (work.start < 0 && c->service == 0) c->start = -1; /* the server is down already */
     }
     if (schedule(v, c->service, DEPARTURE, id, &s->departure)) return v->ctx->err.code;
-    return v->f->p->cancel == DLAB_CANCEL_START && c->start >= 0 ? cancel_other(v, id) : DLAB_OK;
+    return v->fanout->params->cancel == DLAB_CANCEL_START && c->start >= 0 ? cancel_other(v, id) : DLAB_OK;
 }
 
 /* The server is free: start the next visit in its queue that has not been cancelled. */
@@ -196,7 +196,8 @@ static int cancel(events *v, uint64_t id)
 {
     visit *const c = visit_of(v, id);
     const int state = c->state;
-    if (state != WAITING && (state != IN_SERVICE || v->f->p->cancel != DLAB_CANCEL_REPLY)) return DLAB_OK;
+    if (state != WAITING && (state != IN_SERVICE || v->fanout->params->cancel != DLAB_CANCEL_REPLY))
+        return DLAB_OK;
     if (leave(v, id, DLAB_CALL_CANCELLED) || state == WAITING) return v->ctx->err.code;
     (void)dlab_cancel_inline(&v->scheduler, v->servers[c->server].departure);
     const int code = start_next(v, c->server);
@@ -210,8 +211,8 @@ static void update_hedge_time(events *v, int64_t latency)
     v->recent[v->replies++ % RECENT] = latency;
     if (v->replies % REFRESH != 0) return;
     const int64_t n = v->replies < RECENT ? v->replies : RECENT;
-    const int64_t rank = (int64_t)dlab_count_times((double)n, v->f->p->hedge_quantile);
-    v->f->hedge_after = dlab_value_of_rank(v->recent, (size_t)n, (size_t)(rank < n ? rank + 1 : n));
+    const int64_t rank = (int64_t)dlab_count_times((double)n, v->fanout->params->hedge_quantile);
+    v->fanout->hedge_after = dlab_value_of_rank(v->recent, (size_t)n, (size_t)(rank < n ? rank + 1 : n));
 }
 
 static int depart(events *v, uint64_t id)
@@ -225,10 +226,10 @@ static int depart(events *v, uint64_t id)
     if (first) {
         r->latencies[call] = v->scheduler.now - r->arrival;
         if (v->recent != NULL) update_hedge_time(v, r->latencies[call]);
-        if (v->f->p->cancel == DLAB_CANCEL_REPLY && cancel_other(v, id)) return v->ctx->err.code;
+        if (v->fanout->params->cancel == DLAB_CANCEL_REPLY && cancel_other(v, id)) return v->ctx->err.code;
         if (--r->unanswered == 0) {
-            if (r->number >= v->source.skip) dlab_fanout_count(v->f, r->latencies);
-            dlab_fanout_note(v->f, r->number, r->arrival, r->latencies, v->f->calls);
+            if (r->number >= v->source.skip) dlab_fanout_count(v->fanout, r->latencies);
+            dlab_fanout_note(v->fanout, r->number, r->arrival, r->latencies, v->fanout->calls);
         }
     }
     if (!ghost && start_next(v, index)) return v->ctx->err.code;
@@ -240,38 +241,40 @@ static int send_copy(events *v, uint64_t id)
 {
     const request_state *const r = request_of(v, id);
     const visit *const own = visit_of(v, id);
-    const int64_t replicas = v->f->p->replicas, now = v->scheduler.now;
+    const int64_t replicas = v->fanout->params->replicas, now = v->scheduler.now;
     const int64_t own_replica = own->server % replicas;
-    const int64_t replica = dlab_fanout_choose_other(v->f, own_replica);
+    const int64_t replica = dlab_fanout_choose_other(v->fanout, own_replica);
     const uint32_t index = (uint32_t)(own->server - own_replica + replica);
-    const int64_t service = dlab_fanout_slowed(v->f, dlab_fanout_draw_copy(v->f, r->common), replica);
-    if (r->number >= v->source.skip) v->f->m->extra_load.num++;
-    if (v->f->copies_are_free) {
+    const int64_t service =
+        dlab_fanout_slowed(v->fanout, dlab_fanout_draw_copy(v->fanout, r->common), replica);
+    if (r->number >= v->source.skip) v->fanout->metrics->extra_load.num++;
+    if (v->fanout->copies_are_free) {
         *visit_of(v, copy_of(id)) =
             (visit){ .service = service, .start = now, .server = index, .state = IN_SERVICE };
         request_of(v, id)->references++;
         return schedule(v, service, DEPARTURE, copy_of(id), NULL);
     }
-    const bool started = v->f->p->cancel == DLAB_CANCEL_START && own->state == IN_SERVICE;
+    const bool started = v->fanout->params->cancel == DLAB_CANCEL_START && own->state == IN_SERVICE;
     const int64_t since = now - own->start;
-    if (started && since >= v->f->cancel_delay) { /* the cancellation was there before the copy */
+    if (started && since >= v->fanout->cancel_delay) { /* the cancellation was there before the copy */
         *visit_of(v, copy_of(id)) = (visit){ .start = -1, .server = index, .state = WAITING };
         return leave(v, copy_of(id), DLAB_CALL_CANCELLED);
     }
     if (enqueue(v, copy_of(id), index, service) || !started) return v->ctx->err.code;
     request_of(v, id)->references++;
-    return schedule(v, v->f->cancel_delay - since, CANCELLATION, copy_of(id), NULL);
+    return schedule(v, v->fanout->cancel_delay - since, CANCELLATION, copy_of(id), NULL);
 }
 
 /* The hedging timer of a request fires: send a copy of each call that has no reply yet. */
 static int hedge(events *v, uint32_t slot)
 {
     const request_state *const r = &v->requests.rows[slot];
-    const bool done = v->f->calls - r->unanswered >= v->f->needed; /* then nobody waits for the others */
+    const bool done =
+        v->fanout->calls - r->unanswered >= v->fanout->needed; /* then nobody waits for the others */
     for (int64_t i = 0, seen = 0, missing = done ? 0 : r->unanswered; seen < missing; i++) {
         if (r->latencies[i] >= 0) continue;
         seen++;
-        if (dlab_fanout_spend(v->f) && send_copy(v, call_id(slot, (uint32_t)i))) return v->ctx->err.code;
+        if (dlab_fanout_spend(v->fanout) && send_copy(v, call_id(slot, (uint32_t)i))) return v->ctx->err.code;
     }
     release(v, slot);
     return DLAB_OK;
@@ -279,7 +282,7 @@ static int hedge(events *v, uint32_t slot)
 
 static request_state *new_request(events *v, uint32_t *slot)
 {
-    const size_t n = (size_t)v->f->calls;
+    const size_t n = (size_t)v->fanout->calls;
     *slot = dlab_pool_take(&v->requests, next_free, v->ctx->arena.memory, &v->ctx->err);
     if (*slot == DLAB_NO_ROW) return NULL;
     request_state *const r = &v->requests.rows[*slot];
@@ -291,7 +294,7 @@ static request_state *new_request(events *v, uint32_t *slot)
 
 static int arrive(events *v)
 {
-    const int64_t n = v->f->calls, replicas = v->f->p->replicas;
+    const int64_t n = v->fanout->calls, replicas = v->fanout->params->replicas;
     uint32_t slot;
     request_state *const r = new_request(v, &slot);
     if (r == NULL) return v->ctx->err.code;
@@ -299,17 +302,17 @@ static int arrive(events *v)
     r->arrival = v->scheduler.now;
     r->unanswered = n;
     r->references = 1; /* its timer */
-    r->hedge_after = v->f->hedge_after;
-    dlab_fanout_draw(v->f, r->latencies, &r->common);
-    dlab_fanout_earn(v->f);
+    r->hedge_after = v->fanout->hedge_after;
+    dlab_fanout_draw(v->fanout, r->latencies, &r->common);
+    dlab_fanout_earn(v->fanout);
     for (int64_t i = 0; i < n; i++) {
         const int64_t service = r->latencies[i];
         const uint64_t id = call_id(slot, (uint32_t)i);
-        const int64_t replica = dlab_fanout_choose(v->f);
+        const int64_t replica = dlab_fanout_choose(v->fanout);
         const uint32_t index = (uint32_t)(i * replicas + replica);
         r->latencies[i] = -1;
         visit_of(v, copy_of(id))->state = ABSENT;
-        if (enqueue(v, id, index, dlab_fanout_slowed(v->f, service, replica))) return v->ctx->err.code;
+        if (enqueue(v, id, index, dlab_fanout_slowed(v->fanout, service, replica))) return v->ctx->err.code;
     }
     if (r->hedge_after <= DLAB_TIME_MAX - v->scheduler.now)
         return schedule(v, r->hedge_after, HEDGE, call_id(slot, 0), NULL);
@@ -334,12 +337,12 @@ static int next_request(events *v)
         v->from = v->scheduler.now;
         v->before = spent(v);
     }
-    if (v->source.arrived == v->f->p->jobs - 1) {
-        v->f->m->busy.den = (double)(v->scheduler.now - v->from) * (double)v->server_count;
-        v->f->m->busy.num = fmin(spent(v) - v->before, v->f->m->busy.den);
+    if (v->source.arrived == v->fanout->params->jobs - 1) {
+        v->fanout->metrics->busy.den = (double)(v->scheduler.now - v->from) * (double)v->server_count;
+        v->fanout->metrics->busy.num = fmin(spent(v) - v->before, v->fanout->metrics->busy.den);
     }
     if (arrive(v)) return v->ctx->err.code;
-    if (++v->source.arrived < v->f->p->jobs) return dlab_fanout_next_arrival(&v->source);
+    if (++v->source.arrived < v->fanout->params->jobs) return dlab_fanout_next_arrival(&v->source);
     v->source.next = INT64_MAX;
     return DLAB_OK;
 }
@@ -366,9 +369,9 @@ static int run_events(events *v)
 
 int dlab_fanout_by_events(dlab_fanout *f)
 {
-    events v = { .f = f, .ctx = f->ctx, .server_count = f->calls * f->p->replicas };
+    events v = { .fanout = f, .ctx = f->ctx, .server_count = f->calls * f->params->replicas };
     v.servers = dlab_alloc(f->ctx, (size_t)v.server_count, sizeof *v.servers);
-    if (!isinf(f->p->hedge_quantile)) v.recent = dlab_alloc(f->ctx, RECENT, sizeof *v.recent);
+    if (!isinf(f->params->hedge_quantile)) v.recent = dlab_alloc(f->ctx, RECENT, sizeof *v.recent);
     if (f->ctx->err.code || dlab_fanout_source_open(&v.source, f) || dlab_fanout_next_arrival(&v.source))
         return f->ctx->err.code;
     for (int64_t i = 0; i < v.server_count; i++) v.servers[i].head = v.servers[i].serving = NO_VISIT;

@@ -82,8 +82,8 @@ extern const dlab_table dlab_fanout_outputs[];
 
 /* One run: derived numbers, streams and where the results go. Times are whole nanoseconds. */
 typedef struct dlab_fanout {
-    const dlab_fanout_params *p;
-    dlab_fanout_metrics *m;
+    const dlab_fanout_params *params;
+    dlab_fanout_metrics *metrics;
     dlab_ctx *ctx;
     int64_t calls, needed; /* for each request: calls sent, and replies waited for */
     dlab_sampler service;

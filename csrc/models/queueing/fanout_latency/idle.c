@@ -29,20 +29,20 @@ static int64_t idle_hedge(dlab_fanout *f, idle_visit own, int64_t service, int64
 {
     const int64_t sent = f->hedge_after;
     if (!dlab_fanout_spend(f)) {
-        f->m->server_time.num += (double)service;
+        f->metrics->server_time.num += (double)service;
         if (f->reports_calls) (void)idle_emit(f, own, 0, 0, service, DLAB_CALL_FIRST);
         return service;
     }
-    f->m->extra_load.num++;
+    f->metrics->extra_load.num++;
     /* With tied requests the call has started at once, so its cancellation may arrive before the copy. */
-    const bool starts = f->p->cancel != DLAB_CANCEL_START || sent < f->cancel_delay;
+    const bool starts = f->params->cancel != DLAB_CANCEL_START || sent < f->cancel_delay;
     const idle_visit copy = { own.request, own.call, dlab_fanout_choose_other(f, own.server) };
     const int64_t longer = starts ? dlab_fanout_slowed(f, dlab_fanout_draw_copy(f, common), copy.server) : 0;
     const int64_t end = sent + longer;
     const int64_t latency = starts ? least(service, end) : service;
-    const int64_t stop = f->p->cancel == DLAB_CANCEL_REPLY ? latency + f->cancel_delay : INT64_MAX;
-    f->m->server_time.num += (double)least(service, stop);
-    if (!f->copies_are_free) f->m->server_time.num += (double)(least(end, stop) - sent);
+    const int64_t stop = f->params->cancel == DLAB_CANCEL_REPLY ? latency + f->cancel_delay : INT64_MAX;
+    f->metrics->server_time.num += (double)least(service, stop);
+    if (!f->copies_are_free) f->metrics->server_time.num += (double)(least(end, stop) - sent);
     if (f->reports_calls) {
         const int first = service == latency ? DLAB_CALL_FIRST
                           : service > stop   ? DLAB_CALL_CANCELLED
@@ -81,7 +81,7 @@ static void serve(dlab_fanout *f, int64_t request, int64_t *latencies, const int
         served += (uint64_t)latencies[i];
         if (emits) (void)idle_emit(f, v, 0, 0, latencies[i], DLAB_CALL_FIRST);
     }
-    f->m->server_time.num += (double)served;
+    f->metrics->server_time.num += (double)served;
     dlab_fanout_count(f, latencies);
     if (dlab_recording(f->ctx)) dlab_fanout_show_request(f, request, f->shown_from, latencies, 0);
 }
@@ -89,11 +89,11 @@ static void serve(dlab_fanout *f, int64_t request, int64_t *latencies, const int
 int dlab_fanout_by_draws(dlab_fanout *f)
 {
     const size_t n = (size_t)f->calls;
-    const bool placed = f->p->slow_replicas > 0 || f->reports_calls;
+    const bool placed = f->params->slow_replicas > 0 || f->reports_calls;
     int64_t *const latencies = dlab_alloc(f->ctx, n, sizeof *latencies), common = 0;
     int64_t *const servers = placed ? dlab_alloc(f->ctx, n, sizeof *servers) : NULL;
     if (f->ctx->err.code) return f->ctx->err.code;
-    for (int64_t request = 0; request < f->p->jobs; request++) {
+    for (int64_t request = 0; request < f->params->jobs; request++) {
         dlab_fanout_draw(f, latencies, &common);
         dlab_fanout_earn(f);
         for (size_t i = 0; placed && i < n; i++) {
@@ -103,7 +103,8 @@ int dlab_fanout_by_draws(dlab_fanout *f)
         serve(f, request, latencies, servers, common);
         if (f->ctx->err.code || dlab_step(f->ctx, 1 + n / 50)) return f->ctx->err.code;
     }
-    f->m->server_time.num *= 1e-9;
-    f->m->busy.den = (double)f->p->jobs; /* always idle; a denominator of 1 would count as a single trial */
+    f->metrics->server_time.num *= 1e-9;
+    f->metrics->busy.den =
+        (double)f->params->jobs; /* always idle; a denominator of 1 would count as a single trial */
     return DLAB_OK;
 }

@@ -14,9 +14,10 @@ double dlab_fanout_rate(const dlab_fanout_params *p, const dlab_pool *pool)
 
 int dlab_fanout_source_open(dlab_fanout_source *d, dlab_fanout *f)
 {
-    *d = (dlab_fanout_source){ .f = f,
-                               .gap = 1e9 / dlab_fanout_rate(f->p, f->ctx->pool),
-                               .skip = (int64_t)dlab_count_times((double)f->p->jobs, f->p->warmup_fraction) };
+    *d = (dlab_fanout_source){ .fanout = f,
+                               .gap = 1e9 / dlab_fanout_rate(f->params, f->ctx->pool),
+                               .skip = (int64_t)dlab_count_times((double)f->params->jobs,
+                                                                 f->params->warmup_fraction) };
     dlab_stream(f->ctx, &d->arrivals, DLAB_PURPOSE_ARRIVAL, 0);
     return DLAB_OK;
 }
@@ -25,8 +26,8 @@ int dlab_fanout_next_arrival(dlab_fanout_source *d)
 {
     const double gap = dlab_rng_exponential(&d->arrivals) * d->gap;
     if (!(gap < (double)(DLAB_TIME_MAX - d->next)))
-        return dlab_fail(&d->f->ctx->err, DLAB_ELIMIT, "simulated time passes 146 years after %lld requests",
-                         (long long)d->arrived);
+        return dlab_fail(&d->fanout->ctx->err, DLAB_ELIMIT,
+                         "simulated time passes 146 years after %lld requests", (long long)d->arrived);
     d->next += (int64_t)(gap + 0.5);
     return DLAB_OK;
 }
@@ -56,14 +57,14 @@ static int queues_emit(const recursion *d, int64_t call, int64_t server, int64_t
                                    .start = (double)(start - now) * 1e-9,
                                    .end = (double)(end - now) * 1e-9,
                                    .outcome = DLAB_CALL_FIRST };
-    return dlab_fanout_report_call(d->source.f, &row);
+    return dlab_fanout_report_call(d->source.fanout, &row);
 }
 
 /* Queue all calls of a request. `times` holds their service times before, and their latencies afterwards. */
 static int queues_serve(recursion *d, int64_t *times)
 {
-    dlab_fanout *const f = d->source.f;
-    const int64_t now = d->source.next, replicas = f->p->replicas;
+    dlab_fanout *const f = d->source.fanout;
+    const int64_t now = d->source.next, replicas = f->params->replicas;
     const bool emits = f->reports_calls;
     double given = 0;
     for (int64_t i = 0; i < f->calls; i++) {
@@ -79,26 +80,26 @@ static int queues_serve(recursion *d, int64_t *times)
         if (emits && queues_emit(d, i, server, start, *free_at)) return f->ctx->err.code;
     }
     d->given += given;
-    if (d->source.arrived >= d->source.skip) f->m->server_time.num += given * 1e-9;
+    if (d->source.arrived >= d->source.skip) f->metrics->server_time.num += given * 1e-9;
     return DLAB_OK;
 }
 
 int dlab_fanout_by_recursion(dlab_fanout *f)
 {
-    recursion d = { .servers = f->calls * f->p->replicas };
+    recursion d = { .servers = f->calls * f->params->replicas };
     int64_t *times = dlab_alloc(f->ctx, (size_t)f->calls, sizeof *times), common = 0, from = 0;
     double before = 0;
     d.free_at = dlab_alloc(f->ctx, (size_t)d.servers, sizeof *d.free_at);
     if (times == NULL || d.free_at == NULL || dlab_fanout_source_open(&d.source, f)) return f->ctx->err.code;
-    for (; d.source.arrived < f->p->jobs; d.source.arrived++) {
+    for (; d.source.arrived < f->params->jobs; d.source.arrived++) {
         if (dlab_fanout_next_arrival(&d.source)) return f->ctx->err.code;
         if (d.source.arrived == d.source.skip) {
             from = d.source.next;
             before = queues_spent(&d, from);
         }
-        if (d.source.arrived == f->p->jobs - 1) {
-            f->m->busy.den = (double)(d.source.next - from) * (double)d.servers;
-            f->m->busy.num = fmin(queues_spent(&d, d.source.next) - before, f->m->busy.den);
+        if (d.source.arrived == f->params->jobs - 1) {
+            f->metrics->busy.den = (double)(d.source.next - from) * (double)d.servers;
+            f->metrics->busy.num = fmin(queues_spent(&d, d.source.next) - before, f->metrics->busy.den);
         }
         dlab_fanout_draw(f, times, &common);
         if (queues_serve(&d, times)) return f->ctx->err.code;

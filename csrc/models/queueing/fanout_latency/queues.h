@@ -4,7 +4,7 @@
 #include "models/queueing/fanout_latency/fanout_latency.h"
 
 typedef struct dlab_fanout_source {
-    dlab_fanout *f;
+    dlab_fanout *fanout;
     double gap;            /* mean time between requests, ns */
     int64_t next, arrived; /* time of the next request, and how many came before */
     int64_t skip;          /* the first ones are not measured */

@@ -21,8 +21,8 @@ static int64_t limit_ns(double seconds)
 int dlab_fanout_open(dlab_fanout *f, const dlab_fanout_params *p, dlab_fanout_metrics *m, dlab_ctx *ctx)
 {
     const double work = p->work / (double)p->fanout;
-    *f = (dlab_fanout){ .p = p,
-                        .m = m,
+    *f = (dlab_fanout){ .params = p,
+                        .metrics = m,
                         .ctx = ctx,
                         .calls = p->fanout,
                         .needed = p->wait_for > 0 ? p->wait_for : p->fanout,
@@ -83,26 +83,26 @@ int64_t dlab_fanout_draw_copy(dlab_fanout *f, int64_t common)
 
 int64_t dlab_fanout_choose(dlab_fanout *f)
 {
-    const uint64_t replicas = (uint64_t)f->p->replicas;
+    const uint64_t replicas = (uint64_t)f->params->replicas;
     return replicas == 1 ? 0 : (int64_t)dlab_rng_below(&f->choices, replicas);
 }
 
 int64_t dlab_fanout_choose_other(dlab_fanout *f, int64_t replica)
 {
-    const int64_t replicas = f->p->replicas;
+    const int64_t replicas = f->params->replicas;
     return (replica + 1 + (int64_t)dlab_rng_below(&f->choices, (uint64_t)replicas - 1)) % replicas;
 }
 
 int64_t dlab_fanout_slowed(const dlab_fanout *f, int64_t service, int64_t replica)
 {
-    if (replica >= f->p->slow_replicas) return service;
-    const double longer = (double)service * f->p->slow_factor;
+    if (replica >= f->params->slow_replicas) return service;
+    const double longer = (double)service * f->params->slow_factor;
     return longer < (double)DLAB_TIME_MAX ? (int64_t)(longer + 0.5) : DLAB_TIME_MAX;
 }
 
 void dlab_fanout_earn(dlab_fanout *f)
 {
-    f->tokens = fmin(f->tokens + f->p->hedge_budget * (double)f->calls, f->tokens_max);
+    f->tokens = fmin(f->tokens + f->params->hedge_budget * (double)f->calls, f->tokens_max);
 }
 
 bool dlab_fanout_spend(dlab_fanout *f)
@@ -122,7 +122,7 @@ static int64_t greatest(const int64_t *a, int64_t n)
 void dlab_fanout_count(dlab_fanout *f, const int64_t *latencies)
 {
     const int64_t n = f->calls, deadline = f->deadline;
-    dlab_fanout_metrics *const m = f->m;
+    dlab_fanout_metrics *const m = f->metrics;
     dlab_histogram_record_all(&m->call_latency, latencies, (size_t)n);
     const int64_t latency =
         f->needed == n ? greatest(latencies, n) : dlab_value_of_rank(latencies, (size_t)n, (size_t)f->needed);
@@ -146,7 +146,7 @@ void dlab_fanout_count(dlab_fanout *f, const int64_t *latencies)
 /* A request with too few replies fails: it is slow, and has no latency. */
 void dlab_fanout_count_partial(dlab_fanout *f, const int64_t *latencies, int64_t replies)
 {
-    dlab_fanout_metrics *const m = f->m;
+    dlab_fanout_metrics *const m = f->metrics;
     const bool enough = replies >= f->needed;
     const int64_t latency = enough ? dlab_value_of_rank(latencies, (size_t)replies, (size_t)f->needed) : 0;
     int64_t in_time = 0;

@@ -17,19 +17,19 @@ static int lane_of(int64_t call) { return call < LANES_MAX ? (int)call : -1; }
 
 static uint32_t server_of(const dlab_fanout *f, int64_t call, int64_t replica)
 {
-    return FIRST_SERVER + (uint32_t)(call * f->p->replicas + replica);
+    return FIRST_SERVER + (uint32_t)(call * f->params->replicas + replica);
 }
 
 void dlab_fanout_show_open(dlab_fanout *f)
 {
     dlab_scene *s = f->ctx->scene;
-    const int64_t replicas = f->p->replicas;
+    const int64_t replicas = f->params->replicas;
     dlab_scene_actor(s, CALLER, DLAB_NOBODY, "caller");
     for (int64_t k = 0; k < f->calls * replicas && k < COUNTED_MAX; k++) {
         const uint32_t actor = FIRST_SERVER + (uint32_t)k;
-        dlab_scene_actor(s, actor, f->p->utilisation > 0 ? (uint32_t)k : DLAB_NOBODY,
+        dlab_scene_actor(s, actor, f->params->utilisation > 0 ? (uint32_t)k : DLAB_NOBODY,
                          "server shard=%lld replica=%lld sluggish=%d", (long long)(k / replicas),
-                         (long long)(k % replicas), k % replicas < f->p->slow_replicas);
+                         (long long)(k % replicas), k % replicas < f->params->slow_replicas);
         dlab_scene_link(s, 0, CALLER, actor, "calls");
     }
 }
@@ -137,6 +137,6 @@ void dlab_fanout_show_request(dlab_fanout *f, int64_t number, int64_t arrival, c
     if (f->shown_latencies == NULL) return;
     dlab_scene_event(f->ctx->scene, arrival, CALLER, DLAB_NOBODY, "sends request=%lld", (long long)number);
     show_answered(f, number, arrival, latencies, now);
-    if (f->p->utilisation == 0)
-        f->shown_from = after(f->shown_until, dlab_distribution_mean(&f->p->service, f->ctx->pool));
+    if (f->params->utilisation == 0)
+        f->shown_from = after(f->shown_until, dlab_distribution_mean(&f->params->service, f->ctx->pool));
 }

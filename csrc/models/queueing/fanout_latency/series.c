@@ -16,7 +16,7 @@ void dlab_fanout_note(dlab_fanout *f, int64_t number, int64_t arrival, const int
 
 static int64_t servers_up(dlab_fanout *f, int64_t time)
 {
-    return f->calls * f->p->replicas - dlab_timeline_stopped(f->faults, time);
+    return f->calls * f->params->replicas - dlab_timeline_stopped(f->faults, time);
 }
 
 int dlab_fanout_emit_series(dlab_fanout *f)
@@ -25,10 +25,10 @@ int dlab_fanout_emit_series(dlab_fanout *f)
     dlab_intervals intervals;
     dlab_fanout_interval row;
     if (f->requests == NULL) return DLAB_OK;
-    if (dlab_intervals_open(&intervals, ctx, DLAB_FANOUT_SERIES_TABLE, f->p->interval, &row, 1))
+    if (dlab_intervals_open(&intervals, ctx, DLAB_FANOUT_SERIES_TABLE, f->params->interval, &row, 1))
         return ctx->err.code;
     row.nodes_up = servers_up(f, 0);
-    for (const dlab_fanout_request *r = f->requests; r < f->requests + f->p->jobs; r++) {
+    for (const dlab_fanout_request *r = f->requests; r < f->requests + f->params->jobs; r++) {
         while (r->arrival >= intervals.end) {
             if (ctx->err.code || dlab_intervals_next(&intervals)) return ctx->err.code;
             row.nodes_up = servers_up(f, intervals.begin);
@@ -38,5 +38,5 @@ int dlab_fanout_emit_series(dlab_fanout *f)
         if (r->latency >= 0) dlab_histogram_record(&row.latency, r->latency);
     }
     return ctx->err.code ? ctx->err.code
-                         : dlab_intervals_close(&intervals, f->requests[f->p->jobs - 1].arrival + 1);
+                         : dlab_intervals_close(&intervals, f->requests[f->params->jobs - 1].arrival + 1);
 }

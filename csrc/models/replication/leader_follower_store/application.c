@@ -24,7 +24,7 @@ static uint32_t draw_server(const application_context *t, uint32_t servers)
 static uint32_t choose_reader(const application_context *t, const leader_follower_session *s)
 {
     const uint32_t copies = t->c->copies, leader = t->app->leader;
-    switch (t->c->p.read_routing) {
+    switch (t->c->params.read_routing) {
     case DLAB_LEADER_FOLLOWER_STORE_READ_LEADER: return leader;
     case DLAB_LEADER_FOLLOWER_STORE_READ_STICKY: return s->home;
     case DLAB_LEADER_FOLLOWER_STORE_READ_PINNED:
@@ -33,7 +33,7 @@ static uint32_t choose_reader(const application_context *t, const leader_followe
     case DLAB_LEADER_FOLLOWER_STORE_READ_FOLLOWER:
     case DLAB_LEADER_FOLLOWER_STORE_READ_IN_TURN: {
         if (copies == 1) return leader;
-        const bool in_turn = t->c->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_IN_TURN;
+        const bool in_turn = t->c->params.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_IN_TURN;
         const uint32_t server = in_turn ? (s->home + s->read) % (copies - 1) : draw_server(t, copies - 1);
         return server + (server >= leader);
     }
@@ -45,7 +45,7 @@ static uint32_t choose_reader(const application_context *t, const leader_followe
  * routing. */
 static uint64_t token_of(const dlab_leader_follower_store *c, const leader_follower_session *s)
 {
-    if (c->p.read_routing != DLAB_LEADER_FOLLOWER_STORE_READ_TOKEN) return 0;
+    if (c->params.read_routing != DLAB_LEADER_FOLLOWER_STORE_READ_TOKEN) return 0;
     if (c->pooled) return s->token;
     return s->own > s->seen ? s->own : s->seen;
 }
@@ -53,7 +53,7 @@ static uint64_t token_of(const dlab_leader_follower_store *c, const leader_follo
 static void send_request(const application_context *t, uint32_t slot)
 {
     const leader_follower_session *s = &t->app->sessions[slot];
-    const dlab_leader_follower_store_params *p = &t->c->p;
+    const dlab_leader_follower_store_params *p = &t->c->params;
     leader_follower_header header = { .session = slot,
                                       .sequence = s->sequence,
                                       .epoch = (p->fencing & DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN) != 0
@@ -126,10 +126,10 @@ static void open_session(const application_context *t, uint32_t key, uint32_t va
     leader_follower_session *s = &app->sessions[slot];
     const uint32_t sequence = s->sequence;
     *s = (leader_follower_session){
-        .sequence = sequence, .key = key, .value = value, .left = (uint32_t)t->c->p.reads
+        .sequence = sequence, .key = key, .value = value, .left = (uint32_t)t->c->params.reads
     };
-    if (t->c->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_STICKY ||
-        t->c->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_IN_TURN)
+    if (t->c->params.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_STICKY ||
+        t->c->params.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_IN_TURN)
         s->home = draw_server(t, t->c->copies);
     if (!writes && s->left == 0) s->left = 1;
     begin_operation(t, slot, writes ? DLAB_CLIENT_WRITE : DLAB_CLIENT_READ,
@@ -165,7 +165,7 @@ static void handle_pooled_request(const application_context *t)
 /* With fencing tokens, switch to the newest leader that a reply names. */
 static void learn_leader(const application_context *t, const leader_follower_header *header)
 {
-    if ((t->c->p.fencing & DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN) == 0 || header->epoch <= t->app->epoch ||
+    if ((t->c->params.fencing & DLAB_LEADER_FOLLOWER_STORE_BY_TOKEN) == 0 || header->epoch <= t->app->epoch ||
         header->leader == 0)
         return;
     t->app->epoch = header->epoch;

@@ -27,8 +27,8 @@ typedef struct calm_message {
 typedef struct calm_run {
     dlab_delay_queue lanes[LANES + 1]; /* WORLD has only `first` */
     int64_t delay_ns[SERVER_LINKS + 1];
-    dlab_world *w;
-    const dlab_leader_follower_store *c;
+    dlab_world *world;
+    const dlab_leader_follower_store *store;
     dlab_input in;
     step_context servers[DLAB_LEADER_FOLLOWER_STORE_SERVERS_MAX];
 } calm_run;
@@ -36,7 +36,7 @@ typedef struct calm_run {
 bool dlab_leader_follower_store_is_calm(const dlab_leader_follower_store *c, const dlab_trial_params *trial,
                                         const dlab_distribution *client_delay)
 {
-    return c->skips_disk && c->skips_timeouts && c->p.slow_follower == 1 && trial->heal_time == 0 &&
+    return c->skips_disk && c->skips_timeouts && c->params.slow_follower == 1 && trial->heal_time == 0 &&
            trial->network.delay.kind == DLAB_DIST_CONSTANT && client_delay->kind == DLAB_DIST_CONSTANT;
 }
 
@@ -55,7 +55,7 @@ DLAB_ALWAYS_INLINE void *add_event(calm_run *x, uint32_t k, int64_t at, uint32_t
     const bool varies = k == REPLAYS || k == PAUSES;
     if (dlab_delay_is_full(lane)) return NULL;
     if (varies && !dlab_delay_reaches(lane, size, (uint64_t)at, LANE_REACH)) return NULL;
-    const dlab_due due = { .time = (uint64_t)at, .word = ++x->w->scheduler.sequence << DLAB_SLOT_BITS };
+    const dlab_due due = { .time = (uint64_t)at, .word = ++x->world->scheduler.sequence << DLAB_SLOT_BITS };
     calm_event *e = varies ? dlab_delay_insert(lane, size, due) : dlab_delay_push(lane, size, due);
     e->node = node;
     return e;
@@ -68,7 +68,7 @@ DLAB_ALWAYS_INLINE const void *take_event(calm_run *x, uint32_t k)
 
 static void look_at_world(calm_run *x)
 {
-    dlab_scheduler *s = &x->w->scheduler;
+    dlab_scheduler *s = &x->world->scheduler;
     x->lanes[WORLD].first = DLAB_NEVER_DUE;
     if (!dlab_settle(s)) return;
     const dlab_entry entry = s->entries[s->head];
@@ -113,8 +113,8 @@ DLAB_ALWAYS_INLINE bool send_in_lane(calm_run *x, uint32_t k, uint32_t node, con
     copy->message.b = m->b;
     copy->message.body = copy->body;
     memcpy(copy->body, m->body, k == CLIENT_LINKS ? SHORT_BODY : LONG_BODY);
-    x->w->net.sent++;
-    x->w->net.bytes += m->wire;
+    x->world->net.sent++;
+    x->world->net.bytes += m->wire;
     return true;
 }
 
@@ -128,7 +128,7 @@ DLAB_ALWAYS_INLINE bool set_in_lane(calm_run *x, uint32_t k, uint32_t node, cons
 
 static __attribute__((noinline)) int leave_to_world(calm_run *x, uint32_t node, dlab_output *o)
 {
-    const int code = dlab_world_carry(x->w, node, &(dlab_outputs){ .at = o, .count = 1 }, 0);
+    const int code = dlab_world_carry(x->world, node, &(dlab_outputs){ .at = o, .count = 1 }, 0);
     look_at_world(x);
     return code;
 }
@@ -156,7 +156,7 @@ DLAB_ALWAYS_INLINE bool is_only_measured(const dlab_output *o)
 
 DLAB_ALWAYS_INLINE int carry_out(calm_run *x, uint32_t node)
 {
-    dlab_world *w = x->w;
+    dlab_world *w = x->world;
     if (DLAB_CHECK(&w->ctx->err, !w->outputs.overflow)) return w->ctx->err.code;
     for (dlab_output *o = w->outputs.at, *const end = o + w->outputs.count; o < end; o++) {
         if (is_only_measured(o)) {
@@ -177,15 +177,15 @@ DLAB_ALWAYS_INLINE uint32_t begin_input(calm_run *x, const calm_event *e, uint32
 {
     x->in.kind = input;
     x->in.now = x->in.wall = (int64_t)e->due.time;
-    x->in.rng = &x->w->nodes[e->node].rng;
-    dlab_advance(&x->w->scheduler, x->in.now, kind, e->node);
+    x->in.rng = &x->world->nodes[e->node].rng;
+    dlab_advance(&x->world->scheduler, x->in.now, kind, e->node);
     return e->node;
 }
 
 DLAB_ALWAYS_INLINE void step_application(calm_run *x, uint32_t node)
 {
-    dlab_leader_follower_store_application_step(x->c, node, dlab_world_state(x->w, node), &x->in,
-                                                &x->w->outputs);
+    dlab_leader_follower_store_application_step(x->store, node, dlab_world_state(x->world, node), &x->in,
+                                                &x->world->outputs);
 }
 
 DLAB_ALWAYS_INLINE uint32_t deliver(calm_run *x, uint32_t k)
@@ -231,7 +231,7 @@ DLAB_ALWAYS_INLINE uint32_t start_session(calm_run *x, dlab_message *request)
 
 static int handle_events(calm_run *x, int64_t until)
 {
-    dlab_world *w = x->w;
+    dlab_world *w = x->world;
     dlab_message request = { .from = DLAB_NO_NODE };
     for (uint32_t k = WORLD;;) {
         if (k == WORLD) {
@@ -256,7 +256,7 @@ static int handle_events(calm_run *x, int64_t until)
 /* A lane has a place for the events of `seconds` at this rate. */
 static int open_lane(calm_run *x, uint32_t k, double rate, double seconds)
 {
-    dlab_ctx *ctx = x->w->ctx;
+    dlab_ctx *ctx = x->world->ctx;
     uint32_t size = LANE_MIN;
     while (size < LANE_MAX && size < 2 * rate * seconds) size *= 2;
     return dlab_delay_open(&x->lanes[k], item_size(k), size, &ctx->arena, &ctx->err);
@@ -270,15 +270,16 @@ static int64_t delay_from_leader(dlab_world *w, uint32_t node)
 int dlab_leader_follower_store_run_calm(dlab_leader_follower_store_driver *d, dlab_world *w)
 {
     const dlab_leader_follower_store *c = d->store;
-    const double sessions = d->workload.arrival_rate, reads = (double)c->p.reads;
-    const double pauses = dlab_distribution_mean(&c->p.think_time, w->ctx->pool) +
-                          reads * dlab_distribution_mean(&c->p.read_gap, w->ctx->pool);
+    const double sessions = d->workload.arrival_rate, reads = (double)c->params.reads;
+    const double pauses = dlab_distribution_mean(&c->params.think_time, w->ctx->pool) +
+                          reads * dlab_distribution_mean(&c->params.read_gap, w->ctx->pool);
     const int64_t client_ns = delay_from_leader(w, c->servers), server_ns = delay_from_leader(w, 1);
-    calm_run x = { .w = w, .c = c };
+    calm_run x = { .world = w, .store = c };
     x.delay_ns[CLIENT_LINKS] = client_ns;
     x.delay_ns[SERVER_LINKS] = server_ns;
     if (open_lane(&x, CLIENT_LINKS, sessions * 2 * (1 + reads), dlab_seconds(client_ns)) ||
-        open_lane(&x, SERVER_LINKS, d->p->write_rate * (double)c->p.followers, dlab_seconds(server_ns)) ||
+        open_lane(&x, SERVER_LINKS, d->params->write_rate * (double)c->params.followers,
+                  dlab_seconds(server_ns)) ||
         open_lane(&x, PAUSES, sessions, pauses) || open_lane(&x, REPLAYS, 0, 0) ||
         open_lane(&x, REQUESTS, 0, 0))
         return w->ctx->err.code;

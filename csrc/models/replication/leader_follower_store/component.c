@@ -178,7 +178,7 @@ static int order_operation(void *arg, dlab_world *w, uint32_t slot, const dlab_a
                                     .token = u->token,
                                     .wrote = u->wrote };
     /* The turn follows from home and `read`, which here counts only for this key. */
-    if (c->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_IN_TURN && !access->writes)
+    if (c->params.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_IN_TURN && !access->writes)
         s->home += ++u->reads - s->read;
     x->carried[slot] = (store_carried){
         .token = u->token, .user = access->user, .home = s->home, .seen = (uint32_t)(seen - x->seen)
@@ -214,7 +214,7 @@ static int update_session(store_component *x, const dlab_world *w, uint32_t node
     const leader_follower_session *s = session_at(w, node, note_session(note));
     const store_carried *carried = &x->carried[note_session(note)];
     store_user *u = &x->users[carried->user];
-    const bool sticky = x->store->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_STICKY;
+    const bool sticky = x->store->params.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_STICKY;
     if (sticky && u->home == carried->home) u->home = s->home;
     if (note->kind != DLAB_LEADER_FOLLOWER_STORE_ANSWERED) return DLAB_OK;
     *silence_of(x, node, s->server) = 0;

@@ -21,18 +21,18 @@ void dlab_leader_follower_store_refuse(const step_context *t, uint32_t node,
     const leader_follower_header body = { .session = header->session,
                                           .sequence = header->sequence,
                                           .epoch = t->hard->epoch,
-                                          .leader = t->v->leader };
+                                          .leader = t->live->leader };
     dlab_send(t->out, node, DLAB_LEADER_FOLLOWER_STORE_REFUSED, 0, 0, &body, sizeof body);
 }
 
 /* Start or restart a server. At the start of a run, every server knows that server 0 leads. */
 static void start(const step_context *t)
 {
-    const dlab_leader_follower_store *c = t->c;
-    leader_follower_live *v = t->v;
+    const dlab_leader_follower_store *c = t->store;
+    leader_follower_live *v = t->live;
     v->heard = v->led = v->first_vote = t->in->now;
     if (leader_follower_stores(c, t->node)) {
-        if (c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_MEMORY)
+        if (c->params.ack_level == DLAB_LEADER_FOLLOWER_STORE_MEMORY)
             dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_FLUSH, c->flush_ns, c->flush_ns);
         if (t->in->restarted) dlab_leader_follower_store_recover(t);
         else if (c->lock_ns > 0 && t->node > 0)
@@ -74,7 +74,7 @@ static void handle_timer(const step_context *t)
     case DLAB_LEADER_FOLLOWER_STORE_LAPSE: dlab_leader_follower_store_ack_timeout(t); break;
     case DLAB_LEADER_FOLLOWER_STORE_GO_ON: dlab_leader_follower_store_advance(t); break;
     case DLAB_LEADER_FOLLOWER_STORE_WAKE:
-        if (t->v->waits > 0) dlab_leader_follower_store_wake_reads(t);
+        if (t->live->waits > 0) dlab_leader_follower_store_wake_reads(t);
         dlab_leader_follower_store_replay(t);
         break;
     case DLAB_LEADER_FOLLOWER_STORE_DUE: dlab_leader_follower_store_delay_over(t); break;

@@ -20,36 +20,36 @@ enum { POLL_EPOCH = 0 };
 
 bool dlab_leader_follower_store_needs_lease(const dlab_leader_follower_store *c)
 {
-    return (c->p.fencing & DLAB_LEADER_FOLLOWER_STORE_BY_LEASE) != 0 &&
-           c->p.failover >= DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE && !c->bugs.forgets_fencing;
+    return (c->params.fencing & DLAB_LEADER_FOLLOWER_STORE_BY_LEASE) != 0 &&
+           c->params.failover >= DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE && !c->bugs.forgets_fencing;
 }
 
 bool dlab_leader_follower_store_has_lease(const step_context *t)
 {
     const leader_follower_peer *peers = leader_follower_peers(t);
     uint32_t confirm = 1;
-    for (uint32_t i = 0; i < t->c->servers && confirm < t->c->majority; i++)
-        confirm += i != t->node && t->in->now - peers[i].heard < t->c->lease_ns;
-    return confirm >= t->c->majority;
+    for (uint32_t i = 0; i < t->store->servers && confirm < t->store->majority; i++)
+        confirm += i != t->node && t->in->now - peers[i].heard < t->store->lease_ns;
+    return confirm >= t->store->majority;
 }
 
 static bool elects(const dlab_leader_follower_store *c)
 {
-    return c->p.failover >= DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE;
+    return c->params.failover >= DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE;
 }
 
 /* The timer fires after failover_timeout, plus up to a tenth of it so that candidates seldom collide. */
 void dlab_leader_follower_store_arm_election_timer(const step_context *t)
 {
-    const int64_t ns = t->c->failover_ns;
-    if (elects(t->c) && leader_follower_stores(t->c, t->node))
+    const int64_t ns = t->store->failover_ns;
+    if (elects(t->store) && leader_follower_stores(t->store, t->node))
         dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, ns, ns + ns / 10);
 }
 
 /* A leader that steps down forgets its followers and its unacknowledged writes. */
 void dlab_leader_follower_store_adopt(const step_context *t, uint32_t epoch, uint32_t leader)
 {
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     const bool led =
         v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING || v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP;
     if (epoch > t->hard->epoch) {
@@ -64,8 +64,8 @@ void dlab_leader_follower_store_adopt(const step_context *t, uint32_t epoch, uin
         dlab_cancel_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_BEAT);
         dlab_cancel_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_LAPSE);
         dlab_cancel_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_GO_ON);
-        memset(leader_follower_pendings(t), 0, t->c->pending * sizeof(leader_follower_pending));
-        memset(leader_follower_peers(t), 0, t->c->servers * sizeof(leader_follower_peer));
+        memset(leader_follower_pendings(t), 0, t->store->pending * sizeof(leader_follower_pending));
+        memset(leader_follower_peers(t), 0, t->store->servers * sizeof(leader_follower_peer));
         dlab_leader_follower_store_save(t, v->written + 1, v->end);
     }
     dlab_leader_follower_store_arm_election_timer(t);
@@ -74,7 +74,7 @@ void dlab_leader_follower_store_adopt(const step_context *t, uint32_t epoch, uin
 /* The first epoch of this server that is higher than `epoch`. */
 static uint32_t next_epoch(const step_context *t, uint32_t epoch)
 {
-    const uint32_t n = t->c->servers;
+    const uint32_t n = t->store->servers;
     const uint32_t mine = epoch - epoch % n + t->node;
     return mine > epoch ? mine : mine + n;
 }
@@ -82,7 +82,7 @@ static uint32_t next_epoch(const step_context *t, uint32_t epoch)
 /* The new leader appends an entry that marks the start of its epoch, and replays its log before it serves. */
 void dlab_leader_follower_store_lead(const step_context *t)
 {
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     leader_follower_peer *peers = leader_follower_peers(t);
     v->role = DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP;
     v->leader = t->node + 1;
@@ -92,9 +92,9 @@ void dlab_leader_follower_store_lead(const step_context *t)
     v->acked = v->lapsed = v->ack_timer_armed = 0;
     dlab_cancel_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION);
     dlab_apply(t->out, DLAB_LEADER_FOLLOWER_STORE_LEADS, v->end, t->hard->epoch);
-    for (uint32_t i = 0; i < t->c->servers; i++)
+    for (uint32_t i = 0; i < t->store->servers; i++)
         peers[i] =
-            (leader_follower_peer){ .sent = v->end, .attempt = 1, .heard = t->in->now - t->c->lease_ns };
+            (leader_follower_peer){ .sent = v->end, .attempt = 1, .heard = t->in->now - t->store->lease_ns };
     dlab_leader_follower_store_append(t, &(leader_follower_entry){ .epoch = t->hard->epoch,
                                                                    .key_low = LEADER_FOLLOWER_NO_KEY,
                                                                    .flags = LEADER_FOLLOWER_CONFLICTS });
@@ -116,10 +116,10 @@ static void begin_epoch(const step_context *t, uint32_t epoch)
 /* The request comes from an operator, or from a supervisor that has restarted the old leader. */
 void dlab_leader_follower_store_promote(const step_context *t)
 {
-    if (t->v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING ||
-        t->v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP)
+    if (t->live->role == DLAB_LEADER_FOLLOWER_STORE_LEADING ||
+        t->live->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP)
         return;
-    if (t->v->end + 1 >= t->c->capacity) return;
+    if (t->live->end + 1 >= t->store->capacity) return;
     if (election_epoch(t->in->message) > t->hard->epoch) t->hard->epoch = election_epoch(t->in->message);
     begin_epoch(t, next_epoch(t, t->hard->epoch));
 }
@@ -128,44 +128,45 @@ void dlab_leader_follower_store_promote(const step_context *t)
  * any timer that it likes. */
 static bool breaks_deadlocks(const dlab_leader_follower_store *c)
 {
-    return c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM && !c->by_hand;
+    return c->params.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM && !c->by_hand;
 }
 
 /* The body of a request is the version of the sender's last entry. */
 static void ask_for_votes(const step_context *t, uint32_t epoch)
 {
     const uint64_t last = leader_follower_last(t);
-    for (uint32_t i = 0; i < t->c->servers; i++)
+    for (uint32_t i = 0; i < t->store->servers; i++)
         if (i != t->node)
-            dlab_send(t->out, i, DLAB_LEADER_FOLLOWER_STORE_ASK_VOTE, epoch, t->v->end, &last, sizeof last);
-    if (breaks_deadlocks(t->c)) t->v->willing = UINT64_C(1) << t->node;
-    dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, t->c->beat_ns, 2 * t->c->beat_ns);
+            dlab_send(t->out, i, DLAB_LEADER_FOLLOWER_STORE_ASK_VOTE, epoch, t->live->end, &last,
+                      sizeof last);
+    if (breaks_deadlocks(t->store)) t->live->willing = UINT64_C(1) << t->node;
+    dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, t->store->beat_ns, 2 * t->store->beat_ns);
 }
 
 /* Has this follower voted failover_timeout ago or earlier, and heard from no leader since? */
 static bool voted_in_vain(const step_context *t)
 {
-    const leader_follower_live *v = t->v;
-    return breaks_deadlocks(t->c) && v->role == DLAB_LEADER_FOLLOWER_STORE_FOLLOWING &&
-           v->first_vote > v->heard && t->in->now - v->first_vote >= t->c->failover_ns;
+    const leader_follower_live *v = t->live;
+    return breaks_deadlocks(t->store) && v->role == DLAB_LEADER_FOLLOWER_STORE_FOLLOWING &&
+           v->first_vote > v->heard && t->in->now - v->first_vote >= t->store->failover_ns;
 }
 
 /* Become a candidate, unless a leader has been heard from in the meantime. */
 void dlab_leader_follower_store_election_timeout(const step_context *t)
 {
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     const int64_t silent = t->in->now - v->heard;
     if (v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING || v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP ||
-        v->end + 1 >= t->c->capacity)
+        v->end + 1 >= t->store->capacity)
         return;
-    if (!t->c->by_hand && silent < t->c->failover_ns) {
-        const int64_t left = t->c->failover_ns - silent;
-        dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, left, left + t->c->failover_ns / 10);
+    if (!t->store->by_hand && silent < t->store->failover_ns) {
+        const int64_t left = t->store->failover_ns - silent;
+        dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, left, left + t->store->failover_ns / 10);
         return;
     }
     /* With failover=alone, a candidate wins if no server has denied its vote by now. */
     if (v->role == DLAB_LEADER_FOLLOWER_STORE_STANDING &&
-        t->c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE) {
+        t->store->params.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE) {
         begin_epoch(t, v->stands_for);
         return;
     }
@@ -179,7 +180,7 @@ void dlab_leader_follower_store_election_timeout(const step_context *t)
     v->leader = v->named = 0;
     v->votes = UINT64_C(1) << t->node;
     ask_for_votes(t, v->stands_for);
-    if (t->c->majority == 1) begin_epoch(t, v->stands_for);
+    if (t->store->majority == 1) begin_epoch(t, v->stands_for);
 }
 
 /* A request with too low an epoch is normally ignored. But if the first round of an election has failed, a
@@ -188,8 +189,8 @@ void dlab_leader_follower_store_election_timeout(const step_context *t)
  * server with an equal log can stand itself, and answers only a poll. */
 static void deny_low_epoch(const step_context *t, uint64_t last)
 {
-    const dlab_leader_follower_store *c = t->c;
-    const leader_follower_live *v = t->v;
+    const dlab_leader_follower_store *c = t->store;
+    const leader_follower_live *v = t->live;
     if (!breaks_deadlocks(c) || v->leader == t->node + 1) return;
     if (t->in->now - v->heard < c->failover_ns + c->failover_ns / 10 + 2 * c->beat_ns) return;
     const bool stands = v->role == DLAB_LEADER_FOLLOWER_STORE_STANDING;
@@ -206,21 +207,23 @@ static void deny_low_epoch(const step_context *t, uint64_t last)
 static void back_candidate(const step_context *t)
 {
     const dlab_message *m = t->in->message;
-    leader_follower_live *v = t->v;
-    if (breaks_deadlocks(t->c)) {
+    leader_follower_live *v = t->live;
+    if (breaks_deadlocks(t->store)) {
         if (election_epoch(m) != t->hard->epoch) v->backed = t->in->now;
-        else if (voted_in_vain(t) && t->in->now - v->backed >= t->c->failover_ns) return;
+        else if (voted_in_vain(t) && t->in->now - v->backed >= t->store->failover_ns) return;
         if (v->first_vote <= v->heard) v->first_vote = t->in->now;
     }
     dlab_leader_follower_store_adopt(t, election_epoch(m), 0);
-    if (elects(t->c) && leader_follower_stores(t->c, t->node)) /* in case the candidate does not win */
-        dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, 2 * t->c->beat_ns, 3 * t->c->beat_ns);
+    if (elects(t->store) &&
+        leader_follower_stores(t->store, t->node)) /* in case the candidate does not win */
+        dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, 2 * t->store->beat_ns,
+                       3 * t->store->beat_ns);
 }
 
 void dlab_leader_follower_store_handle_vote_request(const step_context *t)
 {
     const dlab_message *m = t->in->message;
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     const bool leads =
         v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING || v->role == DLAB_LEADER_FOLLOWER_STORE_CATCHING_UP;
     const uint64_t last = *(const uint64_t *)m->body;
@@ -234,12 +237,12 @@ void dlab_leader_follower_store_handle_vote_request(const step_context *t)
     /* A server with a live leader ignores the request. In a search, where clocks may stand still, this rule
      * applies only if the lease depends on it. */
     const bool has_live_leader =
-        leads ? dlab_leader_follower_store_has_lease(t) : t->in->now - v->heard < t->c->failover_ns;
-    if (has_live_leader && (dlab_leader_follower_store_needs_lease(t->c) || !t->c->by_hand)) return;
-    if (last < leader_follower_last(t) && !t->c->bugs.promotes_laggard) {
+        leads ? dlab_leader_follower_store_has_lease(t) : t->in->now - v->heard < t->store->failover_ns;
+    if (has_live_leader && (dlab_leader_follower_store_needs_lease(t->store) || !t->store->by_hand)) return;
+    if (last < leader_follower_last(t) && !t->store->bugs.promotes_laggard) {
         dlab_send(t->out, m->from, DLAB_LEADER_FOLLOWER_STORE_VOTE, election_epoch(m), 0, &last, sizeof last);
-        if (!leads && !t->c->by_hand)
-            dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, 0, t->c->beat_ns);
+        if (!leads && !t->store->by_hand)
+            dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_ELECTION, 0, t->store->beat_ns);
         return;
     }
     back_candidate(t);
@@ -251,13 +254,13 @@ void dlab_leader_follower_store_handle_vote_request(const step_context *t)
 static void count_willing(const step_context *t)
 {
     const dlab_message *m = t->in->message;
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     const bool stands = v->role == DLAB_LEADER_FOLLOWER_STORE_STANDING;
     const bool names = !vote_is_granted(m) && (!stands || election_epoch(m) > v->stands_for);
     if (!names && !(stands && vote_is_granted(m) && election_epoch(m) == v->stands_for)) return;
     v->willing |= UINT64_C(1) << m->from;
     if (names && election_epoch(m) > v->named) v->named = election_epoch(m);
-    if (v->named == 0 || (uint32_t)__builtin_popcountll(v->willing) < t->c->majority) return;
+    if (v->named == 0 || (uint32_t)__builtin_popcountll(v->willing) < t->store->majority) return;
     v->role = DLAB_LEADER_FOLLOWER_STORE_STANDING;
     v->stands_for = next_epoch(t, v->named);
     v->votes = v->willing = UINT64_C(1) << t->node;
@@ -268,17 +271,17 @@ static void count_willing(const step_context *t)
 void dlab_leader_follower_store_handle_vote(const step_context *t)
 {
     const dlab_message *m = t->in->message;
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     if (v->willing != 0) count_willing(t);
     if (v->role != DLAB_LEADER_FOLLOWER_STORE_STANDING || election_epoch(m) != v->stands_for) return;
     /* Ignore the vote if the log has changed since it was requested. */
     if (*(const uint64_t *)m->body != leader_follower_last(t)) return;
     if (vote_is_granted(m)) {
         v->votes |= UINT64_C(1) << m->from;
-        if (t->c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM &&
-            (uint32_t)__builtin_popcountll(v->votes) >= t->c->majority)
+        if (t->store->params.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_QUORUM &&
+            (uint32_t)__builtin_popcountll(v->votes) >= t->store->majority)
             begin_epoch(t, v->stands_for);
-    } else if (t->c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE) {
+    } else if (t->store->params.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE) {
         v->role = DLAB_LEADER_FOLLOWER_STORE_FOLLOWING;
         dlab_leader_follower_store_arm_election_timer(t);
     }

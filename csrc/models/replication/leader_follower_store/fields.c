@@ -174,8 +174,8 @@ static uint32_t power_of_two(double least, uint32_t most)
 static void lay_out(dlab_leader_follower_store *c)
 {
     size_t at = sizeof(leader_follower_hard) + c->capacity * sizeof(leader_follower_entry);
-    const size_t workers = (size_t)c->p.apply_workers * sizeof(leader_follower_worker);
-    const size_t keys = ((size_t)c->p.keys * sizeof(uint32_t) + 7) & ~(size_t)7;
+    const size_t workers = (size_t)c->params.apply_workers * sizeof(leader_follower_worker);
+    const size_t keys = ((size_t)c->params.keys * sizeof(uint32_t) + 7) & ~(size_t)7;
     c->live_offset = at;
     c->peers_offset = at += sizeof(leader_follower_live);
     c->workers_offset = at += c->servers * sizeof(leader_follower_peer);
@@ -190,7 +190,7 @@ dlab_leader_follower_store dlab_leader_follower_store_of(const dlab_leader_follo
                                                          const dlab_leader_follower_store_size *size)
 {
     dlab_leader_follower_store c = {
-        .p = *p,
+        .params = *p,
         .copies = 1 + (uint32_t)p->followers,
         .applications = size->applications,
         .capacity = (uint32_t)fmin(size->writes + 8, DLAB_LEADER_FOLLOWER_STORE_LOG_MAX),
@@ -227,12 +227,12 @@ dlab_leader_follower_store dlab_leader_follower_store_of(const dlab_leader_follo
 void dlab_leader_follower_store_set_timing(dlab_leader_follower_store *c,
                                            const dlab_leader_follower_store_timing *timing)
 {
-    const bool dates_unshipped = c->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED &&
-                                 c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_MEMORY;
+    const bool dates_unshipped = c->params.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED &&
+                                 c->params.ack_level == DLAB_LEADER_FOLLOWER_STORE_MEMORY;
     c->timing = *timing;
     c->delay_ns = dlab_ns(timing->apply_delay);
     if (timing->retry_delay > 0) {
-        c->retry_ns = dlab_ns(fmin(timing->retry_delay, c->p.op_timeout / 4));
+        c->retry_ns = dlab_ns(fmin(timing->retry_delay, c->params.op_timeout / 4));
         c->brief_ns = dlab_ns(timing->retry_delay);
     }
     if (c->delay_ns == 0 && !dates_unshipped) return;

@@ -31,11 +31,11 @@ typedef struct leader_follower_confirm {
 /* --- One step of one server */
 
 typedef struct step_context {
-    const dlab_leader_follower_store *c;
+    const dlab_leader_follower_store *store;
     uint32_t node;
     leader_follower_hard *hard;
     leader_follower_entry *log; /* from 1 */
-    leader_follower_live *v;
+    leader_follower_live *live;
     const dlab_input *in;
     dlab_outputs *out;
 } step_context;
@@ -44,11 +44,11 @@ static inline step_context leader_follower_context(const dlab_leader_follower_st
                                                    void *state, const dlab_input *in, dlab_outputs *out)
 {
     leader_follower_hard *hard = state;
-    return (step_context){ .c = c,
+    return (step_context){ .store = c,
                            .node = node,
                            .hard = hard,
                            .log = (leader_follower_entry *)(void *)(hard + 1),
-                           .v = (leader_follower_live *)(void *)((unsigned char *)state + c->live_offset),
+                           .live = (leader_follower_live *)(void *)((unsigned char *)state + c->live_offset),
                            .in = in,
                            .out = out };
 }
@@ -59,34 +59,35 @@ static inline void *leader_follower_part(const step_context *t, size_t offset)
 }
 static inline leader_follower_peer *leader_follower_peers(const step_context *t)
 {
-    return leader_follower_part(t, t->c->peers_offset);
+    return leader_follower_part(t, t->store->peers_offset);
 }
 static inline leader_follower_worker *leader_follower_workers(const step_context *t)
 {
-    return leader_follower_part(t, t->c->workers_offset);
+    return leader_follower_part(t, t->store->workers_offset);
 }
 static inline uint32_t *leader_follower_keys(const step_context *t)
 {
-    return leader_follower_part(t, t->c->table_offset);
+    return leader_follower_part(t, t->store->table_offset);
 }
 static inline leader_follower_pending *leader_follower_pendings(const step_context *t)
 {
-    return leader_follower_part(t, t->c->pending_offset);
+    return leader_follower_part(t, t->store->pending_offset);
 }
 /* Of a leader: when it sent its last heartbeats. */
 static inline int64_t *leader_follower_beat(const step_context *t, uint32_t round)
 {
-    return (int64_t *)leader_follower_part(t, t->c->beats_offset) + (round & (t->c->rounds - 1));
+    return (int64_t *)leader_follower_part(t, t->store->beats_offset) + (round & (t->store->rounds - 1));
 }
 /* By position: the leader's wall time when it accepted the entry. A restart forgets them. */
 static inline int64_t *leader_follower_stamps(const step_context *t)
 {
-    return leader_follower_part(t, t->c->stamps_offset);
+    return leader_follower_part(t, t->store->stamps_offset);
 }
 
 static inline uint64_t leader_follower_last(const step_context *t)
 {
-    return dlab_leader_follower_store_version(t->v->end > 0 ? t->log[t->v->end].epoch : 0, t->v->end);
+    return dlab_leader_follower_store_version(t->live->end > 0 ? t->log[t->live->end].epoch : 0,
+                                              t->live->end);
 }
 static inline bool leader_follower_stores(const dlab_leader_follower_store *c, uint32_t node)
 {
@@ -95,8 +96,8 @@ static inline bool leader_follower_stores(const dlab_leader_follower_store *c, u
 
 static inline bool leader_follower_waits_for_followers(const dlab_leader_follower_store *c)
 {
-    return c->p.ack != DLAB_LEADER_FOLLOWER_STORE_ASYNC &&
-           c->p.ack_level >= DLAB_LEADER_FOLLOWER_STORE_RECEIVED;
+    return c->params.ack != DLAB_LEADER_FOLLOWER_STORE_ASYNC &&
+           c->params.ack_level >= DLAB_LEADER_FOLLOWER_STORE_RECEIVED;
 }
 
 /* --- Reads (reads.c) */
@@ -117,7 +118,7 @@ void dlab_leader_follower_store_finish_read(const step_context *t, const leader_
 static inline void dlab_leader_follower_store_append(const step_context *t,
                                                      const leader_follower_entry *entry)
 {
-    t->log[++t->v->end] = *entry;
+    t->log[++t->live->end] = *entry;
 }
 
 /* Hand the entries from .. to to the disk. When it has written them, the log is durable up to `durable`. */
@@ -127,9 +128,9 @@ void dlab_leader_follower_store_persist(const step_context *t, uint32_t from, ui
 static inline void dlab_leader_follower_store_save(const step_context *t, uint32_t from, uint32_t to)
 {
     if (from > to) return;
-    if (!t->c->skips_disk) dlab_leader_follower_store_persist(t, from, to, to);
-    t->v->written = to;
-    if (t->c->durable_at_once) t->v->flushed = to;
+    if (!t->store->skips_disk) dlab_leader_follower_store_persist(t, from, to, to);
+    t->live->written = to;
+    if (t->store->durable_at_once) t->live->flushed = to;
 }
 
 /* Write the epoch to disk. */
@@ -193,8 +194,8 @@ static inline void dlab_leader_follower_store_make_visible(const step_context *t
 {
     const leader_follower_entry *e = &t->log[position];
     if (leader_follower_has_key(e)) leader_follower_keys(t)[leader_follower_key(e)] = position;
-    t->v->applied = position;
-    if (t->v->started < position) t->v->started = position;
+    t->live->applied = position;
+    if (t->live->started < position) t->live->started = position;
 }
 
 /* Rebuild the data from the log up to position `end`. */

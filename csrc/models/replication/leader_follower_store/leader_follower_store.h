@@ -235,7 +235,7 @@ typedef struct dlab_leader_follower_store_levers {
 
 /* The configuration of a store, read-only during a run. The offsets locate the parts of a server's state. */
 typedef struct dlab_leader_follower_store {
-    dlab_leader_follower_store_params p;
+    dlab_leader_follower_store_params params;
     dlab_leader_follower_store_timing timing;
     dlab_leader_follower_store_bugs bugs;
     uint32_t copies, servers, applications, majority; /* copies: servers that store data */

@@ -18,13 +18,13 @@ static uint32_t ticket_position(uint64_t ticket) { return (uint32_t)ticket; }
 
 void dlab_leader_follower_store_save_hard(const step_context *t)
 {
-    if (!t->c->skips_disk) dlab_persist(t->out, 0, sizeof *t->hard, false, 0);
+    if (!t->store->skips_disk) dlab_persist(t->out, 0, sizeof *t->hard, false, 0);
 }
 
 void dlab_leader_follower_store_persist(const step_context *t, uint32_t from, uint32_t to, uint32_t durable)
 {
     dlab_persist(t->out, sizeof *t->hard + from * sizeof *t->log, (to - from + 1) * sizeof *t->log,
-                 !t->c->durable_at_once, disk_ticket(t->v->generation, durable));
+                 !t->store->durable_at_once, disk_ticket(t->live->generation, durable));
 }
 
 static bool has_followers(const leader_follower_live *v)
@@ -36,8 +36,8 @@ static bool has_followers(const leader_follower_live *v)
  * and writes the incomplete one only in a round that finds no new complete page. */
 static uint32_t flush_limit(const step_context *t)
 {
-    leader_follower_live *v = t->v;
-    const double page = t->c->timing.flush_page, size = t->c->p.write_size;
+    leader_follower_live *v = t->live;
+    const double page = t->store->timing.flush_page, size = t->store->params.write_size;
     const uint64_t before = v->pages;
     if (page == 0) return v->end;
     v->pages = (uint64_t)fmin(v->end * size / page, 1e18);
@@ -47,17 +47,17 @@ static uint32_t flush_limit(const step_context *t)
 /* With ack_level=memory nothing waits for the disk, so the log is written periodically. */
 void dlab_leader_follower_store_flush(const step_context *t)
 {
-    dlab_leader_follower_store_save(t, t->v->written + 1, flush_limit(t));
-    if (has_followers(t->v)) dlab_leader_follower_store_ship_all(t);
-    dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_FLUSH, t->c->flush_ns, t->c->flush_ns);
+    dlab_leader_follower_store_save(t, t->live->written + 1, flush_limit(t));
+    if (has_followers(t->live)) dlab_leader_follower_store_ship_all(t);
+    dlab_set_timer(t->out, DLAB_LEADER_FOLLOWER_STORE_FLUSH, t->store->flush_ns, t->store->flush_ns);
 }
 
 /* With levers, write the next batch only when the disk is idle. Entries wait in memory until then, so that
  * they benefit if the disk becomes faster. */
 static void save_next(const step_context *t)
 {
-    const leader_follower_live *v = t->v;
-    const uint32_t most = v->written + t->c->levers[t->node].flush_batch;
+    const leader_follower_live *v = t->live;
+    const uint32_t most = v->written + t->store->levers[t->node].flush_batch;
     if (v->flushed >= v->written)
         dlab_leader_follower_store_save(t, v->written + 1, most < v->end ? most : v->end);
 }
@@ -65,7 +65,7 @@ static void save_next(const step_context *t)
 /* A completion from before the last truncation is ignored. */
 void dlab_leader_follower_store_persisted(const step_context *t)
 {
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     const uint32_t to = ticket_position(t->in->ticket);
     if (t->in->status != DLAB_DISK_OK) {
         dlab_die(t->out, RESTART_DELAY_NS, RESTART_DELAY_NS);
@@ -73,12 +73,12 @@ void dlab_leader_follower_store_persisted(const step_context *t)
     }
     if (ticket_generation(t->in->ticket) != v->generation || to <= v->flushed) return;
     v->flushed = to;
-    if (t->c->levers != NULL) save_next(t);
-    if (has_followers(v) && t->c->timing.ship_level == DLAB_LEADER_FOLLOWER_STORE_SHIP_FLUSHED)
+    if (t->store->levers != NULL) save_next(t);
+    if (has_followers(v) && t->store->timing.ship_level == DLAB_LEADER_FOLLOWER_STORE_SHIP_FLUSHED)
         dlab_leader_follower_store_ship_all(t);
     if (has_followers(v)) dlab_leader_follower_store_advance(t);
-    else if (t->c->p.ack != DLAB_LEADER_FOLLOWER_STORE_ASYNC &&
-             t->c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_FLUSHED)
+    else if (t->store->params.ack != DLAB_LEADER_FOLLOWER_STORE_ASYNC &&
+             t->store->params.ack_level == DLAB_LEADER_FOLLOWER_STORE_FLUSHED)
         dlab_leader_follower_store_confirm_now(t);
     dlab_leader_follower_store_replay(t);
 }
@@ -86,14 +86,14 @@ void dlab_leader_follower_store_persisted(const step_context *t)
 /* Truncate the log after position `end`, on the disk too. */
 static __attribute__((noinline)) void truncate_log(const step_context *t, uint32_t end)
 {
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     const uint32_t before = v->end;
     if (t->out->scene != NULL) dlab_leader_follower_store_show_truncation(t->out, t->node, end, before);
     memset(&t->log[end + 1], 0, (before - end) * sizeof *t->log);
     v->generation++;
     v->end = end;
     if (v->flushed > end) v->flushed = end;
-    if (!t->c->skips_disk) dlab_leader_follower_store_persist(t, end + 1, before, 0);
+    if (!t->store->skips_disk) dlab_leader_follower_store_persist(t, end + 1, before, 0);
     v->written = end;
     if (v->started > end) dlab_leader_follower_store_rebuild(t, v->applied < end ? v->applied : end);
 }
@@ -101,8 +101,8 @@ static __attribute__((noinline)) void truncate_log(const step_context *t, uint32
 /* A restarted server replays the log that its disk holds, up to the first gap. */
 void dlab_leader_follower_store_recover(const step_context *t)
 {
-    leader_follower_live *v = t->v;
-    while (v->end + 1 < t->c->capacity && t->log[v->end + 1].epoch != 0) v->end++;
+    leader_follower_live *v = t->live;
+    while (v->end + 1 < t->store->capacity && t->log[v->end + 1].epoch != 0) v->end++;
     v->written = v->flushed = v->end;
     dlab_leader_follower_store_rebuild(t, v->end);
 }
@@ -119,7 +119,7 @@ static uint32_t log_least(uint32_t a, uint32_t b) { return a < b ? a : b; }
 
 void dlab_leader_follower_store_confirm_now(const step_context *t)
 {
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     const leader_follower_confirm body = { .epoch = t->hard->epoch,
                                            .matched = v->matched,
                                            .flushed = log_least(v->flushed, v->matched),
@@ -135,7 +135,7 @@ void dlab_leader_follower_store_confirm_now(const step_context *t)
 /* Reject entries that do not follow on from this log, with a hint at where the two logs may match. */
 static __attribute__((noinline)) void reject_entries(const step_context *t, const leader_follower_ship *s)
 {
-    uint32_t hint = log_least(t->v->end, s->before);
+    uint32_t hint = log_least(t->live->end, s->before);
     while (hint > 0 && t->log[hint].epoch > s->before_epoch) hint--;
     const leader_follower_confirm body = { .epoch = t->hard->epoch,
                                            .hint = hint,
@@ -149,7 +149,7 @@ static __attribute__((noinline)) void reject_entries(const step_context *t, cons
  * already has are skipped, so that an old message cannot truncate newer ones. */
 static uint32_t take_entries(const step_context *t, const leader_follower_ship *s)
 {
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     const leader_follower_entry *entries = (const leader_follower_entry *)(const void *)(s + 1);
     uint32_t first = 0;
     for (uint32_t k = 0; k < s->count; k++) {
@@ -157,12 +157,12 @@ static uint32_t take_entries(const step_context *t, const leader_follower_ship *
         if (position <= v->end && t->log[position].epoch == entries[k].epoch) continue;
         if (position <= v->end) truncate_log(t, position - 1);
         dlab_leader_follower_store_append(t, &entries[k]);
-        if (t->c->delay_ns > 0)
+        if (t->store->delay_ns > 0)
             leader_follower_stamps(t)[position] = ((const int64_t *)(const void *)(entries + s->count))[k];
         if (first == 0) first = position;
     }
     if (s->before + s->count > v->matched) v->matched = s->before + s->count;
-    if (t->c->levers != NULL) save_next(t);
+    if (t->store->levers != NULL) save_next(t);
     else if (first > 0) dlab_leader_follower_store_save(t, first, v->end);
     return first;
 }
@@ -170,7 +170,7 @@ static uint32_t take_entries(const step_context *t, const leader_follower_ship *
 /* Remember that the data will reflect the leader's time s->wall once this message's entries are replayed. */
 static void note_age(const step_context *t, const leader_follower_ship *s)
 {
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     const uint32_t end = s->before + s->count;
     if (v->fresh_end == 0) {
         v->fresh_end = end + 1;
@@ -183,17 +183,17 @@ static void note_age(const step_context *t, const leader_follower_ship *s)
 
 static bool defers_confirm(const step_context *t, const leader_follower_ship *s)
 {
-    const dlab_leader_follower_store *c = t->c;
+    const dlab_leader_follower_store *c = t->store;
     if (s->beat) return false;
     /* If no write waits for confirmations, they are sent only every 8 batches. */
-    if (!leader_follower_waits_for_followers(c)) return t->v->matched - t->v->told < 8 * c->batch;
-    return c->p.ack_level == DLAB_LEADER_FOLLOWER_STORE_FLUSHED && t->v->flushed < t->v->matched;
+    if (!leader_follower_waits_for_followers(c)) return t->live->matched - t->live->told < 8 * c->batch;
+    return c->params.ack_level == DLAB_LEADER_FOLLOWER_STORE_FLUSHED && t->live->flushed < t->live->matched;
 }
 
 void dlab_leader_follower_store_handle_log(const step_context *t)
 {
     const leader_follower_ship *s = t->in->message->body;
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     if (s->epoch < t->hard->epoch) { /* tell a replaced leader about the newer epoch */
         const leader_follower_confirm body = { .epoch = t->hard->epoch };
         send_confirm(t, &body, s->leader);
@@ -205,8 +205,8 @@ void dlab_leader_follower_store_handle_log(const step_context *t)
     v->heard = t->in->now;
     v->round = s->round;
     v->attempt = s->attempt;
-    if (t->c->by_hand) dlab_leader_follower_store_arm_election_timer(t);
-    if (!leader_follower_stores(t->c, t->node)) {
+    if (t->store->by_hand) dlab_leader_follower_store_arm_election_timer(t);
+    if (!leader_follower_stores(t->store, t->node)) {
         dlab_leader_follower_store_confirm_now(t);
         return;
     }
@@ -215,8 +215,8 @@ void dlab_leader_follower_store_handle_log(const step_context *t)
         return;
     }
     const uint32_t first = take_entries(t, s);
-    if (t->c->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED) note_age(t, s);
-    if (first > 0 && t->c->p.ack == DLAB_LEADER_FOLLOWER_STORE_CHAIN)
+    if (t->store->params.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED) note_age(t, s);
+    if (first > 0 && t->store->params.ack == DLAB_LEADER_FOLLOWER_STORE_CHAIN)
         dlab_leader_follower_store_forward(t, s, first);
     if (!defers_confirm(t, s)) dlab_leader_follower_store_confirm_now(t);
     dlab_leader_follower_store_replay(t);

@@ -266,10 +266,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     run_state x = { .p = p, .component = { .store = &c, .core = &core } };
     x.calm = p->bug == BUG_NONE && dlab_leader_follower_store_is_calm(&c, &trial_params, &p->client_delay);
     dlab_leader_follower_store_driver *driver = &x.component.driver;
-    *driver = (dlab_leader_follower_store_driver){ .p = &p->driver,
+    *driver = (dlab_leader_follower_store_driver){ .params = &p->driver,
                                                    .store = &c,
                                                    .rules = &rules,
-                                                   .m = &m->store,
+                                                   .metrics = &m->store,
                                                    .from = dlab_ns(p->warmup),
                                                    .healed_at = dlab_ns(p->duration),
                                                    .until = dlab_ns(p->duration + p->heal_time) };

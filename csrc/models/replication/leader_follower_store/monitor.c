@@ -23,7 +23,7 @@ static __attribute__((noinline)) void change_leader(dlab_leader_follower_store_d
     d->true_log[d->end] = 0;
     d->accepted[d->end] = dlab_world_now(w);
     d->at = dlab_world_now(w);
-    d->m->failovers += !d->over;
+    d->metrics->failovers += !d->over;
 }
 
 static __attribute__((noinline)) void record_accepted(dlab_leader_follower_store_driver *d,
@@ -50,7 +50,7 @@ static __attribute__((noinline)) void record_lag(dlab_leader_follower_store_driv
     const bool counts = node != d->leader && now >= d->from && !d->over;
     for (uint32_t k = d->applied[node] + 1; counts && k <= to && k <= d->end; k++)
         if (d->accepted[k] >= d->from && d->true_log[k] != 0)
-            dlab_histogram_block_add(&d->lags, &d->m->lag, now - d->accepted[k]);
+            dlab_histogram_block_add(&d->lags, &d->metrics->lag, now - d->accepted[k]);
     d->applied[node] = to;
 }
 
@@ -94,7 +94,7 @@ static __attribute__((noinline)) void record_read(dlab_leader_follower_store_dri
                                                   const leader_follower_session *s)
 {
     const int64_t now = dlab_world_now(w);
-    dlab_leader_follower_store_metrics *m = d->m;
+    dlab_leader_follower_store_metrics *m = d->metrics;
     if (now < d->from || d->over || s->failed) return;
     if (s->own != 0) dlab_ratio_add(&m->read_your_writes, s->version < s->own, 1);
     if (s->read > 1) dlab_ratio_add(&m->monotonic_reads, s->version < s->before, 1);
@@ -227,8 +227,9 @@ bool dlab_leader_follower_store_driver_after(void *arg, dlab_world *w)
     dlab_leader_follower_store_driver *d = arg;
     const int64_t now = dlab_world_now(w);
     uint32_t leaders = 0;
-    if (w->faults.begun > 0 || d->m->failovers > 0) dlab_leader_follower_store_outage_update(&d->outage, w);
-    if (d->m->failovers == 0) return false;
+    if (w->faults.begun > 0 || d->metrics->failovers > 0)
+        dlab_leader_follower_store_outage_update(&d->outage, w);
+    if (d->metrics->failovers == 0) return false;
     for (uint32_t i = 0; i < d->store->copies; i++)
         leaders += dlab_leader_follower_store_takes_writes(d->store, w, i);
     if (leaders > 1 && now > d->from && d->at >= d->from) d->two_leaders_ns += now - d->at;
@@ -269,7 +270,7 @@ void dlab_leader_follower_store_driver_forget_unheld(dlab_leader_follower_store_
 /* By key: the epoch of its newest surviving write. NULL with the error set. */
 static const uint32_t *newest_epochs(const dlab_leader_follower_store_driver *d)
 {
-    uint32_t *newest = dlab_alloc(d->ctx, (size_t)d->store->p.keys, sizeof *newest);
+    uint32_t *newest = dlab_alloc(d->ctx, (size_t)d->store->params.keys, sizeof *newest);
     for (uint32_t value = 1; newest != NULL && value <= d->values; value++) {
         const dlab_leader_follower_store_write *x = &d->writes[value];
         if (x->has_key && dlab_leader_follower_store_is_kept(d, value) && x->epoch > newest[x->key])
@@ -281,19 +282,19 @@ static const uint32_t *newest_epochs(const dlab_leader_follower_store_driver *d)
 int dlab_leader_follower_store_driver_end(dlab_leader_follower_store_driver *d)
 {
     const uint32_t *newest = NULL;
-    dlab_histogram_block_flush(&d->lags, &d->m->lag);
-    dlab_histogram_block_flush(&d->ages, &d->m->staleness);
+    dlab_histogram_block_flush(&d->lags, &d->metrics->lag);
+    dlab_histogram_block_flush(&d->ages, &d->metrics->staleness);
     dlab_histogram_block_flush(&d->latencies, d->watch->latency);
     dlab_histogram_block_flush(&d->read_latencies, d->watch->read_latency);
     dlab_histogram_block_flush(&d->write_latencies, d->watch->write_latency);
     for (uint32_t value = 1; value <= d->values; value++) {
         const dlab_leader_follower_store_write *x = &d->writes[value];
         if (x->state == 0 || dlab_leader_follower_store_is_kept(d, value)) continue;
-        d->m->divergent++;
+        d->metrics->divergent++;
         if (x->state != LEADER_FOLLOWER_ACKNOWLEDGED) continue;
-        d->m->lost++;
+        d->metrics->lost++;
         if (newest == NULL && (newest = newest_epochs(d)) == NULL) return d->ctx->err.code;
-        d->m->conflicting += x->has_key && newest[x->key] > x->epoch;
+        d->metrics->conflicting += x->has_key && newest[x->key] > x->epoch;
     }
     return DLAB_OK;
 }
@@ -311,7 +312,7 @@ uint64_t dlab_leader_follower_store_driver_recovered(void *arg, const dlab_world
 void dlab_leader_follower_store_driver_measured(void *arg, dlab_world *w, int64_t end)
 {
     dlab_leader_follower_store_driver *d = arg;
-    dlab_leader_follower_store_metrics *m = d->m;
+    dlab_leader_follower_store_metrics *m = d->metrics;
     const dlab_leader_follower_store *c = d->store;
     const int64_t now = dlab_world_now(w);
     const double measured = dlab_seconds(now - d->from);
@@ -325,7 +326,7 @@ void dlab_leader_follower_store_driver_measured(void *arg, dlab_world *w, int64_
     for (uint32_t i = 0; i < c->copies && measured > 0; i++) {
         const double busy =
             dlab_seconds(leader_follower_live_of(c, dlab_world_state(w, i))->busy - d->busy[i]);
-        m->utilisation = fmax(m->utilisation, fmin(1, busy / measured / (double)c->p.apply_workers));
+        m->utilisation = fmax(m->utilisation, fmin(1, busy / measured / (double)c->params.apply_workers));
     }
     for (uint32_t k = 0; k < c->applications; k++) { /* sessions that were turned away count as given up */
         const leader_follower_application *a = dlab_world_state(w, c->servers + k);

@@ -41,18 +41,18 @@ static bool followers_confirm(const dlab_leader_follower_store *c, const dlab_wo
 {
     const leader_follower_peer *peers = leader_follower_peers_of(c, dlab_world_state(w, leader));
     const int64_t now = dlab_clock_mono(&w->nodes[leader].clock, dlab_world_now(w));
-    const bool listed =
-        c->p.ack == DLAB_LEADER_FOLLOWER_STORE_FIRST || c->p.ack == DLAB_LEADER_FOLLOWER_STORE_CHAIN;
-    const uint32_t count = (uint32_t)c->p.ack_count;
+    const bool listed = c->params.ack == DLAB_LEADER_FOLLOWER_STORE_FIRST ||
+                        c->params.ack == DLAB_LEADER_FOLLOWER_STORE_CHAIN;
+    const uint32_t count = (uint32_t)c->params.ack_count;
     uint32_t asked = 0, able = 0;
-    for (uint32_t i = 0; i < c->copies && !(c->p.ack == DLAB_LEADER_FOLLOWER_STORE_FIRST && asked == count);
-         i++) {
+    for (uint32_t i = 0;
+         i < c->copies && !(c->params.ack == DLAB_LEADER_FOLLOWER_STORE_FIRST && asked == count); i++) {
         if (i == leader || (listed && now - peers[i].heard >= c->failover_ns)) continue;
         asked++;
         able += w->nodes[i].status == DLAB_NODE_UP && epoch_of(w, i) <= epoch_of(w, leader) &&
                 dlab_net_connects(&w->net, leader, i);
     }
-    switch (c->p.ack) {
+    switch (c->params.ack) {
     case DLAB_LEADER_FOLLOWER_STORE_FIRST:
     case DLAB_LEADER_FOLLOWER_STORE_ANY: return able >= count;
     case DLAB_LEADER_FOLLOWER_STORE_MAJORITY: return able >= c->copies / 2;

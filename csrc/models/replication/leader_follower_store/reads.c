@@ -32,7 +32,8 @@ int dlab_leader_follower_store_hold_reads(dlab_leader_follower_store *c, dlab_ct
 
 static leader_follower_wait *waiting_reads(const step_context *t)
 {
-    return t->c->by_hand ? leader_follower_part(t, t->c->waits_offset) : t->c->held[t->node].waits;
+    return t->store->by_hand ? leader_follower_part(t, t->store->waits_offset)
+                             : t->store->held[t->node].waits;
 }
 
 static inline void answer_read(const step_context *t, const leader_follower_wait *r)
@@ -43,9 +44,9 @@ static inline void answer_read(const step_context *t, const leader_follower_wait
     const leader_follower_header header = { .session = r->session,
                                             .sequence = r->sequence,
                                             .epoch = t->hard->epoch,
-                                            .leader = t->v->leader,
+                                            .leader = t->live->leader,
                                             .of = written ? e->epoch : 0,
-                                            .applied = t->c->by_hand ? 0 : t->v->applied };
+                                            .applied = t->store->by_hand ? 0 : t->live->applied };
     dlab_send(t->out, r->node, DLAB_LEADER_FOLLOWER_STORE_VALUE, written ? e->value : 0, position, &header,
               sizeof header);
 }
@@ -53,12 +54,12 @@ static inline void answer_read(const step_context *t, const leader_follower_wait
 /* Answer a read at once, or queue it for a worker if reads take time. */
 static void serve(const step_context *t, const leader_follower_wait *r)
 {
-    leader_follower_live *v = t->v;
-    if (t->c->read_time == NULL) {
+    leader_follower_live *v = t->live;
+    if (t->store->read_time == NULL) {
         answer_read(t, r);
         return;
     }
-    leader_follower_held *h = &t->c->held[t->node];
+    leader_follower_held *h = &t->store->held[t->node];
     if (v->jobs == h->job_capacity) {
         const uint32_t capacity = v->jobs > 0 ? 2 * v->jobs : HELD_FIRST;
         leader_follower_wait *more = dlab_alloc(h->ctx, capacity, sizeof *more);
@@ -77,7 +78,7 @@ enum { IS_THERE, COMES_LATER, IS_GONE };
  * it. */
 static int token_status(const step_context *t, const leader_follower_wait *r)
 {
-    const leader_follower_live *v = t->v;
+    const leader_follower_live *v = t->live;
     if (r->need == 0) return IS_THERE;
     const bool known = r->need <= v->end;
     const uint32_t epoch = known ? t->log[r->need].epoch : 0;
@@ -88,7 +89,7 @@ static int token_status(const step_context *t, const leader_follower_wait *r)
 static void report_gone(const step_context *t, const leader_follower_wait *r)
 {
     const leader_follower_header header = {
-        .session = r->session, .sequence = r->sequence, .epoch = t->hard->epoch, .leader = t->v->leader
+        .session = r->session, .sequence = r->sequence, .epoch = t->hard->epoch, .leader = t->live->leader
     };
     dlab_send(t->out, r->node, DLAB_LEADER_FOLLOWER_STORE_GONE, 0, r->need, &header, sizeof header);
 }
@@ -97,24 +98,24 @@ static void report_gone(const step_context *t, const leader_follower_wait *r)
 static void keep_waiting(const step_context *t, const leader_follower_wait *r)
 {
     leader_follower_wait *waits = waiting_reads(t);
-    by_need_push(waits, t->v->waits++, *r);
-    t->v->least_need = waits[0].need;
-    if (t->c->by_hand || r->need <= t->v->end || r->epoch == 0) return;
-    leader_follower_held *h = &t->c->held[t->node];
+    by_need_push(waits, t->live->waits++, *r);
+    t->live->least_need = waits[0].need;
+    if (t->store->by_hand || r->need <= t->live->end || r->epoch == 0) return;
+    leader_follower_held *h = &t->store->held[t->node];
     if (r->epoch < h->least_epoch) h->least_epoch = r->epoch;
 }
 
 static void count_as_checked(const step_context *t, leader_follower_held *h)
 {
-    h->generation = t->v->generation;
+    h->generation = t->live->generation;
     h->least_epoch = UINT32_MAX;
 }
 
 static void wait_for(const step_context *t, leader_follower_wait r)
 {
-    if (!t->c->by_hand) {
-        leader_follower_held *h = &t->c->held[t->node];
-        const uint32_t count = t->v->waits;
+    if (!t->store->by_hand) {
+        leader_follower_held *h = &t->store->held[t->node];
+        const uint32_t count = t->live->waits;
         if (count == h->wait_capacity) {
             const uint32_t capacity = count > 0 ? 2 * count : HELD_FIRST;
             void *more = dlab_rows_enlarge(h->waits, count, capacity, sizeof r, &h->ctx->arena, &h->ctx->err);
@@ -147,12 +148,12 @@ static int by_arrival(const void *a, const void *b)
 /* Take the reads that may be ready or gone out of the heap. They stay behind it in its array. */
 static void take_candidates(const step_context *t)
 {
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     leader_follower_wait *waits = waiting_reads(t);
-    leader_follower_held *h = t->c->by_hand ? NULL : &t->c->held[t->node];
+    leader_follower_held *h = t->store->by_hand ? NULL : &t->store->held[t->node];
     if (h != NULL && h->generation == v->generation && h->least_epoch >= t->log[v->end].epoch) {
         /* One more than a step can answer, so that the rest is postponed. */
-        const uint32_t most = t->c->read_time == NULL ? 2 * t->c->waits + 1 : UINT32_MAX;
+        const uint32_t most = t->store->read_time == NULL ? 2 * t->store->waits + 1 : UINT32_MAX;
         for (uint32_t k = 0; k < most && v->waits > 0 && waits[0].need <= v->applied; k++) {
             const leader_follower_wait r = by_need_pop(waits, v->waits);
             waits[--v->waits] = r;
@@ -165,7 +166,7 @@ static void take_candidates(const step_context *t)
 
 void dlab_leader_follower_store_wake_reads(const step_context *t)
 {
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     if (v->applied < v->least_need) return;
     leader_follower_wait *waits = waiting_reads(t);
     const uint32_t count = v->waits;
@@ -175,11 +176,12 @@ void dlab_leader_follower_store_wake_reads(const step_context *t)
     for (uint32_t k = v->waits; k < count; k++) {
         const leader_follower_wait r = waits[k];
         const int found = token_status(t, &r);
-        const bool postponed = found != COMES_LATER && !t->c->by_hand && t->out->count >= 2 * t->c->waits;
+        const bool postponed =
+            found != COMES_LATER && !t->store->by_hand && t->out->count >= 2 * t->store->waits;
         if (found == COMES_LATER || postponed) keep_waiting(t, &r);
         else if (found == IS_THERE) serve(t, &r);
         else report_gone(t, &r);
-        if (postponed && found == IS_GONE) t->c->held[t->node].least_epoch = 0;
+        if (postponed && found == IS_GONE) t->store->held[t->node].least_epoch = 0;
         more |= postponed;
     }
     memset(&waits[v->waits], 0, (count - v->waits) * sizeof *waits);
@@ -190,12 +192,13 @@ void dlab_leader_follower_store_wake_reads(const step_context *t)
 /* Is this server's data fresh enough for the read? */
 static bool may_read(const step_context *t, const leader_follower_header *header)
 {
-    const leader_follower_live *v = t->v;
+    const leader_follower_live *v = t->live;
     const bool leads =
         v->role == DLAB_LEADER_FOLLOWER_STORE_LEADING &&
-        (!dlab_leader_follower_store_needs_lease(t->c) || dlab_leader_follower_store_has_lease(t));
+        (!dlab_leader_follower_store_needs_lease(t->store) || dlab_leader_follower_store_has_lease(t));
     if (header->fresh == LEADER_FOLLOWER_OF_LEADER) return leads && v->acked >= v->began;
-    if (header->fresh == LEADER_FOLLOWER_BOUNDED) return leads || t->in->wall - v->fresh <= t->c->stale_ns;
+    if (header->fresh == LEADER_FOLLOWER_BOUNDED)
+        return leads || t->in->wall - v->fresh <= t->store->stale_ns;
     return true;
 }
 
@@ -203,14 +206,14 @@ void dlab_leader_follower_store_take_read(const step_context *t)
 {
     const dlab_message *m = t->in->message;
     const leader_follower_header *header = m->body;
-    leader_follower_live *v = t->v;
+    leader_follower_live *v = t->live;
     leader_follower_wait r = { .node = m->from,
                                .session = header->session,
                                .sequence = header->sequence,
                                .key = message_key(m),
                                .need = message_position(m),
                                .epoch = header->of };
-    if (t->c->bugs.ignores_old_tokens && r.epoch < t->hard->epoch) r.need = r.epoch = 0;
+    if (t->store->bugs.ignores_old_tokens && r.epoch < t->hard->epoch) r.need = r.epoch = 0;
     if (!may_read(t, header)) {
         dlab_leader_follower_store_refuse(t, m->from, header);
         return;
@@ -220,8 +223,8 @@ void dlab_leader_follower_store_take_read(const step_context *t)
         report_gone(t, &r);
     } else if (found == IS_THERE) {
         serve(t, &r);
-        if (t->c->read_time != NULL) dlab_leader_follower_store_replay(t);
-    } else if (t->c->by_hand && v->waits > 0) {
+        if (t->store->read_time != NULL) dlab_leader_follower_store_replay(t);
+    } else if (t->store->by_hand && v->waits > 0) {
         dlab_leader_follower_store_refuse(t, m->from, header);
     } else {
         wait_for(t, r);
@@ -230,9 +233,9 @@ void dlab_leader_follower_store_take_read(const step_context *t)
 
 leader_follower_wait dlab_leader_follower_store_next_read(const step_context *t)
 {
-    const leader_follower_held *h = &t->c->held[t->node];
-    const leader_follower_wait r = h->jobs[t->v->first_job];
-    t->v->first_job = (uint32_t)dlab_ring_slot(t->v->first_job, 1, h->job_capacity);
-    t->v->jobs--;
+    const leader_follower_held *h = &t->store->held[t->node];
+    const leader_follower_wait r = h->jobs[t->live->first_job];
+    t->live->first_job = (uint32_t)dlab_ring_slot(t->live->first_job, 1, h->job_capacity);
+    t->live->jobs--;
     return r;
 }

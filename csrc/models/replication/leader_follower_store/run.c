@@ -50,7 +50,7 @@ void dlab_leader_follower_store_set_window(dlab_leader_follower_store *c, double
             delay = fmax(delay, dlab_distribution_quantile(&rows[k].delay, pool, 0.999));
         if (isfinite(rows[k].bandwidth)) bandwidth = fmax(bandwidth, rows[k].bandwidth);
     }
-    const double rate = fmax(bandwidth / fmax((double)c->p.write_size, 1), write_rate);
+    const double rate = fmax(bandwidth / fmax((double)c->params.write_size, 1), write_rate);
     const double all = INT32_MAX;
     c->window = (uint32_t)(bandwidth > 0 ? fmin(4 * delay * rate, all) : all);
 }
@@ -106,8 +106,8 @@ static bool keeps_leader(const dlab_leader_follower_store_params *p, const dlab_
 static bool answers_at_once(const dlab_leader_follower_store *c)
 {
     return c->durable_at_once && c->read_time == NULL && !leader_follower_waits_for_followers(c) &&
-           c->p.read_routing != DLAB_LEADER_FOLLOWER_STORE_READ_TOKEN &&
-           c->p.read_routing != DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED;
+           c->params.read_routing != DLAB_LEADER_FOLLOWER_STORE_READ_TOKEN &&
+           c->params.read_routing != DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED;
 }
 
 void dlab_leader_follower_store_skip_unused(dlab_leader_follower_store *c, const dlab_trial_params *trial,
@@ -115,9 +115,10 @@ void dlab_leader_follower_store_skip_unused(dlab_leader_follower_store *c, const
 {
     if (ctx->chooser != NULL || dlab_recording(ctx) || dlab_wants(ctx, TRACE_TABLE)) return;
     c->skips_disk = c->durable_at_once && !dlab_trial_has_crashes(trial, ctx->pool);
-    c->keeps_leader = keeps_leader(&c->p, trial, ctx->pool);
-    c->skips_timeouts = c->keeps_leader && !c->pooled && answers_at_once(c) &&
-                        2 * dlab_distribution_high(client_delay, ctx->pool) + TIME_MARGIN < c->p.op_timeout;
+    c->keeps_leader = keeps_leader(&c->params, trial, ctx->pool);
+    c->skips_timeouts =
+        c->keeps_leader && !c->pooled && answers_at_once(c) &&
+        2 * dlab_distribution_high(client_delay, ctx->pool) + TIME_MARGIN < c->params.op_timeout;
     if (!c->skips_timeouts) return;
     c->pending = c->waits = 1; /* no operation waits at a server */
     dlab_leader_follower_store_set_capacity(c, c->capacity);
@@ -125,7 +126,7 @@ void dlab_leader_follower_store_skip_unused(dlab_leader_follower_store *c, const
 
 int dlab_leader_follower_store_driver_open(dlab_leader_follower_store_driver *d, dlab_ctx *ctx)
 {
-    const dlab_leader_follower_store_driver_params *p = d->p;
+    const dlab_leader_follower_store_driver_params *p = d->params;
     const uint32_t capacity = d->store->capacity;
     const double rate = p->write_rate + p->read_rate;
     d->ctx = ctx;
@@ -147,10 +148,10 @@ int dlab_leader_follower_store_driver_open(dlab_leader_follower_store_driver *d,
 /* Start a session at time `at`. Each value is written only once, so it identifies its write. */
 static int begin_session(dlab_leader_follower_store_driver *d, dlab_world *w, int64_t at)
 {
-    const dlab_leader_follower_store_driver_params *p = d->p;
+    const dlab_leader_follower_store_driver_params *p = d->params;
     const dlab_leader_follower_store *c = d->store;
     const bool writes = dlab_rng_unit(&d->rng) * (p->write_rate + p->read_rate) < p->write_rate;
-    const uint32_t key = (uint32_t)dlab_rng_below(&d->rng, (uint64_t)c->p.keys);
+    const uint32_t key = (uint32_t)dlab_rng_below(&d->rng, (uint64_t)c->params.keys);
     const uint32_t application = c->servers + (uint32_t)dlab_rng_below(&d->rng, c->applications);
     if (writes && d->values + 2 >= c->capacity)
         return dlab_fail(&d->ctx->err, DLAB_ELIMIT, "more than %u writes in one run", c->capacity);
@@ -223,17 +224,18 @@ static int sample(dlab_leader_follower_store_driver *d, dlab_world *w)
         const dlab_leader_follower_store_sample row = { .time = dlab_seconds(now),
                                                         .follower = i,
                                                         .lag = dlab_seconds(age),
-                                                        .bytes = fmax(0, (double)behind) * c->p.write_size,
+                                                        .bytes =
+                                                            fmax(0, (double)behind) * c->params.write_size,
                                                         .written = d->end,
                                                         .sent = leader_follower_peers_of(c, leader)[i].sent,
                                                         .received = v->end,
                                                         .flushed = v->flushed,
                                                         .applied = v->applied };
-        if (now >= d->from && !d->over) dlab_histogram_record(&d->m->backlog, behind);
+        if (now >= d->from && !d->over) dlab_histogram_record(&d->metrics->backlog, behind);
         if (dlab_recording(d->ctx)) dlab_scene_sample(d->ctx->scene, now, i, "lag", row.lag);
         if (dlab_emit(d->ctx, DLAB_LEADER_FOLLOWER_STORE_LAG_TABLE, &row)) return d->ctx->err.code;
     }
-    return dlab_world_at(w, dlab_world_later(w, dlab_ns(d->p->sample_interval)), EVENT_SAMPLE, 0, 0, 0);
+    return dlab_world_at(w, dlab_world_later(w, dlab_ns(d->params->sample_interval)), EVENT_SAMPLE, 0, 0, 0);
 }
 
 /* The running server with the most advanced log; with the planted bug, the least advanced. */
@@ -275,7 +277,7 @@ static int supervise(dlab_leader_follower_store_driver *d, dlab_world *w)
     if (leader_of(w) != DLAB_NO_NODE) d->leaderless = -1;
     else if (d->leaderless < 0) d->leaderless = now;
     if (d->leaderless >= 0 && w->running[d->leader]) chosen = d->leader;
-    else if (d->leaderless >= 0 && c->p.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_MANUAL &&
+    else if (d->leaderless >= 0 && c->params.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_MANUAL &&
              now - d->leaderless >= c->failover_ns)
         chosen = most_advanced(d, w);
     if (chosen != DLAB_NO_NODE &&
@@ -328,7 +330,7 @@ int dlab_leader_follower_store_driver_begin(void *arg, dlab_world *w)
     dlab_leader_follower_store_driver *d = arg;
     const dlab_leader_follower_store *c = d->store;
     const uint32_t last = c->copies - 1;
-    const double slow = c->p.slow_follower;
+    const double slow = c->params.slow_follower;
     for (uint32_t i = 0; slow > 1 && last > 0 && i < c->copies; i++)
         if (i != last && (dlab_net_slow(&w->net, i, last, slow) || dlab_net_slow(&w->net, last, i, slow)))
             return d->ctx->err.code;
@@ -336,7 +338,7 @@ int dlab_leader_follower_store_driver_begin(void *arg, dlab_world *w)
     if (plan_sessions(d, w) || (d->from != DLAB_NEVER && dlab_world_at(w, d->from, EVENT_MEASURE, 0, 0, 0)) ||
         sample(d, w))
         return d->ctx->err.code;
-    if (c->p.long_txn > 0 && dlab_world_at(w, c->stall_ns, EVENT_BULK_WRITE, 0, 0, 0))
+    if (c->params.long_txn > 0 && dlab_world_at(w, c->stall_ns, EVENT_BULK_WRITE, 0, 0, 0))
         return d->ctx->err.code;
-    return c->p.failover < DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE ? supervise(d, w) : DLAB_OK;
+    return c->params.failover < DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE ? supervise(d, w) : DLAB_OK;
 }

@@ -41,10 +41,10 @@ typedef struct dlab_leader_follower_store_write {
 } dlab_leader_follower_store_write;
 
 typedef struct dlab_leader_follower_store_driver {
-    const dlab_leader_follower_store_driver_params *p;
+    const dlab_leader_follower_store_driver_params *params;
     const dlab_leader_follower_store *store;
     const dlab_client_rules *rules;
-    dlab_leader_follower_store_metrics *m;
+    dlab_leader_follower_store_metrics *metrics;
     dlab_client_watch *watch;
     dlab_ctx *ctx;
     double long_txn; /* s */

@@ -17,7 +17,7 @@ static void show_work(const dlab_leader_follower_store *c, const dlab_shown *nod
         (const void *)((const unsigned char *)node->state + c->workers_offset);
     const leader_follower_entry *entries = leader_follower_log_of(node->state);
     const dlab_place work = DLAB_PLACE("work", node->node);
-    for (uint32_t i = 0; i < c->p.apply_workers && !node->down; i++) {
+    for (uint32_t i = 0; i < c->params.apply_workers && !node->down; i++) {
         const leader_follower_worker *w = &workers[i];
         if (w->position == LEADER_FOLLOWER_READING) {
             const int64_t session = (int64_t)(w->read.node - c->servers) * c->slots + w->read.session;
@@ -45,7 +45,7 @@ void dlab_leader_follower_store_show(const dlab_core *core, const dlab_shown *no
     if (!node->down)
         dlab_scene_state(s, node->time, node->node, "applied=%u behind=%u waiting=%u locked=%u", v->applied,
                          last - v->applied, v->waits, v->stall);
-    if (!node->down && c->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED)
+    if (!node->down && c->params.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED)
         dlab_scene_value(s, node->time, node->node, "as_of", dlab_seconds(v->fresh));
     dlab_scene_remove_range(s, node->time, log, (int64_t)last + 1, INT64_MAX, DLAB_ITEM_LOST);
     for (uint32_t i = last > ENTRIES_SHOWN ? last - ENTRIES_SHOWN + 1 : 1; i <= last; i++)
@@ -145,7 +145,7 @@ static void show_reply(dlab_leader_follower_store_driver *d, const dlab_world *w
 {
     if (session->failed) return;
     const uint64_t token = session->version > session->own ? session->version : session->own;
-    if (d->store->p.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_TOKEN)
+    if (d->store->params.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_TOKEN)
         dlab_scene_value(d->ctx->scene, dlab_world_now(w), node, "token", version_position(token));
     if (session->kind == DLAB_CLIENT_READ) show_read(d, w, node, session);
 }

@@ -44,7 +44,7 @@ void dlab_leader_follower_store_search_target_open(dlab_leader_follower_store_se
     const dlab_leader_follower_store_size size = {
         .applications = 1, .writes = 8, .sessions = 1, .searched = true
     };
-    dlab_leader_follower_store_params p = like->p;
+    dlab_leader_follower_store_params p = like->params;
     if (p.keys > SEARCHED_KEYS_MAX) p.keys = SEARCHED_KEYS_MAX;
     s->store = dlab_leader_follower_store_of(&p, &size);
     s->store.timing.ship_level = like->timing.ship_level;

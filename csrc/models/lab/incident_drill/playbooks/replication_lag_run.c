@@ -273,9 +273,9 @@ static int open_store(run *r, dlab_ctx *ctx)
         };
     r->confirmed = dlab_alloc(ctx, c->capacity, sizeof *r->confirmed);
     if (r->confirmed == NULL || dlab_leader_follower_store_hold_reads(c, ctx) ||
-        dlab_sampler_init(&r->apply_time, &c->p.apply_time, ctx->pool, 0, &ctx->arena, &ctx->err))
+        dlab_sampler_init(&r->apply_time, &c->params.apply_time, ctx->pool, 0, &ctx->arena, &ctx->err))
         return ctx->err.code;
-    return dlab_sampler_init(&r->think_time, &c->p.think_time, ctx->pool, 0, &ctx->arena, &ctx->err);
+    return dlab_sampler_init(&r->think_time, &c->params.think_time, ctx->pool, 0, &ctx->arena, &ctx->err);
 }
 
 static int begin(run *r, dlab_world *w)
@@ -312,9 +312,11 @@ int dlab_replication_lag_simulate(dlab_drill *drill)
     dlab_leader_follower_store_metrics totals = { .lost = 0 };
     dlab_client_watch monitor = { .given_up = 0 };
     run r = { .drill = drill, .state = drill->state };
-    r.driver = (dlab_leader_follower_store_driver){
-        .p = &no_sessions, .store = &r.store, .m = &totals, .watch = &monitor, .from = DLAB_TIME_MAX
-    };
+    r.driver = (dlab_leader_follower_store_driver){ .params = &no_sessions,
+                                                    .store = &r.store,
+                                                    .metrics = &totals,
+                                                    .watch = &monitor,
+                                                    .from = DLAB_TIME_MAX };
     if (open_store(&r, ctx) || dlab_leader_follower_store_driver_open(&r.driver, ctx)) return ctx->err.code;
     const dlab_core core = dlab_leader_follower_store_core(&r.store);
     const dlab_network network = { .delay = constant(1e-3),
