@@ -1,4 +1,4 @@
-"""A mean time under a heavy tail: the interval is often too low, so tables say so and verdicts ask for more."""
+"""Under a heavy tail the interval of a mean is often too low: tables say so, and verdicts ask for more."""
 
 import pytest
 

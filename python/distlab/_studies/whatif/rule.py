@@ -140,7 +140,7 @@ def check(asked: Assert, interval: Sequence[float], runs: Runs) -> tuple[str, Re
 
 
 def _beyond_tail(interval: Sequence[float], confidence: float) -> tuple[float, float, float]:
-    """With an upper limit from Cantelli's inequality, which holds for any distribution, not from the normal."""
+    """With an upper limit from Cantelli's inequality, which holds for any distribution."""
     value, low, high = interval
     factor = math.sqrt(confidence / (1 - confidence)) / NormalDist().inv_cdf((1 + confidence) / 2)
     return value, low, value + max(factor, 1) * (high - value)
