@@ -32,7 +32,9 @@ def _of_point(sweep: Sweep, point: int) -> Iterator[str]:
         elif field.type == "table" and field.name != "faults":
             names = [column.name for column in field.table.columns if column.type == "distribution"]
             rows = params.decode(model, field, row, pool) if names else None
-            for name in names if rows is not None else ():
+            if rows is None:
+                continue
+            for name in names:
                 if any(_is_heavy(distribution.from_row(cell, pool)) for cell in rows[name][:CELLS_MAX]):
                     yield f"{name} in {field.name}"
 
