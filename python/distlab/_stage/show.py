@@ -36,20 +36,22 @@ def show(
         The part of the run to show, in seconds or with units; by default that of the example, or one
         with your first fault if that comes later.
     **params
-        Parameters as for ``dl.run``. They replace those of the example. A system with components, such as a
-        preset of one, gets nothing from the example.
+        Parameters as for ``dl.run``. They replace those of the example. A preset, or a topology of
+        services, gets nothing from the example.
 
     Returns
     -------
     Scene
     """
     fixed = fixed_by_preset(model, params)
+    asked, arguments = model, params
     model, params = find_with(model, params)
     design = design_of(model)
     example = design["example"] if design else {}
     params = check_one(model, params, "dl.show")
-    if "topology" in params and model_run(model, 1, params).is_system:  # the example tells another story
-        return run(model, seed=1 if seed is None else seed, **params).show(window)
+    has_services = "topology" in params and model.field("topology").type == "table"
+    if isinstance(asked, dict) or has_services:  # the example tells another story
+        return run(asked, seed=1 if seed is None else seed, **arguments).show(window)
     controls = example.get("controls", [])
     usual = {name: value for c in controls for name, value in c["options"][c["usual"]].items()}
     given = example.get("set", {}) | usual | params

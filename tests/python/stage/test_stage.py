@@ -313,3 +313,17 @@ def test_a_scene_offers_only_the_harms_that_its_run_takes(model, given, refused)
     for name in refused:
         with pytest.raises(ValueError, match="faults"):
             scene._answer({"faults": f"{harms[name]}, node=0, at=0.01, lasts=1"}, scene.window)
+
+
+@pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
+@pytest.mark.parametrize(
+    ("model", "settings"),
+    [
+        (dl.preset("retry_storm"), {"jobs": 600}),
+        (dl.preset("thundering_herd"), {"jobs": 600, "crowd": 300}),
+        (dl.preset("etcd"), {"duration": 3}),
+        ("services.graph", {"topology": "name=web, calls=db; name=db", "jobs": 200}),
+    ],
+)
+def test_a_preset_or_a_topology_gets_nothing_from_the_example(model, settings):
+    assert dl.show(model, **settings)._payload() == dl.run(model, **settings).show()._payload()
