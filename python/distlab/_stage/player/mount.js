@@ -6,6 +6,10 @@ import { Session } from "./session.js";
 import { pageSimulator } from "./simulator.js";
 
 /** @import {Payload, Simulator} from "./session.js" */
+/**
+ * @typedef {Omit<Payload, "recording" | "window"> & {recording?: string, window?: [number, number] | null}}
+ *   Opening
+ */
 
 // Above a recording, JupyterLab would complain of a widget whose kernel has gone.
 const DEAD = ".jp-OutputArea-child:has(+ * [data-twin]):not(:has(.distlab-scene)) { display: none; }";
@@ -33,24 +37,57 @@ export function followTheme(theme) {
 }
 
 /**
- * @param {HTMLElement} host
- * @param {Payload} payload
- * @param {string} css
- * @param {{simulate?: Simulator, without?: string, before?: string}} options `before`: HTML above the player
+ * An element of this class in the shadow root of a host, in place of what was there.
+ * @type {(host: HTMLElement, css: string, name: string, before?: string) => HTMLElement}
  */
-export async function mount(host, payload, css, { simulate, without, before = "" }) {
+export function themedRoot(host, css, name, before = "") {
   const shadow = host.shadowRoot ?? host.attachShadow({ mode: "open" });
-  const session = new Session(payload, await unpackRecording(payload.recording), simulate);
-  const opened = { ...session.changes, open: payload.open };
-  session.accept(opened, await session.sceneWith(opened));
-  // An earlier player in this host stays until here, so that the page does not jump.
   shadow.innerHTML = `<style>${css}</style>
-    <div class="theme${before ? " page" : ""}">${before}<div class="player"></div></div>`;
+    <div class="theme${before ? " page" : ""}">${before}<div class="${name}"></div></div>`;
   host.dataset.lmSuppressShortcuts = "true"; // JupyterLab leaves the keys to the player
   const theme = /** @type {HTMLElement} */ (shadow.lastElementChild);
   followTheme(theme);
-  const player = new Player(/** @type {HTMLElement} */ (theme.lastElementChild), session, without);
-  return Object.assign(host, { player }).player;
+  return /** @type {HTMLElement} */ (theme.lastElementChild);
+}
+
+/**
+ * A payload without a recording is simulated first. Without a window, the core chooses one.
+ * @param {Opening} opening
+ * @param {Simulator} [simulate]
+ */
+export async function openSession(opening, simulate) {
+  const { recording: packed = "", window = null, outcome } = opening;
+  const { recording, result } =
+    packed || !simulate
+      ? { recording: await unpackRecording(packed), result: outcome.result }
+      : await simulate({}, window);
+  if (!(recording.end > recording.begin)) throw new Error("This run records nothing to show.");
+  /** @type {Payload} */
+  const payload = {
+    ...opening,
+    recording: packed,
+    window: window ?? [recording.begin, recording.end],
+    outcome: { ...outcome, result },
+  };
+  const session = new Session(payload, recording, simulate);
+  const opened = { ...session.changes, open: payload.open };
+  if (payload.open) session.accept(opened, await session.sceneWith(opened));
+  return session;
+}
+
+/**
+ * An earlier player in the host stays until this one is ready, so that the page does not jump.
+ * @param {HTMLElement} host
+ * @param {Opening} payload
+ * @param {string} css
+ * @param {{simulate?: Simulator, without?: string, before?: string, compact?: boolean}} options
+ *   `before`: HTML above the player; `compact`: it stands beside a curve
+ */
+export async function mount(host, payload, css, { simulate, without, before, compact }) {
+  host.shadowRoot ?? host.attachShadow({ mode: "open" }); // marks the host as taken
+  const session = await openSession(payload, simulate);
+  const root = themedRoot(host, css, compact ? "player compact" : "player", before);
+  return Object.assign(host, { player: new Player(root, session, without) }).player;
 }
 
 /**

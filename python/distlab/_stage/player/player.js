@@ -2,11 +2,13 @@
 
 import { MARGIN } from "./lanes.js";
 import { layoutOf } from "./layout.js";
+import { paint, replace, setChanged } from "./paint.js";
 import { axisLeft, picture } from "./picture.js";
+import { Playback } from "./playback.js";
 import { pastOf } from "./session.js";
-import { choice, harmChoice, icon, skeleton } from "./skeleton.js";
+import { choice, harmChoice, skeleton } from "./skeleton.js";
 import { StepList } from "./steps.js";
-import { each, safe, svg } from "./svg.js";
+import { each, safe } from "./svg.js";
 import { clickOn, namedTargetsOf, openersOf, targetsOf } from "./targets.js";
 import { timeline } from "./timeline.js";
 import { prefersStill, READING, Transport } from "./transport.js";
@@ -14,32 +16,11 @@ import { formatted, grouped } from "./values.js";
 
 /** @import {Scene} from "./scene.js" */
 /** @import {Changes, Session} from "./session.js" */
-/** @import {Picture} from "./types.js" */
 
-const SPEEDS = [1, 2, 4, 0.5];
 const KEYS =
   "<kbd>Space</kbd> plays. <kbd>←</kbd> <kbd>→</kbd> go from moment to moment, " +
   "or in small steps with <kbd>Shift</kbd>.";
 const NARROW = 640; // px
-
-/** @type {WeakMap<Element, string>} */
-const contents = new WeakMap();
-
-/** @type {(element: Element, html: string) => void} */
-function replace(element, html) {
-  if (contents.get(element) === html) return;
-  contents.set(element, html);
-  element.innerHTML = html;
-}
-
-/**
- * Only the layers that have changed are parsed and laid out again: most of a frame's cost is there.
- * @type {(element: Element, picture: Picture) => void}
- */
-function paint(element, { w, h, layers }) {
-  replace(element, svg(w, h, "<g></g>".repeat(layers.length)));
-  for (const [k, layer] of layers.entries()) replace(element.children[0].children[k], layer);
-}
 
 /**
  * What the arrow keys do among radio buttons. A notebook keeps the browser from doing it.
@@ -69,17 +50,18 @@ export class Player {
    * @param {HTMLElement} root
    * @param {Session} session
    * @param {string} [without] why this player cannot simulate, if it cannot
+   * @param {Transport} [shared] that of a pair, whose runs stay as they are
    */
-  constructor(root, session, without = "") {
+  constructor(root, session, without = "", shared = undefined) {
     this.root = root;
     this.session = session;
     this.without = without;
     this.harm = "";
-    this.transport = new Transport(
-      () => session.scene,
-      () => this.show(),
-    );
+    this.paired = Boolean(shared);
+    const scene = () => session.scene;
+    this.transport = shared ?? new Transport(scene, () => this.show());
     root.innerHTML = skeleton(session);
+    this.playback = shared ? undefined : new Playback(this.$(".transport"), this.transport);
     root.classList.toggle("lesson", Boolean(session.payload.lesson));
     this.view = session.payload.view ?? "scene";
     this.steps = session.payload.steps && new StepList(root, session, this.transport);
@@ -112,17 +94,9 @@ export class Player {
   }
 
   listen() {
-    const { transport } = this;
     /** @type {(selector: string, type: string, act: (target: HTMLInputElement) => unknown) => void} */
     const on = (selector, type, act) =>
       this.$(selector).addEventListener(type, ({ target }) => act(/** @type {HTMLInputElement} */ (target)));
-    on(".play", "click", () => transport.toggle());
-    on(".back", "click", () => transport.step(-1));
-    on(".next", "click", () => transport.step(1));
-    on(".speed", "click", (target) => {
-      transport.speed = SPEEDS[(SPEEDS.indexOf(transport.speed) + 1) % SPEEDS.length];
-      target.textContent = `${transport.speed}×`;
-    });
     on(".card", "change", ({ name, value }) => {
       Object.assign(this, { [name]: value, firstEnd: undefined });
       this.arrange();
@@ -297,10 +271,10 @@ export class Player {
   }
 
   offerHarms() {
-    const harms = this.session.harms();
+    const harms = this.paired ? [] : this.session.harms();
     if (!harms.includes(this.harm)) this.harm = harms[0];
     this.firstEnd = undefined;
-    this.$(".harms").innerHTML = harmChoice(this.session, this.harm);
+    this.$(".harms").innerHTML = this.harm ? harmChoice(this.session, this.harm) : "";
   }
 
   /**
@@ -368,7 +342,7 @@ export class Player {
     replace(this.$(".named"), this.harm ? namedTargetsOf(layout, view === "scene") : "");
     replace(
       this.$(".controls"),
-      each(session.simulate ? payload.controls : [], ({ name, usual, options }) =>
+      each(session.simulate && !this.paired ? payload.controls : [], ({ name, usual, options }) =>
         choice(
           name,
           name,
@@ -413,7 +387,7 @@ export class Player {
       !seed ? "" : faults === null ? "It takes no faults by hand." : lacking,
     ];
     const moves = [earlier ? "earlier" : "", later ? "later" : ""].filter((where) => where && simulate);
-    const buttons = each(moves, (where) => ` <button value="${where}">Show ${where}</button>`);
+    const buttons = each(this.paired ? [] : moves, (where) => ` <button value="${where}">Show ${where}</button>`);
     const keys = KEYS + (this.session.changes.open ? " <kbd>Esc</kbd> goes back to the whole system." : "");
     return `${safe(sentences.filter(Boolean).join(" "))}${buttons}<span class="keys">${keys}</span>`;
   }
@@ -421,38 +395,23 @@ export class Player {
   show() {
     const { narrow, view, transport } = this;
     const { scene } = this.session;
-    const { time, playing } = transport;
+    const time = Math.max(scene.begin, Math.min(transport.time, scene.end)); // its partner may run longer
     const [moment, moving, layout] = [scene.momentAt(time), transport.moving(), layoutOf(scene, narrow)];
-    const pace = scene.clock.speed(time) * moving;
-    const factor = (/** @type {number} */ ratio) => grouped(Number(ratio.toPrecision(ratio < 10 ? 1 : 2)));
     const put = (/** @type {string} */ selector, /** @type {string} */ html) =>
       replace(this.$(selector), html);
-    const label = (/** @type {Element} */ element, /** @type {string} */ name, /** @type {string} */ words) =>
-      element.getAttribute(name) === words || element.setAttribute(name, words);
     paint(this.$(".picture"), picture(scene, time, { narrow, moving, view }));
     paint(this.$(".line"), timeline(scene, time, layout.w, axisLeft(layout, view)));
     const [since, place] = [scene.captionTime(time), moment ? scene.moments.indexOf(moment) + 1 : 0];
-    put(".count", since ? `at ${since}` : place ? `${place} of ${scene.moments.length}` : "");
+    const count = since ? `at ${since}` : place ? `${place} of ${scene.moments.length}` : "";
+    put(".count", transport.time > time ? `ended at ${scene.timeText(time)}` : count);
     this.$(".say").classList.toggle("past", Boolean(since));
     put(".words", this.steps?.show(place) ?? safe(moment?.say ?? scene.intro));
-    put(".clock b", scene.timeText(time));
-    put(
-      ".clock span",
-      !moving
-        ? ""
-        : pace < 2 / 3
-          ? `${factor(1 / pace)} times slower than real time`
-          : pace > 1.5
-            ? `${factor(pace)} times faster than real time`
-            : "about real time",
-    );
-    put(".play", icon(playing ? "pause" : "play"));
-    label(this.$(".play"), "aria-label", playing ? "Pause" : "Play");
-    label(this.$(".picture"), "aria-label", moment?.say ?? scene.intro);
-    label(this.$(".line"), "aria-valuenow", String(Math.round(100 * scene.share(time))));
-    label(this.$(".line"), "aria-valuetext", scene.timeText(time));
+    this.playback?.show(scene);
+    setChanged(this.$(".picture"), "aria-label", moment?.say ?? scene.intro);
+    setChanged(this.$(".line"), "aria-valuenow", String(Math.round(100 * scene.share(time))));
+    setChanged(this.$(".line"), "aria-valuetext", scene.timeText(time));
     for (const button of this.root.querySelectorAll(".targets button, .named button"))
-      label(
+      setChanged(
         button,
         "aria-label",
         clickOn(scene, (button.getAttribute("value") ?? "").split(" ").map(Number), this.harm, time).words,

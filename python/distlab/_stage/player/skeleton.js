@@ -29,7 +29,7 @@ export function choice(group, name, options, chosen) {
 }
 
 /**
- * The choice of what a click does in the scene that is shown; empty if it does nothing.
+ * The choice of what a click does in the scene that is shown.
  * @type {(session: Session, chosen: string) => string}
  */
 export function harmChoice(session, chosen) {
@@ -37,7 +37,7 @@ export function harmChoice(session, chosen) {
   const hand = [...harms, "repair"].map((harm) => [harm, HARM_WORDS[harm]]);
   const noun = session.scene.design.noun ?? "node";
   const invitation = `Click ${/^[aeio]/.test(noun) ? "an" : "a"} ${noun} to`;
-  return harms.length > 0 ? choice("harm", invitation, hand, chosen) : "";
+  return choice("harm", invitation, hand, chosen);
 }
 
 /**
@@ -56,7 +56,7 @@ function tabsOf(session) {
 /** @param {Session} session */
 export function skeleton(session) {
   const views = choice("view", "View", [["scene"], ["space-time"]], session.payload.view ?? "scene");
-  return `<section class="card" tabindex="-1" aria-label="${safe(session.payload.question)}">
+  return `<div class="card" role="group" tabindex="-1" aria-label="${safe(session.payload.question)}">
     ${tabsOf(session)}
     <p class="say"><span class="count"></span><span class="words" aria-live="polite"></span></p>
     <div class="view"><div class="picture" role="img"></div><div class="targets"></div>
@@ -64,18 +64,12 @@ export function skeleton(session) {
     <div class="line" role="slider" tabindex="0" aria-label="Time"
       aria-valuemin="0" aria-valuemax="100"></div>
     <div class="bar">
-      <div class="transport">
-        <button class="play"></button>
-        <button class="back" aria-label="Previous moment">${icon("back")}</button>
-        <button class="next">Next moment ${icon("next")}</button>
-        <button class="speed" title="Speed">1×</button>
-        <span class="clock"><b></b><span></span></span>
-      </div>
+      <div class="transport"></div>
       ${session.payload.design.monitored ? "" : views}
     </div>
     <div class="hand"><div class="harms"></div><div class="named"></div></div>
     <p class="note" role="status"></p>
-  </section>
+  </div>
   <form class="controls"></form>
   <footer><p class="about"></p>
     <details class="code"><summary>The same in Python</summary><code></code></details>

@@ -1,6 +1,7 @@
 /* The time of a player: playing, resting at moments, and gliding to the next one. */
 
 /** @import {Scene} from "./scene.js" */
+/** @typedef {Pick<Scene, "begin" | "end" | "moments" | "clock">} Timing */
 
 export const READING = 1.9; // seconds for which play rests at a moment of average length
 
@@ -16,7 +17,7 @@ export class Transport {
   request = 0;
 
   /**
-   * @param {() => Scene} scene
+   * @param {() => Timing} scene
    * @param {() => void} show
    */
   constructor(scene, show) {

@@ -1,0 +1,123 @@
+/* Two runs side by side, with one window, one clock and the same scales. */
+
+import { Clock } from "./clock.js";
+import { openSession, themedRoot } from "./mount.js";
+import { Playback } from "./playback.js";
+import { Player } from "./player.js";
+import { each, safe } from "./svg.js";
+import { Transport } from "./transport.js";
+
+/** @import {Opening} from "./mount.js" */
+/** @import {Session, Simulator} from "./session.js" */
+/** @import {Timing} from "./transport.js" */
+/** @typedef {{payload: Opening, simulate?: Simulator, label: string}} Side */
+
+export class Pair {
+  /** @type {Player[]} */
+  players = [];
+
+  /**
+   * @param {HTMLElement} root
+   * @param {Session[]} sessions
+   * @param {string[]} labels
+   * @param {string} differs
+   */
+  constructor(root, sessions, labels, differs) {
+    const side = (/** @type {string} */ label, /** @type {number} */ k) =>
+      `<div class="side" role="group" aria-label="${"AB"[k]}: ${safe(label)}">
+      <p class="label"><b>${"AB"[k]}</b>${safe(label)}</p><div class="player compact"></div></div>`;
+    root.innerHTML = `<p class="differs">${safe(differs)}</p><div class="sides">${each(labels, side)}</div>
+      <div class="transport"></div>`;
+    this.root = root;
+    this.sessions = sessions;
+    this.timing = this.align();
+    this.transport = new Transport(
+      () => this.timing,
+      () => this.show(),
+    );
+    this.playback = new Playback(root.children[2], this.transport);
+    const places = /** @type {NodeListOf<HTMLElement>} */ (root.querySelectorAll(".player"));
+    this.players = sessions.map((session, k) => new Player(places[k], session, "", this.transport));
+    for (const player of this.players) player.onChange = () => this.follow(player);
+    root.children[2].addEventListener("keydown", (event) =>
+      this.players[0].press(/** @type {KeyboardEvent} */ (event)),
+    );
+  }
+
+  /**
+   * Give both scenes one time axis, which slows down for the moments of either.
+   * @returns {Timing}
+   */
+  align() {
+    const scenes = this.sessions.map(({ scene }) => scene);
+    const [a, b] = scenes;
+    const span = { begin: Math.min(a.begin, b.begin), end: Math.max(a.end, b.end) };
+    const moments = [...a.moments, ...b.moments].sort((one, other) => one.time - other.time);
+    const clock = new Clock(Object.assign(Object.create(b.end > a.end ? b : a), span), moments);
+    for (const [k, scene] of scenes.entries()) {
+      Object.assign(scene, { clock, even: a.even && b.even, beside: scenes[1 - k] });
+      scene.kept.clear();
+    }
+    return { ...span, moments, clock };
+  }
+
+  /**
+   * A component opens on both sides, if both have it.
+   * @param {Player} changed
+   */
+  follow(changed) {
+    const { open } = changed.session.changes;
+    this.timing = this.align();
+    for (const player of this.players) {
+      const { changes, payload } = player.session;
+      const has = !open || payload.components.some(({ name }) => name === open);
+      if (has && changes.open !== open) player.open(open);
+      player.arrange();
+    }
+  }
+
+  show() {
+    for (const player of this.players) player.show();
+    this.playback.show(this.sessions[0].scene);
+  }
+
+  close() {
+    for (const player of this.players) player.close();
+  }
+}
+
+/**
+ * The sessions of both sides, for a window that holds what each would show alone.
+ * @param {Side[]} sides
+ */
+async function openTogether(sides) {
+  const alone = await Promise.all(sides.map(({ payload, simulate }) => openSession(payload, simulate)));
+  const [a, b] = alone.map(({ first }) => first);
+  /** @type {[number, number]} */
+  const window = [Math.min(a.begin, b.begin), Math.max(a.end, b.end)];
+  return Promise.all(
+    alone.map((session) => {
+      const { first, payload, simulate } = session;
+      const fits = first.begin === window[0] && first.end >= Math.min(window[1], first.recording.last);
+      const components = payload.components.map((part) => ({ ...part, recording: undefined }));
+      return fits || !simulate
+        ? session
+        : openSession({ ...payload, window, components, recording: undefined }, simulate);
+    }),
+  );
+}
+
+/**
+ * @param {HTMLElement} host
+ * @param {Side[]} sides two
+ * @param {string} css
+ * @param {{differs: string | (() => string)}} options a function is called once both runs are simulated
+ */
+export async function mountPair(host, sides, css, { differs }) {
+  const sessions = await openTogether(sides);
+  const labels = sides.map(({ label }) => label);
+  const sentence = typeof differs === "string" ? differs : differs();
+  const pair = new Pair(themedRoot(host, css, "pair"), sessions, labels, sentence);
+  pair.transport.seek(0);
+  return Object.assign(host, { pair }).pair;
+}

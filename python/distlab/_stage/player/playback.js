@@ -1,0 +1,51 @@
+/* The buttons, the clock and the keys of a transport. A player has them, and a pair of players has them once. */
+
+import { replace, setChanged } from "./paint.js";
+import { icon } from "./skeleton.js";
+import { grouped } from "./values.js";
+
+/** @import {Scene} from "./scene.js" */
+/** @import {Transport} from "./transport.js" */
+
+const SPEEDS = [1, 2, 4, 0.5];
+
+/** @param {number} pace simulated seconds in a second */
+function paceText(pace) {
+  const ratio = Math.max(pace, 1 / pace);
+  const factor = grouped(Number(ratio.toPrecision(ratio < 10 ? 1 : 2)));
+  return ratio > 1.5 ? `${factor} times ${pace < 1 ? "slower" : "faster"} than real time` : "about real time";
+}
+
+export class Playback {
+  /**
+   * @param {Element} bar
+   * @param {Transport} transport
+   */
+  constructor(bar, transport) {
+    bar.innerHTML = `<button class="play"></button>
+      <button class="back" aria-label="Previous moment">${icon("back")}</button>
+      <button class="next">Next moment ${icon("next")}</button>
+      <button class="speed" title="Speed">1×</button><span class="clock"><b></b><span></span></span>`;
+    const [play, back, next, speed, clock] = bar.children;
+    this.transport = transport;
+    this.play = play;
+    this.clock = clock;
+    play.addEventListener("click", () => transport.toggle());
+    back.addEventListener("click", () => transport.step(-1));
+    next.addEventListener("click", () => transport.step(1));
+    speed.addEventListener("click", () => {
+      transport.speed = SPEEDS[(SPEEDS.indexOf(transport.speed) + 1) % SPEEDS.length];
+      speed.textContent = `${transport.speed}×`;
+    });
+  }
+
+  /** @param {Scene} scene */
+  show(scene) {
+    const { time, playing } = this.transport;
+    const moving = this.transport.moving();
+    replace(this.clock.children[0], scene.timeText(time));
+    replace(this.clock.children[1], moving ? paceText(scene.clock.speed(time) * moving) : "");
+    replace(this.play, icon(playing ? "pause" : "play"));
+    setChanged(this.play, "aria-label", playing ? "Pause" : "Play");
+  }
+}
