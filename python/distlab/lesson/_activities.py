@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import math
 import sys
 from collections.abc import Callable, Mapping, Sequence
@@ -11,7 +12,7 @@ from distlab._base import units
 from distlab._stage import page
 from distlab._stage.scene import Scene
 from distlab._stage.walk import Walk
-from distlab.lesson import _held, _page, _panel, _predict, _prose, _tasks
+from distlab.lesson import _former_scenes, _held, _page, _panel, _predict, _prose, _tasks
 from distlab.lesson._finding import Evidence, Showable
 from distlab.lesson._tasks import Grader, Options, Task
 
@@ -49,7 +50,9 @@ def walk(
     messages = dict((look or {}).get("messages", {}))
     for kind, name in (arrows or {}).items():
         messages[kind] = messages.get(kind, {}) | ({"hidden": True} if name is None else {"name": name})
-    made = Walk(run if isinstance(run, Scene) else run.show(), view, {**(look or {}), "messages": messages})
+    scene = copy.copy(run) if isinstance(run, Scene) else run.show()
+    scene._design = _former_scenes.design_of(scene)
+    made = Walk(scene, view, {**(look or {}), "messages": messages})
     time = -math.inf
     for cue, sentence in steps:
         try:
