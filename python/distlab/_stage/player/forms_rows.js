@@ -1,6 +1,7 @@
 /* Places whose items stand in a row: logs, grids, cells, packs of dots, and gauges. */
 
 import { drawCell, itemsOf, keysOf, numberOfOwner, peakOf, textWidthOf } from "./frame.js";
+import { drawSubjectTag, keptInSight, subjectRows } from "./subjects.js";
 import {
   clamp,
   crossData,
@@ -40,14 +41,18 @@ const pitchOf = (scene, view, width) =>
 const headOf = ({ scene, time }, view, key) =>
   textOf(view.design.head ?? "{key}", (name) => (name === "key" ? key : scene.shared(name, time)));
 
+/** @type {(frame: Frame, view: View) => number | undefined} */
+const subjectKey = (frame, view) => frame.scene.tables.items.key[subjectRows(frame, view)[0]];
+
 /**
- * The keys that a log shows. It scrolls with the longest of its fellows, but keeps what it follows in sight.
- * A bare log ends at the last key of the run.
+ * The keys that a log shows. It scrolls with the longest of its fellows, but keeps what it follows in sight,
+ * and above all the subject of the caption. A bare log ends at the last key of the run.
  * @param {Frame} frame
  * @param {View} view
  * @param {number} width
  */
-function slotsOfLog({ scene, time }, view, width, pitch = pitchOf(scene, view, width)) {
+function slotsOfLog(frame, view, width, pitch = pitchOf(frame.scene, view, width)) {
+  const { scene, time } = frame;
   const { key } = scene.tables.items;
   const count = Math.floor((width + GAP) / pitch);
   const least = numberOf(view.design.first, scene.lookup(undefined, time));
@@ -58,14 +63,18 @@ function slotsOfLog({ scene, time }, view, width, pitch = pitchOf(scene, view, w
     const followed = view.peers.map((owner) => numberOf(view.design.follow, scene.lookup(owner, time)) - 2);
     const start = Number.isNaN(least) ? (keysOf(scene, view)[0] ?? 0) : least;
     const scrolled = Math.min(last + 2 - count, ...followed.filter(Number.isFinite));
-    Object.assign(first, { time, key: Math.max(start, Math.floor(scrolled)) });
+    const usual = Math.max(start, Math.floor(scrolled));
+    const told = subjectKey(frame, view) ?? usual;
+    const isHidden = told < usual || told >= usual + count - Number(last >= usual + count); // by "+3"
+    Object.assign(first, { time, key: isHidden ? Math.max(start, told - ((count - 1) >> 1)) : usual });
   }
   const end = view.design.bare ? (keysOf(scene, view).at(-1) ?? first.key) : Infinity;
   return range(clamp(end + 1 - first.key, 1, count)).map((k) => first.key + k);
 }
 
-/** @type {(scene: Scene, view: View, width: number) => {keys: number[], pitch: number}} */
-function columnsOfGrid(scene, view, width) {
+/** @type {(frame: Frame, view: View, width: number) => {keys: number[], pitch: number}} */
+function columnsOfGrid(frame, view, width) {
+  const { scene } = frame;
   const all = keysOf(scene, view);
   const needed = Math.max(textWidthOf(scene, view) + 8, textWidthOf(scene, view) ? 20 : 9);
   const pitch = clamp(
@@ -73,16 +82,20 @@ function columnsOfGrid(scene, view, width) {
     needed,
     view.design.cell ?? Math.max(needed + 14, 46),
   );
-  return { keys: all.slice(0, Math.floor((width + GAP) / pitch + 1e-9)), pitch };
+  const count = Math.floor((width + GAP) / pitch + 1e-9);
+  const told = all.indexOf(subjectKey(frame, view) ?? all[0]);
+  const first = Math.max(0, Math.min(told + 3 - count, told, all.length - count));
+  return { keys: all.slice(first, first + count), pitch };
 }
 
 /** @type {(frame: Frame, view: View, box: Box, keys: number[], pitch: number) => string} */
 function drawHeads(frame, view, { x, y }, keys, pitch) {
   const heads = keys.map((key) => headOf(frame, view, key));
   const every = Math.ceil((Math.max(0, ...heads.map((head) => widthOf(head, 10))) + 3) / pitch);
+  const told = keys.indexOf(subjectKey(frame, view) ?? Number.NaN);
   return each(heads, (head, k) =>
-    Math.abs(keys[k]) % every === 0 || every === 1
-      ? text("tiny faint middle", x + (k + 0.5) * pitch - GAP / 2, y + 9, head)
+    (told < 0 ? keys[k] : k - told) % every === 0 || every === 1
+      ? text(`tiny ${k === told ? "bold" : "faint"} middle`, x + (k + 0.5) * pitch - GAP / 2, y + 9, head)
       : "",
   );
 }
@@ -165,11 +178,11 @@ export const GRID = {
   ...LOG,
   least: 110,
   head(frame, view, box) {
-    const { keys, pitch } = columnsOfGrid(frame.scene, view, box.w);
+    const { keys, pitch } = columnsOfGrid(frame, view, box.w);
     return drawHeads(frame, view, box, keys, pitch);
   },
   draw(frame, view, box, owner) {
-    const { keys, pitch } = columnsOfGrid(frame.scene, view, box.w);
+    const { keys, pitch } = columnsOfGrid(frame, view, box.w);
     return keys.length > 0
       ? drawSlots(frame, view, box, owner, keys, pitch)
       : rect("slot", box.x, box.y, box.w, box.h, 4);
@@ -252,7 +265,7 @@ export const CELLS = {
     const live = items.filter(({ age }) => age === undefined);
     const count = live.length + frame.scene.omitted(view.name, numberOfOwner(owner));
     const fits = across * down;
-    const shown = count > fits ? live.slice(0, fits - 1) : items.length > fits ? live : items;
+    const shown = keptInSight(frame, view, items, count > fits ? fits - 1 : fits);
     const room = view.design.bare ? 1 : capacityOf(frame.scene, view, owner, frame.time) || fits;
     const slots = range(Math.min(fits, room)).map(boxAt);
     const more = boxAt(fits - 1);
@@ -330,9 +343,12 @@ export const PACK = {
       x: right - (Math.floor(k / deep) + 0.5) * pitch,
       y: box.y + ((k % deep) + 0.5) * pitch,
     }));
+    const [told] = subjectRows(frame, view);
+    const at = items.findIndex(({ row }) => row === told);
+    const spot = spots[Math.min(at, shown - 1)];
     const words =
       pitch < 19
-        ? ""
+        ? spot ? drawSubjectTag(items[at].text, spot.x, spot.y, box) : ""
         : each(spots, ({ item, x, y }) =>
             !item?.text || item.age !== undefined
               ? ""

@@ -1,9 +1,14 @@
 /* The moments of a run: the rules of a design turn recorded rows into captions. */
 
+import { downstreamOf } from "./causes.js";
+import { episodeAround, isGrowing } from "./evidence.js";
 import { groupRows } from "./shelf.js";
+import { lacksSubject } from "./subjects.js";
 import { evaluate, holds, textOf } from "./values.js";
 
 /** @import {Actor, Fault, Run} from "./run.js" */
+/** @import {Scene} from "./scene.js" */
+/** @import {Named} from "./subjects.js" */
 /** @import {Lookup, Plain, Rule} from "./types.js" */
 /**
  * @typedef {object} Trigger
@@ -21,11 +26,13 @@ import { evaluate, holds, textOf } from "./values.js";
  * @property {string} [name]
  * @property {string} [tone]
  * @property {Actor} [on]
+ * @property {Named} [named]
  * @property {number} [flight]
  */
 
 const MOST = 6; // moments of one rule
 const MOST_FAULTS = 12;
+const RETOLD = 2; // moments for an episode that has none
 export const MIDWAY = 0.55; // of its flight, where a message is told
 export const SPLITS = ["partition", "bridge", "majority_ring"];
 
@@ -205,12 +212,17 @@ function triggersOf(run, kinds, rule) {
   const name = rule.message ? "messages" : rule.event ? "events" : rule.state ? "states" : "items";
   const wanted = rule.message ?? rule.event ?? rule.state ?? rule.item ?? rule.gone;
   if (!wanted) {
-    const ticks = Math.floor((run.end - run.begin) / run.interval);
+    const ticks = Math.ceil((run.end - run.begin) / run.interval - 1e-9) - 1;
     const times =
       rule.when === "tick"
-        ? Array.from({ length: ticks }, (_, k) => run.begin + (k + 1) * run.interval)
+        ? Array.from({ length: ticks }, (_, k) => run.begin + (k + 1) * run.interval).filter(
+            (time) => !run.changes.includes(time),
+          )
         : [rule.when === "end" ? run.end : run.begin];
-    const all = rule.when ? times.map((time) => ({ time, fields: {} })) : faultTriggers(run, rule);
+    const actors = rule.of ? run.actorsOf(rule.of) : [undefined];
+    const all = rule.when
+      ? times.flatMap((time) => actors.map((actor) => ({ time, fields: {}, actor })))
+      : faultTriggers(run, rule);
     return { count: all.length, time: (k) => all[k].time, trigger: (k) => all[k] };
   }
   const table = run.tables[name];
@@ -252,7 +264,7 @@ function triggersOf(run, kinds, rule) {
 }
 
 /**
- * @param {Run} run
+ * @param {Scene} run
  * @param {Trigger} trigger
  * @param {Moment[]} earlier
  * @returns {Lookup}
@@ -261,10 +273,15 @@ function contextOf(run, { time, fields, actor, peer }, earlier) {
   return (name) => {
     if (Object.hasOwn(fields, name)) return fields[name];
     if (name === "peer") return peer?.name;
-    const [scope, rest] = [name.slice(0, name.indexOf(".")), name.slice(name.indexOf(".") + 1)];
+    if (name === "lasted") return time - episodeAround(run, time)[0];
+    if (name === "harm") return actor && run.harmAt(actor, time);
+    const [scope, rest] = [name.slice(0, Math.max(0, name.indexOf("."))), name.slice(name.indexOf(".") + 1)];
     if (scope === "actor") return actor && run.lookup(actor, time)(rest);
     if (scope === "peer") return peer && run.lookup(peer, time)(rest);
     if (scope === "was") return run.stateOf(run.stateRow(actor?.number ?? -1, rest, time, true));
+    if (scope === "grows") return isGrowing(run, actor, rest, time);
+    if (scope === "downstream") return actor && downstreamOf(run, actor, rest, time);
+    if (scope === "told") return earlier.some((m) => m.name === rest && m.time <= time && m.on === actor);
     if (scope !== "since") return run.lookup(actor, time)(name);
     const times = earlier.filter((moment) => moment.name === rest && moment.time <= time).map((m) => m.time);
     return times.length > 0 ? time - Math.max(...times) : undefined;
@@ -272,49 +289,90 @@ function contextOf(run, { time, fields, actor, peer }, earlier) {
 }
 
 /**
- * Append the moments of one rule. A caption that lacks a value is left out, and named in `problems`.
- * @param {Run} run
+ * Append the moments of one rule between two times. It passes over items that are not in the picture; if it finds
+ * no others, it tells harm all the same. A caption that lacks a value is left out, and named in `problems`.
+ * @param {Scene} run
  * @param {Kinds} kinds
  * @param {Rule} rule
  * @param {number} number
  * @param {Moment[]} moments
- * @param {string[]} problems
  */
-function applyRule(run, kinds, rule, number, moments, problems) {
+function applyRule(run, kinds, rule, number, moments, [begin, end] = [run.begin, Infinity]) {
   const { count, time: timeOf, trigger: triggerOf } = triggersOf(run, kinds, rule);
   const ofFaults = rule.fault ?? rule.heal;
   const once = rule.once ?? (ofFaults ? "each" : "episode");
   const most = once === "run" ? 1 : (rule.most ?? (ofFaults ? MOST_FAULTS : MOST));
   const after = moments.filter(({ name }) => name === rule.after).map(({ time }) => time);
-  const from = rule.after ? Math.min(...after) : run.begin;
+  const from = Math.max(begin, rule.after ? Math.min(...after) : begin);
+  const name = rule.name ?? (rule.fault ? "harm" : undefined);
+  const tone = rule.tone ?? (rule.fault ? "red" : undefined);
   const seen = new Set();
+  /** @type {Moment | undefined} */
+  let unseen;
   for (let k = 0; k < count && seen.size < most; k++) {
     const time = timeOf(k);
-    if (time < from || time > run.end || (rule.state && time === 0)) continue;
+    if (time < from || time >= end || time > run.end || (rule.state && time === 0)) continue;
     if (once === "episode" && seen.has(run.episode(time))) continue;
+    if (rule.when === "tick" && moments.some((other) => other.time === time)) continue;
     const trigger = triggerOf(k);
     const get = contextOf(run, trigger, moments);
     if (!holds(rule.if, get)) continue;
     const key = once === "episode" ? run.episode(time) : once === "each" ? k : textOf(once, get);
     if (seen.has(key)) continue;
-    const say = evaluate(rule.say, get);
-    if (say === undefined && number >= 0) problems.push(`moment ${number} lacks a value at ${time} s`);
+    /** @type {Named} */
+    const named = {};
+    const say = evaluate(rule.say, get, named);
+    if (say === undefined && number >= 0) run.problems.push(`moment ${number} lacks a value at ${time} s`);
     if (!say) continue;
-    seen.add(key);
     const on = rule.on === "peer" ? trigger.peer : trigger.actor;
-    const name = rule.name ?? (rule.fault ? "harm" : undefined);
-    const tone = rule.tone ?? (rule.fault ? "red" : undefined);
-    moments.push({ time, say: String(say), rule: number, name, tone, on, flight: trigger.flight });
+    const moment = { time, say: String(say), rule: number, name, tone, on, named, flight: trigger.flight };
+    if (lacksSubject(run, named)) unseen ??= moment;
+    else {
+      seen.add(key);
+      moments.push(moment);
+    }
   }
+  if (unseen && seen.size === 0 && tone === "red")
+    moments.push({ ...unseen, say: `${unseen.say} (Not in the picture.)` });
+}
+
+/**
+ * The moments of all rules. If the rules are used up before an episode, some of them speak again in it.
+ * @type {(run: Scene, own: Rule[]) => Moment[]}
+ */
+function applyRules(run, own) {
+  const kinds = new Kinds(run);
+  const starts = [run.begin, ...run.changes.filter((time) => time > run.begin && time < run.end)];
+  const episodes = starts
+    .map((time) => episodeAround(run, time))
+    .filter(([from, to]) => to - from >= run.interval)
+    .filter((_, k, { length }) => k < MOST_FAULTS || k === length - 1);
+  /** @type {Moment[]} */
+  const all = [];
+  own.forEach((rule, k) => {
+    for (const span of rule.anew ? episodes : [undefined]) applyRule(run, kinds, rule, k, all, span);
+  });
+  for (const [from, to] of episodes.slice(1)) {
+    if (all.some(({ time }) => time > from && time < to)) continue;
+    const more = [...all];
+    own.forEach((rule, k) => {
+      const isUsedUp = all.filter((moment) => moment.rule === k).length >= (rule.most ?? MOST);
+      if (isUsedUp && !rule.anew && !rule.after && (rule.once ?? "each") === "each")
+        applyRule(run, kinds, { ...rule, most: 1 }, k, more, [from + 1e-9, to]);
+    });
+    const found = more.slice(all.length).sort((a, b) => Number(!a.tone) - Number(!b.tone));
+    all.push(...found.slice(0, RETOLD));
+  }
+  for (const [k, rule] of COMMON_RULES.entries()) applyRule(run, kinds, rule, -k - 1, all);
+  return all;
 }
 
 /**
  * The moments in order of time. Of those at the same time, the first rule's wins, and others may join it.
- * @param {Run} run
- * @param {string[]} problems
+ * @param {Scene} run
  * @returns {Moment[]}
  */
-export function momentsOf(run, problems) {
+export function momentsOf(run) {
   const { captions, numbered, steps } = run.design;
   if (steps) return steps.map((step, rule) => ({ ...step, rule, on: run.actors.get(step.on ?? -1) }));
   const named = (/** @type {string} */ say) =>
@@ -327,18 +385,12 @@ export function momentsOf(run, problems) {
       on: run.actors.get(on),
       ...look,
     }));
-  const kinds = new Kinds(run);
   const own = run.design.moments ?? [];
   const rules = [...own, ...COMMON_RULES];
   /** @type {Moment[]} */
-  const all = [];
-  rules.forEach((rule, k) => {
-    applyRule(run, kinds, rule, k < own.length ? k : own.length - k - 1, all, problems);
-  });
-  /** @type {Moment[]} */
   const moments = [];
   let joined = false;
-  for (const moment of all.sort((a, b) => a.time - b.time)) {
+  for (const moment of applyRules(run, own).sort((a, b) => a.time - b.time)) {
     const previous = moments.at(-1);
     const rule = rules[moment.rule < 0 ? own.length - moment.rule - 1 : moment.rule];
     if (previous?.time !== moment.time) {
@@ -351,6 +403,7 @@ export function momentsOf(run, problems) {
     ) {
       previous.say = rule.fault ? `${moment.say} ${previous.say}` : `${previous.say} ${moment.say}`;
       previous.tone ??= moment.tone;
+      previous.named = { ...moment.named, ...previous.named };
       joined = true;
     }
   }

@@ -1,6 +1,7 @@
 /* A scene: a run with its moments, its elastic clock, and the looks of its messages and items. */
 
 import { Clock } from "./clock.js";
+import { measured } from "./evidence.js";
 import { momentsOf, SPLITS } from "./moments.js";
 import { Run } from "./run.js";
 import { upTo } from "./shelf.js";
@@ -57,6 +58,7 @@ function clockText(seconds) {
   return `${hours > 0 ? `${hours}:${two(minutes)}` : minutes}:${two(whole % 60)}`;
 }
 
+const MEASURED = /^(rate|ratio|past|rest)\./;
 const FRESH = 2; // seconds on the screen for which a caption counts as the present
 
 export class Scene extends Run {
@@ -74,7 +76,7 @@ export class Scene extends Run {
    */
   constructor(design, recording, outcome) {
     super(design, recording, outcome);
-    this.moments = momentsOf(this, this.problems);
+    this.moments = momentsOf(this);
     this.clock = new Clock(this, this.moments);
     this.intro = textOf(design.intro, this.lookup(undefined, this.begin));
     this.even = design.even ?? (design.flow || design.kind === "lanes");
@@ -90,6 +92,11 @@ export class Scene extends Run {
   once(key, make) {
     if (!this.kept.has(key)) this.kept.set(key, make());
     return /** @type {T} */ (this.kept.get(key));
+  }
+
+  /** @type {Run["shared"]} */
+  shared(name, time) {
+    return MEASURED.test(name) ? measured(this, name, time) : super.shared(name, time);
   }
 
   /** @param {number} time */
@@ -130,6 +137,7 @@ export class Scene extends Run {
    * @param {number} step the smallest difference to show
    */
   timeText(time, step = (this.end - this.begin) / 2000) {
+    if (this.design.axis) return textOf(this.design.axis, this.lookup(undefined, time));
     if (this.design.monitored) return clockText(time);
     const [size, unit] = timeUnit(this.end / 2.5);
     const digits = Math.max(0, Math.min(9, Math.ceil(-Math.log10(step / size) - 1e-9)));

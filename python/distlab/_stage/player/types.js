@@ -59,6 +59,7 @@
  * @property {boolean} [optional]
  * @property {Condition} [if]
  * @property {string} [order]
+ * @property {string[]} [subject] the names by which captions mean its items
  * @property {number} [rows]
  * @property {number} [cell]
  * @property {Value} [say]
@@ -123,6 +124,8 @@
  * @property {string} [once]
  * @property {string} [after]
  * @property {number} [most]
+ * @property {boolean} [anew] its limits hold for each episode
+ * @property {string | string[]} [of]
  * @property {boolean} [joins]
  * @property {"actor" | "peer"} [on]
  * @property {string} [tone]
@@ -142,6 +145,7 @@
  * @property {Value} [arrange]
  * @property {boolean} [flow]
  * @property {boolean} [even]
+ * @property {Value} [axis] what stands in place of the time
  * @property {Record<string, string>} [harms]
  * @property {Record<string, Role>} [roles]
  * @property {Record<string, Kind>} [messages]

@@ -75,9 +75,10 @@ const templateParts = new Map();
  * Fill a template. "{x}" alone keeps the type of x. The result is undefined if a name has no value.
  * @param {string} template
  * @param {Lookup} get
+ * @param {Record<string, Plain>} [named]
  * @returns {Plain}
  */
-function filled(template, get) {
+function filled(template, get, named) {
   let parts = templateParts.get(template);
   if (!parts) {
     parts = template.split(/\{([\w.]+):?([^}]*)\}/);
@@ -87,6 +88,7 @@ function filled(template, get) {
   for (let k = 1; k < parts.length; k += 3) {
     const value = get(parts[k]);
     if (isMissing(value)) return undefined;
+    if (named) named[parts[k]] = value;
     if (parts.length === 4 && !parts[0] && !parts[2] && !parts[3]) return value;
     const name = parts[k + 1] === "actor" ? get(`actors.${value}`) : formatted(value, parts[k + 1]);
     if (name === undefined) return undefined;
@@ -98,13 +100,14 @@ function filled(template, get) {
 /**
  * @param {Value} value
  * @param {Lookup} get
+ * @param {Record<string, Plain>} [named] collects the values that the text shows
  * @returns {Plain}
  */
-export function evaluate(value, get) {
-  if (typeof value === "string") return value.includes("{") ? filled(value, get) : value;
+export function evaluate(value, get, named) {
+  if (typeof value === "string") return value.includes("{") ? filled(value, get, named) : value;
   if (typeof value !== "object") return value;
   const chosen = String(get(String(value.by)));
-  return evaluate(chosen !== "by" && Object.hasOwn(value, chosen) ? value[chosen] : value.else, get);
+  return evaluate(chosen !== "by" && Object.hasOwn(value, chosen) ? value[chosen] : value.else, get, named);
 }
 
 /**

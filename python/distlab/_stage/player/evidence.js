@@ -1,0 +1,112 @@
+/* What the observations of a run support: rates with the digits that are known, and lasting growth. */
+
+import { upTo } from "./shelf.js";
+import { range } from "./svg.js";
+
+/** @import {Actor} from "./run.js" */
+/** @import {Scene} from "./scene.js" */
+
+const OBSERVED_LEAST = 20; // observations behind a ratio
+const LEVEL_PARTS = 48; // of an episode, at whose ends a level is read
+const GROWTH_BATCHES = 8;
+const GROWTH_T = 5; // a random walk exceeds this t statistic once in 1,300 tries
+const GROWTH_LEAST = 30;
+
+/**
+ * The part of the window around a time in which no fault begins or ends.
+ * @type {(scene: Scene, time: number) => [number, number]}
+ */
+export function episodeAround(scene, time) {
+  const k = scene.episode(time);
+  return [Math.max(scene.begin, scene.changes[k - 1] ?? 0), Math.min(scene.end, scene.changes[k] ?? Infinity)];
+}
+
+/** @type {(scene: Scene, name: string, from: number, to: number) => number} */
+function sumBetween(scene, name, from, to) {
+  const { time, value } = scene.tables.samples;
+  const rows = scene.samples.get(scene.numbers.get(name) ?? -1) ?? [];
+  const sums = scene.once(`sums ${name}`, () => {
+    const all = [0];
+    for (const row of rows) all.push(all[all.length - 1] + value[row]);
+    return all;
+  });
+  const [before, after] = [from, to].map((at) => sums[upTo(rows.length, (k) => time[rows[k]], at)]);
+  return after - before;
+}
+
+/**
+ * How far back the rates of some samples have been what they are now: the span doubles while its two halves
+ * agree as Poisson counts do.
+ * @type {(scene: Scene, names: string[], time: number) => number}
+ */
+function steadySince(scene, names, time) {
+  const [begin] = episodeAround(scene, time);
+  let from = time - scene.interval;
+  while (from > begin) {
+    const earlier = Math.max(begin, 2 * from - time);
+    const share = (time - from) / (time - earlier);
+    const differs = names.some((name) => {
+      const [recent, all] = [from, earlier].map((at) => sumBetween(scene, name, at, time));
+      return (recent - share * all) ** 2 > 8 * all * share * (1 - share);
+    });
+    if (differs) break;
+    from = earlier;
+  }
+  return from;
+}
+
+/** @type {(value: number, error: number) => number} without the digits that its standard error hides */
+const knownDigits = (value, error) =>
+  value && Number(value.toPrecision(Math.max(1, Math.floor(Math.log10(value)) - Math.round(Math.log10(error)) + 1)));
+
+/**
+ * The value of `rate.A`, `ratio.A.B`, `past.A`, `rest.A`, `past.A.B` or `rest.A.B`.
+ * @type {(scene: Scene, name: string, time: number) => number | undefined}
+ */
+export function measured(scene, name, time) {
+  const [scope, ...names] = name.split(".");
+  const [begin, end] = episodeAround(scene, time);
+  const now = Math.max(time, scene.begin + scene.interval);
+  let [from, to] =
+    scope === "past" ? [begin, time] : scope === "rest" ? [time, end] : [steadySince(scene, names, now), now];
+  const sums = () => names.map((one) => sumBetween(scene, one, from, to));
+  // The window has no past at its start, so a rate borrows from what follows.
+  while (scope === "rate" && from < scene.begin + scene.interval / 2 && to < end && sums()[0] < 3 * OBSERVED_LEAST)
+    to = Math.min(end, to + scene.interval);
+  while (scope === "ratio" && from > begin && sums()[1] < OBSERVED_LEAST)
+    from = Math.max(begin, from - scene.interval);
+  const [count, of] = sums();
+  if (scope === "rate") return knownDigits(count / (to - from), Math.sqrt(count) / (to - from));
+  return of === undefined ? count : of >= OBSERVED_LEAST ? count / of : undefined;
+}
+
+/**
+ * The times between which a level is known to grow within an episode. It rises for much of the episode, by
+ * more than chance explains, and does not level off. It may drain at the very end, where arrivals have stopped.
+ * @type {(level: (time: number) => number, begin: number, end: number) => number[]}
+ */
+function growthOf(level, begin, end) {
+  const timeOf = (/** @type {number} */ k) => begin + ((end - begin) * (1 - 1e-9) * k) / LEVEL_PARTS;
+  const levels = range(LEVEL_PARTS + 1).map((k) => level(timeOf(k)));
+  const top = levels.indexOf(Math.max(...levels));
+  const foot = levels.lastIndexOf(Math.min(...levels.slice(0, top + 1)), top);
+  const rise = levels[top] - levels[foot];
+  if (rise < GROWTH_LEAST || foot > top / 2) return [];
+  const falls = (/** @type {number} */ k) => (k - top) / (LEVEL_PARTS - top);
+  const drains = levels.every((one, k) => k <= top || Math.abs(1 - one / levels[top] - falls(k)) < 0.3);
+  if (top < 0.9 * LEVEL_PARTS && !drains) return [];
+  const edge = (/** @type {number} */ k) => timeOf(foot + ((top - foot) * k) / GROWTH_BATCHES);
+  const steps = range(GROWTH_BATCHES).map((k) => level(edge(k + 1)) - level(edge(k)));
+  const mean = rise / GROWTH_BATCHES;
+  const variance = steps.reduce((sum, step) => sum + (step - mean) ** 2, 0) / (GROWTH_BATCHES - 1);
+  const goesOn = levels[top] - level(edge(GROWTH_BATCHES - 3)) > 1.5 * mean;
+  return goesOn && mean * rise > GROWTH_T ** 2 * variance ? [edge(3), timeOf(top)] : [];
+}
+
+/** @type {(scene: Scene, actor: Actor | undefined, name: string, time: number) => boolean} */
+export function isGrowing(scene, actor, name, time) {
+  const [from, to] = scene.once(`growth ${actor?.number} ${name} ${scene.episode(time)}`, () =>
+    growthOf((at) => Number(scene.lookup(actor, at)(name)) || 0, ...episodeAround(scene, time)),
+  );
+  return from <= time && time <= to;
+}
