@@ -1,6 +1,7 @@
 /* Places that take a block for each owner: tables, trees and bars. */
 
 import { drawCell, itemsOf, keysOf, numberOfOwner, peakOf, rowsOfView } from "./frame.js";
+import { keptInSight } from "./subjects.js";
 import {
   clamp,
   each,
@@ -115,7 +116,7 @@ export const TABLE = {
         1 - 0.8 * (item.age ?? 0),
       );
     };
-    const shown = items.length > lines ? live : items;
+    const shown = keptInSight(frame, view, items, lines);
     return (
       cells(
         "tiny faint",

@@ -5,6 +5,7 @@ import { arrowhead, arrowNames, eventMarks, stepNumbers } from "./annotations.js
 import { byName, laneOf } from "./forms_shared.js";
 import { rowsOfView } from "./frame.js";
 import { groupRows, upTo } from "./shelf.js";
+import { drawSubjectTag, subjectRows } from "./subjects.js";
 import {
   clamp,
   crossData,
@@ -23,7 +24,7 @@ import {
 } from "./svg.js";
 
 /** @import {Arrow} from "./annotations.js" */
-/** @import {Form, View} from "./frame.js" */
+/** @import {Form, Frame, View} from "./frame.js" */
 /** @import {Layout} from "./layout.js" */
 /** @import {Scene} from "./scene.js" */
 /** @import {Box, Picture, Point} from "./types.js" */
@@ -212,6 +213,27 @@ function drawLanes(scene, view, box) {
   );
 }
 
+/** @type {(frame: Frame, view: View, box: Box) => string} The caption's subject, if its bar has no text. */
+function drawToldBar(frame, view, box) {
+  const { scene, time } = frame;
+  const [row] = subjectRows(frame, view);
+  const { time: from, end } = scene.tables.items;
+  if (!(from[row] <= time)) return "";
+  const { lanes } = lanesOf(scene, view);
+  const [x, level] = [gutterOf(box.w + 2 * MARGIN), levelHeight(lanes)];
+  const left = (/** @type {number} */ at) => x + (box.x + box.w - x) * scene.share(at);
+  const words = scene.style("items", row, time).text;
+  if (level > 13 && widthOf(words, 10) + 4 < left(end[row]) - left(from[row])) return "";
+  const past = { ...box, x, w: left(time) - x };
+  let top = box.y;
+  for (const lane of lanes) {
+    const bar = lane.bars.find((one) => one.row === row);
+    if (bar) return drawSubjectTag(words, left(end[row]), top + (bar.level + 0.6) * level, past);
+    top += laneHeight(lane, level);
+  }
+  return "";
+}
+
 /** @type {Form} */
 export const LANES = {
   owners: "shared",
@@ -220,7 +242,9 @@ export const LANES = {
     const { lanes, more } = lanesOf(scene, view);
     return lanes.reduce((sum, lane) => sum + laneHeight(lane, levelHeight(lanes)), more > 0 ? 14 : 0);
   },
-  draw: ({ scene }, view, box) => scene.once(`bars ${view.key} ${box.w}`, () => drawLanes(scene, view, box)),
+  draw: (frame, view, box) =>
+    frame.scene.once(`bars ${view.key} ${box.w}`, () => drawLanes(frame.scene, view, box)) +
+    drawToldBar(frame, view, box),
 };
 
 /**

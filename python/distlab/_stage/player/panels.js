@@ -80,7 +80,9 @@ function namesOfOtherLogs(scene, { design }) {
  */
 export function placePanel(scene, all, x, y, w) {
   const form = FORMS[all.design.form];
-  const owners = all.owners.slice(0, OWNERS_MOST[form.owners]);
+  const told = scene.moments.map(({ on }) => on).filter((owner) => all.owners.includes(owner));
+  const kept = [...new Set([...told, ...all.owners])].slice(0, OWNERS_MOST[form.owners]);
+  const owners = all.owners.filter((owner) => kept.includes(owner));
   const view = { ...all, owners, peers: owners, key: `${all.key} panel` };
   const heading = wrap(textOf(view.design.heading, scene.lookup(undefined, scene.begin)), w + 10, 11.6);
   const more =

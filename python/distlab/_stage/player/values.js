@@ -1,5 +1,7 @@
 /* Templates, choices and conditions of a design, and numbers as text. */
 
+import { EVERYDAY } from "./everyday.js";
+
 /** @import {Condition, Lookup, Plain, Value, Wanted} from "./types.js" */
 
 /** @param {number} value */
@@ -33,6 +35,7 @@ export const timeUnit = (seconds) =>
 
 /** @type {Record<string, (value: number) => string>} */
 const FORMATS = {
+  ...EVERYDAY,
   n: grouped,
   g: briefly,
   time: (seconds) => `${briefly(seconds / timeUnit(seconds)[0])}\u00a0${timeUnit(seconds)[1]}`,
