@@ -80,6 +80,7 @@ void dlab_stream_show_open(dlab_stream_job *j)
                      "partly=%d journeys=%d retains=%d shown=%u span=%g written=0 dropped=0",
                      j->shown.count < j->groups, journeys, j->by_retention, key,
                      journeys || span > p->duration ? 0 : span);
+    dlab_scene_value(scene, 0, DLAB_NOBODY, "load", dlab_stream_volume(p) / (p->process_rate * p->duration));
 }
 
 /* The oldest left event that a join by retention still has. */

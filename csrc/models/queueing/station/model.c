@@ -16,6 +16,7 @@
 #include "engine/frame/account.h"
 #include "engine/frame/trends.h"
 #include "engine/sim/whens.h"
+#include "engine/scene/scene.h"
 #include "models/queueing/station/theory.h"
 #include "models/queueing/station/station.h"
 #include "components/fault_timeline/fault_timeline.h"
@@ -110,6 +111,11 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_station_setup setup = setup_of(p, ctx->pool);
     dlab_measure measure;
     dlab_measure_open(&measure, &setup);
+    if (dlab_recording(ctx) && !is_bounded(&p->station)) {
+        double service;
+        const double load = dlab_station_load(&p->station, ctx->pool, &service);
+        dlab_scene_value(ctx->scene, 0, DLAB_NOBODY, "load", load / (double)p->station.servers);
+    }
     const bool recursive = is_recursive(p, &setup) && ctx->scene == NULL; /* a scene follows the events */
     if (recursive ? dlab_station_by_recursion(&setup, &measure, &out->latency, ctx)
                   : dlab_station_by_events(&setup, &measure, &out->latency, ctx))

@@ -6,6 +6,7 @@
 
 #include <distlab/guarantee.h>
 
+#include "engine/scene/scene.h"
 #include "models/transactions/saga/saga.h"
 
 #define BUGS(X)                                                                                            \
@@ -52,9 +53,23 @@ static dlab_saga_bugs planted(const params *p)
                              .undoes_unexecuted = p->bug == BUG_UNEXECUTED };
 }
 
+/* The workers that the steps need, without retries and compensations. */
+static double busy_workers(const dlab_saga_params *p, const dlab_pool *pool)
+{
+    double load = 0, reached = 1;
+    for (uint32_t k = 0; k < dlab_saga_steps(p); k++) {
+        const dlab_saga_step step = dlab_saga_step_of(p, pool, k);
+        load += p->arrival_rate * reached * dlab_distribution_mean(&step.step_time, pool);
+        if (p->pivot == 0 || k < p->pivot) reached *= 1 - step.step_failure;
+    }
+    return load;
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
+    if (dlab_recording(ctx))
+        dlab_scene_value(ctx->scene, 0, DLAB_NOBODY, "needed", busy_workers(&p->saga, ctx->pool));
     return dlab_saga_run(&p->saga, planted(p), &((metrics *)metrics_)->saga, ctx);
 }
 
@@ -66,12 +81,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
 {
     const dlab_saga_params *p = &((const params *)params_)->saga;
-    double load = 0, reached = 1;
-    for (uint32_t k = 0; k < dlab_saga_steps(p); k++) {
-        const dlab_saga_step step = dlab_saga_step_of(p, pool, k);
-        load += p->arrival_rate * reached * dlab_distribution_mean(&step.step_time, pool);
-        if (p->pivot == 0 || k < p->pivot) reached *= 1 - step.step_failure;
-    }
+    const double load = busy_workers(p, pool);
     if (p->workers > 0 && load >= (double)p->workers)
         return snprintf(
                    text, size,

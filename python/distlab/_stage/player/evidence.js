@@ -92,15 +92,16 @@ function growthOf(level, begin, end) {
   const foot = levels.lastIndexOf(Math.min(...levels.slice(0, top + 1)), top);
   const rise = levels[top] - levels[foot];
   if (rise < GROWTH_LEAST || foot > top / 2) return [];
-  const falls = (/** @type {number} */ k) => (k - top) / (LEVEL_PARTS - top);
-  const drains = levels.every((one, k) => k <= top || Math.abs(1 - one / levels[top] - falls(k)) < 0.3);
+  const fall = levels[top] - levels[LEVEL_PARTS];
+  const onLine = (/** @type {number} */ k) => levels[top] - (fall * (k - top)) / (LEVEL_PARTS - top);
+  const drains = levels.every((one, k) => k <= top || Math.abs(one - onLine(k)) < 0.3 * fall);
   if (top < 0.9 * LEVEL_PARTS && !drains) return [];
   const edge = (/** @type {number} */ k) => timeOf(foot + ((top - foot) * k) / GROWTH_BATCHES);
   const steps = range(GROWTH_BATCHES).map((k) => level(edge(k + 1)) - level(edge(k)));
   const mean = rise / GROWTH_BATCHES;
   const variance = steps.reduce((sum, step) => sum + (step - mean) ** 2, 0) / (GROWTH_BATCHES - 1);
   const goesOn = levels[top] - level(edge(GROWTH_BATCHES - 3)) > 1.5 * mean;
-  return goesOn && mean * rise > GROWTH_T ** 2 * variance ? [edge(3), timeOf(top)] : [];
+  return goesOn && mean * rise > GROWTH_T ** 2 * variance ? [edge(3), edge(GROWTH_BATCHES - 1)] : [];
 }
 
 /** @type {(scene: Scene, actor: Actor | undefined, name: string, time: number) => boolean} */

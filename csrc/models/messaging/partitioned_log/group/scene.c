@@ -3,7 +3,7 @@
 #include "engine/containers/text.h"
 #include "models/messaging/partitioned_log/group/internal.h"
 
-enum { PARTITIONS_NAMED = 3, CONSUMERS_LINKED = 5 };
+enum { PARTITIONS_NAMED = 3, CONSUMERS_LINKED = 5, UNPROCESSED_STEP = 10 };
 
 /* The coordinator's members, and how many of them a rebalance still waits for. A single consumer has nobody
  * to share with, so its scene leaves the coordinator out. */
@@ -58,6 +58,17 @@ void dlab_consumers_show_shutdown(const group_run *w, uint32_t c)
     dlab_scene_state(w->log->ctx->scene, dlab_log_now(w->log), w->first_node + c, "status=absent");
 }
 
+/* The records that no consumer has processed, in steps. Unlike the lag, they do not wait for a commit. */
+static void show_unprocessed(const group_run *w, int64_t now)
+{
+    int64_t count = 0;
+    if (!dlab_scene_covers(w->log->ctx->scene, now)) return;
+    for (uint32_t p = 0; p < w->group.rules.partitions && p < DLAB_SCENE_ROLE_MAX; p++)
+        count += w->progress[p].end - w->progress[p].reached;
+    dlab_scene_value(w->log->ctx->scene, now, DLAB_NOBODY, "unprocessed",
+                     (double)(count - count % UNPROCESSED_STEP));
+}
+
 void dlab_consumers_show_partition(const group_run *w, uint32_t p)
 {
     dlab_scene *s = w->log->ctx->scene;
@@ -68,6 +79,7 @@ void dlab_consumers_show_partition(const group_run *w, uint32_t p)
     if (!r->owned) dlab_scene_value(s, now, actor, "position", (double)r->reached);
     dlab_scene_value(s, now, actor, "reader", r->owned ? (double)(w->first_node + r->owner) : -1);
     dlab_scene_value(s, now, DLAB_NOBODY, "lag", (double)w->lag);
+    show_unprocessed(w, now);
 }
 
 void dlab_consumers_show_commit(const group_run *w, uint32_t p)
