@@ -1,7 +1,7 @@
 /* Places whose items stand in a row: logs, grids, cells, packs of dots, and gauges. */
 
 import { drawCell, itemsOf, keysOf, numberOfOwner, peakOf, textWidthOf } from "./frame.js";
-import { drawSubjectTag, keptInSight, subjectRows } from "./subjects.js";
+import { drawSubjectTag, keptInSight, subjectRows, toldKey } from "./subjects.js";
 import {
   clamp,
   crossData,
@@ -149,12 +149,15 @@ function drawSlots(frame, view, box, owner, keys, pitch) {
   const head = last < keys[0] && items.length > 0 ? headOf(frame, view, last) : undefined;
   const behind = head === undefined ? "" : head ? `‹ ends at ${head}` : "‹ ends earlier";
   const end = x + keys.length * pitch - GAP;
+  const told = view.design.head === "" ? toldKey(frame, view, owner) : Number.NaN;
+  const isUnnamed = keys.includes(told) && !items.some((item) => item.key === told && item.text === `${told}`);
   return (
     each(keys, (_, k) => rect("slot", x + k * pitch, y, pitch - GAP, h, 4)) +
     cells +
     text("tiny soft", x + 4, y + h / 2 + 3.5, behind) +
     (beyond ? group("slate", SHAPES.draft(end - 12, y + h / 2, h / 2 - 1, `+${beyond}`)) : "") +
-    drawMarks(view, get, { x, y, w: end - x, h }, (key) => x + (key - keys[0]) * pitch - GAP / 2)
+    drawMarks(view, get, { x, y, w: end - x, h }, (key) => x + (key - keys[0]) * pitch - GAP / 2) +
+    (isUnnamed ? drawSubjectTag(`${told}`, x + (told - keys[0] + 0.5) * pitch, y + h / 2, box) : "")
   );
 }
 

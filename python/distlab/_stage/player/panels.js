@@ -5,6 +5,7 @@ import { CELLS, GAUGE, GRID, LOG, PACK } from "./forms_rows.js";
 import { AXIS, RING } from "./forms_shared.js";
 import { HEAD, numberOfOwner } from "./frame.js";
 import { LANES } from "./lanes.js";
+import { actorsTold } from "./subjects.js";
 import { clamp, each, fit, group, text, toneOf, widthOf, wrap } from "./svg.js";
 import { evaluate, holds, textOf } from "./values.js";
 
@@ -80,7 +81,7 @@ function namesOfOtherLogs(scene, { design }) {
  */
 export function placePanel(scene, all, x, y, w) {
   const form = FORMS[all.design.form];
-  const told = scene.moments.map(({ on }) => on).filter((owner) => all.owners.includes(owner));
+  const told = scene.moments.flatMap((one) => actorsTold(scene, one)).filter((one) => all.owners.includes(one));
   const kept = [...new Set([...told, ...all.owners])].slice(0, OWNERS_MOST[form.owners]);
   const owners = all.owners.filter((owner) => kept.includes(owner));
   const view = { ...all, owners, peers: owners, key: `${all.key} panel` };

@@ -4,6 +4,8 @@ import { groupRows } from "./shelf.js";
 import { clamp, group, halfOfPlate, SHAPES } from "./svg.js";
 
 /** @import {Frame, Item, View} from "./frame.js" */
+/** @import {Moment} from "./moments.js" */
+/** @import {Actor} from "./run.js" */
 /** @import {Scene} from "./scene.js" */
 /** @import {Box, Place, Plain} from "./types.js" */
 /** @typedef {Record<string, Plain>} Named the values that a caption has used, by their names */
@@ -37,6 +39,15 @@ export const lacksSubject = (scene, named) =>
     return places.length > 0 && places.every((place) => !rowsNamed(scene, place, { [name]: value }).length);
   });
 
+/** @type {(scene: Scene, moment: Moment) => Actor[]} the actors that a caption is about, or names */
+export const actorsTold = (scene, { time, say, on }) =>
+  scene.once(`actors ${time} ${say}`, () => {
+    const words = (/** @type {string} */ all) => ` ${all.replace(/[.,:;?](?= |$)|[’']s\b/g, "")} `;
+    const said = words(say);
+    const isNamed = (/** @type {Actor} */ { name }) => say.includes(name) && said.includes(words(name));
+    return [...scene.actors.values()].filter((actor) => actor === on || isNamed(actor));
+  });
+
 /**
  * The rows of a place that the present caption is about, the nearest to it in time first.
  * @type {(frame: Frame, view: View) => number[]}
@@ -47,11 +58,24 @@ export function subjectRows({ scene, time }, view) {
   return scene.once(`subject ${view.key} ${moment.time}`, () => {
     const { time: from, end, owner } = scene.tables.items;
     const away = (/** @type {number} */ row) => Math.max(0, from[row] - moment.time, moment.time - end[row]);
-    const isOwn = (/** @type {number} */ row) => Number(owner[row] === moment.on?.number);
+    const told = actorsTold(scene, moment).map(({ number }) => number);
+    const isOwn = (/** @type {number} */ row) => Number(told.includes(owner[row]));
     return rowsNamed(scene, view.design, moment.named ?? {})
       .filter((row) => view.peers.some((peer) => (peer?.number ?? -1) === owner[row]))
       .sort((a, b) => away(a) - away(b) || isOwn(b) - isOwn(a) || from[b] - from[a]);
   });
+}
+
+/**
+ * The key of the caption's subject, if the caption names both that key and this owner; otherwise NaN.
+ * @type {(frame: Frame, view: View, owner: Actor | undefined) => number}
+ */
+export function toldKey(frame, view, owner) {
+  const { scene, time } = frame;
+  const { key } = scene.tables.items;
+  const moment = scene.momentAt(time);
+  const row = subjectRows(frame, view).find((one) => Object.values(moment.named ?? {}).includes(key[one]));
+  return row !== undefined && owner && actorsTold(scene, moment).includes(owner) ? key[row] : Number.NaN;
 }
 
 /**
