@@ -45,6 +45,40 @@ function wrappedRow(words, width, most) {
 }
 
 /**
+ * The texts of a column, in a sample of its rows.
+ * @type {(scene: Scene, view: View, value: import("./types.js").Value) => string[]}
+ */
+function textsOfColumn(scene, view, value) {
+  const rows = rowsOfView(scene, view);
+  return rows
+    .filter((_, k) => k % Math.ceil(rows.length / 300) === 0)
+    .map((row) => scene.lookupRow("items", row, Math.max(scene.tables.items.time[row], scene.begin)))
+    .map((get) => textOf(value, get));
+}
+
+/**
+ * Columns have the widths of the design, unless that would cut a text. Then they share the space by need, in
+ * smaller type if it is short.
+ * @type {(scene: Scene, view: View, space: number) => {widths: number[], tight: boolean}}
+ */
+const columnWidths = (scene, view, space) =>
+  scene.once(`columns ${view.key} ${space}`, () => {
+    const columns = view.design.columns ?? [];
+    const spread = (/** @type {number[]} */ parts) =>
+      parts.map((part) => (space * part) / parts.reduce((sum, one) => sum + one));
+    const needs = columns.map(({ say, text: value }) =>
+      textsOfColumn(scene, view, value).reduce(
+        (most, words) => Math.max(most, widthOf(words, 11.3) + 5),
+        widthOf(say, 10) + 5,
+      ),
+    );
+    const isShort = (/** @type {number[]} */ widths) => widths.some((width, c) => width < needs[c]);
+    const designed = spread(columns.map(({ width = 1 }) => width));
+    const widths = isShort(designed) ? spread(needs) : designed;
+    return { widths, tight: columns.length > 1 && isShort(widths) };
+  });
+
+/**
  * How many lines each row of a table gets: those that the longest text of a single column needs.
  * @type {(scene: Scene, view: View, width: number) => number}
  */
@@ -52,12 +86,8 @@ const depthOf = (scene, view, width) =>
   scene.once(`depth ${view.key} ${width}`, () => {
     const [column, ...others] = view.design.columns ?? [];
     if (!column || others.length > 0) return 1;
-    const rows = rowsOfView(scene, view);
-    const depths = rows
-      .filter((_, k) => k % Math.ceil(rows.length / 300) === 0)
-      .map((row) => scene.lookupRow("items", row, Math.max(scene.tables.items.time[row], scene.begin)))
-      .map((get) => wrappedRow(textOf(column.text, get), width, WRAPPED_MOST).length);
-    return Math.max(1, ...depths);
+    const texts = textsOfColumn(scene, view, column.text);
+    return Math.max(1, ...texts.map((words) => wrappedRow(words, width, WRAPPED_MOST).length));
   });
 
 /** @type {(scene: Scene, view: View, width: number) => number} */
@@ -82,21 +112,14 @@ export const TABLE = {
     (peakOf(scene, view) > linesOf(scene, view) ? 13 : 0),
   draw(frame, view, { x, y, w }, owner) {
     const columns = view.design.columns ?? [];
-    const unit = (w - 10) / columns.reduce((sum, { width = 1 }) => sum + width, 0);
-    const lefts = columns.map(
-      (_, c) => x + 8 + unit * columns.slice(0, c).reduce((sum, { width = 1 }) => sum + width, 0),
-    );
+    const { widths, tight } = columnWidths(frame.scene, view, w - 10);
+    const lefts = widths.map((_, c) => widths.slice(0, c).reduce((sum, width) => sum + width, x + 8));
     const size = columns.length > 1 ? 10.8 : SENTENCE;
     const [depth, pitch] = [depthOf(frame.scene, view, w), rowPitch(frame.scene, view, w)];
     const h = pitch - 3;
     const cells = (/** @type {string} */ style, /** @type {number} */ top, /** @type {string[]} */ words) =>
       each(words, (one, c) =>
-        text(
-          style,
-          lefts[c],
-          top,
-          fit(one, unit * (columns[c].width ?? 1) - 2, style.includes("tiny") ? 9.5 : size),
-        ),
+        text(style, lefts[c], top, fit(one, widths[c] - 2, style.includes("tiny") ? 9.5 : size)),
       );
     const lines = linesOf(frame.scene, view);
     const items = itemsOf(frame, view, owner);
@@ -105,7 +128,8 @@ export const TABLE = {
     const drawLine = (/** @type {Item | undefined} */ item, /** @type {number} */ k) => {
       const top = y + 15 + k * pitch;
       if (!item) return rect("slot", x, top, w, h, 4);
-      const style = item.age !== undefined || item.look === "struck" ? "small toned struck" : "small";
+      const struck = item.age !== undefined || item.look === "struck";
+      const style = (tight ? "tiny" : "small") + (struck ? " toned struck" : "");
       const words = columns.map((column) => textOf(column.text, item.get));
       const texts = depth > 1 ? wrappedRow(words[0], w, depth).map((one) => [one]) : [words];
       return group(
@@ -226,7 +250,7 @@ export const BARS = {
     });
     const levels = (view.design.marks ?? []).map((mark) => topOf(numberOf(mark.at, get)));
     const values = each(placed, ({ item, left, top }) => {
-      if (!words || !item.text || widthOf(item.text, 10) >= pitch + 2) return "";
+      if (!words || !item.text || widthOf(item.text, 10.5) >= pitch) return "";
       const [centre, half] = [left + width / 2, Math.min(width / 2, widthOf(item.text, 10) / 2 + 6)];
       const struck = levels.some((level) => level > top - 13 && level < top - 2);
       return (

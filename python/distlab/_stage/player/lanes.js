@@ -22,6 +22,7 @@ import {
   text,
   widthOf,
 } from "./svg.js";
+import { textOf } from "./values.js";
 
 /** @import {Arrow} from "./annotations.js" */
 /** @import {Form, Frame, View} from "./frame.js" */
@@ -176,11 +177,8 @@ function drawLanes(scene, view, box) {
       drawHarms(scene, view, lane, left, top, h - 2);
     const written = range(lane.levels).map(() => 0); // bars of a full lane overlap, but not their texts
     for (const bar of lane.bars) {
-      const {
-        tone,
-        look,
-        text: words,
-      } = scene.style("items", bar.row, Math.max(scene.begin, items.time[bar.row]));
+      const since = Math.max(scene.begin, items.time[bar.row]);
+      const { tone, look, text: brief } = scene.style("items", bar.row, since);
       const [from, to, y] = [
         left(items.time[bar.row]),
         left(items.end[bar.row]),
@@ -192,8 +190,11 @@ function drawLanes(scene, view, box) {
         `M${px(from)} ${px(y)}h${px(width)}v${px(tall)}h${px(-width)}z`,
       );
       const lost = items.fate[bar.row] === 2 && items.end[bar.row] <= scene.end;
-      const fitting = from >= written[bar.level] && widthOf(words, 10) + 3 < width ? words : "";
-      if (fitting) written[bar.level] = from + Math.min(width, widthOf(words, 10) + 9);
+      const get = scene.lookupRow("items", bar.row, since);
+      const name = textOf(scene.design.items?.[String(get("kind"))]?.name, get);
+      const fits = (/** @type {string} */ one) => one && widthOf(one, 10) + 3 < width;
+      const fitting = (from >= written[bar.level] && [name, brief].find(fits)) || "";
+      if (fitting) written[bar.level] = from + Math.min(width, widthOf(fitting, 10) + 9);
       front += drawOnBar({ x: from, y, w: width, h: tall }, { tone, look, text: fitting }, lost);
     }
     for (const row of lane.events.filter((_, k) => k % Math.ceil(lane.events.length / SHAPES_MOST) === 0)) {

@@ -41,6 +41,9 @@ const FORMATS = {
   time: (seconds) => `${briefly(seconds / timeUnit(seconds)[0])}\u00a0${timeUnit(seconds)[1]}`,
   ns: (ns) => FORMATS.time(ns / 1e9),
   signed: (seconds) => `${seconds > 0 ? "+" : seconds < 0 ? "−" : ""}${FORMATS.time(Math.abs(seconds))}`,
+  ahead: (seconds) =>
+    seconds ? `${FORMATS.time(Math.abs(seconds))} ${seconds > 0 ? "ahead" : "behind"}` : "on time",
+  dollars: (amount) => `${amount < 0 ? "−" : ""}$${grouped(Math.abs(amount))}`,
   "%": (share) => {
     const digits = share > 0.99 && share < 1 ? 1 - Math.floor(Math.log10(100 - 100 * share)) : 0;
     const percent =
