@@ -6,6 +6,7 @@
 
 #include <distlab/guarantee.h>
 
+#include "engine/scene/scene.h"
 #include "models/messaging/queue/queue.h"
 
 #define BUGS(X)                                                                                          \
@@ -40,6 +41,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_queue_bugs planted = { .ack_on_receive = p->bug == BUG_ACK_ON_RECEIVE,
                                       .lock_starts_with_work = p->bug == BUG_LOCK_STARTS_WITH_WORK,
                                       .session_not_locked = p->bug == BUG_SESSION_NOT_LOCKED };
+    if (dlab_recording(ctx) && ctx->port == NULL) {
+        const double work = p->queue.arrival_rate * dlab_distribution_mean(&p->queue.service, ctx->pool);
+        dlab_scene_value(ctx->scene, 0, DLAB_NOBODY, "load", work / (double)p->queue.consumers);
+    }
     return dlab_queue_run(&p->queue, planted, &((metrics *)metrics_)->queue, ctx);
 }
 

@@ -20,6 +20,7 @@ static void show_step(const params *p, int step, int64_t nodes, dlab_scene *s)
             dlab_scene_put(s, now, place, 3 * step + k, "%s nodes=%lld at=%.6g upto=%.6g", parts[k],
                            (long long)nodes, edges[k], edges[k + 1]);
     const double before = dlab_scalability_law_speedup(p, step ? ldexp(1, step - 1) : 1);
+    dlab_scene_value(s, now, DLAB_NOBODY, "machines", n);
     dlab_scene_value(s, now, DLAB_NOBODY, "speedup", speedup);
     dlab_scene_event(s, now, DLAB_NOBODY, DLAB_NOBODY, "runs nodes=%lld total=%.4g falls=%d",
                      (long long)nodes, total, speedup < before * (1 - 1e-9));

@@ -21,6 +21,7 @@
 #include "engine/frame/metric_rules.h"
 #include "engine/sim/think.h"
 #include "engine/sim/whens.h"
+#include "engine/scene/scene.h"
 #include "models/services/graph/internal.h"
 
 #define BUGS(X)                                                                                           \
@@ -139,6 +140,8 @@ static dlab_call_graph graph_of(const params *p, const dlab_pool *pool, dlab_ser
     return graph;
 }
 
+static void show_load(const params *p, const dlab_call_graph *graph, dlab_ctx *ctx);
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -152,6 +155,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         dlab_account_disturb(ctx);
     if (p->topology.count > 0)
         graph.services = dlab_table_rows(ctx, &dlab_topology_table, p->topology, &graph.count);
+    if (dlab_recording(ctx) && !ctx->err.code) show_load(p, &graph, ctx);
     return ctx->err.code ? ctx->err.code : dlab_call_graph_run(&graph, &m->calls, ctx);
 }
 
@@ -254,6 +258,35 @@ static bool only_queues(const dlab_service_row *s)
     return s->model.count == 0 && s->is.queue == 0 && isinf(s->is.timeout) && is_plain(&once);
 }
 
+/* False unless the calls to each service follow from a steady, open load. */
+static bool open_flow(flow *f, const params *p)
+{
+    const dlab_workload *w = &p->workload;
+    for (size_t i = 0; i < f->graph->count; i++) {
+        if (!only_queues(&f->graph->services[i])) return false;
+        f->calls[i] = f->takes[i] = -1;
+    }
+    return w->load == DLAB_LOAD_OPEN && w->profile == DLAB_PROFILE_STEADY && w->arrival_times.count == 0 &&
+           p->interventions.count == 0;
+}
+
+/* Tell the scene which service has the highest offered load, counting only its own work. */
+static void show_load(const params *p, const dlab_call_graph *graph, dlab_ctx *ctx)
+{
+    flow f = { .graph = graph, .pool = ctx->pool };
+    double highest = 0;
+    size_t heaviest = 0;
+    if (!open_flow(&f, p)) return;
+    for (size_t i = 0; i < graph->count; i++) {
+        const dlab_service_row *s = &graph->services[i];
+        const double work = calls_to_service(&f, i) * dlab_distribution_mean(&s->is.service, ctx->pool);
+        const double load = p->workload.arrival_rate * work / (double)s->has.replicas / (double)s->is.workers;
+        if (load > highest) heaviest = i;
+        highest = fmax(highest, load);
+    }
+    dlab_scene_state(ctx->scene, 0, DLAB_NOBODY, "load=%g heaviest=%zu", highest, heaviest);
+}
+
 /* Warn if a service under open load is still far from its steady state after the warm-up. Runs of a few jobs
  * are meant for inspection, not for averages, and get no warning. */
 static bool warn_of_start(const params *p, const dlab_call_graph *graph, const dlab_pool *pool, char *text,
@@ -263,13 +296,7 @@ static bool warn_of_start(const params *p, const dlab_call_graph *graph, const d
     flow f = { .graph = graph, .pool = pool };
     dlab_empty_start worst = { 0 };
     const char *name = "";
-    if (w->load != DLAB_LOAD_OPEN || w->profile != DLAB_PROFILE_STEADY || w->arrival_times.count > 0 ||
-        p->interventions.count > 0 || p->jobs < 1000)
-        return false;
-    for (size_t i = 0; i < graph->count; i++) {
-        if (!only_queues(&graph->services[i])) return false;
-        f.calls[i] = f.takes[i] = -1;
-    }
+    if (p->jobs < 1000 || !open_flow(&f, p)) return false;
     for (size_t i = 0; i < graph->count; i++) {
         const dlab_service_row *s = &graph->services[i];
         const double share = calls_to_service(&f, i) / (double)s->has.replicas,

@@ -137,6 +137,7 @@ export class Scene extends Run {
    * @param {number} step the smallest difference to show
    */
   timeText(time, step = (this.end - this.begin) / 2000) {
+    if (this.design.axis) return textOf(this.design.axis, this.lookup(undefined, time));
     if (this.design.monitored) return clockText(time);
     const [size, unit] = timeUnit(this.end / 2.5);
     const digits = Math.max(0, Math.min(9, Math.ceil(-Math.log10(step / size) - 1e-9)));

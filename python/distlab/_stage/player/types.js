@@ -145,6 +145,7 @@
  * @property {Value} [arrange]
  * @property {boolean} [flow]
  * @property {boolean} [even]
+ * @property {Value} [axis] what stands in place of the time
  * @property {Record<string, string>} [harms]
  * @property {Record<string, Role>} [roles]
  * @property {Record<string, Kind>} [messages]
