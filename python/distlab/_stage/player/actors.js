@@ -2,7 +2,8 @@
 
 import { ageOf } from "./frame.js";
 import { drawInside, drawStack } from "./inside.js";
-import { lineHeight } from "./layers.js";
+import { boxPad, boxTitle, lineHeight } from "./layers.js";
+import { drawName, drawWrapped, nameWidth } from "./names.js";
 import { groupRows, upTo } from "./shelf.js";
 import {
   arc,
@@ -41,7 +42,7 @@ import { evaluate, textOf } from "./values.js";
  */
 
 /** @type {(frame: Frame, spot: Spot) => Appearance} */
-function appearanceOf(frame, { actors: [actor], merged }) {
+export function appearanceOf(frame, { actors: [actor], merged }) {
   const { scene, time } = frame;
   const { design } = actor;
   const get = scene.lookup(actor, time);
@@ -162,11 +163,11 @@ function drawDisc(frame, spot, { status, harm, isolated, label, badge, tone, loo
       disc(`body ${look}`, x, y, r) +
       (ringed ? disc("track", x, y, r + 5.5) + arc("timer", x, y, r + 5.5, 0, timer) : "") +
       (isolated ? disc("fence red", x, y, r + 11) : "") +
-      text(
+      drawName(
         `${size} middle ${merged && !on ? "soft" : on}`,
-        x,
-        y + (second ? -1 : size === "name" ? 5 : 3.5),
-        spot.name === spot.group && namesAreCut(layout.spots) ? "" : fit(spot.name, 2 * r + 2, 9.5),
+        spot.name === spot.group && namesAreCut(layout.spots) ? "" : spot.name,
+        10,
+        { x, y: y + (second ? -1 : size === "name" ? 5 : 3.5), w: 2 * r - 1, h: second ? 0 : 1.3 * r },
       ) +
       text(`tiny middle ${on || "soft"}`, x, y + 13, second) +
       drawSign(status, x + 0.72 * r, y - 0.72 * r, r < 19 ? 6.5 : 9) +
@@ -181,9 +182,9 @@ function drawCompactTexts(spot, note, style) {
   const after = widthOf(spot.name, 9.5) + 6;
   const high = note || spot.actors[0].design.values;
   return spot.h < 20
-    ? text("tiny bold", x, y + 12, fit(spot.name, free, 9.5)) +
+    ? drawName("tiny bold", spot.name, 10, { x, y: y + 12, w: free + 2, h: 0 }) +
         text(`tiny ${style}`, x + after, y + 12, free > after + 20 ? fit(note, free - after, 9.5) : "")
-    : text("small bold", x, y + (high ? 15 : 22), fit(spot.name, free, 11.5)) +
+    : drawName("small bold", spot.name, 11.5, { x, y: y + (high ? 15 : 22), w: free, h: high ? 19 : 32 }) +
         text(`tiny ${style}`, x, y + 28, fit(note, free, 9.5));
 }
 
@@ -254,27 +255,25 @@ function drawBox(at, spot, { status, harm, label, tone, look }) {
   const [get, pitch] = [scene.lookup(actor, time), lineHeight(actor.design, w)];
   if (size === "compact")
     return frame + drawCompactTexts(spot, both, noteStyle) + drawFirstLine(spot, get, both);
-  const pad = actor.design.values ? clamp(w / 14, 4, 14) : w < 110 ? 7 : 14;
-  const style = widthOf(spot.name, 15) > w - 2 * pad ? "small bold" : "name";
-  const name = fit(spot.name, w - 2 * pad + 4, style === "name" ? 15 : 11);
+  const [pad, name] = [boxPad(actor.design, w), boxTitle(spot, w)];
   const under = !actor.holds && w < 190 && (actor.design.label !== undefined || w < 130);
-  const free = w - 2 * pad - widthOf(name, style === "name" ? 15 : 11.5) - 6;
+  const free = w - 2 * pad - nameWidth(name.lines[0], name.size) - 6;
   const displaced = (!under || kept) && widthOf(both, 11.5) > (under ? w - 2 * pad : free) ? harm : "";
   const note = displaced ? kept : both;
   const figure = actor.design.figure === undefined ? 0 : 34;
-  const top = y + 38 + (under ? 15 : 0);
+  const top = y + 38 + name.more + (under ? 15 : 0);
   const lines = (actor.design.lines ?? []).map((one) => textOf(one, get));
   const first = { x: x + pad, y: top + figure + 9, w: w - 2 * pad, h: pitch };
   const brief = widthOf(note, 9.5) > w - 2 * pad + 4 ? note.replace(" times slower", "× slow") : note;
   return (
     frame +
-    text(style, x + pad, y + 26, name) +
+    drawWrapped("name", x + pad, y + 26, name) +
     text(`small ${noteStyle} end backed`, x + w - pad, y + 4, actor.holds ? "" : displaced) +
     (under
       ? text(
           `${w < 110 ? "tiny" : "small"} ${noteStyle}`,
           x + pad,
-          y + 42,
+          y + 42 + name.more,
           fit(brief, w - 2 * pad + (pad < 7 ? -3 : 4), w < 110 ? 9.5 : 11),
         )
       : text(`small ${noteStyle} end`, x + w - pad, y + 26, fit(note, free, 11))) +

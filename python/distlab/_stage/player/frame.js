@@ -106,12 +106,17 @@ export const rowsOfView = (scene, view) =>
   );
 
 /**
- * The most items that one owner has at once.
+ * The most items that one owner has at once, in either scene of a pair.
  * @param {Scene} scene
  * @param {View} view
  */
 export const peakOf = (scene, view) =>
-  Math.max(0, ...view.peers.map((owner) => scene.shelf(view.name, numberOfOwner(owner))?.peak() ?? 0));
+  Math.max(
+    0,
+    ...[scene, scene.beside].flatMap((one) =>
+      view.peers.map((owner) => one?.shelf(view.name, numberOfOwner(owner))?.peak() ?? 0),
+    ),
+  );
 
 /**
  * The keys that occur within the window, in order.

@@ -1,5 +1,6 @@
 /* What a box tells of the system inside it: its kind, its nodes, and counters such as a backlog. */
 
+import { drawName } from "./names.js";
 import { cross, disc, each, fit, group, range, rect, text, toneOf, widthOf } from "./svg.js";
 import { numberOf, textOf } from "./values.js";
 
@@ -41,7 +42,7 @@ export const drawStack = ({ x, y, w, h, size, actors: [actor] }, corner) =>
  * another fault is dashed.
  * @type {(frame: Frame, actor: Actor, x: number, y: number, width: number) => string}
  */
-function drawNodes({ scene, time }, actor, x, y, width) {
+export function drawNodes({ scene, time }, actor, x, y, width) {
   const count = nodeCount(actor);
   const pitch = Math.min(NODE_PITCH, width / count);
   if (pitch < NODE_PITCH_LEAST) return text("small soft", x, y + 4, `${count} nodes`);
@@ -74,7 +75,12 @@ export function drawInside(frame, spot, x, y, whole, harm) {
       : drawNodes(frame, actor, x, y + 23, width + 4);
   const top = y + insideHeight(actor, w) - 17 * actor.counters.length + 6;
   return (
-    text(`small bold toned ${harm ? "red" : "violet"}`, x, y + 7, fit(harm || actor.holds, width + 5, 11)) +
+    drawName(`small bold toned ${harm ? "red" : "violet"}`, harm || actor.holds, 11.5, {
+      x,
+      y: y + 7,
+      w: width + 9,
+      h: 20,
+    }) +
     nodes +
     each(actor.counters, ({ state, say, tone }, k) => {
       const style = get(state) ? `bold toned ${toneOf(tone ?? "ink")}` : "soft";

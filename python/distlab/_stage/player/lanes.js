@@ -4,6 +4,7 @@
 import { arrowhead, arrowNames, eventMarks, stepNumbers } from "./annotations.js";
 import { byName, laneOf } from "./forms_shared.js";
 import { rowsOfView } from "./frame.js";
+import { drawName } from "./names.js";
 import { groupRows, upTo } from "./shelf.js";
 import { drawSubjectTag, subjectRows } from "./subjects.js";
 import {
@@ -11,7 +12,6 @@ import {
   crossData,
   disc,
   each,
-  fit,
   group,
   line,
   outline,
@@ -168,12 +168,12 @@ function drawLanes(scene, view, box) {
     const h = laneHeight(lane, level);
     back +=
       rect("slot", x, top, box.x + box.w - x, h - 2, 3) +
-      text(
-        `${h < 16 ? "tiny" : "small bold"} soft end`,
-        x - 8,
-        top + h / 2 + 3,
-        fit(lane.name, x - 10, h < 16 ? 9.5 : 11),
-      ) +
+      drawName(`${h < 16 ? "tiny" : "small bold"} soft end`, lane.name, h < 16 ? 10 : 11.5, {
+        x: x - 8,
+        y: top + h / 2 + 3,
+        w: x - 8,
+        h,
+      }) +
       drawHarms(scene, view, lane, left, top, h - 2);
     const written = range(lane.levels).map(() => 0); // bars of a full lane overlap, but not their texts
     for (const bar of lane.bars) {
@@ -365,8 +365,8 @@ export function spaceTime(scene, layout, time) {
     const [actor, y] = [actors[0], box.y + (k + 0.5) * pitch];
     const spans = actors.length > 1 ? [] : bandsOfLane(scene, actor);
     return (
-      text("small bold soft end", x - 8, y + 4, fit(name, x - 10, 11)) +
-      text("tiny soft end", x - 8, y + 15, merged ? fit(actor.group, x - 10, 9.5) : "") +
+      drawName("small bold soft end", name, 11.5, { x: x - 8, y: y + 4, w: x - 8, h: pitch }) +
+      drawName("tiny soft end", merged ? actor.group : "", 10, { x: x - 8, y: y + 15, w: x - 8, h: 0 }) +
       line("tick", x, y, x + box.w, y) +
       each(spans.filter(({ from, to }) => to > part.from && from < part.to).slice(0, SHAPES_MOST), (span) =>
         drawBand(span, left, y),

@@ -4,6 +4,7 @@ import { discAt, discRadius } from "./circle.js";
 import { slotsOf } from "./forms_rows.js";
 import { HEAD } from "./frame.js";
 import { insideHeight } from "./inside.js";
+import { NAME_LEADING, wordWidth, wrapName } from "./names.js";
 import { FORMS, hasHead, movePanel } from "./panels.js";
 import { groupRows } from "./shelf.js";
 import { clamp, widthOf } from "./svg.js";
@@ -89,6 +90,22 @@ const viewsInside = (views, { actors }) =>
 /** @type {(design: import("./types.js").Role, width: number) => number} the height of a line in a box */
 export const lineHeight = (design, width) => (design.values && width < BESIDE_LEAST ? 28 : 16);
 
+/** @type {(design: import("./types.js").Role, width: number) => number} */
+export const boxPad = (design, width) => (design.values ? clamp(width / 14, 4, 14) : width < 110 ? 7 : 14);
+
+/**
+ * The name of a box, and how much `more` height it needs than one line.
+ * @param {Member} member
+ * @param {number} width
+ */
+export function boxTitle({ name, actors: [{ design }] }, width) {
+  const free = width - 2 * boxPad(design, width);
+  const largest =
+    widthOf(name, 15) <= free ? 15 : widthOf(name, 11.5) > free && wordWidth(name, 13) <= free ? 13 : 11.5;
+  const title = wrapName(name, largest, free + 6);
+  return { ...title, more: NAME_LEADING * title.size * (title.lines.length - 1) };
+}
+
 /**
  * The height of what a box says above its places.
  * @type {(member: Member, width: number) => number}
@@ -101,10 +118,11 @@ export function textHeight({ actors: [actor] }, width) {
 }
 
 /**
- * The places within a box, from its corner at 0, 0. A few workers stand beside their queue.
- * @type {(scene: Scene, views: View[], top: number, width: number) => Panel[]}
+ * The places within a box, from its corner at 0, 0. A few workers stand beside their queue, and
+ * no pack is higher than `tallest`.
+ * @type {(scene: Scene, views: View[], top: number, width: number, tallest: number) => Panel[]}
  */
-function stackInside(scene, views, top, width) {
+function stackInside(scene, views, top, width, tallest) {
   const pad = width < 110 ? 7 : 14;
   const w = width - 2 * pad;
   const fitting = views.filter(({ design }) => FORMS[design.form].least <= w);
@@ -121,10 +139,11 @@ function stackInside(scene, views, top, width) {
     };
   };
   if (packs && w >= 196 && slotsOf(scene, fitting[1]) <= 10 && fitting[0].peers.length < 3) {
-    const column = 24 * Math.ceil(slotsOf(scene, fitting[1]) / 5);
-    const h = Math.max(
+    const column = 24 * Math.ceil(slotsOf(scene, fitting[1]) / (tallest < 100 ? 3 : 5));
+    const h = clamp(
       FORMS.pack.height(scene, fitting[0], w - column - 16),
-      18 + 24 * clamp(slotsOf(scene, fitting[1]), 2.3, 5),
+      Math.min(tallest, 18 + 24 * clamp(slotsOf(scene, fitting[1]), 2.3, 5)),
+      tallest,
     );
     return [
       panelOf(fitting[0], { x: pad, y: top, w: w - column - 16, h }),
@@ -138,7 +157,15 @@ function stackInside(scene, views, top, width) {
       : textOf(view.design.heading, scene.lookup(view.owners[0], scene.begin));
     const panel = panelOf(
       view,
-      { x: pad, y, w, h: FORMS[view.design.form].height(scene, view, w) },
+      {
+        x: pad,
+        y,
+        w,
+        h: Math.min(
+          FORMS[view.design.form].height(scene, view, w),
+          view.design.form === "pack" ? tallest : Infinity,
+        ),
+      },
       heading ? [heading] : [],
     );
     y += panel.box.h + 9;
@@ -202,6 +229,8 @@ function barsInside(scene, views, x = 3, w = TILE - 10, middle = 9.5) {
  */
 function sized(scene, views, layer, width, size, narrow) {
   const owners = layer.map(({ actors }) => actors[0]);
+  const tight = scene.design.map && !scene.design.annotated && (narrow || layer.length > 1);
+  const tallest = !tight ? Infinity : layer.length > 2 ? 40 : layer.length > 1 ? 62 : 78;
   const spots = layer.map((member) => {
     const spot = discAt(
       member,
@@ -220,8 +249,15 @@ function sized(scene, views, layer, width, size, narrow) {
     if (size === "compact")
       return { ...spot, r: 0, w: width, h, size, panels: lineInside(scene, own, width, h) };
     const split = own.some(({ small }) => small) && width >= TEXT_WIDTH + 110 ? TEXT_WIDTH : undefined;
-    const top = textHeight(member, split ?? width);
-    const panels = stackInside(scene, own, split ? 33 : top, split ? width - split + 8 : width);
+    const { more } = boxTitle(member, width);
+    const top = textHeight(member, split ?? width) + more;
+    const panels = stackInside(
+      scene,
+      own,
+      split ? 33 + more : top,
+      split ? width - split + 8 : width,
+      tallest,
+    );
     for (const panel of panels) movePanel(panel, split ? split - 8 : 0, 0);
     const foot = member.actors[0].holds ? 20 : 12; // a component has a button there
     const bottom = Math.max(top - 6 + (split ? 12 : foot), ...panels.map(({ box }) => box.y + box.h + foot));
@@ -340,7 +376,7 @@ function downwards(scene, views, layers, width, narrow) {
     });
     const pair = layers.length === 2 && layers.every((one) => one.length === 1 && isDisc(one[0]));
     const chain = isLong(layers) && layer.length === 1 && layers[k + 1]?.length === 1;
-    const far = scene.design.flow ? 80 : 62;
+    const far = scene.design.flow ? (scene.design.map && !scene.design.annotated ? 56 : 80) : 62;
     const gap = chain ? 28 : scene.design.monitored ? 36 : layers.length > 4 ? 52 : pair ? 110 : far;
     y += Math.ceil(layer.length / side) * step + gap + (hasComponents(layers) ? 16 : 0);
     return spots;

@@ -3,6 +3,8 @@
 import { arrangeCircle } from "./circle.js";
 import { MARGIN } from "./lanes.js";
 import { arrangeLayers } from "./layers.js";
+import { arrangeMap, needsMap, withReplicasJoined } from "./map.js";
+import { MAP_HEIGHT } from "./map_columns.js";
 import { FORMS, movePanel, placePanel, viewsOf } from "./panels.js";
 import { Routes } from "./routes.js";
 import { textOf } from "./values.js";
@@ -16,7 +18,10 @@ import { textOf } from "./values.js";
 /**
  * A member as a disc with a radius, or as a box with r = 0. x and y are its centre.
  * @typedef {Member & Box & {r: number, layer: number, lean: number, above: boolean, panels: Panel[],
- *   size?: "full" | "compact" | "tile", split?: number}} Spot `split`: where its text ends and places begin
+ *   size?: "full" | "compact" | "tile" | "card", split?: number, title?: import("./names.js").Wrapped,
+ *   text?: number[], pips?: (Box & {actor: Actor})[], opener?: Box}} Spot
+ * `split`: where its text ends and places begin. A card of a map has its `title` above the point `text`,
+ * a pip for each replica, and a place for the button that opens a component.
  */
 /**
  * @typedef {object} Layout
@@ -27,6 +32,7 @@ import { textOf } from "./values.js";
  * @property {Spot[]} spots
  * @property {Panel[]} panels
  * @property {Routes} routes
+ * @property {boolean} [map]
  */
 
 /** @type {Record<string, "circle" | "layers" | "none">} */
@@ -145,11 +151,28 @@ function placeDiagram(scene, members, views, narrow) {
   return { spots, routes, h: bottom - top, half };
 }
 
+/**
+ * The cards of a map stand for all packs. Other places are below it, as far as there is room.
+ * @type {(scene: Scene, members: Member[], w: number, narrow: boolean) => Layout}
+ */
+function mapLayout(scene, members, w, narrow) {
+  const [services, width] = [withReplicasJoined(scene, members), w - 2 * MARGIN];
+  const { spots, routes, h } = arrangeMap(services, pairsOf(services, scene.tables.links), width, narrow);
+  const views = viewsOf(scene).filter(({ design }) => design.form !== "pack");
+  const panels = stackPanels(scene, views, MARGIN, h + 14, width).panels.filter(
+    ({ box }) => box.y + box.h < MAP_HEIGHT,
+  );
+  const bottom = Math.max(h, ...panels.map(({ box }) => box.y + box.h));
+  return { w, h: bottom + 10, narrow, members, spots, routes, panels, map: true };
+}
+
 /** @type {(scene: Scene, narrow: boolean) => Layout} */
 function makeLayout(scene, narrow) {
   const w = narrow ? 360 : 960;
   const members = scene.once("members", () => membersOf(scene));
   const all = viewsOf(scene);
+  if (scene.design.map && needsMap(scene, members, pairsOf(members, scene.tables.links), narrow))
+    return mapLayout(scene, members, w, narrow);
   const { spots, routes, h, half } = placeDiagram(scene, members, all, narrow);
   const inside = spots.flatMap((spot) =>
     spot.panels.map(({ view }) => `${view.key.split(" ")[0]} ${spot.actors[0].number}`),

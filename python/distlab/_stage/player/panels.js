@@ -6,6 +6,7 @@ import { AXIS, RING } from "./forms_shared.js";
 import { HEAD, numberOfOwner } from "./frame.js";
 import { LANES } from "./lanes.js";
 import { actorsTold } from "./subjects.js";
+import { drawName } from "./names.js";
 import { clamp, each, fit, group, text, toneOf, widthOf, wrap } from "./svg.js";
 import { evaluate, holds, textOf } from "./values.js";
 
@@ -115,7 +116,7 @@ export function placePanel(scene, all, x, y, w) {
     top += panel.head ? HEAD : 0;
     panel.parts = owners.map((owner, k) => ({
       owner,
-      name: fit(names[k], gutter - 8, 11),
+      name: names[k],
       box: { x: x + gutter, y: top + k * (h + gap), w: w - gutter, h },
     }));
   } else {
@@ -125,7 +126,7 @@ export function placePanel(scene, all, x, y, w) {
     const [h, above] = [form.height(scene, view, width), names[0] ? 18 : 0];
     panel.parts = owners.map((owner, k) => ({
       owner,
-      name: fit(names[k], width, 11.5),
+      name: names[k],
       box: {
         x: x + (k % across) * (width + 18),
         y: top + above + Math.floor(k / across) * (h + above + 10),
@@ -159,8 +160,13 @@ export function drawPanel(frame, { view, box, heading, head, parts, more }) {
       const style = `small bold ${strong ? "toned" : "soft"}`;
       const label =
         form.owners === "rows"
-          ? text(`${style} end`, at.x - 9, at.y + Math.min(at.h, 27) / 2 + 4, name)
-          : text(style, at.x, at.y - 6, name);
+          ? drawName(`${style} end`, name, 11.5, {
+              x: at.x - 9,
+              y: at.y + Math.min(at.h, 27) / 2 + 4,
+              w: at.x - box.x,
+              h: at.h + 5,
+            })
+          : drawName(style, name, 11.5, { ...at, y: at.y - 6, h: 18 });
       const drawn =
         group(toneOf(evaluate(owner?.design.tone, get)), label) + form.draw(frame, view, at, owner);
       if (status === "absent" && view.design.inside && !name) return "";

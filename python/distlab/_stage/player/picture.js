@@ -4,9 +4,11 @@ import { drawActor, drawDotNames, drawEvents, drawIslands } from "./actors.js";
 import { AFTERGLOW } from "./frame.js";
 import { drawVeil, gutterOf, MARGIN, spaceTime } from "./lanes.js";
 import { layoutOf } from "./layout.js";
+import { drawBranches, mapLayers } from "./map_picture.js";
 import { drawPanel } from "./panels.js";
+import { rateUnit } from "./rates.js";
 import { each, group, halfOfPlate, roomFor, SHAPES, text, toneOf } from "./svg.js";
-import { drawFlows, drawGates, drawTokens, drawWires } from "./traffic.js";
+import { drawFlows, drawGates, drawTokens, drawWires, flowsOf } from "./traffic.js";
 import { grouped, holds, textOf } from "./values.js";
 
 /** @import {Frame} from "./frame.js" */
@@ -53,7 +55,7 @@ export const drawLegend = (scene, w, y, view = "scene") =>
       "kinds",
       () => new Set(scene.recording.texts.map((_, k) => scene.description(k).kind)),
     );
-    const keys = (scene.design.legend ?? []).filter(
+    const keys = ((view === "map" ? scene.design.map : scene.design)?.legend ?? []).filter(
       (key) => holds(key.if, get) && (!key.with || kinds.has(key.with)),
     );
     const notes = Array.from(scene.tables.omitted.count, (count, row) => {
@@ -70,8 +72,8 @@ export const drawLegend = (scene, w, y, view = "scene") =>
         : [];
     }).flat();
     let [left, top] = [MARGIN, y];
-    const drawn = each([...(view === "scene" ? keys : keysOfMessages(scene, keys)), ...notes], (key) => {
-      const words = textOf(key.say, get);
+    const drawn = each([...(view === "space-time" ? keysOfMessages(scene, keys) : keys), ...notes], (key) => {
+      const words = textOf(key.say, (name) => (name === "per" ? rateUnit(scene)[2] : get(name)));
       const size = key.text ? 8 : (KEY_SIZES[key.shape] ?? 6.5);
       const half = key.shape ? halfOfPlate(7, key.text) : -3;
       const width = 2 * half + 24 + roomFor(words, 11.5);
@@ -87,6 +89,9 @@ export const drawLegend = (scene, w, y, view = "scene") =>
     return { drawn, h: drawn ? top - y + 24 : 0 };
   });
 
+/** @type {(layout: Layout, view: string) => string} a map has keys of its own */
+export const legendOf = ({ map }, view) => (map && view === "scene" ? "map" : view);
+
 /**
  * Where the time line begins below a picture, so that lanes and charts share a cursor.
  * @type {(layout: Layout, view?: string) => number}
@@ -94,18 +99,25 @@ export const drawLegend = (scene, w, y, view = "scene") =>
 export const axisLeft = ({ w, panels }, view) =>
   view === "space-time" || panels.some((panel) => panel.view.design.form === "lanes") ? gutterOf(w) : MARGIN;
 
+/** @type {(scene: Scene | undefined, narrow: boolean) => number} two scenes of a pair share their scale */
+const highestFlow = (scene, narrow) =>
+  scene?.design.flow && !layoutOf(scene, narrow).map
+    ? flowsOf(scene, layoutOf(scene, narrow).routes).most
+    : 0;
+
 /** @type {(frame: Frame) => string[]} */
 function layersOfFrame(frame) {
   const { scene, layout, time } = frame;
+  if (layout.map) return [...mapLayers(frame), ...layout.panels.flatMap((panel) => drawPanel(frame, panel))];
   const stripes = new Map();
   const cursor = gutterOf(layout.w) + (layout.w - MARGIN - gutterOf(layout.w)) * scene.share(time);
   const many = layout.spots.length > 24;
   const actors = layout.spots.map((spot) => drawActor(frame, spot));
   return [
     drawIslands(frame) + drawWires(frame),
-    drawFlows(frame, stripes),
+    drawFlows(frame, stripes, highestFlow(scene.beside, layout.narrow)),
     drawTokens(frame, stripes),
-    drawGates(frame),
+    drawGates(frame) + drawBranches(frame),
     ...(many ? [actors.join("")] : actors),
     ...[...layout.spots.flatMap((spot) => spot.panels), ...layout.panels].flatMap((panel) =>
       drawPanel(frame, panel),
@@ -139,6 +151,17 @@ export function picture(
       ? spaceTime(scene, layout, time)
       : { ...layout, layers: layersOfFrame({ scene, layout, time, since, moving, focus, drawn }) };
   const named = view === "space-time" && scene.design.annotated;
-  const keys = legend && !named ? drawLegend(scene, w, h, view) : { drawn: "", h: 0 };
+  const keys = legend && !named ? drawLegend(scene, w, h, legendOf(layout, view)) : { drawn: "", h: 0 };
   return { w, h: h + keys.h, layers: [...layers, keys.drawn] };
+}
+
+/**
+ * The messages that are drawn at a time, with their centres and half their widths.
+ * @type {(scene: Scene, layout: Layout, time: number, moving?: number)
+ *   => {row: number, x: number, y: number, r: number}[]}
+ */
+export function tokensAt(scene, { narrow }, time, moving = 0) {
+  const drawn = { actors: [], items: [], messages: [], cuts: [], gauges: [], tokens: [] };
+  picture(scene, time, { narrow, moving, drawn });
+  return drawn.tokens;
 }

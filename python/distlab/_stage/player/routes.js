@@ -1,10 +1,15 @@
 /* The ways between the spots of a layout. A way that would cross another spot bends around it. */
 
-import { clamp, range } from "./svg.js";
+import { clamp, range, through } from "./svg.js";
 
 /** @import {Spot} from "./layout.js" */
 /** @import {Point} from "./types.js" */
 /** @typedef {(share: number, side?: number) => Point} Way a share along it, and so far to its right */
+/**
+ * On a map, a route has the `data` of its path and the middle of its `label`.
+ * @typedef {{way: Way, wire: Way, bent: boolean, apart: boolean, length: number, data?: string,
+ *   label?: Point}} Route
+ */
 
 export const LANE = 4; // tokens keep this far to the right of a wire that serves both directions
 const BEND = 40;
@@ -32,21 +37,24 @@ function rimOf({ x, y, w, h, r }, [toX, toY]) {
   return [x + dx * share, y + dy * share];
 }
 
+/** @type {(parts: Point[][], lane: number) => Way} lines or curves, one after the other */
+function joinedWay(parts, lane) {
+  const ways = parts.map((part) => wayThrough(part, lane));
+  const lengths = parts.map((part) => distance(part[0], part[part.length - 1]) || 1);
+  const whole = lengths.reduce((sum, length) => sum + length);
+  return (t, side) => {
+    let [k, left] = [0, t * whole];
+    while (k < parts.length - 1 && left > lengths[k]) left -= lengths[k++];
+    return ways[k](left / lengths[k], side);
+  };
+}
+
 /**
  * A line, a cubic Bézier curve, or two curves with a line between them, as a way.
  * @type {(points: Point[], lane: number) => Way}
  */
 function wayThrough(points, lane) {
-  if (points.length === 8) {
-    const parts = [points.slice(0, 4), points.slice(3, 5), points.slice(4)];
-    const ways = parts.map((part) => wayThrough(part, lane));
-    const lengths = parts.map((part) => distance(part[0], part[part.length - 1]) || 1);
-    return (t, side) => {
-      let [k, left] = [0, t * (lengths[0] + lengths[1] + lengths[2])];
-      while (k < 2 && left > lengths[k]) left -= lengths[k++];
-      return ways[k](left / lengths[k], side);
-    };
-  }
+  if (points.length === 8) return joinedWay([points.slice(0, 4), points.slice(3, 5), points.slice(4)], lane);
   const [a, b, c, d] =
     points.length === 4
       ? points
@@ -75,7 +83,7 @@ function axesOf(direction) {
 }
 
 export class Routes {
-  /** @type {Map<number, {way: Way, wire: Way, bent: boolean, apart: boolean, length: number}>} */
+  /** @type {Map<number, Route>} */
   known = new Map();
 
   /**
@@ -108,6 +116,33 @@ export class Routes {
     );
     this.wires = [...pairs.values()];
     this.crowds = spots.map((spot) => spots.filter(({ layer }) => layer === spot.layer).length);
+  }
+
+  /**
+   * Set a route with round corners. Its path leaves room for an arrowhead.
+   * @param {number} from
+   * @param {number} to
+   * @param {Point[]} corners
+   */
+  lay(from, to, corners) {
+    const parts = corners
+      .slice(1)
+      .flatMap((end, k) => (distance(corners[k], end) > 0.01 ? [[corners[k], end]] : []));
+    /** @type {(a: Point, b: Point) => string} */
+    const near = (a, b) => through([wayThrough([a, b], 0)(Math.min(0.5, 6 / distance(a, b)))]).slice(1);
+    const data = parts.map(
+      ([a, b], k) => `${k ? `Q${through([a]).slice(1)} ${near(a, b)}` : through([a])}L${near(b, a)}`,
+    );
+    const [way, [[before], [x, y]]] = [joinedWay(parts, 0), parts[parts.length - 1]];
+    this.known.set(from * 4096 + to, {
+      way,
+      wire: way,
+      bent: true,
+      apart: false,
+      length: parts.reduce((sum, [a, b]) => sum + distance(a, b), 0),
+      data: data.join(""),
+      label: this.direction === "down" ? [x + 18, y] : before === x ? [x + 20, y - 14] : [x - 20, y - 7.3],
+    });
   }
 
   /** The least and greatest y of the bent ways. Spots may move afterwards, so no way is kept. */

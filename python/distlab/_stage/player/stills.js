@@ -72,7 +72,7 @@ export class Stills {
    * @param {number} time
    */
   drawn(time, narrow = false) {
-    const drawn = { actors: [], items: [], messages: [], cuts: [], gauges: [] };
+    const drawn = { actors: [], items: [], messages: [], cuts: [], gauges: [], links: [] };
     picture(this.scene, time, { narrow, drawn });
     return { ...drawn, problems: this.scene.problems };
   }

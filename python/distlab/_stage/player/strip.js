@@ -1,7 +1,8 @@
 /* Captioned frames side by side. */
 
 import { MARGIN } from "./lanes.js";
-import { drawLegend, picture } from "./picture.js";
+import { layoutOf } from "./layout.js";
+import { drawLegend, legendOf, picture } from "./picture.js";
 import { each, line, px, text, wrap } from "./svg.js";
 
 /** @import {Scene} from "./scene.js" */
@@ -45,7 +46,9 @@ export function stripLines(scene, times, view = "scene", most = 4) {
     }),
   );
   const [width, count] = [across * (w + 24), Math.ceil(times.length / across)];
-  const keys = narrow ? drawLegend(scene, width, top + h + 4) : { drawn: "", h: 0 };
+  const keys = narrow
+    ? drawLegend(scene, width, top + h + 4, legendOf(layoutOf(scene, true), view))
+    : { drawn: "", h: 0 };
   return Array.from({ length: count }, (_, k) => {
     const layers = frames.slice(k * across, (k + 1) * across);
     if (k < count - 1) return { w: width, h: top + h, layers };

@@ -148,6 +148,13 @@ export const toSvg = ({ w, h, layers }) => svg(w, h, layers.join(""));
  */
 export const OUTLINES = {
   dot: (x, y, r) => `M${px(x - r)} ${px(y)}a${px(r)} ${px(r)} 0 1 0 0-.1z`,
+  void: (x, y, r) =>
+    each(
+      [r, -r],
+      (s) =>
+        `M${px(x - 0.6 * s)} ${px(y + 0.8 * s)}A${px(r)} ${px(r)} 0 0 0 ` +
+        `${px(x + 0.8 * s)} ${px(y - 0.6 * s)}z`,
+    ),
   square: (x, y, r) =>
     `M${px(x - 0.88 * r)} ${px(y - 0.88 * r)}h${px(1.76 * r)}v${px(1.76 * r)}h${px(-1.76 * r)}z`,
   diamond: (x, y, r) =>
@@ -178,6 +185,7 @@ export const SHAPES = {
   ghost: (x, y, r, words) => plate("paper outlined dashed", "toned", x, y, r, r / 3, words),
   diamond: (x, y, r) => outline("solid edged", OUTLINES.diamond(x, y, r)),
   triangle: (x, y, r) => outline("solid edged", OUTLINES.triangle(x, y, r)),
+  void: (x, y, r) => outline("solid", OUTLINES.void(x, y, Math.min(r, 5))),
   cross: (x, y, r) => cross(x, y, Math.min(r, 4)),
   yes: (x, y, r) =>
     disc("fill edged", x, y, r) +
@@ -193,6 +201,9 @@ export const SHAPES = {
   mark: (x, y, r) => line("mark", x, y - r, x, y + r),
   bar: (x, y, r) =>
     rect("slot", x - r - 1, y - 3, 2 * r + 3, 6, 3) + rect("fill", x - r - 1, y - 3, 11, 6, 3),
+  link: (x, y, r) => line("stroke", x - r, y, x + r, y),
+  strained: (x, y, r) => line("mark", x - r, y, x + r, y),
+  failing: (x, y, r) => line("mark failing", x - r, y, x + r + 1, y),
   dashes: (x, y, r) => line("mark dashed", x, y - r, x, y + r),
 };
 

@@ -1,6 +1,7 @@
 /* What lies between actors: wires with their cuts and gates, flows as thick as their rates, and tokens. */
 
 import { ageOf } from "./frame.js";
+import { fewDigits, rateUnit, readableTime } from "./rates.js";
 import { distance, LANE } from "./routes.js";
 import { groupRows, upTo } from "./shelf.js";
 import {
@@ -32,7 +33,7 @@ const TOKENS_MOST = 260;
 const LABELS_MOST = 5; // more texts than this on one way would cover each other
 const WORDS_LEAST = 56; // the length of a way that has space for the nouns of its rates
 const FLOW_WIDTH = 44;
-const SLOWING = ["clog", "slow_link", "degrade"];
+export const SLOWING = ["clog", "slow_link", "degrade"];
 
 /** @type {(way: Way, bent: boolean, from?: number, to?: number, side?: number) => string} */
 function along(way, bent, from = 0, to = 1, side = 0) {
@@ -45,7 +46,7 @@ function along(way, bent, from = 0, to = 1, side = 0) {
  * A client is no node of the fault plan, so cuts name it by its number. Merged ones can be on both sides.
  * @param {Frame} frame
  */
-function cutsAt({ scene, layout, time }) {
+export function cutsAt({ scene, layout, time }) {
   const { cuts } = scene.tables;
   const { spots } = layout.routes;
   const spotsOfNodes = scene.once(`nodes ${layout.w}`, () =>
@@ -69,7 +70,7 @@ function cutsAt({ scene, layout, time }) {
  * How the model describes the link between two spots at a time.
  * @type {(frame: Frame, from: number, to: number) => import("./recording.js").Description | undefined}
  */
-function linkAt({ scene, layout, time }, from, to) {
+export function linkAt({ scene, layout, time }, from, to) {
   const { spots } = layout.routes;
   const rows = scene.links.get(`${spots[from].actors[0].number} ${spots[to].actors[0].number}`) ?? [];
   const row = rows[upTo(rows.length, (k) => scene.tables.links.time[rows[k]], time) - 1];
@@ -189,7 +190,7 @@ export function drawGates(frame) {
  * For each directed pair of spots, the times at which each kind of message left; and the highest rate of all.
  * @type {(scene: Scene, routes: Routes) => {flows: Map<number, Map<string, Stripe>>, most: number}}
  */
-const flowsOf = (scene, routes) =>
+export const flowsOf = (scene, routes) =>
   scene.once("flows", () => {
     const { time, from, to, text: texts } = scene.tables.messages;
     const kinds = Object.keys(scene.design.messages ?? {});
@@ -249,7 +250,7 @@ const drawBriefRates = (rates, unit, x, y, step) =>
   each(
     rates.filter(({ rate }, k) => k === 0 || rate > 0),
     ({ rate, tone, shape }, k) => {
-      const count = rate < 999.5 ? briefly(rate) : `${Number((rate / 1000).toPrecision(2))}k`;
+      const count = fewDigits(rate);
       if (k === 0 && tone !== "red") return text("small soft middle", x, y, `${count}/${unit}`);
       const mark = (SHAPES[shape] ?? SHAPES.dot)(x - widthOf(count, 11.5) / 2 - 3, y + step * k - 4, 2.6, "");
       return group(tone, mark + text("small toned middle", x + 5, y + step * k, count));
@@ -257,14 +258,12 @@ const drawBriefRates = (rates, unit, x, y, step) =>
   );
 
 /** @type {(frame: Frame, pair: number, stripes: Stripe[]) => string} */
-function drawRates({ scene, layout: { routes }, time, moving }, pair, stripes) {
+function drawRates(frame, pair, stripes) {
+  const [{ scene }, { routes }] = [frame, frame.layout];
   const [from, to] = [Math.floor(pair / 4096), pair % 4096];
   const { way, apart, length } = routes.between(from, to);
   if (!apart) return "";
-  const step = scene.interval / 2; // numbers that change with each frame cannot be read
-  const until = moving ? scene.begin + Math.floor((time - scene.begin) / step) * step : time;
-  const [per, unit] =
-    scene.interval >= 600 ? [3600, "an hour"] : scene.interval >= 10 ? [60, "a minute"] : [1, "a second"];
+  const [until, [per, brief, unit]] = [readableTime(frame), rateUnit(scene)];
   const rates = [...groupRows(stripes.length, (k) => stripes[k].noun).values()].map((found) => ({
     ...stripes[found[0]],
     rate: per * found.reduce((sum, k) => sum + rateOf(scene, stripes[k], until), 0),
@@ -276,7 +275,6 @@ function drawRates({ scene, layout: { routes }, time, moving }, pair, stripes) {
   const [x, y] = way(0.5);
   const back = routes.spots[to].layer < routes.spots[from].layer;
   if (length < WORDS_LEAST) {
-    const brief = per === 1 ? "s" : per === 60 ? "min" : "h";
     if (routes.direction === "down") return drawBriefRates(rates, brief, x + (back ? 44 : -44), y, 14);
     return drawBriefRates(rates, brief, x, y + (back ? 33 : -25), back ? 14 : -14);
   }
@@ -308,15 +306,17 @@ function drawRates({ scene, layout: { routes }, time, moving }, pair, stripes) {
  * A link is as thick as its rate, with a stripe for each kind of message.
  * @param {Frame} frame
  * @param {Stripes} placed receives where the stripes are, for the tokens that swim in them
+ * @param {number} least the rate of the full width is at least this
  */
-export function drawFlows(frame, placed) {
+export function drawFlows(frame, placed, least = 0) {
   const {
     scene,
     layout: { routes },
     time,
   } = frame;
   if (!scene.design.flow) return "";
-  const { flows, most } = flowsOf(scene, routes);
+  const { flows } = flowsOf(scene, routes);
+  const most = Math.max(flowsOf(scene, routes).most, least);
   return each([...flows].slice(0, 300), ([pair, kinds]) => {
     const [from, to] = [Math.floor(pair / 4096), pair % 4096];
     const { way, bent, apart, length } = routes.between(from, to);
@@ -400,20 +400,25 @@ function drawToken(frame, row, stripes, crowded, oncoming) {
   const own = scene.style("messages", row, time);
   const style = crowded && own.text ? { ...own, text: "", size: 4 } : own;
   if (from === undefined || to === undefined || from === to || style.hidden) return "";
+  if (frame.layout.map && from > to) return ""; // a reply would run against its arrow
   const { way, bent, apart } = routes.between(from, to);
   const [sent, ended, fate] = [table.time[row], table.end[row], table.fate[row]];
   const reach = fate === 1 ? (ended > sent ? 0.5 : 0.2) : 1;
   const share = reach * (ended > sent ? clamp((time - sent) / (ended - sent), 0, 1) : 1);
   const seen = moving ? (ended - sent) / scene.clock.speed(time) / moving : ended > sent ? Infinity : 0;
   const glow = time < ended ? 1 : 1 - ageOf(frame, ended);
-  const shape = SHAPES[style.shape] ?? SHAPES.dot;
+  /** @type {(typeof SHAPES)[string]} */
+  const shape = (x, y, r, words) => {
+    frame.drawn?.tokens?.push({ row, x, y, r: halfOfPlate(r, words) });
+    return (SHAPES[style.shape] ?? SHAPES.dot)(x, y, r, words);
+  };
   if (time < ended) frame.drawn?.messages.push({ row, share });
   const [first, last] = [marginOf(way, 0, style), 1 - marginOf(way, 1, style)];
   const at = ended > sent ? first + share * (last - first) : Math.min(0.8, last);
   const gone = time > ended || (time === ended && fate > 0);
   const stripe = stripes.get(from * 4096 + to)?.get(scene.description(table.text[row]).kind);
-  if (stripe) {
-    const side = stripe.side + (((row * 0.618034) % 1) - 0.5) * Math.max(0, stripe.width - 6);
+  if (stripe || frame.layout.map) {
+    const side = stripe ? stripe.side + (((row * 0.618034) % 1) - 0.5) * Math.max(0, stripe.width - 6) : 0;
     if (gone) return fate ? group("red", cross(...way(at, side), 3), glow) : "";
     const clear = ended > sent ? seen / FOLLOWABLE : 1;
     return clear < 1 / 3 ? "" : group(style.tone, shape(...way(at, side), style.size, style.text), clear);

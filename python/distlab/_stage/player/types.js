@@ -133,6 +133,11 @@
 
 /** @typedef {{shape: string, say: Value, tone?: string, text?: string, with?: string, if?: Condition}} Key */
 
+/**
+ * @typedef {{name: Value, legend: Key[]} & Record<"calls" | "retries" | "answers" | "failures", string[]>}
+ *   ServiceMap
+ */
+
 /** @typedef {{at: string, lasts: string, say: string}} Outage */
 
 /** @typedef {{time: number, say: string, html: string, on?: number, flight?: number}} Step */
@@ -144,6 +149,7 @@
  * @property {string} [noun]
  * @property {Value} [arrange]
  * @property {boolean} [flow]
+ * @property {ServiceMap} [map]
  * @property {boolean} [even]
  * @property {Value} [axis] what stands in place of the time
  * @property {Record<string, string>} [harms]

@@ -1,0 +1,302 @@
+/* A service map in columns, from callers to what they call. The steps are those of a layered drawing:
+ * columns, their order, heights, tracks. But width and height are given, so a long chain also goes down a
+ * column, and a wide fan takes several. The links of one caller share a trunk, and each has its own end for
+ * its rate. */
+
+import { groupRows } from "./shelf.js";
+import { clamp, range } from "./svg.js";
+
+/** @import {Point} from "./types.js" */
+/** @typedef {[number, number]} Call from a lower number to a higher one */
+/** @typedef {(k: number, w: number) => {h: number, cramped: boolean}} Measure of a card of this width */
+/** @typedef {{boxes: import("./types.js").Box[], corners: Point[][]}} Plan by centres; corners by call */
+/**
+ * The card `k`, or the place where its trunk `passes` a column. It is reached from the column `before` and
+ * from cards `above` it.
+ * @typedef {{k: number, c: number, y: number, h: number, passes: boolean, before: Stop[], above: Stop[],
+ *   next: Stop[]}} Stop
+ */
+/** @typedef {{from: Stop, y: number, back: boolean, ends: Map<Stop, number>, x: number}} Trunk */
+
+export const MAP_HEIGHT = 450; // leaves room for caption, legend, charts and time line in 800 px
+export const PORT_PITCH = 14; // between the links that end at one card
+const STUB = 37; // the end of a link, with its rate
+const CHANNEL = 55; // between columns, on average
+const CARD_GAP = 11;
+const DROP = 24; // between a card and the one below that it calls
+const USERS_WIDTH = 84;
+
+/** @type {<T>(list: T[], of: (item: T, k: number) => number) => number} */
+export const sumOver = (list, of) => list.reduce((sum, item, k) => sum + of(item, k), 0);
+
+/** @type {(at: number[], a: number, b: number) => number} a link reads best if it goes to the next column */
+const stretchOf = (at, a, b) =>
+  at[a] < at[b] ? 0.3 * (at[b] - at[a] - 1) : a === 0 ? 1 : b === a + 1 ? 4 : 6;
+
+/**
+ * A column for each card. Cards move while that shortens links or relieves a column that is too high.
+ * @type {(calls: Call[], heights: number[], start: number[], count: number, most: number) => number[]}
+ */
+function chooseColumns(calls, heights, start, count, most) {
+  const costOf = (/** @type {number[]} */ at) => {
+    const [used, reach] = [Array(count).fill(-CARD_GAP), [...at]];
+    let cost = 0;
+    for (const [a, b] of calls) {
+      cost += stretchOf(at, a, b);
+      if (at[a] === at[b]) used[at[a]] += DROP - CARD_GAP;
+      for (; reach[a] < at[b] - 1; cost += 0.8) used[++reach[a]] += 8;
+    }
+    for (let k = 0; k < at.length; k++) used[at[k]] += heights[k] + CARD_GAP;
+    return cost + sumOver(used, (h) => (h / most) ** 2 + Math.max(0, h - most) ** 1.3 / 4);
+  };
+  const backwards = [...calls].reverse();
+  let [best, least] = [start, costOf(start)];
+  for (let before = Infinity, round = 0; least < before && round * calls.length < 500; round++) {
+    before = least;
+    for (let k = start.length - 1; k > 0; k--)
+      for (const c of range(count).filter((other) => other !== best[k] && Math.abs(other - best[k]) < 4)) {
+        const at = [...best];
+        at[k] = c;
+        if (c > best[k]) for (const [a, b] of calls) at[b] = Math.max(at[a], at[b]);
+        else for (const [a, b] of backwards) at[a] = Math.min(at[a], at[b]);
+        const cost = costOf(at);
+        if (cost < least - 1e-9) [best, least] = [at, cost];
+      }
+  }
+  const kinOf = (/** @type {number} */ k) =>
+    `${heights[k]} ${calls.flatMap(([a, b]) => (a === k ? [b] : b === k ? [a] : []))}`;
+  for (const alike of groupRows(best.length, kinOf).values()) // such as shards, which keep their order
+    for (const [n, c] of alike
+      .map((k) => best[k])
+      .sort()
+      .entries())
+      best[alike[n]] = c;
+  const taken = range(count).filter((c) => best.includes(c));
+  return best.map((c) => taken.indexOf(c));
+}
+
+/** @type {(calls: Call[], at: number[]) => {columns: Stop[][], chains: Stop[][]}} a chain for each call */
+function stopsOf(calls, at) {
+  /** @type {Stop[][]} */
+  const columns = range(Math.max(...at) + 1).map(() => []);
+  /** @type {(k: number, c: number) => Stop} */
+  const stopAt = (k, c) => {
+    const known = columns[c].find((stop) => stop.k === k);
+    if (!known) columns[c].push({ k, c, y: 0, h: 0, passes: c > at[k], before: [], above: [], next: [] });
+    return known ?? stopAt(k, c);
+  };
+  for (const [k, c] of at.entries()) stopAt(k, c);
+  const chains = calls.map(([a, b]) => {
+    const chain = [...range(at[b] - at[a] || 1).map((n) => stopAt(a, at[a] + n)), stopAt(b, at[b])];
+    for (const [n, to] of chain.slice(1).entries()) {
+      if (chain[n].next.includes(to)) continue;
+      chain[n].next.push(to);
+      (to.c > chain[n].c ? to.before : to.above).push(chain[n]);
+    }
+    return chain;
+  });
+  return { columns, chains };
+}
+
+/** @type {(stop: Stop, others: Stop[]) => number} */
+const barycentre = (stop, others) =>
+  others.length > 0 ? sumOver(others, ({ y }) => y) / others.length : stop.y;
+
+/** @param {Stop} stop */
+const onward = ({ next, c }) => next.filter((other) => other.c > c);
+
+/**
+ * Order each column by its neighbours, in sweeps. The order with the fewest crossings stays.
+ * @type {(columns: Stop[][]) => number} the crossings
+ */
+function orderColumns(columns) {
+  let [best, least] = [columns, Infinity];
+  for (let sweep = 0; sweep < 9 && least > 0; sweep++) {
+    for (const c of sweep % 2 ? range(columns.length).reverse() : range(columns.length)) {
+      /** @type {Set<Stop>} */
+      const order = new Set();
+      const add = (/** @type {Stop} */ stop) => {
+        if (stop.c > c || order.has(stop) || !stop.above.every((other) => order.has(other))) return;
+        order.add(stop);
+        stop.next.forEach(add);
+      };
+      for (const stop of columns[c]) stop.y = barycentre(stop, sweep % 2 ? onward(stop) : stop.before);
+      [...columns[c]].sort((a, b) => a.y - b.y).forEach(add);
+      columns[c] = [...order];
+      for (const [n, stop] of columns[c].entries()) stop.y = (n + 0.5) / order.size;
+    }
+    const crossings = sumOver(columns, (column) => {
+      const pairs = column.flatMap((to) => to.before.map((from) => ({ a: from.y, b: to.y })));
+      return sumOver(pairs, ({ a, b }) => pairs.filter((other) => other.a < a && other.b > b).length);
+    });
+    if (crossings < least) [best, least] = [[...columns], crossings];
+  }
+  Object.assign(columns, best);
+  return least;
+}
+
+/** @type {(column: Stop[], gap: number) => number[]} the centres if it is packed, and then its height */
+function packColumn(column, gap) {
+  let y = 0;
+  const centres = column.map((stop, n) => {
+    const upper = column[n - 1];
+    const free = !upper
+      ? 0
+      : gap * (upper.passes && stop.passes ? 0.5 : upper.passes || stop.passes ? 0.8 : 1);
+    y += stop.h + (stop.above.includes(upper) ? DROP : free);
+    return y - stop.h / 2;
+  });
+  return [...centres, y];
+}
+
+/**
+ * Move stops towards their neighbours. Those that would overlap move as a block.
+ * @type {(columns: Stop[][], most: number) => void}
+ */
+function levelColumns(columns, most) {
+  const packed = columns.map((column) =>
+    packColumn(column, [22, 16].find((gap) => packColumn(column, gap)[column.length] < most) ?? CARD_GAP),
+  );
+  const height = Math.max(300, ...packed.flat());
+  for (const stop of columns.flat()) stop.y = height / 2;
+  for (let sweep = 0; sweep < 7; sweep++)
+    for (const c of sweep % 2 ? range(columns.length).reverse() : range(columns.length)) {
+      /** @type {number[][]} how far each stop would like to be from its packed place */
+      const blocks = [];
+      const shiftOf = (/** @type {number[]} */ block) => sumOver(block, (shift) => shift) / block.length;
+      for (const [n, stop] of columns[c].entries()) {
+        const block = [barycentre(stop, sweep % 2 ? onward(stop) : stop.before) - packed[c][n]];
+        if (stop.above.length > 0) block.push(...(blocks.pop() ?? []));
+        while (blocks.length > 0 && shiftOf(blocks[blocks.length - 1]) > shiftOf(block))
+          block.push(...(blocks.pop() ?? []));
+        blocks.push(block);
+      }
+      const shifts = blocks.flatMap((block) => block.map(() => shiftOf(block)));
+      for (const [n, stop] of columns[c].entries())
+        stop.y = packed[c][n] + clamp(shifts[n], 0, height - packed[c][shifts.length]);
+    }
+}
+
+/** @type {(trunk: Trunk) => number[]} */
+const spanOfTrunk = ({ y, ends }) => [Math.min(y, ...ends.values()), Math.max(y, ...ends.values())];
+
+/**
+ * The crossings of two trunks if they stand in this order. Lines that run into each other count as many.
+ * @type {(left: Trunk, right: Trunk) => number}
+ */
+function tangleOf(left, right) {
+  const meets = (/** @type {Trunk} */ trunk, /** @type {number} */ y) =>
+    +(spanOfTrunk(trunk)[0] < y && y < spanOfTrunk(trunk)[1]);
+  const ends = [...left.ends.values(), ...(left.back ? [left.y] : [])];
+  const entering = right.back ? 0 : meets(left, right.y) + 9 * +ends.some((y) => Math.abs(y - right.y) < 4);
+  return entering + sumOver(ends, (y) => meets(right, y));
+}
+
+/**
+ * The trunks on the left of a column, with the numbers of their tracks as x.
+ * @type {(column: Stop[]) => Trunk[]}
+ */
+function trunksOf(column) {
+  const ports = column.flatMap((to, n) => {
+    const all = [...to.above.filter((from) => from !== column[n - 1]), ...to.before].sort(
+      (a, b) => a.y - b.y,
+    );
+    const half = (PORT_PITCH * (all.length - 1)) / 2;
+    const jogs = all.map((from, m) => from.y - (to.y - half + PORT_PITCH * m));
+    const straight = jogs.find((jog) => Math.abs(jog) < to.h / 2 - half - 11) ?? 0;
+    return all.map((from, m) => ({ from, to, y: from.y - jogs[m] + straight }));
+  });
+  /** @type {Trunk[]} */
+  const trunks = [];
+  for (const [from, found] of groupRows(ports.length, (n) => ports[n].from)) {
+    const [back, ends] = [from.c === column[0].c, new Map(found.map((n) => [ports[n].to, ports[n].y]))];
+    const level = [...ends.values()].find((y) => Math.abs(y - from.y) < from.h / 2 - 8) ?? from.y;
+    const trunk = { from, back, ends, x: 0, y: back ? from.y + from.h / 2 - 5 : level };
+    const costs = range(trunks.length + 1).map((place) =>
+      sumOver(trunks, (other, n) => (n < place ? tangleOf(other, trunk) : tangleOf(trunk, other))),
+    );
+    trunks.splice(costs.indexOf(Math.min(...costs)), 0, trunk);
+  }
+  for (const [n, trunk] of trunks.entries()) {
+    const crossed = trunks.slice(0, trunk.back ? 0 : n).flatMap(({ ends }) => [...ends.values()]);
+    const isFree = (/** @type {number} */ step) => crossed.every((y) => Math.abs(y - trunk.y - step) >= 4);
+    trunk.y += (trunk.from.passes ? [0, 2, -2, 4, -4] : [0, 6, -6, 9, -9]).find(isFree) ?? 0;
+    const [top, bottom] = spanOfTrunk(trunk);
+    for (const other of trunks.slice(0, n))
+      if (spanOfTrunk(other)[0] < bottom + 8 && top < spanOfTrunk(other)[1] + 8)
+        trunk.x = Math.max(trunk.x, other.x + 1);
+  }
+  return trunks;
+}
+
+/**
+ * The stops of a choice of columns, in order, and how bad the picture would be.
+ * @param {Call[]} calls
+ * @param {number[]} at
+ * @param {Measure} measure
+ * @param {number} width
+ */
+function draftColumns(calls, at, measure, width) {
+  const { columns, chains } = stopsOf(calls, at);
+  const crossings = orderColumns(columns);
+  const looped = columns[0].some(({ above }, n) => above.some((from) => from !== columns[0][n - 1]));
+  const alone = +(columns[0].length === 1);
+  const passing = Math.max(0, sumOver(columns.flat(), ({ passes }) => +passes) - 6);
+  const free =
+    width - CHANNEL * (columns.length - 1 + +looped) - USERS_WIDTH * alone - Math.min(2 * passing, 90);
+  const w = Math.min(176, free / (columns.length - alone));
+  const widths = columns.map((_, c) => (alone && c === 0 ? USERS_WIDTH : w));
+  let cost = crossings + sumOver(calls, ([a, b]) => stretchOf(at, a, b));
+  for (const stop of columns.flat().filter(({ passes }) => !passes)) {
+    const { h, cramped } = measure(stop.k, widths[stop.c]);
+    stop.h = h;
+    cost += 3 * +cramped;
+  }
+  const height = Math.max(MAP_HEIGHT, ...columns.flatMap((column) => packColumn(column, CARD_GAP)));
+  return { columns, chains, widths, height, cost: cost + 2 * height + 20 * Math.max(0, 102 - w) };
+}
+
+/** @type {(count: number, calls: Call[], measure: Measure, width: number) => Plan} */
+export function planColumns(count, calls, measure, width) {
+  const depths = Array(count).fill(0);
+  for (const [a, b] of calls) depths[b] = Math.max(depths[b], depths[a] + 1);
+  const [deepest, ranked] = [Math.max(...depths), range(count).sort((a, b) => depths[a] - depths[b])];
+  const drafts = [5, 6].flatMap((across) => {
+    const heights = range(count).map((k) => measure(k, (width + CHANNEL) / across - CHANNEL - 6).h);
+    const most = Math.max(MAP_HEIGHT, (1.1 * sumOver(heights, (h) => h + CARD_GAP)) / across);
+    const starts = [
+      depths.map((depth) => Math.min(depth, Math.floor((depth * across) / (deepest + 1)))),
+      range(count).map((k) => Math.floor((ranked.indexOf(k) * across) / count)),
+    ];
+    return starts.map((at) =>
+      draftColumns(calls, chooseColumns(calls, heights, at, across, most), measure, width),
+    );
+  });
+  const [{ columns, chains, widths, height }] = drafts.sort((a, b) => a.cost - b.cost);
+  levelColumns(columns, height);
+  const trunks = columns.map(trunksOf);
+  const tracks = trunks.map((all) => Math.max(0, ...all.map(({ x }) => x + 1)));
+  const free = width - sumOver(widths, (w, c) => w + (tracks[c] ? STUB + 4 : 0));
+  const pitch = Math.min(36, free / sumOver(tracks, (n) => n));
+  let x = (free - pitch * sumOver(tracks, (n) => n)) / 2;
+  const lefts = widths.map((w, c) => {
+    for (const trunk of trunks[c]) trunk.x = x + 4 + pitch * trunk.x + Math.min(pitch, 4 + pitch / 2);
+    x += (tracks[c] ? STUB + 4 + pitch * tracks[c] : 0) + w;
+    return x - w;
+  });
+  /** @type {(from: Stop, to: Stop) => Point[]} */
+  const cornersOf = (from, to) => {
+    const trunk = trunks[to.c].find((one) => one.from === from);
+    const [end, left] = [trunk?.ends.get(to), lefts[from.c]];
+    if (!trunk || end === undefined) return [from.y + from.h / 2, to.y - to.h / 2].map((y) => [left + 14, y]);
+    return elbow([left + (trunk.back ? 0 : widths[from.c]), trunk.y], trunk.x, [lefts[to.c], end]);
+  };
+  const cards = columns.flatMap((column) => column.filter(({ passes }) => !passes)).sort((a, b) => a.k - b.k);
+  return {
+    boxes: cards.map(({ c, y, h }) => ({ x: lefts[c] + widths[c] / 2, y, w: widths[c], h })),
+    corners: chains.map((chain) => chain.slice(1).flatMap((to, n) => cornersOf(chain[n], to))),
+  };
+}
+
+/** @type {(from: Point, x: number, to: Point) => Point[]} the corners of a way along the track at x */
+export const elbow = (from, x, to) => [from, [x, from[1]], [x, to[1]], to];

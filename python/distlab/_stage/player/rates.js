@@ -1,0 +1,95 @@
+/* The calls on each link between services, and how they end. The design's `map` names the kinds of each. */
+
+import { upTo } from "./shelf.js";
+import { briefly } from "./values.js";
+
+/** @import {Layout} from "./layout.js" */
+/** @import {Scene} from "./scene.js" */
+
+const TALLIES = /** @type {const} */ (["calls", "retries", "answers", "failures"]);
+const REQUESTS_LEAST = 40; // a rate of fewer is mostly noise
+const INTERVALS_MOST = 16;
+
+/** @type {(scene: Scene) => [number, string, string]} the seconds of the unit of rates, and its names */
+export const rateUnit = ({ interval }) =>
+  interval >= 600 ? [3600, "h", "an hour"] : interval >= 10 ? [60, "min", "a minute"] : [1, "s", "a second"];
+
+/** @param {number} count in at most four characters */
+export const fewDigits = (count) =>
+  count < 999.5
+    ? briefly(count < 10 ? Number(count.toFixed(1)) : Math.round(count))
+    : `${Number((count / (count < 995e3 ? 1e3 : 1e6)).toPrecision(2))}${count < 995e3 ? "k" : "M"}`;
+
+/** @type {(scene: Scene, rate: number) => string} */
+export const rateText = (scene, rate) => `${fewDigits(rateUnit(scene)[0] * rate)}/${rateUnit(scene)[1]}`;
+
+/**
+ * Numbers that change with each frame cannot be read, so a moving picture shows those of a little earlier.
+ * @param {import("./frame.js").Frame} frame
+ */
+export function readableTime({ scene: { begin, interval }, time, moving }) {
+  return moving ? begin + (Math.floor((2 * (time - begin)) / interval) * interval) / 2 : time;
+}
+
+/**
+ * For each wire and tally, the times of its messages and events, each with the count until then.
+ * @type {(scene: Scene, layout: Layout) => number[][][][]}
+ */
+const talliesOf = (scene, { routes: { wires, numbers }, w }) =>
+  scene.once(`tallies ${w}`, () => {
+    const found = wires.map(() => TALLIES.map(() => /** @type {number[][]} */ ([])));
+    const byEnds = new Map(
+      wires.flatMap(([a, b], k) => [a * 4096 + b, b * 4096 + a].map((key) => [key, found[k]])),
+    );
+    for (const table of [scene.tables.messages, scene.tables.events]) {
+      const [from, to] = [table.from ?? table.actor, table.to ?? table.peer];
+      for (let row = 0; row < from.length; row++) {
+        const { kind } = scene.description(table.text[row]);
+        byEnds
+          .get(Number(numbers.get(from[row])) * 4096 + Number(numbers.get(to[row])))
+          ?.forEach((list, k) => {
+            if (scene.design.map?.[TALLIES[k]].includes(kind))
+              list.push([table.time[row], table.weight?.[row] ?? 1]);
+          });
+      }
+    }
+    for (const list of found.flat()) {
+      list.sort((a, b) => a[0] - b[0]);
+      for (let k = 1; k < list.length; k++) list[k][1] += list[k - 1][1];
+    }
+    return found;
+  });
+
+/**
+ * The links, in the order of the layout's wires, with their rates a second just before a time. All are
+ * counted over enough requests, but not back beyond the last change of a fault.
+ * x and y are the middle of the label.
+ * @param {Scene} scene
+ * @param {Layout} layout
+ * @param {number} time
+ */
+export function linksAt(scene, layout, time) {
+  const { routes } = layout;
+  const until = Math.max(scene.counted?.(time) ?? time, scene.begin + scene.interval);
+  /** @type {(list: number[][], at: number) => number} */
+  const countAt = (list, at) => list[upTo(list.length, (k) => list[k][0], at) - 1]?.[1] ?? 0;
+  const tallies = scene.design.map ? talliesOf(scene, layout) : [];
+  const requests = tallies[routes.wires.findIndex(([from]) => from === 0)]?.[0] ?? [];
+  const earliest = Math.max(scene.begin, scene.changes[scene.episode(time) - 1] ?? 0);
+  const most = Math.min(INTERVALS_MOST, (until - earliest) / scene.interval + 1e-6);
+  let span = scene.interval;
+  for (
+    let k = 2;
+    k <= most && countAt(requests, until) - countAt(requests, until - span) < REQUESTS_LEAST;
+    k++
+  )
+    span = k * scene.interval;
+  return tallies.map((lists, k) => {
+    const [calls, retries, answers, failures] = lists.map(
+      (list) => (countAt(list, until) - countAt(list, until - span)) / span,
+    );
+    const [a, b] = routes.wires[k];
+    const { wire, label: [x, y] = wire(0.5) } = routes.between(a, b);
+    return { from: routes.spots[a], to: routes.spots[b], x, y, wire, calls, retries, answers, failures };
+  });
+}
