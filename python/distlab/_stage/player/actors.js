@@ -5,6 +5,7 @@ import { drawInside, drawStack } from "./inside.js";
 import { boxPad, boxTitle, lineHeight } from "./layers.js";
 import { drawName, drawWrapped, nameWidth } from "./names.js";
 import { groupRows, upTo } from "./shelf.js";
+import { actorsTold } from "./subjects.js";
 import {
   arc,
   clamp,
@@ -297,19 +298,24 @@ export function drawActor(frame, spot) {
 }
 
 /**
- * Dots have no space for names. Short names stand around a circle that is not crowded. Elsewhere, the dot
- * that a caption is about gets its name, and so do a few harmed ones.
+ * Dots and tiles have no space for names. Short names stand around a circle that is not crowded. Elsewhere,
+ * those that a caption is about get their names, and so do a few harmed ones.
  * @param {Frame} frame
  */
 export function drawDotNames({ scene, layout, time, focus }) {
-  const dots = layout.spots.filter(({ r, merged }) => r > 0 && r < 11 && !merged);
+  const dots = layout.spots.filter(({ r, merged, size }) => (r ? r < 11 : size === "tile") && !merged);
+  const moment = scene.momentAt(time);
+  const told = dots.length > 0 && moment && !scene.captionTime(time) ? actorsTold(scene, moment) : [];
   const harmed = dots.filter(({ actors }) => scene.harmAt(actors[0], time));
   const circle = dots.filter(
     ({ actors }) => actors[0].role === dots.find(({ lean }) => lean)?.actors[0].role,
   );
   const around = circle.length <= 32 && circle.every(({ name }) => name.length <= 4) ? circle : [];
   const named = dots.filter(
-    (dot) => around.includes(dot) || dot.actors[0] === focus || (harmed.length <= 4 && harmed.includes(dot)),
+    (dot) =>
+      around.includes(dot) ||
+      [focus, ...told].includes(dot.actors[0]) ||
+      (harmed.length <= 4 && harmed.includes(dot)),
   );
   return each(named, (dot) => {
     const outside = around.includes(dot);
@@ -317,7 +323,7 @@ export function drawDotNames({ scene, layout, time, focus }) {
     return text(
       `tiny bold middle backed${harmed.includes(dot) ? " red toned" : ""}`,
       dot.x + (outside ? (dot.r + 15) * dot.lean : 0),
-      dot.y + 3.5 + (dot.r + 8.5) * down,
+      dot.y + 3.5 + (dot.h / 2 + 8.5) * down,
       dot.name,
     );
   });

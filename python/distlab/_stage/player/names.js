@@ -41,8 +41,8 @@ export const drawWrapped = (style, x, y, { lines, size }) =>
   each(
     lines,
     (words, k) =>
-      `<text class="${style}" x="${px(x)}" y="${px(y + NAME_LEADING * size * k)}" style="font-size:${size}px">` +
-      `${safe(words.trimEnd())}</text>`,
+      `<text class="${style}" x="${px(x)}" y="${px(y + NAME_LEADING * size * k)}" ` +
+      `style="font-size:${size}px">${safe(words.trimEnd())}</text>`,
   );
 
 /**

@@ -82,7 +82,9 @@ function namesOfOtherLogs(scene, { design }) {
  */
 export function placePanel(scene, all, x, y, w) {
   const form = FORMS[all.design.form];
-  const told = scene.moments.flatMap((one) => actorsTold(scene, one)).filter((one) => all.owners.includes(one));
+  const told = scene.moments
+    .flatMap((one) => actorsTold(scene, one))
+    .filter((one) => all.owners.includes(one));
   const kept = [...new Set([...told, ...all.owners])].slice(0, OWNERS_MOST[form.owners]);
   const owners = all.owners.filter((owner) => kept.includes(owner));
   const view = { ...all, owners, peers: owners, key: `${all.key} panel` };

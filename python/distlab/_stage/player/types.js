@@ -72,6 +72,7 @@
  * @property {Value} [high]
  * @property {Value} [span]
  * @property {Value} [follow]
+ * @property {Value} [around] what stands at the card of each actor in a set
  * @property {boolean} [apart]
  * @property {Value} [arity]
  * @property {Value} [tone]
