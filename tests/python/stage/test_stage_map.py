@@ -115,7 +115,7 @@ def test_failing_links_lead_from_the_users_to_the_fault(kind):
 def test_rates_add_up_over_replicas_and_a_queue_stands_out():
     cells = {"cart": {"replicas": 5}, "prices": {"fanout": 3}, "index": SMALL | {"service": "100ms"}}
     params = system(
-        FORK, cells, [], arrivals="deterministic", service="1ms", timeout=None, workers=500, **STEADY
+        FORK, cells, [], interarrival=1, service="1ms", timeout=None, workers=500, **STEADY
     )
     links = {link["to"]: link for link in drawn(shown(params), 3)["links"]}
     assert [links[name]["calls"] for name in ("cart", "prices")] == pytest.approx([50, 150], rel=0.03)
