@@ -32,8 +32,8 @@ class _Sample:
     def __init__(self, sweep: Sweep, dim: str) -> None:
         axis = sweep.dims.index(dim)
         others = (*sweep.shape[:axis], 1, *sweep.shape[axis + 1 :])
-        starts = np.unravel_index(_spread(int(np.prod(others)), LINES_MAX), others)
-        along = _spread(sweep.shape[axis], POINTS_MAX)
+        starts = np.unravel_index(spread(int(np.prod(others)), LINES_MAX), others)
+        along = spread(sweep.shape[axis], POINTS_MAX)
         places = [along[None] if k == axis else start[:, None] for k, start in enumerate(starts)]
         points = np.ravel_multi_index(tuple(np.broadcast_arrays(*places)), sweep.shape)
         self.part, self.shape = sweep._at(points.reshape(-1)), points.shape
@@ -95,7 +95,8 @@ class _Sample:
         return bool(np.allclose(self.means(name), self.x, rtol=CLEAR / 2, atol=0))
 
 
-def _spread(count: int, most: int) -> np.ndarray:
+def spread(count: int, most: int) -> np.ndarray:
+    """At most so many of the numbers below `count`, evenly spaced from the first to the last."""
     return np.linspace(0, count - 1, min(count, most)).round().astype(int)
 
 

@@ -15,6 +15,7 @@ import numpy as np
 from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._inputs import dotted
+from distlab._outputs.movement import spread
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -118,7 +119,7 @@ def remarks(result: Any, shown: Sequence[str]) -> list[str]:
         return []
     where = ""
     if hasattr(result, "dims") and result.points > POINTS_MAX and not dotted.is_dotted(column):
-        spots = np.linspace(0, result.points - 1, POINTS_PICKED).round().astype(int)
+        spots = spread(result.points, POINTS_PICKED)
         result, where = result._at(spots), f" This is from {POINTS_PICKED} of the points."
     share = failed_share(result, column)
     notable = share is not None and (share >= NOTABLE).any()

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-import numpy as np
-
 from distlab._inputs import distribution, params
+from distlab._outputs.movement import spread
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Column
@@ -43,8 +42,8 @@ def heavy(sweep: Sweep, column: Column, point: int | None = None) -> str:
     """The first such setting at a point, or at some from all over; empty unless the column is a mean time."""
     if column.kind != "mean" or column.unit != "s" or sweep.model.exact or sweep.model.written:
         return ""
-    spread = np.linspace(0, sweep.points - 1, min(sweep.points, POINTS_MAX)).round().astype(int).tolist()
-    return next((name for at in (spread if point is None else [point]) for name in _of_point(sweep, at)), "")
+    points = spread(sweep.points, POINTS_MAX).tolist() if point is None else [point]
+    return next((name for at in points for name in _of_point(sweep, at)), "")
 
 
 def sentence(name: str) -> str:

@@ -9,7 +9,7 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Array
-from distlab._outputs import failures, omitted
+from distlab._outputs import failures, merged, omitted
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
 from distlab._plots.content import Content
@@ -96,7 +96,7 @@ def few_events(content: Content) -> str:
     sweeps = [one.result for one in content.sources if isinstance(one.result, Sweep) and one.result.reps > 1]
     if len(sweeps) < len(content.sources) or content.column.kind != "count":
         return ""
-    runs = [sweep.array[content.column.name].reshape(-1, sweep.reps) for sweep in sweeps]
+    runs = [merged.singles(sweep, content.column.name).reshape(-1, sweep.reps) for sweep in sweeps]
     total = sum(int(some[some > 0].sum()) for some in runs)
     if total > FEW or any((some > 0).all(axis=1).any() for some in runs):
         return ""
