@@ -14,10 +14,11 @@
 enum { VALUES = 4 }; /* mean, low, high and closed form of a column */
 
 static struct {
-    char *request, *answer;
+    char *request, *answer, *names;
     size_t size;
     double *table;
     dlab_study study;
+    dlab_scene_request scene;
     const char *kept;
     const void *rows;
 } page;
@@ -26,6 +27,7 @@ char *page_open(size_t size)
 {
     free(page.request);
     free(page.answer);
+    free(page.names);
     free(page.table);
     dlab_scene_close(page.study.sweep.scene);
     dlab_study_close(&page.study);
@@ -80,25 +82,26 @@ typedef struct source {
 typedef struct request {
     source columns[DLAB_COLUMNS_MAX];
     int count;
-    dlab_scene_request scene;
     size_t names_length;
 } request;
 
-/* Names are gathered at the beginning of the answer, which is not needed before the run. */
 static int add_name(dlab_study *s, request *r, const char *name)
 {
-    if (page.answer == NULL && (r->scene.names = page.answer = calloc(page.size + 1, 1)) == NULL)
+    if (page.names == NULL && (page.scene.names = page.names = calloc(page.size + 1, 1)) == NULL)
         return dlab_fail(&s->err, DLAB_ENOMEM, "no memory");
-    r->names_length += (size_t)sprintf(page.answer + r->names_length, "%s\n", name);
+    r->names_length += (size_t)sprintf(page.names + r->names_length, "%s\n", name);
     return DLAB_OK;
 }
 
-static int read_scene(request *r, char *line)
+static int read_scene(char *line)
 {
-    r->scene.begin = strtod(line, &line);
-    r->scene.end = strtod(line, &line);
-    r->scene.rows_max = strtoul(line, NULL, 10);
-    r->scene.memory_max = DLAB_PAGE_MEMORY;
+    dlab_scene_request *r = &page.scene;
+    const char *first = page_word(&line);
+    r->chooses = strcmp(first, "auto") == 0;
+    r->begin = strtod(first, NULL);
+    r->end = r->chooses ? INFINITY : strtod(line, &line);
+    r->rows_max = strtoul(line, NULL, 10);
+    r->memory_max = DLAB_PAGE_MEMORY;
     return DLAB_OK;
 }
 
@@ -120,7 +123,7 @@ static int read_line(dlab_study *s, char *line, request *r)
     else if (strcmp(what, "first") == 0) s->first_rep = strtoul(line, NULL, 10);
     else if (strcmp(what, "seed") == 0) s->seed = strtoull(line, NULL, 10);
     else if (strcmp(what, "steps") == 0) s->sweep.steps_max = strtoull(line, NULL, 10);
-    else if (strcmp(what, "scene") == 0) return read_scene(r, line);
+    else if (strcmp(what, "scene") == 0) return read_scene(line);
     else if (strcmp(what, "name") == 0) return add_name(s, r, line);
     else if (strcmp(what, "keep") == 0) return dlab_study_keep(s, page.kept = line);
     else if (strcmp(what, "get") == 0 && r->count < DLAB_COLUMNS_MAX)
@@ -266,7 +269,8 @@ int page_sweep(void)
     if (s->err.code == DLAB_OK && s->model == NULL)
         (void)dlab_fail(&s->err, DLAB_EINVAL, "a request begins with its model");
     if (s->err.code == DLAB_OK && s->model->exact) s->reps = 1;
-    if (s->err.code == DLAB_OK && r.scene.rows_max > 0) s->sweep.scene = dlab_scene_open(&r.scene, &s->err);
+    if (s->err.code == DLAB_OK && page.scene.rows_max > 0)
+        s->sweep.scene = dlab_scene_open(&page.scene, &s->err);
     if (s->err.code == DLAB_OK && dlab_study_run(s) == DLAB_OK && remark(s) == DLAB_OK &&
         write_table(s, &r) == DLAB_OK)
         return (int)dlab_study_size(s);
@@ -278,8 +282,14 @@ int page_scene(void)
 {
     dlab_study *s = &page.study;
     size_t size = 0;
-    if (!DLAB_CHECK(&s->err, s->sweep.scene != NULL))
+    while (s->err.code == DLAB_OK && !DLAB_CHECK(&s->err, s->sweep.scene != NULL)) {
         page.rows = dlab_scene_finish(s->sweep.scene, &size, &s->err);
+        if (page.rows == NULL || !dlab_scene_again(s->sweep.scene, &page.scene)) break;
+        dlab_scene_close(s->sweep.scene);
+        dlab_sweep_free(&s->sweep);
+        s->sweep.scene = dlab_scene_open(&page.scene, &s->err);
+        if (s->sweep.scene != NULL) (void)dlab_sweep_run(&s->sweep, &s->err);
+    }
     if (s->err.code == DLAB_OK) return (int)size;
     (void)page_answer(s->err.text, strlen(s->err.text));
     return -1;

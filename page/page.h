@@ -16,6 +16,7 @@
  *     keep trace                      page_rows then has the rows of this output
  *
  *     scene 0.5 1.9 40000             record a scene: begin, end (s) and rows_max; see page_scene
+ *     scene auto 40000                the same with a window that the core chooses
  *     name timer_election             a name that the scene keeps, one on each line
  *
  * That of page_check is lines such as "spec register", an empty one, and a history; its answer is JSON. */

@@ -30,10 +30,12 @@ int dlab_py_scene_open(dlab_py_state *state, PyObject *given, dlab_scene **scene
     dlab_scene_request request = { .memory_max = SCENE_MEMORY_MAX };
     dlab_error err = { 0 };
     Py_ssize_t rows_max;
+    int chooses = 0;
     if (given == NULL || given == Py_None) return 0;
-    if (!is_tuple(given, "scene") ||
-        !PyArg_ParseTuple(given, "ddnz:scene", &request.begin, &request.end, &rows_max, &request.names))
+    if (!is_tuple(given, "scene") || !PyArg_ParseTuple(given, "ddnz|p:scene", &request.begin, &request.end,
+                                                       &rows_max, &request.names, &chooses))
         return -1;
+    request.chooses = chooses;
     request.rows_max = rows_max > 0 ? (size_t)rows_max : 0;
     if ((*scene = dlab_scene_open(&request, &err)) != NULL) return 0;
     (void)dlab_py_raise(state, &err);

@@ -7,7 +7,7 @@
 /* Read (begin, end) in seconds; NULL and None leave the window as it is. */
 int dlab_py_window(PyObject *given, dlab_window *window);
 
-/* Open a recording for (begin, end, rows_max, names); NULL and None open none. */
+/* Open a recording for (begin, end, rows_max, names[, chooses]); NULL and None open none. */
 int dlab_py_scene_open(dlab_py_state *state, PyObject *given, dlab_scene **scene);
 
 /* Finish the recording, if there is one, and put its bytes into the dict as "scene". */

@@ -1,18 +1,29 @@
 /* Actors, their links and states, and what happens at one time. See scene.h. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "engine/scene/internal.h"
 
-bool dlab_scene_covers(dlab_scene *s, int64_t time)
+enum { LATER_CALLS_MAX = 40000000 }; /* after the window; then the charts end too, to save time */
+
+bool dlab_scene_within(dlab_scene *s, int64_t time)
 {
     if (time > s->last && time < DLAB_TIME_MAX) s->last = time;
+    if (time > s->end && time < s->course.end && ++s->course.calls == LATER_CALLS_MAX) s->course.end = time;
     return time >= s->begin && time <= s->end;
+}
+
+/* Charts of the whole run need all its states. */
+bool dlab_scene_covers(dlab_scene *s, int64_t time)
+{
+    return dlab_scene_within(s, time) || time <= s->course.end;
 }
 
 bool dlab_scene_opens(dlab_scene *s, int64_t time, int64_t *before)
 {
-    if (s->opened || time < s->begin) return false;
-    *before = s->begin - 1;
+    const int64_t begin = s->course.count > 0 ? 0 : s->begin;
+    if (s->opened || time < begin) return false;
+    *before = begin - 1;
     return s->opened = true;
 }
 
@@ -49,8 +60,11 @@ void dlab_scene_actor(dlab_scene *s, uint32_t actor, uint32_t node, const char *
     entry *role = dlab_scene_find(s, key);
     if (role == NULL && (role = dlab_scene_add(s, key)) == NULL) return;
     const double n = role->value++;
-    if (n >= DLAB_SCENE_ROLE_MAX || dlab_scene_add(s, (entry_key){ .type = ACTOR, .owner = actor }) == NULL)
-        return;
+    entry *e =
+        n < DLAB_SCENE_ROLE_MAX ? dlab_scene_add(s, (entry_key){ .type = ACTOR, .owner = actor }) : NULL;
+    if (e == NULL) return;
+    e->text = key.name;
+    e->value = n;
     const double row[] = { actor, actor_cell(node), n, dlab_scene_word(s, text, strlen(text)) };
     dlab_scene_row(s, TABLE_ACTORS, row);
 }
@@ -91,7 +105,7 @@ static bool is_over(dlab_scene *s, int64_t time) { return !dlab_scene_covers(s, 
 void dlab_scene_link(dlab_scene *s, int64_t time, uint32_t from, uint32_t to, const char *format, ...)
 {
     va_list arguments;
-    if (is_over(s, time) || !dlab_scene_has(s, from) || !dlab_scene_has(s, to)) return;
+    if (is_over(s, time) || time > s->end || !dlab_scene_has(s, from) || !dlab_scene_has(s, to)) return;
     va_start(arguments, format);
     const uint32_t text = dlab_scene_text(s, format, arguments);
     va_end(arguments);
@@ -101,7 +115,13 @@ void dlab_scene_link(dlab_scene *s, int64_t time, uint32_t from, uint32_t to, co
 
 static void set_state(dlab_scene *s, int64_t time, uint32_t actor, uint32_t name, uint32_t text, double value)
 {
-    (void)change(s, time, (entry_key){ STATE, name, actor, 0 }, text, value, dlab_scene_state_row);
+    if (dlab_scene_is_charted(s, OF_STATE, name)) {
+        char *rest = NULL;
+        const double number = text == NO_TEXT ? value : strtod(dlab_texts_at(&s->texts, text, NULL), &rest);
+        dlab_scene_observe(s, OF_STATE, name, actor, time, rest == NULL || *rest == '\0' ? number : NAN);
+    }
+    if (time <= s->end)
+        (void)change(s, time, (entry_key){ STATE, name, actor, 0 }, text, value, dlab_scene_state_row);
 }
 
 void dlab_scene_value(dlab_scene *s, int64_t time, uint32_t actor, const char *name, double value)
@@ -123,24 +143,20 @@ static bool read_whole(const char *text, size_t length, double *value)
     return true;
 }
 
-static bool begins_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 void dlab_scene_state(dlab_scene *s, int64_t time, uint32_t actor, const char *format, ...)
 {
     char buffer[TEXT_MAX];
     va_list arguments;
-    const bool tells_fault = s->keeps_own_faults && begins_with(format, "status=");
-    if (!tells_fault && (is_over(s, time) || !dlab_scene_has(s, actor))) return;
+    const bool tells_fault = begins_with(format, "status=");
+    const bool is_wanted = !is_over(s, time) && dlab_scene_has(s, actor);
+    if (!tells_fault && !is_wanted) return;
     va_start(arguments, format);
     const char *field = next_field(dlab_scene_format(buffer, format, arguments));
     va_end(arguments);
     if (tells_fault) {
         dlab_scene_own_fault(s, time, actor, "crash", begins_with(field, "status=down"));
         dlab_scene_own_fault(s, time, actor, "pause", begins_with(field, "status=paused"));
-        return;
+        if (s->keeps_own_faults || !is_wanted) return;
     }
     while (*field != '\0') {
         const char *text = strchr(field, '=') + 1;
@@ -149,7 +165,7 @@ void dlab_scene_state(dlab_scene *s, int64_t time, uint32_t actor, const char *f
         field = takes_rest ? text + strlen(text) : next_field(text + strcspn(text, " "));
         const size_t length = length_before(text, field);
         double value = 0;
-        if (!is_kept(s, name)) continue;
+        if (time > s->end ? !dlab_scene_is_charted(s, OF_STATE, name) : !is_kept(s, name)) continue;
         const uint32_t word = read_whole(text, length, &value) ? NO_TEXT : dlab_scene_word(s, text, length);
         set_state(s, time, actor, name, word, value);
     }
@@ -159,8 +175,9 @@ void dlab_scene_sample(dlab_scene *s, int64_t time, uint32_t actor, const char *
 {
     if (!dlab_scene_covers(s, time) || !dlab_scene_has(s, actor)) return;
     const uint32_t word = dlab_scene_word(s, name, strlen(name));
-    const double row[] = { (double)time, actor_cell(actor), word, value };
-    if (is_kept(s, word)) dlab_scene_row(s, TABLE_SAMPLES, row);
+    const double row[] = { (double)time, actor_cell(actor), word, value, value, 1 };
+    dlab_scene_observe(s, 0, word, actor, time, value);
+    if (time >= s->begin && is_kept(s, word)) dlab_scene_row(s, TABLE_SAMPLES, row);
 }
 
 void dlab_scene_outcome(dlab_scene *s, const char *name, double value, const char *text)
@@ -179,8 +196,12 @@ void dlab_scene_event(dlab_scene *s, int64_t time, uint32_t actor, uint32_t peer
     va_start(arguments, format);
     const char *text = dlab_scene_format(buffer, format, arguments);
     va_end(arguments);
-    if (!is_kept(s, dlab_scene_word(s, text, length_before(text, next_field(text))))) return;
+    const uint32_t kind = dlab_scene_word(s, text, length_before(text, next_field(text)));
+    if (!is_kept(s, kind)) return;
+    if (s->chooses && s->course.alarm == 0 && dlab_scene_asks(s, "alarm", kind))
+        s->course.alarm = (double)time;
+    if (time < s->begin || time > s->end) return;
     const double row[] = { (double)time, actor_cell(actor), actor_cell(peer),
-                           dlab_scene_word(s, text, strlen(text)) };
+                           dlab_scene_word(s, text, strlen(text)), 1 };
     dlab_scene_row(s, TABLE_EVENTS, row);
 }

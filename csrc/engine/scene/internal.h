@@ -3,28 +3,33 @@
 #ifndef DISTLAB_SCENE_INTERNAL_H
 #define DISTLAB_SCENE_INTERNAL_H
 #include <stdarg.h>
+#include <string.h>
 
 #include "engine/base/texts.h"
 #include "engine/containers/pool.h"
-#include "engine/scene/recording.h"
+#include "engine/scene/course.h"
 
 /* X(CODE, number of columns, description). A row is that many doubles, with times in ns until the end.
  *   actors: n counts within the role. states: `text` is -1 where the value is a number.
  *   items: `since` is when the key came into the place. cuts: the links that a fault disturbs.
  *   omitted: how many actors of a role, or items of a place, are left out.
- *   outcome: the parameters and columns of a component, whose run no caller sees. */
-#define SCENE_TABLES(X)                                    \
-    X(ACTORS, 4, "actors actor node n text*")              \
-    X(OMITTED, 3, "omitted owner name* count")             \
-    X(OUTCOME, 3, "outcome name* value text*")             \
-    X(FAULTS, 5, "faults time end node peer text*")        \
-    X(CUTS, 5, "cuts time end from to text*")              \
-    X(LINKS, 4, "links time from to text*")                \
-    X(STATES, 5, "states time actor name* value text*")    \
-    X(SAMPLES, 4, "samples time actor name* value")        \
-    X(EVENTS, 4, "events time actor peer text*")           \
-    X(MESSAGES, 6, "messages time end from to text* fate") \
-    X(ITEMS, 8, "items time end since place* owner key text* fate")
+ *   outcome: the parameters and columns of a component, whose run no caller sees.
+ *   course: the series of the whole run under their lines of the request, notes whose names begin with an @,
+ *     and the names of the states (0) and places (1) that are snapshots.
+ * A row stands for `weight` rows, whose values add up to `sum`. In memory, a tag of thinning.c follows it. */
+#define SCENE_TABLES(X)                                           \
+    X(ACTORS, 4, "actors actor node n text*")                     \
+    X(OMITTED, 3, "omitted owner name* count")                    \
+    X(OUTCOME, 3, "outcome name* value text*")                    \
+    X(FAULTS, 5, "faults time end node peer text*")               \
+    X(COURSE, 4, "course time actor name* value")                 \
+    X(CUTS, 5, "cuts time end from to text*")                     \
+    X(LINKS, 4, "links time from to text*")                       \
+    X(STATES, 5, "states time actor name* value text*")           \
+    X(SAMPLES, 6, "samples time actor name* value sum weight")    \
+    X(EVENTS, 5, "events time actor peer text* weight")           \
+    X(MESSAGES, 7, "messages time end from to text* fate weight") \
+    X(ITEMS, 9, "items time end since place* owner key text* fate weight")
 
 enum {
 #define X(code, columns, text) TABLE_##code,
@@ -37,6 +42,7 @@ enum {
 
 enum { TEXT_MAX = 256, OWN_FAULTS_MAX = 1000 };
 #define NO_TEXT UINT32_MAX
+#define MIDWAY 0.55 /* of its flight, where the player tells of a message */
 #define ENDLESS INT64_MAX
 
 typedef enum entry_type { FREE, ACTOR, ROLE, LINK, STATE, MESSAGE, PLACE, ITEM, FAULT, CUT } entry_type;
@@ -57,10 +63,10 @@ typedef struct entry {
 } entry;
 
 struct dlab_scene {
-    int64_t begin, end, last;
-    size_t rows_max, rows;
-    size_t own_faults_left; /* that may still be recorded */
-    bool opened, filters, keeps_own_faults;
+    int64_t begin, end, last, asked_end;
+    size_t rows_max, rows, batch; /* the limit is applied whenever `rows` new ones make a batch */
+    size_t own_faults_left;       /* that may still be recorded */
+    bool opened, filters, keeps_own_faults, chooses;
     uint32_t names; /* the texts below this number are the tables' descriptions and the names to keep */
     dlab_memory memory;
     dlab_error err;
@@ -69,10 +75,23 @@ struct dlab_scene {
     DLAB_POOL(entry) entries;
     uint32_t *slots; /* the number of an entry plus one */
     size_t slot_count, used;
+    thinning thinning;
+    course course;
+    span better; /* a window to record instead; zeros if there is none */
 };
+
+static inline double *row_of(const dlab_scene *s, int table, size_t k)
+{
+    return DLAB_ROWS_OF(double, s->tables[table]) + k * (s->tables[table].row_size / sizeof(double));
+}
 
 static inline double actor_cell(uint32_t actor) { return actor == DLAB_NOBODY ? -1 : (double)actor; }
 static inline double time_cell(int64_t time) { return time == ENDLESS ? INFINITY : (double)time; }
+
+static inline bool begins_with(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
 
 /* entries.c. Pointers to entries are valid until the next one is added. */
 entry *dlab_scene_find(dlab_scene *s, entry_key key);
@@ -91,7 +110,15 @@ bool dlab_scene_has(dlab_scene *s, uint32_t actor);
 /* Fail unless an entry's last change was at this time or before. */
 bool dlab_scene_in_order(dlab_scene *s, const entry *e, int64_t time);
 
-/* recording.c */
+/* actors.c. The run has lasted until this time. Is it within the window? */
+bool dlab_scene_within(dlab_scene *s, int64_t time);
+
+/* window.c. The greatest of 1, 2, 5, 10, 20, ... that is not above a value, or 1. */
+double dlab_scene_round_below(double value);
+
+/* recording.c. Does the request have the line "@WHAT:NAME"? */
+bool dlab_scene_asks(dlab_scene *s, const char *what, uint32_t name);
+void dlab_scene_note(dlab_scene *s, const char *name, double time, double value);
 void dlab_scene_row(dlab_scene *s, int table, const double *cells);
 
 /* The rows of entries that end, or that are left when the run ends. */

@@ -17,21 +17,40 @@ static entry_key item_key(entry_key place, int64_t key)
     return (entry_key){ ITEM, place.name, place.owner, key };
 }
 
+/* After the window, only the places of charts are followed. */
+static bool is_over(dlab_scene *s, int64_t time, dlab_place place)
+{
+    if (dlab_scene_within(s, time) || time <= s->end) return false;
+    return time > s->course.end || !dlab_scene_is_charted(s, OF_PLACE, place_key(s, place).name);
+}
+
+static void count_item(dlab_scene *s, entry_key item, int64_t time, double change)
+{
+    dlab_scene_observe(s, OF_PLACE, item.name, item.owner, time, change);
+}
+
 /* An item that changes at the time when it was put was never there in that form. */
 static void item_row(dlab_scene *s, const entry *e, int64_t end, dlab_item_end how)
 {
     if (end < s->begin || (end == e->time && how != DLAB_ITEM_LOST)) return;
-    const double row[] = { (double)e->time,         time_cell(end),    (double)e->since, e->is.name,
-                           actor_cell(e->is.owner), (double)e->is.key, e->text,          how };
+    const double row[] = { (double)e->time,
+                           time_cell(end),
+                           (double)e->since,
+                           e->is.name,
+                           actor_cell(e->is.owner),
+                           (double)e->is.key,
+                           e->text,
+                           how,
+                           1 };
     dlab_scene_row(s, TABLE_ITEMS, row);
 }
 
 void dlab_scene_put(dlab_scene *s, int64_t time, dlab_place place, int64_t key, const char *format, ...)
 {
     va_list arguments;
-    if ((!dlab_scene_covers(s, time) && time > s->end) || !dlab_scene_has(s, place.owner)) return;
+    if (is_over(s, time, place) || !dlab_scene_has(s, place.owner)) return;
     va_start(arguments, format);
-    const uint32_t text = dlab_scene_text(s, format, arguments);
+    const uint32_t text = time > s->end ? 0 : dlab_scene_text(s, format, arguments);
     va_end(arguments);
     const entry_key head = place_key(s, place);
     entry *e = dlab_scene_find(s, item_key(head, key));
@@ -40,6 +59,7 @@ void dlab_scene_put(dlab_scene *s, int64_t time, dlab_place place, int64_t key, 
         if ((e = dlab_scene_add(s, item_key(head, key))) == NULL) return;
         dlab_scene_join(s, head, e);
         e->time = e->since = time;
+        count_item(s, e->is, time, 1);
     } else if (e->text != text) {
         if (!dlab_scene_in_order(s, e, time)) return;
         item_row(s, e, time, DLAB_ITEM_CHANGED);
@@ -52,12 +72,13 @@ void dlab_scene_put(dlab_scene *s, int64_t time, dlab_place place, int64_t key, 
 static void remove_item(dlab_scene *s, entry *e, int64_t time, dlab_item_end end)
 {
     if (dlab_scene_in_order(s, e, time)) item_row(s, e, time, end);
+    count_item(s, e->is, time, -1);
     dlab_scene_drop(s, e);
 }
 
 void dlab_scene_remove(dlab_scene *s, int64_t time, dlab_place place, int64_t key, dlab_item_end end)
 {
-    if (!dlab_scene_covers(s, time) && time > s->end) return;
+    if (is_over(s, time, place)) return;
     entry *e = dlab_scene_find(s, item_key(place_key(s, place), key));
     if (e != NULL) remove_item(s, e, time, end);
 }
@@ -66,7 +87,7 @@ void dlab_scene_remove(dlab_scene *s, int64_t time, dlab_place place, int64_t ke
 static void remove_items(dlab_scene *s, int64_t time, dlab_place place, const int64_t *range, bool prunes,
                          dlab_item_end end)
 {
-    if (!dlab_scene_covers(s, time) && time > s->end) return;
+    if (is_over(s, time, place)) return;
     entry *head = dlab_scene_find(s, place_key(s, place));
     if (head == NULL) return;
     for (entry *e = &s->entries.rows[head->next], *next; e != head; e = next) {
@@ -92,7 +113,10 @@ void dlab_scene_stay(dlab_scene *s, int64_t from, int64_t until, dlab_place plac
 {
     va_list arguments;
     (void)dlab_scene_covers(s, until);
-    if (from > s->end || until < s->begin || !dlab_scene_has(s, place.owner)) return;
+    if (is_over(s, from, place) || !dlab_scene_has(s, place.owner)) return;
+    count_item(s, place_key(s, place), from, 1);
+    count_item(s, place_key(s, place), until, -1);
+    if (from > s->end || until < s->begin) return;
     if (DLAB_CHECK(&s->err, from <= until)) return;
     va_start(arguments, format);
     const entry e = { .is = item_key(place_key(s, place), key),

@@ -16,13 +16,20 @@ static void message_row(dlab_scene *s, const dlab_hop *hop, uint32_t text)
 {
     if (DLAB_CHECK(&s->err, hop->ended >= hop->sent && hop->from != DLAB_NOBODY && hop->to != DLAB_NOBODY))
         return;
-    const double row[] = { (double)hop->sent, (double)hop->ended, hop->from, hop->to, text, hop->end };
+    const double row[] = { (double)hop->sent, (double)hop->ended, hop->from, hop->to, text, hop->end, 1 };
     dlab_scene_row(s, TABLE_MESSAGES, row);
+}
+
+/* A design that keeps all names may chart the messages. */
+static void count_message(dlab_scene *s, int64_t time)
+{
+    if (!s->filters) dlab_scene_observe(s, 0, dlab_scene_word(s, "", 0), DLAB_NOBODY, time, 1);
 }
 
 void dlab_scene_message(dlab_scene *s, dlab_hop hop, const char *format, ...)
 {
     va_list arguments;
+    count_message(s, hop.sent);
     if (!is_shown(s, &hop)) return;
     va_start(arguments, format);
     message_row(s, &hop, dlab_scene_text(s, format, arguments));
@@ -38,6 +45,7 @@ void dlab_scene_send(dlab_scene *s, int64_t time, uint64_t id, uint32_t from, ui
     va_list arguments;
     uint32_t copy = 0;
     (void)dlab_scene_covers(s, time);
+    count_message(s, time);
     if (time > s->end || !dlab_scene_has(s, from) || !dlab_scene_has(s, to)) return;
     while (dlab_scene_find(s, copy_key(id, copy)) != NULL) copy++;
     entry *e = dlab_scene_add(s, copy_key(id, copy));
@@ -88,6 +96,8 @@ void dlab_scene_fault(dlab_scene *s, int64_t time, uint64_t id, uint32_t node, u
                       const char *format, ...)
 {
     va_list arguments;
+    dlab_scene_span(&s->course.planned, id, time, true);
+    dlab_scene_episode(s, time);
     const bool full = s->tables[TABLE_FAULTS].count >= FAULTS_MAX || s->tables[TABLE_CUTS].count >= CUTS_MAX;
     if (full && time > s->begin && time <= s->end) s->end = time - 1;
     if (full || dlab_scene_find(s, fault_key(id)) != NULL) return;
@@ -125,15 +135,19 @@ void dlab_scene_end_fault(dlab_scene *s, entry *e, int64_t time)
 void dlab_scene_heal(dlab_scene *s, int64_t time, uint64_t id)
 {
     entry *e = dlab_scene_find(s, fault_key(id));
-    if (e != NULL) dlab_scene_end_fault(s, e, time);
+    if (e == NULL) return;
+    dlab_scene_span(&s->course.planned, id, time, false);
+    dlab_scene_episode(s, time);
+    dlab_scene_end_fault(s, e, time);
 }
 
 void dlab_scene_own_fault(dlab_scene *s, int64_t time, uint32_t actor, const char *kind, bool begins)
 {
-    if (!s->keeps_own_faults) return;
     const uint64_t word = dlab_scene_word(s, kind, strlen(kind));
     const uint64_t id = UINT64_C(1) << 62 | word << 32 | actor; /* that of no fault of a plan */
-    if (!begins) {
+    if (!s->keeps_own_faults) {
+        if (dlab_scene_span(&s->course.own, id, time, begins)) dlab_scene_episode(s, time);
+    } else if (!begins) {
         dlab_scene_heal(s, time, id);
     } else if (s->own_faults_left > 0 && dlab_scene_find(s, fault_key(id)) == NULL) {
         s->own_faults_left--;

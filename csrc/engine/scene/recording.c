@@ -1,4 +1,5 @@
 /* The tables of a recording: their limit, and their bytes. See recording.h. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,9 +15,32 @@ static const struct {
 #undef X
 };
 
+enum {
+    INTERVALS_LEAST = 32,     /* of a thinned window */
+    THINNED_ROWS_MAX = 120000 /* with more that cannot be thinned, a window ends early after all */
+};
+
 static int64_t bounded_ns(double seconds)
 {
     return seconds < dlab_seconds(DLAB_TIME_MAX) ? dlab_ns(seconds) : DLAB_TIME_MAX;
+}
+
+static void read_line(dlab_scene *s, const char *line, size_t length)
+{
+    (void)dlab_scene_word(s, line, length);
+    if (begins_with(line, "@all")) s->filters = false;
+    if (begins_with(line, "@thin")) s->thinning.is_on = true;
+    if (begins_with(line, "@flow")) s->thinning.by_link = true;
+    if (begins_with(line, "@chart:") || begins_with(line, "@warns:")) dlab_scene_add_series(s, line, length);
+    if (begins_with(line, "@rows:") && s->chooses && s->end == DLAB_TIME_MAX)
+        s->rows_max = strtoul(line + strlen("@rows:"), NULL, 10);
+}
+
+bool dlab_scene_asks(dlab_scene *s, const char *what, uint32_t name)
+{
+    char line[TEXT_MAX];
+    (void)snprintf(line, sizeof line, "@%s:%s", what, dlab_texts_at(&s->texts, name, NULL));
+    return dlab_scene_word(s, line, strlen(line)) < s->names;
 }
 
 dlab_scene *dlab_scene_open(const dlab_scene_request *r, dlab_error *err)
@@ -34,7 +58,10 @@ dlab_scene *dlab_scene_open(const dlab_scene_request *r, dlab_error *err)
     }
     *s = (dlab_scene){ .begin = bounded_ns(r->begin),
                        .end = bounded_ns(r->end),
+                       .asked_end = bounded_ns(r->end),
                        .rows_max = r->rows_max,
+                       .chooses = r->chooses,
+                       .course = { .end = -1 },
                        .filters = r->names != NULL,
                        .keeps_own_faults = r->names != NULL && strcmp(r->names, "own_faults") == 0,
                        .own_faults_left = OWN_FAULTS_MAX,
@@ -42,15 +69,19 @@ dlab_scene *dlab_scene_open(const dlab_scene_request *r, dlab_error *err)
                        .texts = dlab_texts_empty(),
                        .bytes = { .row_size = 1 } };
     for (int t = 0; t < TABLE_COUNT; t++) {
-        s->tables[t].row_size = tables[t].columns * sizeof(double);
+        s->tables[t].row_size = (tables[t].columns + 1) * sizeof(double);
         (void)dlab_scene_word(s, tables[t].text, strlen(tables[t].text));
     }
     for (const char *name = r->names; name != NULL && *name != '\0'; name += *name == '\n') {
         const size_t length = strcspn(name, "\n");
-        (void)dlab_scene_word(s, name, length);
+        read_line(s, name, length);
         name += length;
     }
     s->names = (uint32_t)s->texts.spans.count;
+    s->batch = s->rows_max;
+    if (s->thinning.is_on && s->end < DLAB_TIME_MAX) /* an eighth of it must be whole ns */
+        s->thinning.interval =
+            fmax(1000, dlab_scene_round_below((double)(s->end - s->begin) / INTERVALS_LEAST));
     return s;
 }
 
@@ -60,38 +91,39 @@ void dlab_scene_close(dlab_scene *s)
     for (int t = 0; t < TABLE_COUNT; t++) dlab_buffer_free(&s->tables[t], &s->memory);
     dlab_buffer_free(&s->bytes, &s->memory);
     dlab_texts_free(&s->texts, &s->memory);
+    dlab_scene_free_keyed(s, &s->thinning.streams);
+    dlab_scene_free_keyed(s, &s->thinning.counters);
+    dlab_scene_free_keyed(s, &s->course.tracks);
     dlab_rows_free(&s->entries, &s->memory);
     dlab_memory_free(&s->memory, s->slots, s->slot_count * sizeof *s->slots);
     free(s);
 }
 
-static double *row_of(const dlab_scene *s, int table, size_t k)
-{
-    return DLAB_ROWS_OF(double, s->tables[table]) + k * tables[table].columns;
-}
-
 static size_t rows_until(const dlab_scene *s, int64_t time)
 {
-    size_t count = 0;
+    seen_texts seen = { { 0 } };
+    double count = 0;
     for (int t = TABLE_FIRST_COUNTED; t < TABLE_COUNT; t++)
         for (size_t k = 0; k < s->tables[t].count; k++) {
-            const double at = row_of(s, t, k)[0];
-            count += at > (double)s->begin && at <= (double)time;
+            const double *row = row_of(s, t, k);
+            if (row[0] > (double)s->begin && row[0] <= (double)time)
+                count += s->thinning.is_on ? dlab_scene_size(s, t, row, &seen) : 1;
         }
-    return count;
+    return (size_t)count;
 }
 
 /* End the window where it has rows_max rows, and drop the rows after it. The state at its beginning is not
- * counted. */
-static void shorten(dlab_scene *s)
+ * counted, nor are the rows after `until`. */
+static void shorten(dlab_scene *s, size_t rows_max, int64_t until)
 {
-    if (rows_until(s, s->end) > s->rows_max) {
+    if (rows_until(s, until < s->end ? until : s->end) > rows_max) {
         int64_t fits = s->begin + 1, exceeds = s->last < s->end ? s->last + 1 : s->end;
         while (exceeds - fits > 1 + (exceeds - s->begin) / 1024) {
             const int64_t middle = fits + (exceeds - fits) / 2;
-            *(rows_until(s, middle) <= s->rows_max ? &fits : &exceeds) = middle;
+            *(rows_until(s, middle) <= rows_max ? &fits : &exceeds) = middle;
         }
-        s->end = fits;
+        const int64_t interval = s->thinning.level > 0 ? (int64_t)s->thinning.interval : 1;
+        s->end = fits - s->begin > interval ? fits - (fits - s->begin) % interval : fits;
     }
     for (int t = TABLE_FIRST_COUNTED; t < TABLE_COUNT; t++) {
         dlab_buffer *table = &s->tables[t];
@@ -101,7 +133,26 @@ static void shorten(dlab_scene *s)
                 memmove(row_of(s, t, kept++), row_of(s, t, k), table->row_size);
         table->count = kept;
     }
+}
+
+/* Apply the limit to the rows up to now. */
+static void fit(dlab_scene *s, double now)
+{
     s->rows = 0;
+    if (s->thinning.interval == 0) {
+        shorten(s, s->rows_max, s->end);
+        return;
+    }
+    const size_t left = dlab_scene_thin(s, now);
+    if (left > s->batch / 2) s->batch = 2 * left;
+    if (s->batch > THINNED_ROWS_MAX) s->batch = THINNED_ROWS_MAX + left / 4;
+    shorten(s, s->rows_max + THINNED_ROWS_MAX, (int64_t)fmin(now - s->thinning.interval, (double)s->end));
+}
+
+void dlab_scene_note(dlab_scene *s, const char *name, double time, double value)
+{
+    dlab_scene_row(s, TABLE_COURSE,
+                   (const double[]){ time, -1, dlab_scene_word(s, name, strlen(name)), value });
 }
 
 void dlab_scene_row(dlab_scene *s, int table, const double *cells)
@@ -109,8 +160,10 @@ void dlab_scene_row(dlab_scene *s, int table, const double *cells)
     const bool counts = table >= TABLE_FIRST_COUNTED;
     if (s->err.code != DLAB_OK || (counts && cells[0] > (double)s->end)) return;
     double *row = dlab_buffer_append(&s->tables[table], &s->memory, &s->err);
-    if (row != NULL) memcpy(row, cells, s->tables[table].row_size);
-    if (counts && cells[0] > (double)s->begin && ++s->rows > s->rows_max) shorten(s);
+    if (row == NULL) return;
+    memcpy(row, cells, tables[table].columns * sizeof *row);
+    if (s->thinning.is_on && table >= TABLE_STATES) dlab_scene_classify(s, table, row);
+    if (counts && cells[0] > (double)s->begin && ++s->rows > s->batch) fit(s, cells[0]);
 }
 
 static void end_entries(dlab_scene *s)
@@ -212,7 +265,11 @@ static void write_bytes(dlab_scene *s)
 const void *dlab_scene_finish(dlab_scene *s, size_t *size, dlab_error *err)
 {
     end_entries(s);
-    shorten(s);
+    if (s->last > s->begin && s->last < s->end && s->thinning.interval > 0) s->end = s->last;
+    fit(s, INFINITY);
+    dlab_scene_end_thinning(s);
+    dlab_scene_end_course(s);
+    dlab_scene_choose(s);
     if (s->err.code == DLAB_OK) write_bytes(s);
     *size = s->bytes.count;
     if (s->err.code == DLAB_OK) return s->bytes.rows;

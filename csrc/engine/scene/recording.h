@@ -5,16 +5,28 @@
 
 typedef struct dlab_scene_request {
     double begin, end; /* s; end may be INFINITY */
-    size_t rows_max;   /* the window ends early if it has more rows than this */
+    size_t rows_max;   /* with more rows than this, the window is thinned or ends early */
     size_t memory_max; /* bytes; 0: no limit */
     /* The kinds of events and the names of states and samples to keep, one on each line; NULL: all.
-     * "own_faults" alone adds those of dlab_scene_own_fault to the faults, as "KIND actor=NUMBER". */
+     * "own_faults" alone adds those of dlab_scene_own_fault to the faults, as "KIND actor=NUMBER".
+     * Lines with an @ ask for more:
+     *   @all                  keep all names
+     *   @thin                 thin the rows (thinning.h) instead of ending early
+     *   @flow                 keep the counts of messages and events exact for each pair of actors
+     *   @pack:NAME @log:NAME  the form of a place
+     *   @chart:... @warns:... a series over the whole run (course.h)
+     *   @alarm:KIND           a harmful event
+     *   @rows:NUMBER          the most rows of a chosen window without any trouble */
     const char *names;
+    bool chooses; /* the window is only a first try, at first 0 to INFINITY; see dlab_scene_again */
 } dlab_scene_request;
 
 /* A recording for one run: dlab_sweep.scene takes it. NULL with the error set. */
 dlab_scene *dlab_scene_open(const dlab_scene_request *request, dlab_error *err);
 void dlab_scene_close(dlab_scene *s);
+
+/* Note the faults whose times are parameters of a model, as its `course` names them. */
+void dlab_scene_expect(dlab_scene *s, const dlab_model *model, const void *params);
 
 /* A value of the whole run, such as "param.nodes" or "result.hit_ratio". Without a text it is a number. */
 void dlab_scene_outcome(dlab_scene *s, const char *name, double value, const char *text);
@@ -27,5 +39,9 @@ void dlab_scene_outcome(dlab_scene *s, const char *name, double value, const cha
  * column with an asterisk holds numbers of texts, counted from the first of all. -1 is no text, and no actor.
  * Rows are in order of time, and what has not ended has the `end` INFINITY. */
 const void *dlab_scene_finish(dlab_scene *s, size_t *size, dlab_error *err);
+
+/* After dlab_scene_finish: should the run be recorded again, with the request as this call changes it? That
+ * happens at most twice. The bytes say the same with a row "@better" of the table `course`. */
+bool dlab_scene_again(const dlab_scene *s, dlab_scene_request *request);
 
 #endif

@@ -248,7 +248,7 @@ def run_key(
     model, row, pool = cluster.plan()
     job = job_of_row(model, row, pool, key, keep, trace, budget, token, decide, kept)
     job.keep = dict.fromkeys(job.keep)  # keep whole tables; do not resample them on a time grid
-    job.observe["scene"] = scene and (*scene.window, scene.rows_max, scene.names)
+    job.observe["scene"] = scene and scene.for_core
     random_state = random.getstate()
     stage = Stage(cluster, disk=_disk_for(cluster, bool(job.decide)))
     try:

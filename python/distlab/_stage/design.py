@@ -21,6 +21,8 @@ HARMS = {
     "cut": "kind=partial",
 }
 OF_ALL = {"status", "broken", "healing"}  # what the player reads whatever the design says
+# A steep rise of a series with one of these names is worth a window.
+TROUBLES = {"backlog", "behind", "buffered", "lag", "latency", "open", "rejected", "waiting"}
 
 
 def path_of(model: str) -> Path | None:
@@ -54,19 +56,58 @@ def _texts(value: object) -> Iterator[str]:
         yield value
 
 
-def recorded_names(design: JsonObject) -> str:
-    """All that could be the name of an event, state or sample in a design, one on each line."""
+def _series_lines(series: JsonObject) -> Iterator[str]:
+    """What the core observes of a series over the whole run. `course` in player/run.js finds it again."""
+    level = next((key for key in ("state", "place") if key in series), None)
+    draw, name = level or series.get("draw", "rate"), series.get(level or "sample", "")
+    role = series.get("of", "")
+    if isinstance(role, str):
+        yield f"@chart:{draw}:{series.get('merge', 'each' if role else 'sum')}:{role}:{name}"
+        if draw == "place" or name in TROUBLES:
+            yield f"@warns:{level or ('mean' if draw == 'dots' else 'rate')}:sum:{role}:{name}"
+
+
+def _course_lines(design: JsonObject) -> Iterator[str]:
+    """The lines that ask for the charts of the whole run, and for the signs of trouble in it."""
+    yield from ("@warns:rate:sum::failed", "@alarm:broken")
+    for chart in design.get("charts", []):
+        for series in chart["series"]:
+            yield from _series_lines(series)
+    for place in design.get("places", []):
+        if place.get("name") == "queue" and place["form"] == "pack":
+            yield from (f"@warns:place:sum:{role}:queue" for role in _texts(place.get("of", "")))
+    for rule in design.get("moments", []):
+        if rule.get("tone") == "red" and "if" not in rule:
+            yield from (f"@alarm:{kind}" for kind in _texts(rule.get("event")))
+    if "rows" in design:
+        yield f"@rows:{design['rows']}"
+
+
+def _thinning_lines(design: JsonObject) -> Iterator[str]:
+    yield from ("@thin", "@flow") if design.get("flow") else ("@thin",)
+    forms = {(place.get("name"), place["form"]) for place in design.get("places", [])}
+    for name, form in forms:
+        if form in ("pack", "log") and sum(other == name for other, _ in forms) == 1:
+            yield f"@{form}:{name}"
+
+
+def recorded_names(design: JsonObject | None, whole_run: bool = True) -> str:
+    """The `names` of csrc/engine/scene/recording.h: all that could be the name of an event, state or sample
+    in a design, how to thin them, and what to observe of the whole run. A plain scene keeps all names."""
+    if design is None:
+        return "@all\n@thin\n@alarm:broken\n@chart:rate:sum::"
+    asked = {*_thinning_lines(design), *(_course_lines(design) if whole_run else ())}
     texts = [text for key, part in design.items() if key != "example" for text in _texts(part)]
     inner = [name for text in texts for name in re.findall(r"\{([\w.]+)", text)]
     names = {part for text in (*texts, *inner) if len(text) <= 60 for part in (text, *text.split("."))}
-    return "\n".join(sorted({name for name in names if name and "\n" not in name} | OF_ALL))
+    kept = {name for name in names if name and "\n" not in name and name[0] != "@"}
+    return "\n".join(sorted(kept | OF_ALL | asked))
 
 
 @functools.cache
-def names_of(model: str) -> str | None:
-    """The recorded names of a model's design; None, which keeps all, if it has none."""
-    design = load(model)
-    return None if design is None else recorded_names(design)
+def names_of(model: str) -> str:
+    """The recorded names of a model's design."""
+    return recorded_names(load(model))
 
 
 def named(design: JsonObject, scope: str) -> list[str]:

@@ -40,6 +40,17 @@ class Recording:
         """The number of rows after the beginning."""
         return sum(int((t["time"] > self.begin).sum()) for t in self.tables.values() if "time" in t)
 
+    def note(self, name: str) -> tuple[float, float] | None:
+        """The time and the value of a note of the core, such as "@better"."""
+        course = self.tables["course"]
+        rows = np.flatnonzero(course["name"] == self.texts.index(name)) if name in self.texts else ()
+        return next(((float(course["time"][k]), float(course["value"][k])) for k in rows), None)
+
+    @property
+    def is_thinned(self) -> bool:
+        """Whether some rows stand for several."""
+        return self.note("@interval") is not None
+
     def components(self) -> dict[str, str]:
         """The model of each component of a system, by the component's name."""
         described = (self.texts[int(number)] for number in self.tables["actors"]["text"])

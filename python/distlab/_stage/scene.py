@@ -17,11 +17,10 @@ from distlab._base.checks import boolean, check_window, one_of, seconds, short, 
 from distlab._stage import design as _design
 from distlab._stage import page, plain, script
 from distlab._stage.recording import pack
-from distlab._stage.source import ModelRun, Request, Source, Take, Window
+from distlab._stage.source import Request, Source, Take, Window, fitted
 
-ROWS_RECORDED = 40_000  # the most that is tried for a page
+ROWS_PAGE = 22_000  # these take about PACKED_MAX; the components of a system share as many again
 PACKED_MAX = 200_000  # bytes, so that a page with its player stays below 300 kB
-SYSTEM_FACTOR = 2  # a system and its components together may have this many times as much
 ROWS_CHOSEN = 400_000  # of a window that the user has chosen
 STRIP_FRAMES = 4
 
@@ -32,16 +31,6 @@ class Moment(NamedTuple):
     time: float
     caption: str
     name: str | None
-
-
-def _before(time: float, lead: float) -> float:
-    """A round time that is about so much earlier."""
-    return max(0.0, round(time - lead, 1 - math.floor(math.log10(lead))))
-
-
-def _size(take: Take) -> int:
-    """The bytes that a page needs for a recording and for those of its components."""
-    return sum(len(pack(one.recording)) for one in (take, *take.components.values()))
 
 
 def _common_end(take: Take) -> float:
@@ -93,19 +82,19 @@ class Scene:
         self._source, self._example = source, example or {}
         self._open = ""  # the component that is shown
         self._remark = (design or {}).get("remark", "")
-        self._rows = (design or {}).get("rows", ROWS_RECORDED) if not example else ROWS_RECORDED
-        self._names = None if design is None else _design.recorded_names(design)
-        if window is not None:
-            self._asked = check_window(window)
+        self._names = _design.recorded_names(design, whole_run=not example)
+        self._rows = ROWS_CHOSEN
+        self._asked = None if window is None else check_window(window)
+        if self._asked:
             self._take = self._record_chosen(self._asked)
         elif example:
             self._asked = check_window(example["window"])
-            self._take = self._fitting(*self._asked)
+            self._take = self._record_example(self._asked)
             faults = self._take.recording.tables["faults"]["time"]
             if example["own_faults"] and len(faults) and faults[0] >= self._asked[1]:
-                self._asked, self._take = (0.0, math.inf), self._record_beginning()
-        else:
-            self._asked, self._take = (0.0, math.inf), self._record_beginning()
+                self._asked, self._names = None, _design.recorded_names(design)
+        if self._asked is None:
+            self._take = self._record_page(None)
         recording = self._take.recording
         if recording.end <= recording.begin:
             raise ValueError(
@@ -118,61 +107,42 @@ class Scene:
         self.window = (recording.begin, recording.end)
         self.components = list(self._take.components)
 
-    def _record(self, window: Window, rows_max: int, changes: Mapping[str, str] | None = None) -> Take:
-        return self._source.record(Request(window, rows_max, self._names, changes or {}))
+    def _record(self, window: Window | None, rows_max: int, changes: Mapping[str, str] | None = None) -> Take:
+        return fitted(self._source, Request(window, rows_max, self._names, changes or {}))
 
     def _with_components(self, take: Take, rows_max: int) -> Take:
         """The take with those of its components. If one of these ends early, the window ends there."""
         window, found = (take.recording.begin, take.recording.end), {}
-        for name, model in take.recording.components().items() if window[0] < window[1] else ():
-            inside = self._source.record(Request(window, rows_max, _design.names_of(model), component=name))
+        models = take.recording.components() if window[0] < window[1] else {}
+        rows = rows_max if rows_max == ROWS_CHOSEN else rows_max // min(max(len(models), 1), 4)
+        for name, model in models.items():
+            inside = self._source.record(Request(window, rows, _design.names_of(model), component=name))
             if len(inside.recording.tables["actors"]["actor"]):
                 found[name] = inside
         take = dataclasses.replace(take, components=found)
         if (end := _common_end(take)) < window[1]:
-            return self._with_components(self._record((window[0], end), ROWS_CHOSEN), 2 * rows_max)
+            return self._with_components(self._record((window[0], end), rows_max), rows_max)
         return take
 
     def _record_chosen(self, window: Window) -> Take:
         take = self._with_components(self._record(window, ROWS_CHOSEN), ROWS_CHOSEN)
         if take.recording.end < min(window[1], take.recording.last) - 1e-9:  # times are whole nanoseconds
             warn(
-                f"window: the scene ends at {take.recording.end:.6g} s, where it has {ROWS_CHOSEN:,} records"
+                f"window: the scene ends at {take.recording.end:.6g} s, because it has too many records"
             )
         return take
 
-    def _record_beginning(self) -> Take:
-        """As much as fits into a page: from the start of the run, or from shortly before its first fault.
-
-        In a system without faults, the collapse of a service counts as one.
-        """
-        take = self._fitting(0.0)
-        faults, span = take.recording.tables["faults"]["time"], take.recording.end
-        if span >= take.recording.last:
-            return take
-        if not len(faults) and isinstance(self._source, ModelRun) and self._source.is_system:
-            faults = self._source.collapses()
-        if len(faults) and 0.4 * span < faults[0] < take.recording.last:
-            lead = span / 5
-            while (take := self._fitting(_before(float(faults[0]), lead))).recording.end < faults[0] + lead:
-                lead /= 4  # the run is busier there
-                if lead < 1e-9:
-                    break
+    def _record_page(self, window: Window | None) -> Take:
+        """A window that fits into a page. If that takes thinning, a click gets no more rows either."""
+        take = self._with_components(self._record(window, ROWS_PAGE), ROWS_PAGE)
+        if take.recording.is_thinned:
+            self._rows = ROWS_PAGE
         return take
 
-    def _fitting(self, begin: float, end: float = math.inf) -> Take:
-        take = self._record((begin, end), self._rows)
-        for _ in range(3):
-            if (size := len(pack(take.recording))) <= PACKED_MAX:
-                break
-            take = self._record((begin, end), max(1, int(0.9 * take.recording.rows * PACKED_MAX / size)))
-        take = self._with_components(take, SYSTEM_FACTOR * self._rows)
-        for _ in range(3 if take.components else 0):
-            if (share := SYSTEM_FACTOR * PACKED_MAX / _size(take)) >= 1:
-                break
-            end = begin + 0.9 * share * (take.recording.end - begin)
-            take = self._with_components(self._record((begin, end), self._rows), ROWS_CHOSEN)
-        return take
+    def _record_example(self, window: Window) -> Take:
+        take = self._record(window, 2 * ROWS_PAGE)
+        fits = not take.recording.is_thinned and len(pack(take.recording)) <= PACKED_MAX
+        return self._with_components(take, 2 * ROWS_PAGE) if fits else self._record_page(window)
 
     def component(self, name: str) -> Scene:
         """The scene of one component of a system, such as ``"db"``, in the same run and window."""
@@ -276,10 +246,9 @@ class Scene:
 
     def _payload(self, has_core: bool = False) -> JsonObject:
         """All that the player needs without Python. A core repeats the run, also to open a component."""
-        is_whole = math.isfinite(self._asked[1]) and self.window[1] == min(
-            self._asked[1], self._take.recording.last
-        )
-        window = self._asked if is_whole else self.window
+        window = self._asked or self.window
+        if math.isinf(window[1]) or self.window[1] != min(window[1], self._take.recording.last):
+            window = self.window
         models = self._take.recording.components()
         components = [
             page.component(
@@ -293,18 +262,19 @@ class Scene:
             "outcome": self._outcome(self._take),
             "names": self._names,
             "remark": self._remark,
-            "rowsMax": ROWS_CHOSEN,
+            "rowsMax": self._rows,
             "components": components,
             "open": self._open,
         }
         return page.with_rerun(about, self._source) if has_core else about
 
     def _answer(
-        self, changes: Mapping[str, str], window: Window, component: str = ""
+        self, changes: Mapping[str, str], window: Window | None, component: str = ""
     ) -> tuple[JsonObject, bytes]:
         """What a widget gets after a change: the columns, and the recording."""
         names = _design.names_of(self._take.recording.components()[component]) if component else self._names
-        take = self._source.record(Request(window, ROWS_CHOSEN, names, changes, component))
+        rows = self._rows if window else ROWS_PAGE
+        take = fitted(self._source, Request(window, rows, names, changes, component))
         return self._outcome(take)["result"], take.recording.raw
 
     def to_html(self, path: str | os.PathLike[str], *, live: bool | None = None) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Protocol
 
 import numpy as np
@@ -24,7 +24,6 @@ from distlab._stage.recording import Recording, read
 
 Window = tuple[float, float]
 Plain = float | int | str | bool | None
-COLLAPSED, CALLS_LEAST = 0.5, 10  # a service has collapsed if this share of at least so many calls fails
 LITERAL_MAX = 2000  # characters; in the line of Python, a variable stands for a longer value
 
 
@@ -32,11 +31,17 @@ LITERAL_MAX = 2000  # characters; in the line of Python, a variable stands for a
 class Request:
     """What to record. `names` are those of design.recorded_names; None keeps all."""
 
-    window: Window
+    window: Window | None  # None: the core chooses it, see `fitted`
     rows_max: int
     names: str | None
     changes: Mapping[str, str] = field(default_factory=dict)  # parameters, as text
     component: str = ""  # whose scene to record instead of that of the whole run
+    tried: Window = (0.0, math.inf)  # while the core chooses
+
+    @property
+    def for_core(self) -> tuple[float, float, int, str | None, bool]:
+        """The argument `scene` of the core."""
+        return (*(self.window or self.tried), self.rows_max, self.names, self.window is None)
 
 
 @dataclass(frozen=True)
@@ -62,6 +67,16 @@ class Source(Protocol):
 
     def record(self, request: Request) -> Take:
         """Record a window."""
+
+
+def fitted(source: Source, request: Request) -> Take:
+    """Record a run, and do so again if the core has found a better window, as dlab_scene_again does."""
+    take = source.record(request)
+    if (better := take.recording.note("@better")) is None:
+        return take
+    if request.window is None and math.isinf(request.tried[1]):
+        return fitted(source, replace(request, tried=better))
+    return source.record(replace(request, window=better))
 
 
 def plain(value: object) -> Plain:
@@ -179,23 +194,16 @@ class ModelRun:
         )
         return out
 
-    def collapses(self) -> Array:
-        """The beginnings of the intervals in which most calls to a service of this graph fail, in order."""
-        out = self._simulate(wanted=["service_load"], mask_errors=True)  # the table may be too long
-        rows = out["outputs"]["service_load"][0]
-        failed, calls = rows["errors"]["num"], rows["errors"]["den"]
-        return np.sort(rows["time"][(calls >= CALLS_LEAST) & (failed > COLLAPSED * calls)])
-
     def record(self, request: Request) -> Take:
         inside = {"component_tables": f"{request.component}.scene"} if request.component else {}
         run = self.changed({**request.changes, **inside})
-        out = run._simulate(scene=(*request.window, request.rows_max, request.names))
+        out = run._simulate(scene=request.for_core)
         columns = _core.columns(run.model.name, out["metrics"], out["buckets"])
         result = dict(zip(columns.dtype.names or (), map(plain, columns[0].tolist()), strict=True))
         recording = read(out["scene"])
         if len(recording.tables["actors"]["actor"]) == 0 and (schema := _core.trace_schema(run.model.name)):
-            window = (0.0, request.window[1])  # the model writes its trace by itself, and records nothing
-            out = run._simulate(wanted=["trace"], trace_window=window)
+            # The model writes its trace by itself, and records nothing.
+            out = run._simulate(wanted=["trace"], trace_window=(0.0, request.for_core[1]))
             recording = Traced(run.title, out["outputs"]["trace"][0], schema).record(request).recording
         return Take(recording, run.params(), result)
 
@@ -213,7 +221,7 @@ class Traced:
 
     def record(self, request: Request) -> Take:
         schema = {k: [tuple(x) if isinstance(x, list) else x for x in v] for k, v in self.schema.items() if v}
-        out = _core.trace_scene(self.rows, schema, (*request.window, request.rows_max, request.names))
+        out = _core.trace_scene(self.rows, schema, request.for_core)
         return Take(read(out["scene"]), {}, {}, self.schema.get("ids", ()))
 
 

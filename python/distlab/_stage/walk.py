@@ -15,7 +15,7 @@ from distlab._base.aliases import JsonObject
 from distlab._base.checks import one_of
 from distlab._stage import design as _design
 from distlab._stage import page, script
-from distlab._stage.scene import Scene, Still
+from distlab._stage.scene import ROWS_CHOSEN, Scene, Still
 from distlab._stage.source import ModelRun
 
 VIEWS = ("scene", "space-time")
@@ -49,10 +49,11 @@ class Walk:
             raise ValueError("a walk shows a whole system, whose components the reader can open")
         self.scene, self.view = copy.copy(scene), one_of("view", view, VIEWS)
         self.scene._design = _merged(scene._design | {"annotated": True}, look or {})
-        if scene._names is not None and isinstance(scene._source, ModelRun):
-            recorded = set(scene._names.split("\n"))
-            if more := set(_design.recorded_names(self.scene._design).split("\n")) - recorded:
-                self.scene._names = "\n".join(sorted(recorded | more))
+        if isinstance(scene._source, ModelRun):
+            wanted = f"{scene._names}\n{_design.recorded_names(self.scene._design, whole_run=False)}"
+            names = set(wanted.split("\n"))
+            if names != set(scene._names.split("\n")) or scene._take.recording.is_thinned:
+                self.scene._names, self.scene._rows = "\n".join(sorted(names)), ROWS_CHOSEN
                 self.scene._take = self.scene._record_chosen(scene.window)
         vars(self.scene).pop("_stills", None)
         self.steps: list[JsonObject] = []

@@ -38,6 +38,7 @@ static const char *rows_of(const double *bytes, const char *table, char *text, s
             const bool is_text = name[strcspn(name, " ") - 1] == '*' && cell >= 0;
             for (; is_text && known <= (size_t)cell; known++)
                 texts[known] = texts[known - 1] + strlen(texts[known - 1]) + 1;
+            if (strcmp(name, "weight") == 0 && cell == 1) continue;
             if (is_text) dlab_append(&to, "'%s' ", texts[(size_t)cell]);
             else dlab_append(&to, "%g ", cell);
         }
@@ -48,7 +49,7 @@ static const char *rows_of(const double *bytes, const char *table, char *text, s
 
 static dlab_scene *opened(double begin, double end, size_t rows_max, const char *names)
 {
-    dlab_scene *s = dlab_scene_open(&(dlab_scene_request){ begin, end, rows_max, 0, names }, NULL);
+    dlab_scene *s = dlab_scene_open(&(dlab_scene_request){ begin, end, rows_max, 0, names, false }, NULL);
     assert_non_null(s);
     dlab_scene_actor(s, 0, 0, "server");
     dlab_scene_actor(s, 7, DLAB_NOBODY, "client name=%s", "a b=c");
@@ -148,7 +149,8 @@ static void each_model_records_within_the_same_budget_of_steps(void **state)
         dlab_error err = { 0 };
         size_t size;
         const size_t memory_max = (m - dlab_models) % 2 == 0 ? 0 : 120000;
-        dlab_scene *s = dlab_scene_open(&(dlab_scene_request){ 0, INFINITY, 2000, memory_max, NULL }, &err);
+        dlab_scene *s =
+            dlab_scene_open(&(dlab_scene_request){ 0, INFINITY, 2000, memory_max, NULL, false }, &err);
         dlab_study plain = { .model = *m, .seed = 1, .sweep = { .steps_max = 60000 } }, shown = plain;
         shown.sweep.scene = s;
         assert_int_equal(dlab_study_run(&shown), dlab_study_run(&plain));

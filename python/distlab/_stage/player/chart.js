@@ -1,4 +1,4 @@
-/* The charts above the time line: samples, states and the sizes of places over the window. */
+/* The charts above the time line: their curves, keys and scales. */
 
 import {
   clamp,
@@ -12,133 +12,17 @@ import {
   range,
   text,
   through,
-  toneOf,
   widthOf,
 } from "./svg.js";
-import { formatted, holds, niceBelow, niceTime, numberOf, textOf } from "./values.js";
+import { formatted, numberOf, textOf, timeUnit } from "./values.js";
 
-/** @import {Actor} from "./run.js" */
+/** @import {Curve} from "./series.js" */
 /** @import {Scene} from "./scene.js" */
-/** @import {Box, Chart, Point, Series} from "./types.js" */
-/** @typedef {{points: Point[], say: string, tone: string, draw: string, area?: boolean}} Curve */
+/** @import {Box, Chart, Point} from "./types.js" */
 
-export const CHART_HEIGHT = 84;
-const STEPS = 240;
-const CURVES_MOST = 8;
+const MARKS_APART = 14; // px, at least
 const DASHES = ["", "dash-1", "dash-2", "dash-3"];
 const MARKERS = ["dot", "diamond", "triangle", "square"];
-
-/**
- * The rows with the least and the greatest value in each run of `size` rows, so that a line keeps its spikes.
- * @type {(rows: number[], value: ArrayLike<number>, size: number) => number[]}
- */
-const extremesOf = (rows, value, size) =>
-  range(Math.ceil(rows.length / size)).flatMap((k) => {
-    const part = rows.slice(k * size, (k + 1) * size);
-    const known = part.filter((row) => Number.isFinite(value[row])).sort((a, b) => value[a] - value[b]);
-    return [known[0] ?? part[0], known.at(-1) ?? part[0]].sort((a, b) => a - b);
-  });
-
-/** @type {(scene: Scene, series: Series, actor: Actor | undefined) => Point[]} */
-function pointsOfSamples(scene, { sample, messages, draw = "rate" }, actor) {
-  const { time, value, actor: actors } = messages ? scene.tables.messages : scene.tables.samples;
-  const named = messages
-    ? scene.messages.rows
-    : (scene.samples.get(scene.numbers.get(sample ?? "") ?? -1) ?? []);
-  const rows = named.filter((row) => !actor || actors[row] === actor.number);
-  if (draw === "dots" || draw === "line") {
-    const every = Math.ceil(rows.length / 1200);
-    const some =
-      draw === "line" && every > 1
-        ? extremesOf(rows, value, 2 * every)
-        : rows.filter((_, k) => k % every === 0);
-    return some.map((row) => [time[row], value[row]]);
-  }
-  const { begin, end } = scene;
-  if (draw === "total" && rows.length <= 4 * STEPS) {
-    let sum = 0;
-    /** @type {Point[]} */
-    const steps = rows.map((row) => {
-      sum += messages ? 1 : value[row];
-      return [Math.max(begin, time[row]), sum];
-    });
-    return [[begin, 0], ...steps, [end, sum]];
-  }
-  const step = draw === "total" ? (end - begin) / STEPS : scene.interval;
-  const bins = range(Math.floor((end - begin) / step + 1e-9)).map(() => [0, 0]);
-  for (const row of rows) {
-    const bin = bins[Math.max(0, Math.ceil((time[row] - begin) / step) - 1)] ?? [0, 0];
-    bin[0] += messages ? 1 : value[row];
-    bin[1]++;
-  }
-  let total = 0;
-  /** @type {Point[]} */
-  const points = bins.map(([sum, count], k) => {
-    total += sum;
-    return [begin + (k + 1) * step, draw === "total" ? total : draw === "mean" ? sum / count : sum / step];
-  });
-  return [[begin, draw === "total" ? 0 : points[0][1]], ...points];
-}
-
-/** @type {(scene: Scene, series: Series, actors: (Actor | undefined)[]) => Point[]} */
-function pointsOfLevels(scene, { state, place, merge = "sum" }, actors) {
-  const numbers = actors.map((actor) => actor?.number ?? -1);
-  const changes = state
-    ? numbers.flatMap((number) => scene.history(number, state)).map((row) => scene.tables.states.time[row])
-    : [];
-  const steps = actors.length > 64 ? STEPS / 2 : STEPS;
-  const times =
-    state && changes.length * actors.length < 16 * STEPS
-      ? changes
-      : range(steps).map((k) => scene.timeAt(k / steps));
-  return [
-    scene.begin,
-    ...times.filter((time) => time > scene.begin && time < scene.end).sort((a, b) => a - b),
-    scene.end,
-  ].map((time) => {
-    const values = numbers
-      .map((number) =>
-        state
-          ? Number(scene.stateOf(scene.stateRow(number, state, time)))
-          : scene.count(place ?? "", number, time),
-      )
-      .filter(Number.isFinite);
-    return [
-      time,
-      values.length === 0
-        ? Number.NaN
-        : merge === "sum"
-          ? values.reduce((a, b) => a + b)
-          : Math[merge](...values),
-    ];
-  });
-}
-
-/** @type {(scene: Scene, series: Series) => Curve[]} */
-function curvesOf(scene, series) {
-  const all = series.of ? scene.actorsOf(series.of) : [undefined];
-  const apart = series.of !== undefined && !series.merge;
-  return (apart ? all.slice(0, CURVES_MOST).map((actor) => [actor]) : [all])
-    .map((actors, k) => ({
-      points:
-        series.sample || series.messages
-          ? pointsOfSamples(scene, series, apart ? actors[0] : undefined)
-          : pointsOfLevels(scene, series, actors),
-      say: textOf(series.say, scene.lookup(apart ? actors[0] : undefined, scene.begin)),
-      area: series.area,
-      tone: toneOf(series.tone ?? k + 1),
-      draw: series.draw ?? (series.sample || series.messages ? "rate" : "step"),
-    }))
-    .filter(({ points, say }) => say && !(series.optional && points.every(([, value]) => !value)));
-}
-
-/** @param {Scene} scene */
-export const chartsOf = (scene) =>
-  scene.once("charts", () =>
-    (scene.design.charts ?? [])
-      .filter((chart) => holds(chart.if, scene.lookup(undefined, scene.begin)))
-      .map((chart) => ({ chart, curves: chart.series.flatMap((series) => curvesOf(scene, series)) })),
-  );
 
 /** @type {(curve: Curve, k: number, x: (time: number) => number, y: (value: number) => number) => string} */
 function drawCurve({ points, draw, tone, area }, k, x, y) {
@@ -210,46 +94,56 @@ const crossingsOf = (curves, box, x, y) =>
   ).length;
 
 /**
- * The curves of a chart and, apart from them, its scale.
- * @type {(scene: Scene, chart: Chart, curves: Curve[], box: Box) => {drawn: string, scale: string}}
+ * Round values, at most `most` steps apart, from below the least of some values to above the greatest.
+ * @type {(chart: Chart, values: number[], most: number) => number[]}
  */
-export function drawCurves(scene, chart, curves, { x, y, w, h }) {
-  const get = scene.lookup(undefined, scene.begin);
-  const level = numberOf(chart.level?.at, get);
-  const values = [...curves.flatMap(({ points }) => points.map(([, value]) => value)), level].filter(
-    Number.isFinite,
+function marksOf({ unit, zero }, values, most) {
+  const low = values.reduce((a, b) => Math.min(a, b), zero === false ? (values[0] ?? 0) : 0);
+  const greatest = values.reduce((a, b) => Math.max(a, b), low);
+  const high = greatest > low + 1e-9 * Math.abs(low) ? greatest : low + Math.max(1, Math.abs(low) / 100);
+  const isTime = unit === "time" || unit === "signed";
+  const size = isTime ? timeUnit(high - low)[0] : 1;
+  const least = Math.max((high - low) / most, unit !== "%" && values.every(Number.isInteger) ? 1 : 0);
+  const power = size * 10 ** Math.floor(Math.log10(least / size));
+  const ends = (/** @type {number} */ step) => [Math.floor(low / step + 0.02), Math.ceil(high / step - 0.02)];
+  const step =
+    [1, 2, 3, 4, 5, 10, 20].map((k) => k * power).find((one) => ends(one)[1] - ends(one)[0] <= most) ?? high - low;
+  const [first, last] = ends(step);
+  return range(last - first + 1).map((k) => Number(((first + k) * step).toPrecision(12)));
+}
+
+/**
+ * A chart's curves and, apart from them, its scale, which also holds the curves `beside`. The marks begin at
+ * `margin`, before the box.
+ * @type {(scene: Scene, of: {chart: Chart, curves: Curve[], beside: Curve[]}, box: Box & {margin: number},
+ *   left: (time: number) => number) => {drawn: string, scale: string}}
+ */
+export function drawCurves(scene, { chart, curves, beside }, { x, y, w, h, margin }, left) {
+  const [level, other] = [scene, scene.beside ?? scene].map((one) =>
+    numberOf(chart.level?.at, one.lookup(undefined, one.begin)),
   );
-  const [least, most] = [
-    values.reduce((a, b) => Math.min(a, b), chart.zero === false ? Infinity : 0),
-    values.reduce((a, b) => Math.max(a, b), -Infinity),
-  ];
-  const low = Number.isFinite(least) ? least : 0;
-  const high = most > low ? most : low + 1;
-  const step = (chart.unit === "time" || chart.unit === "signed" ? niceTime : niceBelow)(high - low);
-  const marked = Number((Math.floor(high / step + 1e-9) * step).toPrecision(12));
-  const top = (/** @type {number} */ value) => y + h - (h - 14) * clamp((value - low) / (high - low), 0, 1);
-  const left = (/** @type {number} */ time) => x + w * scene.share(time);
-  const rule = (/** @type {string} */ style, /** @type {number} */ value, /** @type {string} */ words) => {
-    const [wide, high] = [widthOf(words, 10), top(value)];
+  const values = [...curves, ...beside].flatMap(({ points }) => points.map(([, value]) => value));
+  const marks = marksOf(chart, [...values, level, other].filter(Number.isFinite), Math.floor(h / MARKS_APART) - 1);
+  const [low, high] = [marks[0], marks[marks.length - 1]];
+  const top = (/** @type {number} */ value) => y + h - (h - 14) * clamp((value - low) / (high - low), -0.02, 1.02);
+  const numberText = (/** @type {number} */ value) => (value === 0 ? "0" : formatted(value, chart.unit ?? "g"));
+  let scale = each(marks, (value, k) => {
+    const number = numberText(value);
+    if (value < high && number === numberText(marks[k + 1])) return "";
+    const words = !chart.say || value < high ? number : number === "1" ? `${chart.say}: 1` : `${number} ${chart.say}`;
+    return line("wire grid", margin, top(value), x + w, top(value)) + text("tiny faint backed", margin, top(value) - 3, words);
+  });
+  if (Number.isFinite(level)) {
+    const words = textOf(chart.level?.say, scene.lookup(undefined, scene.begin));
+    const [wide, at] = [widthOf(words, 10), top(level)];
+    const start = at < y + 26 ? Math.max(x, margin + widthOf(`${numberText(high)} ${chart.say ?? ""}`, 10) + 16) : x + 6;
     const crossings = (/** @type {number} */ from) =>
-      crossingsOf(curves, { x: from - 3, y: high - 14, w: wide + 6, h: 13 }, left, top);
+      crossingsOf(curves, { x: from - 3, y: at - 14, w: wide + 6, h: 13 }, left, top);
     // A cursor that opens at the end would cross words there.
-    const atLeft = scene.design.opens === scene.end || crossings(x) < crossings(x + w - wide);
-    return (
-      line(style, x, high, x + w, high) +
-      text(`tiny faint backed${atLeft ? "" : " end"}`, atLeft ? x : x + w, high - 4, words)
-    );
-  };
-  const named = (/** @type {number} */ value) => {
-    const number = value === 0 ? "0" : formatted(value, chart.unit ?? "g");
-    return !chart.say ? number : number === "1" ? `${chart.say}: 1` : `${number} ${chart.say}`;
-  };
-  const clear = !(Math.abs(top(level) - top(marked)) < 12);
-  return {
-    drawn: each(curves, (curve, k) => drawCurve(curve, k, left, top)),
-    scale:
-      (clear ? rule("wire", marked, named(marked)) : "") +
-      (low !== 0 && top(low) - top(marked) > 13 ? rule("wire", low, named(low)) : "") +
-      (Number.isFinite(level) ? rule("tick dashed", level, textOf(chart.level?.say, get)) : ""),
-  };
+    const atLeft = start + wide < x + w && (scene.design.opens === scene.end || crossings(start) < crossings(x + w - wide));
+    scale +=
+      line("tick dashed", x, at, x + w, at) +
+      text(`tiny faint backed${atLeft ? "" : " end"}`, atLeft ? start : x + w, at - 4, words);
+  }
+  return { drawn: each(curves, (curve, k) => drawCurve(curve, k, left, top)), scale };
 }

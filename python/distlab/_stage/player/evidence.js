@@ -21,17 +21,23 @@ export function episodeAround(scene, time) {
   return [Math.max(scene.begin, scene.changes[k - 1] ?? 0), Math.min(scene.end, scene.changes[k] ?? Infinity)];
 }
 
+/** @type {typeof episodeAround} the part of it for which a thinned recording has exact counts */
+function countedEpisode(scene, time) {
+  const [begin, end] = episodeAround(scene, time);
+  return [scene.counted(begin) < begin ? scene.counted(begin + scene.interval) : begin, scene.counted(end)];
+}
+
 /** @type {(scene: Scene, name: string, from: number, to: number) => number} */
 function sumBetween(scene, name, from, to) {
-  const { time, value } = scene.tables.samples;
+  const { time, sum } = scene.tables.samples;
   const rows = scene.samples.get(scene.numbers.get(name) ?? -1) ?? [];
   const sums = scene.once(`sums ${name}`, () => {
     const all = [0];
-    for (const row of rows) all.push(all[all.length - 1] + value[row]);
+    for (const row of rows) all.push(all[all.length - 1] + sum[row]);
     return all;
   });
-  const [before, after] = [from, to].map((at) => sums[upTo(rows.length, (k) => time[rows[k]], at)]);
-  return after - before;
+  const [before, after] = [from, to].map((at) => sums[upTo(rows.length, (k) => time[rows[k]], scene.counted(at))]);
+  return to > from ? after - before : 0;
 }
 
 /**
@@ -40,10 +46,10 @@ function sumBetween(scene, name, from, to) {
  * @type {(scene: Scene, names: string[], time: number) => number}
  */
 function steadySince(scene, names, time) {
-  const [begin] = episodeAround(scene, time);
-  let from = time - scene.interval;
+  const [begin] = countedEpisode(scene, time);
+  let from = scene.counted(time - scene.interval);
   while (from > begin) {
-    const earlier = Math.max(begin, 2 * from - time);
+    const earlier = Math.max(begin, scene.counted(2 * from - time));
     const share = (time - from) / (time - earlier);
     const differs = names.some((name) => {
       const [recent, all] = [from, earlier].map((at) => sumBetween(scene, name, at, time));
@@ -65,8 +71,8 @@ const knownDigits = (value, error) =>
  */
 export function measured(scene, name, time) {
   const [scope, ...names] = name.split(".");
-  const [begin, end] = episodeAround(scene, time);
-  const now = Math.max(time, scene.begin + scene.interval);
+  const [begin, end] = countedEpisode(scene, time);
+  const now = scene.counted(Math.max(time, scene.begin + scene.interval));
   let [from, to] =
     scope === "past" ? [begin, time] : scope === "rest" ? [time, end] : [steadySince(scene, names, now), now];
   const sums = () => names.map((one) => sumBetween(scene, one, from, to));

@@ -36,6 +36,7 @@ import { numberOf } from "./values.js";
  * @property {(frame: Frame, view: View, box: Box) => string} [head] stands above the first row
  */
 
+const REPEATED_MOST = 1000; // more than a pack draws
 export const AFTERGLOW = 0.45; // seconds on the screen for which something that has ended leaves a mark
 export const HEAD = 17; // the height of a form's head
 
@@ -92,7 +93,14 @@ export function itemsOf(frame, view, owner) {
         row,
       })),
   );
-  return items.sort((a, b) => sign * (rank(a) - rank(b) || a.key - b.key));
+  items.sort((a, b) => sign * (rank(a) - rank(b) || a.key - b.key));
+  if (!scene.thinned || view.design.form !== "pack") return items;
+  /** @type {Item[]} a row stands for as many items as its weight says */
+  const all = [];
+  for (const item of items)
+    for (let k = 0; k < table.weight[item.row] && all.length < REPEATED_MOST; k++)
+      if (item.age === undefined || k === 0) all.push(k > 0 ? { ...item, text: "" } : item);
+  return all;
 }
 
 /**

@@ -17,6 +17,7 @@ import { evaluate, holds, textOf } from "./values.js";
  * @property {Actor} [actor]
  * @property {Actor} [peer]
  * @property {number} [flight] seconds that its message takes
+ * @property {boolean} [unsure] a rule has read a value that a thinned recording lacks for this time
  */
 /**
  * @typedef {object} Moment
@@ -269,9 +270,13 @@ function triggersOf(run, kinds, rule) {
  * @param {Moment[]} earlier
  * @returns {Lookup}
  */
-function contextOf(run, { time, fields, actor, peer }, earlier) {
+function contextOf(run, trigger, earlier) {
+  const { time, fields, actor, peer } = trigger;
   return (name) => {
+    if (name === "took") trigger.unsure ||= run.snapshots.has(`count.${fields.place}`);
     if (Object.hasOwn(fields, name)) return fields[name];
+    if (run.thinned)
+      trigger.unsure ||= run.isHeld(name.replace(/^(actor|peer|was)\./, ""), name.startsWith("was.") ? time - 1e-9 : time);
     if (name === "peer") return peer?.name;
     if (name === "lasted") return time - episodeAround(run, time)[0];
     if (name === "harm") return actor && run.harmAt(actor, time);
@@ -322,6 +327,7 @@ function applyRule(run, kinds, rule, number, moments, [begin, end] = [run.begin,
     /** @type {Named} */
     const named = {};
     const say = evaluate(rule.say, get, named);
+    if (trigger.unsure && !ofFaults) continue;
     if (say === undefined && number >= 0) run.problems.push(`moment ${number} lacks a value at ${time} s`);
     if (!say) continue;
     const on = rule.on === "peer" ? trigger.peer : trigger.actor;

@@ -2,7 +2,7 @@
 
 import { inflate } from "./packed.js";
 
-/** @import {Plain} from "./types.js" */
+/** @import {Plain, Point} from "./types.js" */
 /** @typedef {Record<string, ArrayLike<number>>} Table */
 /**
  * @typedef {object} Recording
@@ -84,6 +84,17 @@ export async function unpackRecording(text) {
   for (const [table, name, , coding] of columns)
     if (coding === name) tables[table][name] = tables[table][name].map((ns) => ns / 1e9);
   return { ...head, tables };
+}
+
+/**
+ * The times and values under a name in the table `course`: a series of the whole run, or a note of the core.
+ * @type {(recording: Recording, name: string, actor?: number) => Point[]}
+ */
+export function notesOf({ tables: { course }, texts }, name, actor = -1) {
+  const number = texts.indexOf(name);
+  return Array.from(course.time).flatMap((time, row) =>
+    course.name[row] === number && course.actor[row] === actor ? [[time, course.value[row]]] : [],
+  );
 }
 
 /**

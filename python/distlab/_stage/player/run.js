@@ -1,11 +1,11 @@
 /* A recorded run, to be asked what there is at a time. It knows no model, and nothing of pictures. */
 
-import { describe, plainOf } from "./recording.js";
+import { describe, notesOf, plainOf } from "./recording.js";
 import { groupRows, Shelf, upTo } from "./shelf.js";
 import { niceTime, textOf } from "./values.js";
 
 /** @import {Description, Recording} from "./recording.js" */
-/** @import {Counter, Design, Lookup, Plain, Role} from "./types.js" */
+/** @import {Counter, Design, Lookup, Plain, Role, Series} from "./types.js" */
 /**
  * Only the `nodes` of a component, from the first number to before the second, take faults.
  * @typedef {{params: Record<string, Plain>, result: Record<string, Plain>, nodes?: number[]}} Outcome
@@ -54,7 +54,7 @@ export class Run {
    * @param {Outcome} outcome
    */
   constructor(design, recording, { params, result, nodes = [0, Infinity] }) {
-    const { states, items, messages, links, cuts, faults, samples } = recording.tables;
+    const { states, items, messages, links, cuts, faults, samples, course } = recording.tables;
     this.design = design;
     this.recording = recording;
     this.tables = recording.tables;
@@ -63,7 +63,16 @@ export class Run {
     this.nodes = nodes;
     this.begin = recording.begin;
     this.end = recording.end;
-    this.interval = niceTime((1.5 * (this.end - this.begin)) / INTERVALS);
+    const [interval, grid] = ["@interval", "@grid"].map((name) => notesOf(recording, name)[0]?.[1]);
+    /** Whether the recording is a sample, as csrc/engine/scene/thinning.h describes. */
+    this.thinned = interval !== undefined;
+    this.grid = grid;
+    this.instants = [this.end, ...notesOf(recording, "@instant").map(([time]) => time)];
+    /** The states and counts that are snapshots, among other names. */
+    this.snapshots = new Set(
+      Array.from(course.name, (name, row) => (course.value[row] ? "count." : "") + recording.texts[name]),
+    );
+    this.interval = interval ?? niceTime((1.5 * (this.end - this.begin)) / INTERVALS);
     this.numbers = new Map(recording.texts.map((text, k) => [text, k]));
     this.states = groupRows(states.time.length, (row) => states.name[row] * ACTORS + states.actor[row] + 1);
     this.samples = groupRows(samples.time.length, (row) => samples.name[row]);
@@ -207,22 +216,54 @@ export class Run {
    * @param {number} time
    */
   count(place, owner, time) {
-    return (this.shelf(place, owner)?.at(time).length ?? 0) + this.omitted(place, owner);
+    return (this.shelf(place, owner)?.count(time) ?? 0) + this.omitted(place, owner);
   }
 
   /**
-   * The sum of the samples with this name, for each second of the interval before a time.
+   * The last time by then up to which the weights of the rows are exact.
+   * @param {number} time
+   */
+  counted(time) {
+    if (!this.thinned || time >= this.end) return time;
+    const edge = this.begin + Math.floor((time - this.begin) / this.interval + 1e-7) * this.interval;
+    return Math.round(edge * 1e9) / 1e9;
+  }
+
+  /**
+   * How many of some messages or events there are in a second, in the interval before a time.
+   * @param {"messages" | "events"} table
+   * @param {number[]} rows in order of time
+   * @param {number} time
+   */
+  rateOf(table, rows, time) {
+    const { time: times, weight } = this.tables[table];
+    const until = this.counted(Math.max(time, this.begin + this.interval));
+    const from = this.counted(until - this.interval);
+    const [first, last] = [from, until].map((at) => upTo(rows.length, (k) => times[rows[k]], at));
+    let sum = 0;
+    for (let k = first; k < last; k++) sum += weight[rows[k]];
+    return sum / (this.thinned ? until - from : this.interval);
+  }
+
+  /**
+   * Is a state, or `count.PLACE`, at this time only that of an earlier snapshot?
    * @param {string} name
    * @param {number} time
    */
-  rate(name, time) {
-    const { time: times, value } = this.tables.samples;
-    const rows = this.samples.get(this.numbers.get(name) ?? -1) ?? [];
-    const until = Math.max(time, this.begin + this.interval);
-    const first = upTo(rows.length, (k) => times[rows[k]], until - this.interval);
-    let sum = 0;
-    for (let k = first; k < rows.length && times[rows[k]] <= until; k++) sum += value[rows[k]];
-    return sum / this.interval;
+  isHeld(name, time) {
+    if (!this.snapshots.has(name)) return false;
+    const tick = this.begin + Math.round((time - this.begin) / this.grid) * this.grid;
+    return ![tick, ...this.instants].some((instant) => time - instant > -1e-10 && time - instant < 1e-9);
+  }
+
+  /**
+   * The points of a series over the whole run, as design.py asks for them; none if the window is the run.
+   * @param {Omit<Series, "say">} series
+   * @param {number} [actor]
+   */
+  course({ state, place, sample, draw = "rate", of = "", merge }, actor) {
+    const how = [state ? "state" : place ? "place" : draw, merge ?? (of ? "each" : "sum")];
+    return notesOf(this.recording, ["@chart", ...how, of, state ?? place ?? sample].join(":"), actor);
   }
 
   /**
@@ -250,10 +291,6 @@ export class Run {
         return this.result[rest] ?? undefined;
       case "actors.":
         return this.actors.get(Number(rest))?.name;
-      case "rate.":
-        return this.rate(rest, time);
-      case "ratio.":
-        return this.rate(rest.split(".")[0], time) / this.rate(rest.split(".")[1], time);
       case "count.":
         return this.count(rest, -1, time);
       case "time":

@@ -68,6 +68,8 @@ export class Scene extends Run {
   styles = { messages: [], items: [], events: [] };
   /** @type {Map<string, unknown>} */
   kept = new Map();
+  /** @type {Scene | undefined} another one, whose charts have the same scales */
+  beside;
 
   /**
    * @param {Design} design

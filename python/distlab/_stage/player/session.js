@@ -1,6 +1,6 @@
 /* A scene and what the reader has changed in it: options, faults by hand, and the window. No browser here. */
 
-import { unpackRecording } from "./recording.js";
+import { notesOf, unpackRecording } from "./recording.js";
 import { Scene } from "./scene.js";
 
 /** @import {Recording} from "./recording.js" */
@@ -54,10 +54,20 @@ import { Scene } from "./scene.js";
 
 /**
  * What happened before a time, as a count and a checksum that do not depend on the order of equal times.
+ * If it or the `other` is thinned, these are the core's, up to the last time that both have.
  * @param {Recording} recording
  * @param {number} time
  */
-export function pastOf({ tables, texts }, time) {
+export function pastOf(recording, time, other = recording) {
+  const { tables, texts } = recording;
+  if ([recording, other].some((one) => notesOf(one, "@interval").length > 0)) {
+    const [own, theirs] = [recording, other].map((one) => notesOf(one, "@past"));
+    const last = own.findLastIndex(([at]) => at < time && theirs.some(([same]) => same === at));
+    return own.slice(0, last + 1).reduce(
+      ({ count, sum }, [, value]) => ({ count: count + Math.floor(value / 65536), sum: (sum + value) % 65536 }),
+      { count: 0, sum: 0 },
+    );
+  }
   const hashes = texts.map((text) => {
     let hash = 7;
     for (let k = 0; k < text.length; k++) hash = Math.imul(hash, 31) + text.charCodeAt(k);
@@ -166,8 +176,10 @@ export class Session {
     const recorded = { params: {}, result: {}, nodes: own }; // a component's recording holds its outcome
     const options = this.options(changes);
     const moved = changes.window.some((time, k) => time !== payload.window[k]);
-    if (options.length === 0 && changes.clicks.length === 0 && !moved && packed)
-      return open ? new Scene(design, await unpackRecording(packed), recorded) : this.first;
+    if (options.length === 0 && changes.clicks.length === 0 && !moved) {
+      if (!open) return this.first;
+      if (packed) return new Scene(design, await unpackRecording(packed), recorded);
+    }
     if (!simulate) throw new Error("This page holds only a recording, and cannot simulate.");
     const set = Object.assign({}, ...options.map((option) => option.set));
     if (changes.clicks.length > 0) set.faults = this.faults(changes);

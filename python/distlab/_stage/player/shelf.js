@@ -43,7 +43,8 @@ export class Shelf {
    * @param {Record<string, ArrayLike<number>>} table
    * @param {number[]} rows in order of time
    */
-  constructor({ time, end }, rows) {
+  constructor({ time, end, weight }, rows) {
+    this.weight = weight;
     this.time = time;
     this.end = end;
     this.rows = rows;
@@ -76,15 +77,25 @@ export class Shelf {
     return this.during(time, time).filter((row) => this.end[row] > time);
   }
 
-  /** The most rows that there are at once. */
+  /**
+   * How many items there are at a time. A row of a thinned recording may stand for several.
+   * @param {number} time
+   */
+  count(time) {
+    return this.at(time).reduce((sum, row) => sum + this.weight[row], 0);
+  }
+
+  /** The most items that there are at once. */
   peak() {
     if (this.most === undefined) {
-      const ends = Float64Array.from(this.rows, (row) => this.end[row]).sort();
-      let [most, ended] = [0, 0];
-      this.rows.forEach((row, k) => {
-        while (ends[ended] <= this.time[row]) ended++;
-        most = Math.max(most, k + 1 - ended);
-      });
+      const { time, end, weight } = this;
+      const leaving = this.rows.filter((row) => end[row] < Infinity).sort((a, b) => end[a] - end[b]);
+      let [most, count, ended] = [0, 0, 0];
+      for (const row of this.rows) {
+        while (end[leaving[ended]] <= time[row]) count -= weight[leaving[ended++]];
+        count += weight[row];
+        most = Math.max(most, count);
+      }
       this.most = most;
     }
     return this.most;

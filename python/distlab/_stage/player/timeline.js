@@ -1,8 +1,11 @@
-/* The time line: charts, bands, a ruler, a dot for each moment, and the cursor. The future is pale. */
+/* The time line: charts, bands, a ruler, a dot for each moment, and the cursor. The future is pale.
+ * Charts of the whole run have a ruler of their own, from which the window opens out to the time line. */
 
-import { CHART_HEIGHT, chartsOf, drawCurves, drawKeys } from "./chart.js";
+import { drawCurves, drawKeys } from "./chart.js";
 import { MARGIN } from "./lanes.js";
 import { SPLITS } from "./moments.js";
+import { notesOf } from "./recording.js";
+import { chartsOf, observedOf } from "./series.js";
 import {
   clamp,
   disc,
@@ -10,6 +13,7 @@ import {
   group,
   line,
   outline,
+  path,
   range,
   rect,
   text,
@@ -23,6 +27,10 @@ import { niceBelow, timeUnit } from "./values.js";
 /** @import {Picture} from "./types.js" */
 /** @typedef {{from: number, to: number, words: string[], tone: string, lane: number}} Band */
 
+const CHART_HEIGHTS = [74, 58, 44]; // of one chart, of each of two, and of an overview
+const MARKS_WIDTH = 40;
+const FUNNEL = 30;
+const WINDOW_LEAST = 0.2; // of the run; a shorter window has charts of its own
 const BAND = 19;
 const BAND_LANES = 4;
 const CALM_LEAST = 0.12; // of the axis; a shorter band at its end has no room for its words
@@ -83,7 +91,28 @@ const bandsOf = (scene) =>
     });
   });
 
-/** @type {(scene: Scene, x: (time: number) => number, base: number, w: number) => string} */
+/** @typedef {(time: number) => number} Scale */
+
+/** @param {Scene} scene and the one beside it, with which it shares its axes */
+const bothOf = (scene) => [scene, scene.beside ?? scene];
+
+/** @param {Scene} scene */
+const longerOf = (scene) => (scene.beside && scene.beside.end > scene.end ? scene.beside : scene);
+
+/** @type {(scene: Scene, x: Scale, base: number, w: number) => string} of a scene whose steps are no times */
+function drawSteps(scene, x, base, w) {
+  let free = Infinity;
+  return each([...scene.moments].reverse(), ({ time }) => {
+    const words = scene.timeText(time);
+    const half = widthOf(words, 10) / 2;
+    const middle = clamp(x(time), half + 6, w - half - 6);
+    if (middle + half > free) return "";
+    free = middle - half - 10;
+    return line("tick", x(time), base + 6, x(time), base + 13) + text("tiny faint middle", middle, base + 25, words);
+  });
+}
+
+/** @type {(scene: Scene, x: Scale, base: number, w: number) => string} */
 function drawRuler(scene, x, base, w) {
   const [unit] = timeUnit(scene.end / 2.5); // that of the labels
   const major = unit * niceBelow((scene.end - scene.begin) / (w < 500 ? 5 : 9) / unit);
@@ -108,29 +137,95 @@ function drawRuler(scene, x, base, w) {
 }
 
 /**
- * @type {(scene: Scene, w: number, left: number)
- *   => {fixed: string, above: string, top: number, base: number, veils: number[][]}}
+ * The ruler of the whole run, and the funnel from its window to the time line, both from a height on.
+ * @type {(scene: Scene, far: Scale, last: number, y: number) => string}
  */
-function drawFixed(scene, w, left) {
-  const width = w - MARGIN - left;
-  const x = (/** @type {number} */ time) => left + width * scene.share(time);
-  let [y, fixed, above] = [2, "", ""];
-  const veils = chartsOf(scene)
-    .filter(({ curves }) => curves.length > 0)
-    .map(({ chart, curves }, _, all) => {
-      const keys = drawKeys(curves, { x: left, y, w: width, h: 0 });
-      const box = {
-        x: left,
-        y: y + keys.h,
-        w: width,
-        h: all.length > 1 ? 0.7 * CHART_HEIGHT : CHART_HEIGHT - 14,
-      };
-      const { drawn, scale } = drawCurves(scene, chart, curves, box);
-      fixed += keys.drawn + drawn;
-      above += scale;
-      y = box.y + box.h + 8;
-      return [box.y, box.h + 3];
-    });
+function drawFunnel(scene, far, last, y) {
+  const [left, right, from, to] = [0, last, scene.begin, scene.end].map(far);
+  const [size, unit] = timeUnit(last / 2.5);
+  const step = niceBelow(last / size / (right < 500 ? 2.5 : 5));
+  const sides = [from, from, left, right, to, to];
+  return (
+    path("area sheen", sides.map((at, k) => [at, y + [0, 16, FUNNEL, FUNNEL, 16, 0][k]])) +
+    each(range(Math.floor(last / size / step + 1e-9) + 1), (k) => {
+      const [at, words] = [far(k * step * size), `${Number((k * step).toPrecision(6))} ${unit}`];
+      const middle = Math.min(at, right + 6 - widthOf(words, 10) / 2);
+      return line("tick", at, y, at, y + 3) + text("tiny faint middle", middle, y + 13, words);
+    })
+  );
+}
+
+/**
+ * Behind a chart of the whole run: its window, and its faults, which also get a bar at the top.
+ * @type {(scene: Scene, far: Scale, y: number, h: number) => string}
+ */
+function drawMarked(scene, far, y, h) {
+  const wide = (/** @type {number} */ from, /** @type {number} */ to) => Math.max(1.5, far(to) - far(from));
+  const faults = observedOf(scene)
+    ? notesOf(scene.recording, "@fault")
+    : scene.faults.map(({ time, end }) => [time, Math.min(end, scene.end)]);
+  return (
+    rect("area sheen", far(scene.begin), y, wide(scene.begin, longerOf(scene).end), h) +
+    group(
+      "red",
+      each(faults, ([from, to]) => rect("wash faded", far(from), y, wide(from, to), h) + rect("fill", far(from), y, wide(from, to), 1.5)),
+    )
+  );
+}
+
+/**
+ * The charts: over the whole run, over the window, or the first in both ways if the window is short.
+ * @param {Scene} scene
+ * @param {Scale} x
+ * @param {number} left
+ * @param {number} width
+ */
+function drawCharts(scene, x, left, width) {
+  const hasRun = bothOf(scene).some(observedOf) && !scene.design.axis;
+  const last = Math.max(...bothOf(scene).map((one) => Math.max(one.end, observedOf(one))));
+  const far = (/** @type {number} */ time) => left + (width * time) / last;
+  const isShort = hasRun && longerOf(scene).end - scene.begin < WINDOW_LEAST * last;
+  const wholes = hasRun ? chartsOf(scene, true).slice(0, isShort ? 1 : undefined) : [];
+  const all = [...wholes, ...(isShort || !hasRun ? chartsOf(scene) : [])];
+  const margin = left - MARKS_WIDTH;
+  let [y, fixed, above, neck] = [2, "", "", 0];
+  const veils = all.map(({ chart, number, curves }, k) => {
+    const whole = k < wholes.length;
+    const isKeyed = number === all[k - 1]?.number && curves.length === all[k - 1].curves.length;
+    const keys = isKeyed ? { drawn: "", h: -4 } : drawKeys(curves, { x: margin, y, w: width + MARKS_WIDTH, h: 0 });
+    const h = CHART_HEIGHTS[whole && isShort ? 2 : all.length > 1 ? 1 : 0];
+    const box = { x: left, y: y + keys.h, w: width, h, margin };
+    const beside = chartsOf(scene.beside ?? scene, whole).find((one) => one.number === number)?.curves ?? [];
+    const { drawn, scale } = drawCurves(scene, { chart, curves, beside }, box, whole ? far : x);
+    fixed += keys.drawn + (whole ? drawMarked(scene, far, box.y + 14, h - 14) : "") + drawn;
+    above += scale;
+    y = box.y + h + 8;
+    if (whole && k === 0) {
+      const part = last < scene.recording.last ? "the first part of the run" : "the whole run";
+      const more = notesOf(scene.recording, "@unmarked").length > 0 ? ", too many faults to mark" : "";
+      if (!chart.level) above += text("tiny faint end", left + width, box.y + 11, part + more);
+    }
+    if (k === wholes.length - 1) {
+      neck = y - 8;
+      fixed += drawFunnel(longerOf(scene), far, last, neck);
+      y = neck + FUNNEL + 3;
+    }
+    return { y: box.y + 10, h: h - 7, whole };
+  });
+  return { y, fixed, above, veils, far, last, neck };
+}
+
+/**
+ * @param {Scene} scene
+ * @param {number} w
+ * @param {number} least where the axis may begin
+ */
+function drawFixed(scene, w, least) {
+  const left = scene.design.charts?.length ? Math.max(least, MARGIN + MARKS_WIDTH) : least;
+  const [width, longer] = [w - MARGIN - left, longerOf(scene)];
+  const x = (/** @type {number} */ time) => left + width * longer.share(time);
+  const charts = drawCharts(scene, x, left, width);
+  let { y, above } = charts;
   const bands = bandsOf(scene);
   const lanes = Math.max(0, ...bands.map(({ lane }) => lane + 1));
   above += each(bands.slice(0, 300), (band) => {
@@ -152,13 +247,25 @@ function drawFixed(scene, w, left) {
     );
   });
   const base = y + BAND * lanes + 9;
-  return {
-    fixed,
-    above: above + drawRuler(scene, x, base, w) + line("rail", left, base, w - MARGIN, base),
-    top: veils.at(-1)?.[0] ?? 2,
-    base,
-    veils,
-  };
+  const isStretched = range(20).some(
+    (k) => Math.abs(longer.share(longer.begin + ((longer.end - longer.begin) * k) / 20) - k / 20) > 0.01,
+  );
+  above += (scene.design.axis ? drawSteps : drawRuler)(longer, x, base, w) + line("rail", left, base, w - MARGIN, base);
+  if (isStretched) above += text("tiny faint end", w - MARGIN, base + 39, "Time is stretched around the dots.");
+  return { ...charts, above, base, left, width, x, h: base + (isStretched ? 43 : 30) };
+}
+
+/** @type {typeof drawFixed} */
+const fixedOf = (scene, w, left) => scene.once(`timeline ${w} ${left}`, () => drawFixed(scene, w, left));
+
+/**
+ * The time of the window that is nearest to a point of the time line or of a chart.
+ * @type {(scene: Scene, w: number, least: number, x: number, y: number) => number}
+ */
+export function timeAtPoint(scene, w, least, x, y) {
+  const { left, width, last, neck } = fixedOf(scene, w, least);
+  const [share, longer] = [clamp((x - left) / width, 0, 1), longerOf(scene)];
+  return neck > 0 && y < neck + 16 ? clamp(share * last, longer.begin, longer.end) : longer.timeAt(share);
 }
 
 /**
@@ -169,10 +276,9 @@ function drawFixed(scene, w, left) {
  * @returns {Picture}
  */
 export function timeline(scene, time, w, left) {
-  const { fixed, above, top, base, veils } = scene.once(`timeline ${w} ${left}`, () =>
-    drawFixed(scene, w, left),
-  );
-  const x = (/** @type {number} */ at) => left + (w - MARGIN - left) * scene.share(at);
+  const { fixed, above, base, veils, x, far, neck, h } = fixedOf(scene, w, left);
+  const [now, then] = [x(time), far(time)];
+  const near = veils.filter(({ whole }) => !whole);
   const dots = each(scene.moments, (moment) =>
     group(
       moment.tone ?? "ink",
@@ -183,15 +289,16 @@ export function timeline(scene, time, w, left) {
   );
   return {
     w,
-    h: base + 30,
+    h,
     layers: [
       fixed,
-      scene.design.monitored ? "" : each(veils, ([y, h]) => rect("veil", x(time), y, w - x(time), h)),
+      scene.design.monitored ? "" : each(near, (veil) => rect("veil", now, veil.y, w - now, veil.h)),
       above,
-      line("rail done", left, base, x(time), base),
+      line("rail done", x(scene.begin), base, now, base),
       dots,
-      each(veils.slice(0, -1), ([y, h]) => line("cursor", x(time), y, x(time), y + h)) +
-        line("cursor", x(time), top, x(time), base) +
+      each(veils, ({ y, h, whole }) => line("cursor", whole ? then : now, y + 3, whole ? then : now, y + h)) +
+        (neck > 0 ? line("cursor thread", then, neck + 16, now, neck + FUNNEL) : "") +
+        line("cursor", now, (near.at(-1)?.y ?? (neck && neck + FUNNEL - 3)) + 3, now, base) +
         disc("knob", x(time), base, 7),
     ],
   };

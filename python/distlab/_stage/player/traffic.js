@@ -26,7 +26,7 @@ import { briefly } from "./values.js";
 /** @import {Frame} from "./frame.js" */
 /** @import {Routes, Way} from "./routes.js" */
 /** @import {Scene} from "./scene.js" */
-/** @typedef {{tone: string, shape: string, noun: string, times: number[]}} Stripe */
+/** @typedef {{tone: string, shape: string, noun: string, rows: number[]}} Stripe */
 
 const FOLLOWABLE = 0.16; // seconds on the screen; a shorter flight is drawn as a long exposure
 const TOKENS_MOST = 260;
@@ -187,7 +187,7 @@ export function drawGates(frame) {
 }
 
 /**
- * For each directed pair of spots, the times at which each kind of message left; and the highest rate of all.
+ * For each directed pair of spots, the messages of each kind; and the highest rate of all.
  * @type {(scene: Scene, routes: Routes) => {flows: Map<number, Map<string, Stripe>>, most: number}}
  */
 export const flowsOf = (scene, routes) =>
@@ -213,7 +213,7 @@ export const flowsOf = (scene, routes) =>
               tone: scene.style("messages", rows[found[0]], 0).tone,
               shape: scene.style("messages", rows[found[0]], 0).shape,
               noun: scene.design.messages?.[kind].flow ?? "",
-              times: found.map((k) => time[rows[k]]),
+              rows: found.map((k) => rows[k]),
             },
           ]),
         ),
@@ -231,13 +231,7 @@ export const flowsOf = (scene, routes) =>
   });
 
 /** @type {(scene: Scene, stripe: Stripe, time: number) => number} messages a second, just before */
-function rateOf({ begin, interval }, { times }, time) {
-  const until = Math.max(time, begin + interval);
-  return (
-    (upTo(times.length, (k) => times[k], until) - upTo(times.length, (k) => times[k], until - interval)) /
-    interval
-  );
-}
+const rateOf = (scene, { rows }, time) => scene.rateOf("messages", rows, time);
 
 /** @typedef {Map<number, Map<string, {side: number, width: number}>>} Stripes */
 

@@ -275,6 +275,7 @@ def _with_logs(recording: Recording) -> Recording:
             "since": time,
             "end": math.inf,
             "fate": 0,
+            "weight": 1,
             "owner": owner,
             "place": number("log"),
         }

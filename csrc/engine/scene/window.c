@@ -1,0 +1,179 @@
+/* The choice of a window: a little calm, the faults, and their aftermath. Without faults, a steep rise of
+ * failures, queues or latencies takes their place, or else the first harmful event. See course.h. */
+#include <string.h>
+
+#include "engine/containers/sort.h"
+#include "engine/scene/internal.h"
+
+enum {
+    FAULTS_SHOWN = 12, /* with more, a run has faults all the time, and the first few tell its story */
+    FIRST_FAULTS = 3,
+    AFTERMATH = 3, /* times the length of a fault */
+    RISE = 4,      /* times the usual value */
+    RISE_LEAST = 10
+};
+
+bool dlab_scene_span(spans *list, uint64_t id, int64_t time, bool begins)
+{
+    for (span *one = list->at; one < list->at + list->count; one++) {
+        if (one->id != id || one->end < INFINITY) continue;
+        if (!begins) one->end = (double)time;
+        return !begins;
+    }
+    size_t together = 0;
+    for (size_t k = 0; k < list->count; k++) together += list->at[k].begin == (double)time;
+    if (!begins || together >= FIRST_FAULTS || list->count == SPANS_MAX) return false;
+    list->at[list->count++] = (span){ (double)time, INFINITY, id };
+    return true;
+}
+
+/* The parameter whose name begins a text, in ns; INFINITY if it is off, or if there is none. */
+static double time_named(const dlab_layout *layout, const void *params, const char *text)
+{
+    const size_t length = strcspn(text, "+ ");
+    for (const dlab_field *f = layout->fields; f < layout->fields + layout->count; f++)
+        if (strncmp(f->name, text, length) == 0 && f->name[length] == '\0' && !dlab_field_is_off(f, params))
+            return 1e9 * dlab_field_number(f, params);
+    return INFINITY;
+}
+
+void dlab_scene_expect(dlab_scene *s, const dlab_model *model, const void *params)
+{
+    spans *list = &s->course.planned;
+    if (model->course == NULL || s->course.count == 0) return;
+    dlab_layout *layout = dlab_memory_zeroed(&s->memory, sizeof *layout, &s->err);
+    if (layout == NULL) return;
+    (void)dlab_layout_init(layout, model->params, &s->err);
+    for (const char *at = model->course; (at = strchr(at, '@')) != NULL;) {
+        const double begin = round(time_named(layout, params, ++at));
+        at += strcspn(at, "+ ");
+        const double length = *at == '+' ? time_named(layout, params, at + 1) : 0;
+        if (begin < INFINITY && (*at != '+' || length > 0) && list->count < SPANS_MAX)
+            list->at[list->count++] = (span){ begin, begin + length, UINT64_MAX };
+    }
+    dlab_memory_free(&s->memory, layout, sizeof *layout);
+}
+
+/* Add faults in order. Those that begin together become one. */
+static void gather(spans *to, const spans *from, double last)
+{
+    for (const span *one = from->at; one < from->at + from->count; one++) {
+        size_t k = 0;
+        while (k < to->count && to->at[k].begin != one->begin) k++;
+        if (k < to->count) to->at[k].end = fmax(to->at[k].end, one->end);
+        else if (k < SPANS_MAX && one->begin < last && (one->begin > 0 || one->end < last))
+            DLAB_INSERT_SORTED(to->at, to->count++, *one, other, other.begin > one->begin);
+    }
+}
+
+void dlab_scene_end_spans(dlab_scene *s)
+{
+    course *c = &s->course;
+    spans all = { .count = 0 };
+    gather(&all, &c->planned, (double)s->last);
+    const bool with_own = all.count == 0 || c->own.count <= FAULTS_SHOWN;
+    if (with_own) gather(&all, &c->own, (double)s->last);
+    const bool too_many = c->planned.count == SPANS_MAX || (with_own && c->own.count == SPANS_MAX);
+    if (too_many) dlab_scene_note(s, "@unmarked", 0, 0);
+    for (size_t k = 0; k < all.count && !too_many; k++)
+        dlab_scene_note(s, "@fault", all.at[k].begin, fmin(all.at[k].end, (double)s->last) / 1e9);
+    if (all.count > FAULTS_SHOWN) all.count = FIRST_FAULTS;
+    c->planned = all;
+}
+
+static double mean_of(const double *values, size_t count)
+{
+    double sum = 0, known = 0;
+    for (size_t k = 0; k < count; k++) {
+        if (!isfinite(values[k])) continue;
+        sum += values[k];
+        known++;
+    }
+    return known > 0 ? sum / known : 0;
+}
+
+void dlab_scene_examine(dlab_scene *s, const series *of, const double *values, size_t count, double step)
+{
+    course *c = &s->course;
+    const size_t few = count / 32 + 1;
+    const double calm = c->planned.count > 0 ? c->planned.at[0].begin / step : INFINITY;
+    if (count < 2 * few) return;
+    const double usual = mean_of(values, 1 + (size_t)fmin(calm, (double)count / 10));
+    double peak = 0;
+    for (size_t k = 0; k + few <= count; k++) peak = fmax(peak, mean_of(values + k, few));
+    const double least = of->draw == AS_MEAN ? 0 : RISE_LEAST * (of->draw == AS_RATE ? 1e9 / step : 1);
+    if (peak <= RISE * usual || peak < least) return;
+
+    const double raised = usual + (peak - usual) / 10;
+    size_t high = 0;
+    while (!(values[high] >= 0.75 * peak)) high++;
+    size_t from = high, to = high;
+    while (from > 0 && !(values[from] <= raised)) from--;
+    while (to < count && !(values[to] <= raised)) to++;
+    if (c->rise.end == 0 || (double)from * step < c->rise.begin)
+        c->rise = (span){ (double)from * step, (double)high * step, 0 };
+    if (10 * to < 9 * count) c->recovered = fmax(c->recovered, (double)to * step); /* later: the run drains */
+}
+
+double dlab_scene_round_below(double value)
+{
+    double power = 1;
+    while (10 * power <= value) power *= 10;
+    return power * (5 * power <= value ? 5 : 2 * power <= value ? 2 : 1);
+}
+
+/* From the first trouble to the end of the last one's aftermath; zeros if there is none. `fits` is the length
+ * of a window that needs no thinning. */
+static span story_of(const course *c, double last, double fits)
+{
+    const spans *faults = &c->planned;
+    if (faults->count == 0 && c->rise.end == 0)
+        return (span){ c->alarm, c->alarm > 0 ? c->alarm + fits / 2 : 0, 0 };
+    span story = { faults->count > 0 ? faults->at[0].begin : c->rise.begin, 0, 0 };
+    if (faults->count == 0) story.end = c->rise.end + fmax(c->rise.end - c->rise.begin, last / 10);
+    for (const span *one = faults->at; one < faults->at + faults->count; one++) {
+        const double length = one->end < last ? one->end - one->begin : 0;
+        const double after = length > 0 ? AFTERMATH * length : fmin(last / 4, 10 * fits);
+        story.end = fmax(story.end, one->begin + length + fmax(after, fits / 2));
+    }
+    if (c->rise.begin <= story.end) {
+        const double over = fmax(c->rise.end, c->recovered);
+        story.end = fmax(story.end, over + (over - story.begin) / 4);
+    }
+    return story;
+}
+
+static void propose(dlab_scene *s, double begin, double end)
+{
+    s->better = (span){ begin, end, 0 };
+    dlab_scene_note(s, "@better", begin, end / 1e9);
+}
+
+void dlab_scene_choose(dlab_scene *s)
+{
+    const double begin = (double)s->begin, end = (double)s->end, last = (double)s->last;
+    const double asked = (double)s->asked_end;
+    const bool is_open = s->asked_end == DLAB_TIME_MAX, is_cut = end < fmin(asked, last);
+    if (!s->thinning.is_on) return;
+    if (!s->chooses) { /* the intervals must suit the part of the window that exists */
+        if (is_open ? is_cut : s->thinning.level > 0 && last - begin < (asked - begin) / 2)
+            propose(s, begin, last);
+        return;
+    }
+    span story = story_of(&s->course, last, end - begin);
+    if (!is_cut || story.end <= end) return;
+    if (!is_open) story.end = story.begin + 0.75 * (end - begin); /* even thinned, no more than this fits */
+    const double lead = (fmin(story.end, last) - story.begin) / 6;
+    const double unit = dlab_scene_round_below(fmax(lead, (end - begin) / 8) / 2);
+    const double from = floor((story.begin - lead) / unit) * unit, to = ceil(story.end / unit) * unit;
+    propose(s, from < lead ? 0 : from, to + lead > last ? last : to);
+}
+
+bool dlab_scene_again(const dlab_scene *s, dlab_scene_request *request)
+{
+    if (s->better.end == 0) return false;
+    request->chooses = request->chooses && request->end == INFINITY;
+    request->begin = s->better.begin / 1e9;
+    request->end = s->better.end / 1e9;
+    return true;
+}

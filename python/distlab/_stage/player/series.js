@@ -1,0 +1,160 @@
+/* What the charts show: samples, states and the sizes of places, over the window or over the whole run. */
+
+import { notesOf } from "./recording.js";
+import { range, toneOf } from "./svg.js";
+import { holds, textOf } from "./values.js";
+
+/** @import {Actor} from "./run.js" */
+/** @import {Scene} from "./scene.js" */
+/** @import {Point, Series} from "./types.js" */
+/** @typedef {{points: Point[], say: string, tone: string, draw: string, area?: boolean}} Curve */
+
+const STEPS = 240;
+const CURVES_MOST = 8;
+
+/**
+ * The rows with the least and the greatest value in each run of `size` rows, so that a line keeps its spikes.
+ * @type {(rows: number[], value: ArrayLike<number>, size: number) => number[]}
+ */
+const extremesOf = (rows, value, size) =>
+  range(Math.ceil(rows.length / size)).flatMap((k) => {
+    const part = rows.slice(k * size, (k + 1) * size);
+    const known = part.filter((row) => Number.isFinite(value[row])).sort((a, b) => value[a] - value[b]);
+    return [known[0] ?? part[0], known.at(-1) ?? part[0]].sort((a, b) => a - b);
+  });
+
+/** @type {(scene: Scene, series: Series, actor: Actor | undefined) => Point[]} */
+function pointsOfSamples(scene, { sample, messages, draw = "rate" }, actor) {
+  const { time, value, weight, sum: sums = weight, actor: actors } = messages ? scene.tables.messages : scene.tables.samples;
+  const named = messages
+    ? scene.messages.rows
+    : (scene.samples.get(scene.numbers.get(sample ?? "") ?? -1) ?? []);
+  const rows = named.filter((row) => !actor || actors[row] === actor.number);
+  if (draw === "dots" || draw === "line") {
+    const every = Math.ceil(rows.length / 1200);
+    const some =
+      draw === "line" && every > 1
+        ? extremesOf(rows, value, 2 * every)
+        : rows.filter((_, k) => k % every === 0);
+    return some.map((row) => [time[row], value[row]]);
+  }
+  const { begin, end } = scene;
+  if (draw === "total" && !scene.thinned && rows.length <= 4 * STEPS) {
+    let sum = 0;
+    /** @type {Point[]} */
+    const steps = rows.map((row) => {
+      sum += sums[row];
+      return [Math.max(begin, time[row]), sum];
+    });
+    return [[begin, 0], ...steps, [end, sum]];
+  }
+  const step = draw === "total" && !scene.thinned ? (end - begin) / STEPS : scene.interval;
+  const bins = range(Math.floor((end - begin) / step + 1e-9)).map(() => [0, 0]);
+  for (const row of rows) {
+    const bin = bins[Math.max(0, Math.ceil((time[row] - begin) / step - 1e-9) - 1)] ?? [0, 0];
+    bin[0] += sums[row];
+    bin[1] += weight[row];
+  }
+  let total = 0;
+  /** @type {Point[]} */
+  const points = bins.map(([sum, count], k) => {
+    total += sum;
+    return [begin + (k + 1) * step, draw === "total" ? total : draw === "mean" ? sum / count : sum / step];
+  });
+  return [[begin, draw === "total" ? 0 : points[0]?.[1]], ...points];
+}
+
+/** @type {(scene: Scene, series: Series, actors: (Actor | undefined)[]) => Point[]} */
+function pointsOfLevels(scene, { state, place, merge = "sum" }, actors) {
+  const numbers = actors.map((actor) => actor?.number ?? -1);
+  const changes = state
+    ? numbers.flatMap((number) => scene.history(number, state)).map((row) => scene.tables.states.time[row])
+    : [];
+  const steps = actors.length > 64 ? STEPS / 2 : STEPS;
+  const times =
+    state && changes.length * actors.length < 16 * STEPS
+      ? changes
+      : range(steps).map((k) => scene.timeAt(k / steps));
+  return [
+    scene.begin,
+    ...times.filter((time) => time > scene.begin && time < scene.end).sort((a, b) => a - b),
+    scene.end,
+  ].map((time) => {
+    const values = numbers
+      .map((number) =>
+        state
+          ? Number(scene.stateOf(scene.stateRow(number, state, time)))
+          : scene.count(place ?? "", number, time),
+      )
+      .filter(Number.isFinite);
+    return [
+      time,
+      values.length === 0
+        ? Number.NaN
+        : merge === "sum"
+          ? values.reduce((a, b) => a + b)
+          : Math[merge](...values),
+    ];
+  });
+}
+
+/**
+ * The time up to which the charts of the whole run are known; 0 if they are not, or if a walk has no use for them.
+ * @param {Scene} scene
+ */
+export const observedOf = (scene) =>
+  scene.design.annotated ? 0 : (notesOf(scene.recording, "@observed")[0]?.[0] ?? 0);
+
+/**
+ * Within the window, the recording knows a level better than the course of the run does.
+ * @type {(scene: Scene, series: Series, actors: (Actor | undefined)[], whole: boolean) => Point[]}
+ */
+function pointsOf(scene, series, actors, whole) {
+  const actor = series.merge ? undefined : actors[0];
+  const until = whole ? observedOf(scene) : 0;
+  const course = until ? scene.course(series, actor?.number) : [];
+  if (series.sample || series.messages) {
+    if (!until) return pointsOfSamples(scene, series, actor);
+    const isZero = course.length === 0 && ["rate", "total"].includes(series.draw ?? "rate");
+    return isZero ? [0, until].map((time) => [time, 0]) : course;
+  }
+  return [
+    ...course.filter(([time]) => time < scene.begin),
+    ...pointsOfLevels(scene, series, actors),
+    ...course.filter(([time]) => time > scene.end),
+  ];
+}
+
+/** @type {(scene: Scene, series: Series, whole: boolean) => Curve[]} */
+function curvesOf(scene, series, whole) {
+  const all = series.of ? scene.actorsOf(series.of) : [undefined];
+  const apart = series.of !== undefined && !series.merge;
+  return (apart ? all.slice(0, CURVES_MOST).map((actor) => [actor]) : [all])
+    .map((actors, k) => ({
+      points: pointsOf(scene, series, actors, whole),
+      say: textOf(series.say, scene.lookup(apart ? actors[0] : undefined, scene.begin)),
+      area: series.area,
+      tone: toneOf(series.tone ?? k + 1),
+      draw: series.draw ?? (series.sample || series.messages ? "rate" : "step"),
+    }))
+    .filter(({ points, say }) => say && !(series.optional && points.every(([, value]) => !value)));
+}
+
+/** @param {Scene} scene */
+export const chartsOf = (scene, whole = false) =>
+  scene.once(`charts ${whole}`, () =>
+    (scene.design.charts ?? [])
+      .map((chart, number) => ({ chart, number }))
+      .filter(({ chart }) => holds(chart.if, scene.lookup(undefined, scene.begin)))
+      .map((one) => ({ ...one, curves: one.chart.series.flatMap((series) => curvesOf(scene, series, whole)) }))
+      .filter(({ curves }) => curves.length > 0),
+  );
+
+/**
+ * Each curve with its name, and with the `unit` and `say` of its chart.
+ * @param {Scene} scene
+ */
+export const seriesOf = (scene, whole = true) =>
+  chartsOf(scene, whole).flatMap(({ chart: { unit, say }, curves }) =>
+    curves.map((curve) => ({ ...curve, name: curve.say, unit, say })),
+  );
