@@ -2,6 +2,7 @@
 
 import { upTo } from "./shelf.js";
 import { range } from "./svg.js";
+import { niceBelow } from "./values.js";
 
 /** @import {Actor} from "./run.js" */
 /** @import {Scene} from "./scene.js" */
@@ -61,9 +62,8 @@ function steadySince(scene, names, time) {
   return from;
 }
 
-/** @type {(value: number, error: number) => number} without the digits that its standard error hides */
-const knownDigits = (value, error) =>
-  value && Number(value.toPrecision(Math.max(1, Math.floor(Math.log10(value)) - Math.round(Math.log10(error)) + 1)));
+/** @type {(value: number, error: number) => number} rounded to about its standard error */
+const knownDigits = (value, error) => value && niceBelow(error) * Math.round(value / niceBelow(error));
 
 /**
  * The value of `rate.A`, `ratio.A.B`, `past.A`, `rest.A`, `past.A.B` or `rest.A.B`.

@@ -13,7 +13,6 @@ import {
   OUTLINES,
   range,
   rect,
-  SHAPES,
   text,
   toneOf,
   widthOf,
@@ -35,7 +34,7 @@ const marksHeight = ({ design }) => (design.marks?.some(({ say }) => say) ? 15 :
 
 /** @type {(scene: Scene, view: View, width: number) => number} */
 const pitchOf = (scene, view, width) =>
-  view.design.cell ?? clamp(textWidthOf(scene, view) + 8, width < 380 ? 21 : 28, Math.max(28, width / 3));
+  view.design.cell ?? clamp(1.1 * textWidthOf(scene, view) + 8, width < 380 ? 21 : 28, Math.max(28, width / 3));
 
 /** @type {(frame: Frame, view: View, key: number) => string} */
 const headOf = ({ scene, time }, view, key) =>
@@ -139,13 +138,16 @@ function drawSlots(frame, view, box, owner, keys, pitch) {
   const get = frame.scene.lookup(owner, frame.time);
   const drafts = numberOf(view.design.marks?.find((mark) => mark.drafts)?.at, get);
   const items = itemsOf(frame, view, owner).sort((a, b) => (a.age ?? -1) - (b.age ?? -1));
+  const countFrom = (/** @type {number} */ least) =>
+    items.filter(({ key, age }) => age === undefined && key >= least).length;
+  const final = keys[keys.length - 1];
+  const beyond = keys.length > 1 && countFrom(final + 1) && countFrom(final); // the last slot counts them
   const cells = each(items, (item) => {
-    const k = keys.indexOf(item.key);
+    const k = beyond && item.key === final ? -1 : keys.indexOf(item.key);
     const look = item.key >= drafts && item.look === "solid" ? "draft" : item.look;
     return k < 0 ? "" : drawCell(item, { x: x + k * pitch, y, w: pitch - GAP, h }, look);
   });
   const last = items.reduce((most, { key }) => Math.max(most, key), -Infinity);
-  const beyond = items.filter(({ key, age }) => age === undefined && key > keys[keys.length - 1]).length;
   const head = last < keys[0] && items.length > 0 ? headOf(frame, view, last) : undefined;
   const behind = head === undefined ? "" : head ? `‹ ends at ${head}` : "‹ ends earlier";
   const end = x + keys.length * pitch - GAP;
@@ -155,7 +157,7 @@ function drawSlots(frame, view, box, owner, keys, pitch) {
     each(keys, (_, k) => rect("slot", x + k * pitch, y, pitch - GAP, h, 4)) +
     cells +
     text("tiny soft", x + 4, y + h / 2 + 3.5, behind) +
-    (beyond ? group("slate", SHAPES.draft(end - 12, y + h / 2, h / 2 - 1, `+${beyond}`)) : "") +
+    (beyond ? text("tiny soft middle", end - (pitch - GAP) / 2, y + h / 2 + 3.5, `+${beyond}`) : "") +
     drawMarks(view, get, { x, y, w: end - x, h }, (key) => x + (key - keys[0]) * pitch - GAP / 2) +
     (isUnnamed ? drawSubjectTag(`${told}`, x + (told - keys[0] + 0.5) * pitch, y + h / 2, box) : "")
   );
@@ -222,7 +224,7 @@ function sayOf({ scene, time }, view, owner) {
 }
 
 /** @type {(words: string, width: number) => string} too long: only what follows a colon */
-const shortened = (words, width) =>
+export const shortened = (words, width) =>
   fit(widthOf(words, 11.5) > width + 8 ? words.replace(/^.*: /, "") : words, width + 8, 11);
 
 /** @type {(frame: Frame, view: View, box: Box, owner: Owner, right?: boolean) => string} */
