@@ -1,4 +1,4 @@
-/* Following a failure along the links between services, for captions. The replicas of a service count as one. */
+/* Following a failure along the links between services. The replicas of a service count as one. */
 
 /** @import {Actor} from "./run.js" */
 /** @import {Scene} from "./scene.js" */

@@ -19,7 +19,10 @@ const GROWTH_LEAST = 30;
  */
 export function episodeAround(scene, time) {
   const k = scene.episode(time);
-  return [Math.max(scene.begin, scene.changes[k - 1] ?? 0), Math.min(scene.end, scene.changes[k] ?? Infinity)];
+  return [
+    Math.max(scene.begin, scene.changes[k - 1] ?? 0),
+    Math.min(scene.end, scene.changes[k] ?? Infinity),
+  ];
 }
 
 /** @type {typeof episodeAround} the part of it for which a thinned recording has exact counts */
@@ -77,7 +80,12 @@ export function measured(scene, name, time) {
     scope === "past" ? [begin, time] : scope === "rest" ? [time, end] : [steadySince(scene, names, now), now];
   const sums = () => names.map((one) => sumBetween(scene, one, from, to));
   // The window has no past at its start, so a rate borrows from what follows.
-  while (scope === "rate" && from < scene.begin + scene.interval / 2 && to < end && sums()[0] < 3 * OBSERVED_LEAST)
+  while (
+    scope === "rate" &&
+    from < scene.begin + scene.interval / 2 &&
+    to < end &&
+    sums()[0] < 3 * OBSERVED_LEAST
+  )
     to = Math.min(end, to + scene.interval);
   while (scope === "ratio" && from > begin && sums()[1] < OBSERVED_LEAST)
     from = Math.max(begin, from - scene.interval);
@@ -88,7 +96,7 @@ export function measured(scene, name, time) {
 
 /**
  * The times between which a level is known to grow within an episode. It rises for much of the episode, by
- * more than chance explains, and does not level off. It may drain at the very end, where arrivals have stopped.
+ * more than chance explains, and does not level off. It may drain at the end, after the last arrival.
  * @type {(level: (time: number) => number, begin: number, end: number) => number[]}
  */
 function growthOf(level, begin, end) {

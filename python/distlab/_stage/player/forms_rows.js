@@ -34,7 +34,8 @@ const marksHeight = ({ design }) => (design.marks?.some(({ say }) => say) ? 15 :
 
 /** @type {(scene: Scene, view: View, width: number) => number} */
 const pitchOf = (scene, view, width) =>
-  view.design.cell ?? clamp(1.1 * textWidthOf(scene, view) + 8, width < 380 ? 21 : 28, Math.max(28, width / 3));
+  view.design.cell ??
+  clamp(1.1 * textWidthOf(scene, view) + 8, width < 380 ? 21 : 28, Math.max(28, width / 3));
 
 /** @type {(frame: Frame, view: View, key: number) => string} */
 const headOf = ({ scene, time }, view, key) =>
@@ -152,7 +153,8 @@ function drawSlots(frame, view, box, owner, keys, pitch) {
   const behind = head === undefined ? "" : head ? `‹ ends at ${head}` : "‹ ends earlier";
   const end = x + keys.length * pitch - GAP;
   const told = view.design.head === "" ? toldKey(frame, view, owner) : Number.NaN;
-  const isUnnamed = keys.includes(told) && !items.some((item) => item.key === told && item.text === `${told}`);
+  const isUnnamed =
+    keys.includes(told) && !items.some((item) => item.key === told && item.text === `${told}`);
   return (
     each(keys, (_, k) => rect("slot", x + k * pitch, y, pitch - GAP, h, 4)) +
     cells +
@@ -353,7 +355,9 @@ export const PACK = {
     const spot = spots[Math.min(at, shown - 1)];
     const words =
       pitch < 19
-        ? spot ? drawSubjectTag(items[at].text, spot.x, spot.y, box) : ""
+        ? spot
+          ? drawSubjectTag(items[at].text, spot.x, spot.y, box)
+          : ""
         : each(spots, ({ item, x, y }) =>
             !item?.text || item.age !== undefined
               ? ""

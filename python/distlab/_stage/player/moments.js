@@ -286,7 +286,11 @@ function contextOf(run, trigger, earlier) {
     if (scope === "was") return run.stateOf(run.stateRow(actor?.number ?? -1, rest, time, true));
     if (scope === "grows") return isGrowing(run, actor, rest, time);
     if (scope === "downstream") return actor && downstreamOf(run, actor, rest, time);
-    if (scope === "told") return earlier.some((m) => m.name === rest && m.time <= time && m.on === actor);
+    if (scope === "told") {
+      const onset = run.changes.findLast((at, k) => at <= time && !run.shared("faults", run.changes[k - 1]));
+      const isAlike = (/** @type {Moment} */ one) => one.name === rest && one.on === actor;
+      return earlier.some((one) => isAlike(one) && one.time <= time && one.time >= (onset ?? 0));
+    }
     if (scope !== "since") return run.lookup(actor, time)(name);
     const times = earlier.filter((moment) => moment.name === rest && moment.time <= time).map((m) => m.time);
     return times.length > 0 ? time - Math.max(...times) : undefined;
@@ -294,8 +298,8 @@ function contextOf(run, trigger, earlier) {
 }
 
 /**
- * Append the moments of one rule between two times. It passes over items that are not in the picture; if it finds
- * no others, it tells harm all the same. A caption that lacks a value is left out, and named in `problems`.
+ * Append the moments of one rule between two times. It passes over items that are not in the picture, but
+ * tells harm to one if it finds no other. A caption that lacks a value is left out, and named in `problems`.
  * @param {Scene} run
  * @param {Kinds} kinds
  * @param {Rule} rule

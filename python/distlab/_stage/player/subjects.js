@@ -21,7 +21,9 @@ export const rowsNamed = (scene, { name: place = "", subject = [] }, named) =>
     const number = scene.numbers.get(place);
     const byValue = scene.once(`named ${place} ${name}`, () =>
       groupRows(items.time.length, (row) =>
-        items.place[row] === number ? (scene.description(items.text[row]).fields[name] ?? items.key[row]) : undefined,
+        items.place[row] === number
+          ? (scene.description(items.text[row]).fields[name] ?? items.key[row])
+          : undefined,
       ),
     );
     return byValue.get(named[name]) ?? [];
