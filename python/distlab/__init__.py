@@ -37,6 +37,7 @@ _MODULES = {
     "_samples.scalability": "Estimate ScalabilityFit fit_scalability",
     "_samples.arrivals": "arrivals",
     "_samples.requests": "read_requests",
+    "_stage.linked": "LinkedView",
     "_stage.scene": "Scene",
     "_traces.trace": "Trace",
     "_outputs.run": "Run",
@@ -102,7 +103,7 @@ _GROUPS = {
         "Running": "run sweep plot show explore compare load",
         "Values": "axis table fault faults topology setup",
         "Distributions": "constant uniform exponential lognormal pareto mixture empirical",
-        "Results": "Run Sweep Comparison Scene Trace Model DistlabWarning",
+        "Results": "Run Sweep Comparison Scene LinkedView Trace Model DistlabWarning",
     },
     "Studies": {
         "Questions": "whatif solve sensitivity optimise sample failure_region readiness_gate",

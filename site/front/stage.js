@@ -2,23 +2,14 @@
 
 import { loadScript } from "../../python/distlab/_live/loader.js";
 import { mount } from "../../python/distlab/_stage/player/mount.js";
-import { coreOfPage } from "../../python/distlab/_stage/player/packed.js";
-import { workerSimulator } from "../../python/distlab/_stage/player/simulator.js";
+import { pageSimulator } from "../../python/distlab/_stage/player/simulator.js";
 import { prefersStill, READING } from "../../python/distlab/_stage/player/transport.js";
 
-/** @import {Gzipped} from "../../python/distlab/_stage/player/packed.js" */
 /** @import {Player} from "../../python/distlab/_stage/player/player.js" */
-/** @import {Simulator} from "../../python/distlab/_stage/player/session.js" */
-/** @import {Repeatable} from "../../python/distlab/_stage/player/simulator.js" */
+/** @import {Payload, Simulator} from "../../python/distlab/_stage/player/session.js" */
 
 /** @type {(selector: string) => HTMLElement} */
 export const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
-
-/** @param {string} address */
-async function coreFrom(address) {
-  await loadScript(address, "The simulator could not be loaded. Reload the page.");
-  return /** @type {Gzipped} */ (coreOfPage());
-}
 
 /**
  * Say above the scene that the core is late or missing: the player's own note may be below the screen.
@@ -42,16 +33,18 @@ function tellOfCore(player, ready) {
 
 /**
  * @param {string} css
- * @returns {Promise<{player: Player, core: Promise<Gzipped>}>}
+ * @returns {Promise<{player: Player, core: Promise<unknown>}>}
  */
 export async function openStage(css) {
-  /** @type {Repeatable & {address: string}} */
+  /** @type {Payload & {address: string}} */
   const payload = JSON.parse(find("#scene").textContent ?? "");
-  const [core, worker] = [coreFrom(payload.address), find("#distlab-worker").textContent ?? ""];
-  const simulator = core.then((wasm) => workerSimulator(payload, { wasm, worker }));
-  simulator.catch(() => undefined); // each request reports it
+  const core = loadScript(payload.address, "The simulator could not be loaded. Reload the page.");
+  core.catch(() => undefined); // each request reports it
   /** @type {Simulator} */
-  const simulate = async (set, window, open) => (await simulator)(set, window, open);
+  const simulate = async (...request) => {
+    await core;
+    return pageSimulator(payload)?.(...request) ?? Promise.reject(Error("This browser cannot run the core."));
+  };
   const player = await mount(find(".scene"), payload, css, { simulate });
   tellOfCore(player, simulate({}, payload.window)); // compiles the core before the first click
   return { player, core };

@@ -260,7 +260,7 @@ DISTRIBUTIONS = {
     "bimodal",
     "mixture",
 }
-ANNOTATED = ("plot",)  # functions whose own annotations serve
+ANNOTATED = ("plot", "show")  # functions whose own annotations serve
 HAVE_NONE = ("Any", "_Keep", "_Budget", "_Precision", "_Progress")
 WIDTH = 110
 

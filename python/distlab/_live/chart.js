@@ -1,15 +1,21 @@
 /* Results with their intervals and closed forms as SVG: curves over numbers, bars over categories.
  * The colours are the stage's where the page defines them, and else ones that suit light and dark pages. */
 
+import { finiteOnes, largestOf, smallestOf, withDrawnLimits } from "./bands.js";
 import { safely, shown, ticks } from "./numbers.js";
 
 /**
  * A result in display units. Over categories, x is the position in their list.
- * A `hollow` point has only a bound, which is not drawn.
+ * Where all runs `agree`, the interval is a bound; that of a `hollow` point is not drawn.
+ * A `note` tells of failures behind the value, and `run` is for the linked view.
  * @typedef {{x: number, mean: number, low?: number, high?: number, theory?: number,
- *   hollow?: boolean}} ChartPoint
+ *   agree?: boolean, hollow?: boolean, note?: string, run?: import("./linked.js").Watched}} ChartPoint
  */
-/** @typedef {{name: string, points: ChartPoint[], faint?: boolean}} ChartCurve */
+/** @typedef {{name: string, points: ChartPoint[], faint?: boolean, scatter?: boolean}} ChartCurve */
+/**
+ * Where a point is drawn, in pixels. A bar reaches down to its `foot`.
+ * @typedef {{point: ChartPoint, curve: number, left: number, top: number, foot: number}} ChartPlace
+ */
 /**
  * @typedef {object} ChartSpec All numbers are in display units.
  * @property {{label: string, log?: boolean, categories?: string[]}} x
@@ -20,6 +26,7 @@ import { safely, shown, ticks } from "./numbers.js";
  * @property {{sign: string, limit: number, label?: string}} [goal] the sign is "<=" or ">="
  * @property {{x: number, value: number, label?: string, undecided?: boolean}} [measured] green if it meets
  *   the goal and red if not, unless that is undecided
+ * @property {number} [confidence] of the intervals, in percent; by default 95
  * @property {number} [width] in pixels
  * @property {number} [height]
  */
@@ -35,7 +42,9 @@ import { safely, shown, ticks } from "./numbers.js";
  */
 
 const TONES = {
-  series: ["var(--blue,#3f7fe0)", "var(--amber-text,#c27a10)", "var(--violet,#9370dd)"],
+  series: ["blue,#3f7fe0", "amber-text,#c27a10", "violet,#9370dd", "teal,#0b8291", "pink,#b8478f"].map(
+    (tone) => `var(--${tone})`,
+  ),
   good: "var(--green,#27965f)",
   bad: "var(--red,#dd4b42)",
   quiet: "var(--soft,currentColor)",
@@ -46,13 +55,19 @@ const HOLLOW = ` stroke="currentColor" stroke-width="1.5" style="fill:${TONES.pa
 const LETTER_PX = 7;
 const TEXT_LINE_PX = 14;
 const DOTS_MAX = 40;
+const NAME_PX = 28; // the least room for the name of a category
+const NAME_LINES = 4;
+const KEYS_MAX = 8; // in a legend
 const FADE_PX = [5, 11, 18, 27, 38, 52]; // the steps in which a band without an upper limit fades out
 
-/** @type {(values: (number | undefined)[]) => number[]} */
-const finiteOnes = (values) => /** @type {number[]} */ (values.filter(Number.isFinite));
-
-/** @type {(curves: ChartCurve[], k: number) => string} */
-const seriesTone = (curves, k) => (curves[k].faint ? TONES.faint : TONES.series[k % TONES.series.length]);
+/** @type {(curves: ChartCurve[], k: number) => string} Many curves run from blue to amber. */
+function seriesTone(curves, k) {
+  const { series, faint } = TONES;
+  if (curves[k].faint) return faint;
+  const share = Math.round((100 * k) / (curves.length - 1));
+  const mixed = `color-mix(in oklch increasing hue,${series[0]},${series[1]} ${share}%)`;
+  return curves.length > series.length ? mixed : series[k];
+}
 
 /** @type {(value: number, goal: {sign: string, limit: number}) => boolean} */
 export const meetsGoal = (value, { sign, limit }) => (sign === "<=" ? value <= limit : value >= limit);
@@ -72,26 +87,6 @@ const backedBy = (tone) =>
   "stroke-width:4;stroke-linejoin:round;paint-order:stroke";
 
 /**
- * The curves without the limits that would mislead: those of a maximum, and a bound that dwarfs the other
- * intervals. A value at the end of its interval, such as no loss in any run, has a bound.
- * @type {(curves: ChartCurve[], extreme?: string) => ChartCurve[]}
- */
-function withDrawnLimits(curves, extreme) {
-  /** @type {(p: ChartPoint) => number} */
-  const width = ({ low = NaN, high = NaN }) => high - low;
-  /** @type {(p: ChartPoint) => boolean} */
-  const isBound = (p) => p.mean === p.high || (p.mean === p.low && p.mean === 0);
-  const others = curves.flatMap(({ points }) => points.filter((p) => !isBound(p)));
-  const widest = Math.max(0, ...finiteOnes(others.map(width)));
-  /** @type {(p: ChartPoint) => ChartPoint} */
-  const drawn = (p) => {
-    const hollow = !extreme && isBound(p) && width(p) > 2 * widest;
-    return extreme || hollow ? { ...p, low: p.mean, high: p.mean, hollow } : p;
-  };
-  return curves.map((curve) => ({ ...curve, points: curve.points.map(drawn) }));
-}
-
-/**
  * The y axis holds every mean, closed form, goal and measurement, and intervals unless they dwarf these.
  * @param {ChartSpec} spec
  */
@@ -102,9 +97,8 @@ function ySpan({ x, y, curves, goal, measured }) {
   const log = y.log ?? (means.length > 1 && isWide(means));
   const main = [...means, ...finiteOnes(all.map((p) => p.theory))].filter((v) => !log || v > 0);
   if (main.length === 0) return { low: y.low ?? Number(log), high: y.high ?? (log ? 10 : 1), log };
-  const [least, most] = [Math.min(...main), Math.max(...main)];
-  const ends = finiteOnes(all.flatMap((p) => [p.low, p.high]));
-  const top = Math.max(most, Math.min(Math.max(...ends, most), log ? most * 10 : most * 2));
+  const [least, most] = [smallestOf(main), largestOf(main)];
+  const top = largestOf(all.map((p) => p.high), most);
   const isOpen = all.some((p) => p.high === Infinity);
   const room = marks.length > 0 || x.categories || isOpen ? 0.16 : 0.06; // for labels and fading bands
   if (log) {
@@ -117,7 +111,7 @@ function ySpan({ x, y, curves, goal, measured }) {
 }
 
 /** @type {(values: number[]) => boolean} Whether a logarithmic axis is the better one. */
-const isWide = (values) => Math.min(...values) > 0 && Math.max(...values) > 60 * Math.min(...values);
+const isWide = (values) => smallestOf(values) > 0 && largestOf(values) > 60 * smallestOf(values);
 
 /**
  * The name of a category in lines that fit below it.
@@ -125,12 +119,13 @@ const isWide = (values) => Math.min(...values) > 0 && Math.max(...values) > 60 *
  * @param {number} pixels
  */
 function nameLines(name, pixels) {
-  const most = Math.max(3, Math.floor(pixels / (LETTER_PX - 0.6)));
+  const most = Math.floor(Math.max(pixels, NAME_PX) / (LETTER_PX - 0.2));
   const lines = [""];
-  for (const word of name.match(new RegExp(`[^\\s_]{1,${most}}[\\s_]*`, "g")) ?? []) {
+  for (const word of name.match(new RegExp(`\\(*[^\\s_(]{1,${most}}[\\s_]*`, "g")) ?? []) {
     if (lines.at(-1) && (lines.at(-1) + word).trim().length > most) lines.push("");
     lines[lines.length - 1] += word;
   }
+  if (lines.length > NAME_LINES) lines.splice(NAME_LINES - 2, lines.length - NAME_LINES + 1, "…");
   return lines.map((line) => line.trim());
 }
 
@@ -147,7 +142,7 @@ function chartFrame(spec) {
   const top = slot && spec.goal ? 46 : 28; // bars leave no room for the goal's label, so it gets a line
   const box = { width, height, left, right, top, bottom: height - 28 - TEXT_LINE_PX * lines };
   const xs = finiteOnes([...curves.flatMap(({ points }) => points.map((p) => p.x)), measured?.x]);
-  const [low, high] = [Math.min(...xs), Math.max(...xs)];
+  const [low, high] = [smallestOf(xs), largestOf(xs)];
   const across = { low, high, log: Boolean(x.log) && low > 0 };
   /** @type {(axis: {low: number, high: number, log: boolean}, value: number) => number} */
   const share = (axis, value) => {
@@ -186,7 +181,7 @@ function chartAxes(spec, frame) {
   );
   const below =
     spec.x.categories?.flatMap((name, k) =>
-      nameLines(name, slot).map((line, n) =>
+      nameLines(k % Math.ceil(NAME_PX / slot) ? "" : name, slot).map((line, n) =>
         chartText(X(k), box.bottom + 18 + TEXT_LINE_PX * n, line, "middle"),
       ),
     ) ?? numbersBelow(spec, frame);
@@ -198,13 +193,14 @@ function chartAxes(spec, frame) {
   );
 }
 
-/** @type {(points: ChartPoint[], tone: string, frame: ChartFrame) => string} */
-function asCurve(points, tone, { X, Y, box }) {
+/** @type {(curve: ChartCurve, tone: string, frame: ChartFrame) => string} */
+function asCurve({ points, scatter }, tone, { X, Y, box }) {
   /** @type {(some: ChartPoint[], key: "mean" | "low" | "theory") => string} */
   const path = (some, key) =>
     some.map((p) => `${X(p.x).toFixed(1)},${Y(p[key] ?? 0).toFixed(1)}`).join(" ");
   const known = points.filter((p) => Number.isFinite(p.mean));
-  const sure = known.filter(({ low = NaN, high = NaN }) => low <= high);
+  const joined = scatter ? [] : known;
+  const sure = joined.filter(({ low = NaN, high = NaN }) => low <= high);
   const steps = sure.some((p) => p.high === Infinity) ? FADE_PX : [0];
   const bands = steps.map((step) => {
     const tops = sure.map(({ x, mean, high = mean }) => {
@@ -215,11 +211,11 @@ function asCurve(points, tone, { X, Y, box }) {
     return `<polygon points="${tops.join(" ")} ${path([...sure].reverse(), "low")}" opacity="${opacity}"/>`;
   });
   const exact = points.filter((p) => Number.isFinite(p.theory));
-  const dots = known.filter((p) => p.hollow || known.length <= DOTS_MAX);
+  const dots = known.filter((p) => p.hollow || scatter || known.length <= DOTS_MAX);
   return (
     `<g style="color:${tone}" fill="currentColor">` +
     bands.join("") +
-    `<polyline points="${path(known, "mean")}" fill="none" stroke="currentColor" stroke-width="2.4"` +
+    `<polyline points="${path(joined, "mean")}" fill="none" stroke="currentColor" stroke-width="2.4"` +
     ' stroke-linejoin="round"/>' +
     dots.map((p) => `<circle cx="${X(p.x)}" cy="${Y(p.mean)}" r="3"${p.hollow ? HOLLOW : ""}/>`).join("") +
     `</g><polyline points="${path(exact, "theory")}" fill="none" stroke="currentColor" stroke-width="1.5"` +
@@ -227,19 +223,50 @@ function asCurve(points, tone, { X, Y, box }) {
   );
 }
 
+/** @type {(count: number, slot: number) => number} */
+const barWidth = (count, slot) => Math.min(64, (0.72 * slot) / count);
+
+/** @type {(spec: ChartSpec, frame: ChartFrame) => ChartPlace[]} A point without a value lies on the axis. */
+const placesIn = ({ curves }, { X, Y, slot, bars, box }) =>
+  curves.flatMap(({ points, scatter }, curve) => {
+    const shift = barWidth(curves.length, scatter ? 0 : slot) * (curve - (curves.length - 1) / 2);
+    return points.flatMap((point) => {
+      const [left, top] = [X(point.x) + shift, Number.isNaN(point.mean) ? box.bottom : Y(point.mean)];
+      const foot = slot && bars && !scatter ? box.bottom : top;
+      return Number.isNaN(left) ? [] : [{ point, curve, left, top, foot }];
+    });
+  });
+
+/** @type {(spec: ChartSpec) => ChartSpec} */
+const asDrawn = (spec) => ({
+  ...spec,
+  curves: withDrawnLimits(spec.curves, spec.y.extreme, Boolean(spec.x.categories)),
+});
+
+/** @type {(spec: ChartSpec) => ChartPlace[]} */
+export const chartPlaces = (spec) => placesIn(spec, chartFrame(asDrawn(spec)));
+
+/** @type {(spec: ChartSpec, frame: ChartFrame) => string} A cross on each point with failures. */
+function failureMarks(spec, frame) {
+  const noted = placesIn(spec, frame).filter(({ point }) => point.note);
+  const path = noted.map(({ left, top }) => `M${left - 4} ${top - 4}l8 8m0 -8l-8 8`).join("");
+  return path && `<path d="${path}" stroke-width="1.6" style="stroke:${TONES.bad}"/>`;
+}
+
 /**
  * One series over categories: bars where the axis begins at 0, and else points.
  * @type {(spec: ChartSpec, k: number, frame: ChartFrame) => string}
  */
 function asBars({ curves, measured }, k, { X, Y, slot, bars, box }) {
-  const wide = Math.min(64, (0.72 * slot) / curves.length);
+  const wide = barWidth(curves.length, slot);
   const tone = seriesTone(curves, k);
   const known = curves[k].points.filter((p) => Number.isFinite(p.mean));
   const drawn = known.map(({ x, mean, low = mean, high = mean, theory = NaN, hollow }) => {
     const at = X(x) + wide * (k - (curves.length - 1) / 2);
     const [from, to, top] = [at - wide / 2 + 1, at + wide / 2 - 1, Math.min(Y(mean), box.bottom - 1.5)];
     const body = bars
-      ? `<rect x="${from}" y="${top}" width="${to - from}" height="${box.bottom - top}" rx="2" opacity=".8"`
+      ? `<rect x="${from}" y="${top}" width="${Math.max(to - from, 1)}" height="${box.bottom - top}"` +
+        ' rx="2" opacity=".8"'
       : `<circle cx="${at}" cy="${Y(mean)}" r="5"`;
     const ink = 'stroke="currentColor" stroke-width="1.5"';
     const dashed = `${ink} stroke-dasharray="6 4"`;
@@ -302,7 +329,7 @@ const placesAlong = (points, { X, Y }) =>
 function chartMarks({ goal, measured, curves }, frame) {
   const { box, X, Y, slot } = frame;
   const at = measured && Number.isFinite(measured.value) ? [X(measured.x), Y(measured.value)] : null;
-  const taken = curves.flatMap(({ points }) => placesAlong(points, frame));
+  const taken = goal ? curves.flatMap(({ points }) => placesAlong(points, frame)) : [];
   let marks = "";
   if (measured && at) {
     const isPlain = !goal || measured.undecided;
@@ -330,9 +357,9 @@ function chartMarks({ goal, measured, curves }, frame) {
 function chartSummary({ x, y, curves, goal, measured }) {
   /** @type {(p: ChartPoint) => string} */
   const one = (p) => `${shown(p.mean)} at ${x.categories?.[p.x] ?? shown(p.x)}`;
-  const told = curves.map(({ name, points }) => {
-    const some = points.filter((_, k) => x.categories || k === 0 || k === points.length - 1);
-    return `${name}: ${some.map(one).join(", ")}`;
+  const told = curves.slice(0, KEYS_MAX).map(({ name, points }) => {
+    const some = points.filter((_, k) => k < (x.categories ? DOTS_MAX : 1) || k === points.length - 1);
+    return `${name && `${name}: `}${some.map(one).join(", ")}`;
   });
   if (goal) told.push(goalWords(goal));
   if (measured) told.push(`measured: ${shown(measured.value)}`);
@@ -345,12 +372,13 @@ function chartSummary({ x, y, curves, goal, measured }) {
  * @returns {string}
  */
 export function chart(given) {
-  const spec = { ...given, curves: withDrawnLimits(given.curves, given.y.extreme) };
+  const spec = asDrawn(given);
   const frame = chartFrame(spec);
   const { width, height } = frame.box;
-  const body = spec.curves.map(({ points }, k) =>
-    frame.slot ? asBars(spec, k, frame) : asCurve(points, seriesTone(spec.curves, k), frame),
+  const body = spec.curves.map((curve, k) =>
+    frame.slot && !curve.scatter ? asBars(spec, k, frame) : asCurve(curve, seriesTone(spec.curves, k), frame),
   );
+  body.push(failureMarks(spec, frame));
   return (
     `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${safely(chartSummary(spec))}"` +
     ' style="display:block;width:100%;font:12.5px var(--sans,system-ui,sans-serif)">' +
@@ -364,18 +392,22 @@ export function chart(given) {
  * @param {string} [extreme] that of the y axis
  * @returns {string}
  */
-export function legend(curves, extreme) {
-  const all = withDrawnLimits(curves, extreme).flatMap(({ points }) => points);
-  const names = curves.map(
-    ({ name }, k) => `<span><i style="border-color:${seriesTone(curves, k)}"></i>${safely(name)}</span>`,
+export function legend(curves, extreme, bars = false, confidence = 95) {
+  const all = withDrawnLimits(curves, extreme, bars).flatMap(({ points }) => points);
+  const step = Math.ceil(curves.length / KEYS_MAX);
+  const names = curves.map(({ name }, k) =>
+    name && (k % step === 0 || k === curves.length - 1)
+      ? `<span><i style="border-color:${seriesTone(curves, k)}"></i>${safely(name)}</span>`
+      : "",
   );
   /** @type {(p: ChartPoint) => boolean} */
   const varies = ({ low = NaN, high = NaN }) => low < high;
   const merged = extreme && curves.some(({ points }) => points.some(varies));
   const remarks = [
-    all.some(varies) && "with 95 % interval",
-    all.some((p) => p.high === Infinity) && "open at the top: too few runs for an upper limit",
-    all.some((p) => p.hollow) && "hollow: no run differed, but a rare one may",
+    all.some(varies) && `with ${confidence} % interval`,
+    all.some((p) => p.high === Infinity) && "open at the top: no upper limit on this scale",
+    all.some((p) => p.hollow) && "hollow: all runs agree, but a rare one may differ",
+    all.some((p) => p.note) && "×: leaves out failures",
     merged && `the ${extreme} value seen`,
   ];
   names.push(...remarks.filter(Boolean).map((text) => `<span class="dl-quiet">${text}</span>`));
@@ -384,25 +416,28 @@ export function legend(curves, extreme) {
   return names.join("");
 }
 
-/** @type {WeakMap<Element, {spec: ChartSpec, width: number, svg: Element | null}>} */
+/** @type {WeakMap<Element, {again: () => void, width: number, svg: Element | null}>} */
 const chartsShown = new WeakMap();
 
 /**
  * Fill an element with a chart and its legend (styles: live.css), and draw again when its width changes.
  * @param {HTMLElement} place
  * @param {ChartSpec} spec
+ * @param {(spec: ChartSpec) => void} [drawn] is told each time, with the width
  */
-export function drawChart(place, spec) {
+export function drawChart(place, spec, drawn) {
   if (!chartsShown.has(place)) {
     const follow = () => {
       const last = chartsShown.get(place);
       if (last?.svg?.parentNode === place && place.clientWidth && place.clientWidth !== last.width)
-        drawChart(place, last.spec);
+        last.again();
     };
     new ResizeObserver(() => requestAnimationFrame(follow)).observe(place);
   }
   const width = place.clientWidth;
-  const key = legend(spec.curves, spec.y.extreme);
-  place.innerHTML = `${chart({ ...spec, width: width || 720 })}<div class="dl-legend">${key}</div>`;
-  chartsShown.set(place, { spec, width, svg: place.firstElementChild });
+  const key = legend(spec.curves, spec.y.extreme, Boolean(spec.x.categories), spec.confidence);
+  const sized = { ...spec, width: width || 720 };
+  place.innerHTML = `${chart(sized)}<div class="dl-legend">${key}</div>`;
+  chartsShown.set(place, { again: () => drawChart(place, spec, drawn), width, svg: place.firstElementChild });
+  drawn?.(sized);
 }

@@ -12,6 +12,7 @@ const REQUEST_STEPS = 2e9; // of all runs of a request together: about a minute
  * @typedef {{model: string, set: Record<string, string>, x?: string, xs?: string[], reps: number,
  *   seed: number | string}} Setting
  */
+/** @typedef {Pick<Setting, "model" | "set" | "seed">} RunSetting */
 /**
  * What worker.js answers. Each kind of request fills only its own members.
  * @typedef {{points: number, values: Float64Array, remark: string, took: number, rows: ArrayBuffer,
@@ -106,6 +107,7 @@ export class Core {
     } catch (error) {
       this.running = null;
       job.reject(error);
+      this.next();
       return;
     }
     if (this.running !== job) return;
@@ -152,10 +154,10 @@ export class Core {
 /** The core that this page carries, in itself or in a script beside it; null where there is none. */
 export function openCore() {
   const packed = coreOfPage();
-  const script = document.getElementById("distlab-worker")?.textContent;
-  return packed && script && globalThis.WebAssembly && globalThis.DecompressionStream
-    ? new Core(packed, script)
-    : null;
+  const script = document.getElementById("distlab-worker");
+  if (!packed || !script || !globalThis.WebAssembly || !globalThis.DecompressionStream) return null;
+  // The element keeps the compiled module for all scripts of the page.
+  return Object.assign(new Core(packed, script.textContent ?? ""), { shared: script });
 }
 
 /** @type {(setting: Setting) => number} */
@@ -182,20 +184,14 @@ export function sweepRequest(setting, columns, runs = runsOf(setting)) {
 }
 
 /**
- * The request for the trace of one run: repetition `rep` of the same sweep at this setting.
- * @type {(setting: Setting, rep: number) => string}
+ * The request for one run: repetition `rep` of the same sweep at this setting.
+ * @type {(setting: RunSetting, rep: number, lines: string[]) => string}
  */
-export function traceRequest({ model, set, seed }, rep) {
-  const given = Object.entries(set).map(([name, text]) => `set ${name} ${text}`);
-  return [
-    `model ${model}`,
-    `seed ${seed}`,
-    `first ${rep}`,
-    `steps ${REQUEST_STEPS}`,
-    ...given,
-    "keep trace",
-  ].join("\n");
-}
+export const runRequest = ({ model, set, seed }, rep, lines) =>
+  [sweepRequest({ model, set, seed, reps: 1 }, []), `first ${rep}`, ...lines].join("\n");
+
+/** @type {(setting: Setting, rep: number) => string} */
+export const traceRequest = (setting, rep) => runRequest(setting, rep, ["keep trace"]);
 
 /**
  * The numbers of an answer, for each point and column.

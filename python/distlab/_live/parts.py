@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import re
 
-import numpy as np
-
 from distlab._markup import markup
 from distlab._pages.cores import CORE, DRILL, HERE, available, core_for, core_text
+from distlab._stage import designs
+from distlab._stage import page as _page
 from distlab._stage.script import bundle
 
 __all__ = ["CORE", "DRILL", "HERE", "available", "core_for"]
@@ -27,30 +27,19 @@ def style(*names: str) -> str:
     return "".join((HERE / f"{name}.css").read_text(encoding="utf-8") for name in names)
 
 
-def _embedded(settings: str) -> str:
-    """The elements that hold the `core_for` these settings in a page; embedded.js reads them."""
-    data = core_for(settings).read_bytes()
-    words = np.frombuffer(data + bytes(-len(data) % 4), ">u4").astype(np.int64)
-    digits = words[:, None] // 85 ** np.arange(4, -1, -1) % 85 + ord("(")
-    text = digits.astype(np.uint8).tobytes().decode().replace("<", "!")
-    code = bundle("embedded", HERE)
-    return (
-        f'<script type="text/plain" id="distlab-core" data-bytes="{len(data)}">{text}</script>'
-        f"<script>{{{code}offerCore();}}</script>"
-    )
-
-
 def scripts(names: tuple[str, ...], start: str, core: str | None = None, settings: str = "") -> str:
     """The elements that bring the core and these scripts; `start` is the call that begins.
 
     core: the address of a shared `core_script`; by default the page holds the `core_for` its settings.
     """
-    code, worker = bundle(names, HERE), bundle("worker", HERE)
-    held = _embedded(settings) if core is None else f'<script src="{core}"></script>'
-    return (
-        f'{held}<script type="text/plain" id="distlab-worker">{worker}</script>'
-        f'<script type="module">{code}\n{start}</script>'
-    )
+    code = f'<script type="module">{bundle(names, HERE)}\n{start}</script>'
+    return _page.core_elements(settings, core) + code
+
+
+def stage(settings: str, page: str = "") -> str:
+    """The elements that play any setting of the models which this text names. `page` may have the player."""
+    player = _page.player_element()
+    return f"<script>{designs.script(settings)}</script>{'' if player in page else player}"
 
 
 def figures(page: str, core: str | None = None) -> str:
@@ -58,4 +47,5 @@ def figures(page: str, core: str | None = None) -> str:
     if not available():
         return ""
     settings = " ".join(spec for _, spec in re.findall(r"""data-spec=(["'])(.*?)\1""", page))
-    return markup.style(style("live")) + scripts(FIGURE, "startFigures();", core, settings)
+    staged = stage(settings, page) if re.search("dl-live|distlab-linked", page) else ""
+    return staged + markup.style(style("live")) + scripts(FIGURE, "startFigures();", core, settings)

@@ -5,14 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from distlab._inputs.model import Model
-from distlab._stage import design, page, script
+from distlab._stage import design, designs, page
 from distlab._stage.show import show
-
-PLAYER = """async (host, payload) => {
-const player = await mount(host, payload, STYLE, { simulate: pageSimulator(payload) });
-if (!prefersStill()) player.transport.play(READING);
-return player;
-}"""
 
 
 def has_scene(model: Model) -> bool:
@@ -28,6 +22,5 @@ def _example(model: Model) -> str:
 def files(models: Iterable[Model]) -> dict[str, str]:
     """The texts of the player and of each model's example, by their paths."""
     found = {f"scenes/{model.name}.js": _example(model) for model in models if has_scene(model)}
-    start = PLAYER.replace("STYLE", page.player_style())
-    player = f'"use strict";{{{script.bundle("mount")}\ndocument.currentScript.brings = {start};}}\n'
+    player = f'"use strict";{designs.script(" ".join(found))}{page.stage()}\n'
     return found and found | {"scenes/player.js": player}

@@ -1,15 +1,55 @@
-/* A model's example on the stage. scenes.py writes the player and each scene as files of their own. */
+/* The runs of settings on the stage, simulated by the page's core. The player is a script of its own. */
 
 import { loadScript } from "./loader.js";
 
+/** @import {Stage} from "../_stage/player/offer.js" */
+/** @import {Pair} from "../_stage/player/pair.js" */
 /** @import {Player} from "../_stage/player/player.js" */
-/** @typedef {(host: HTMLElement, payload: unknown) => Promise<Player>} StartPlayer */
+/** @import {Setting} from "./core.js" */
+/** @import {Runs, Watched} from "./linked.js" */
 
+/** @param {string} name of a script that scenes.py writes */
+function loadScene(name) {
+  const src = `scenes/${name}.js`;
+  return loadScript(src, `The scene cannot be shown, because ${src} could not be loaded.`);
+}
+
+/** @returns {Promise<Stage>} A page with designs unpacks its own player, and the playground loads it. */
+export async function theStage() {
+  if (!("distlabStage" in globalThis))
+    await ("distlabDesigns" in globalThis
+      ? new Promise((offered) => addEventListener("distlab-stage", offered, { once: true }))
+      : loadScene("player"));
+  return Reflect.get(globalThis, "distlabStage");
+}
+
+/** @returns {Runs<Watched & {setting: Setting}>} */
+export const settingRuns = () => ({
+  async prepare({ setting }) {
+    const stage = await theStage();
+    stage.warmUp(setting);
+    return (await stage.stagingOf(setting.model)) ? "" : `${setting.model} has no scene, so no run plays.`;
+  },
+  async values({ setting }, { name, source = name }) {
+    const stage = await theStage();
+    const asked = Array.from({ length: setting.reps }, (_, rep) =>
+      stage.askAboutRun("sweep", setting, rep, [`get ${source}`], 1),
+    );
+    const answers = await Promise.allSettled(asked);
+    return {
+      values: answers.map((one) => (one.status === "fulfilled" ? one.value.values[0] : null)),
+      worst: (await stage.stagingOf(setting.model))?.worst[name.replace(/.*\./, "")],
+      seed: String(setting.seed),
+    };
+  },
+  open: async ({ setting }, rep) => (await theStage()).openSetting(setting, rep),
+});
+
+/** A place in which one scene or one pair plays. Each stays until the next is ready. */
 export class StageView {
-  /** @type {Map<string, Promise<unknown>>} */
-  files = new Map();
-  /** @type {Player | undefined} */
+  /** @type {Player | Pair | undefined} */
   player;
+  asked = 0;
 
   /** @param {HTMLElement} place */
   constructor(place) {
@@ -17,35 +57,53 @@ export class StageView {
   }
 
   /**
-   * What a script of the folder `scenes` brings.
-   * @param {string} name
+   * @param {(stage: Stage, host: HTMLElement) => Promise<Player | Pair>} make
+   * @param {boolean} rests whether it waits until the first caption is read
    */
-  load(name) {
-    const src = `scenes/${name}.js`;
-    const loading =
-      this.files.get(name) ??
-      loadScript(src, `The scene cannot be shown, because ${src} could not be loaded.`).then(
-        (script) => Reflect.get(script, "brings"),
-        (error) => {
-          this.files.delete(name);
-          throw error;
-        },
-      );
-    this.files.set(name, loading);
-    return loading;
+  async put(make, rests = false) {
+    const asked = ++this.asked;
+    const host = this.place.appendChild(document.createElement("div"));
+    try {
+      const stage = await theStage();
+      const player = await make(stage, host);
+      if (asked !== this.asked) return player.close();
+      this.player?.close();
+      this.player = player;
+      while (host.previousSibling) host.previousSibling.remove();
+      if (!stage.prefersStill()) player.transport.play(rests ? stage.READING : 0);
+    } catch (error) {
+      if (asked !== this.asked) return;
+      this.close();
+      throw error;
+    } finally {
+      if (asked !== this.asked) host.remove();
+    }
   }
 
-  /** @param {string} model */
-  async show(model) {
+  /** @param {string} model whose example plays */
+  show(model) {
     this.close();
-    const host = this.place.appendChild(document.createElement("div"));
-    const [start, payload] = await Promise.all([this.load("player"), this.load(model)]);
-    const player = await /** @type {StartPlayer} */ (start)(host, payload);
-    if (host.isConnected) this.player = player;
-    else player.close();
+    return this.put(async (stage, host) => {
+      const payload = Reflect.get(await loadScene(model), "brings");
+      return stage.mount(host, payload, stage.css, { simulate: stage.pageSimulator(payload) });
+    }, true);
+  }
+
+  /**
+   * Play the first repetition of a run.
+   * @template Run
+   * @param {Run} run
+   * @param {Runs<Run>} runs
+   */
+  play(run, runs) {
+    return this.put(async (stage, host) => {
+      const { payload, simulate } = await runs.open(run, 0);
+      return stage.mount(host, payload, stage.css, { simulate });
+    });
   }
 
   close() {
+    this.asked++;
     this.player?.close();
     this.player = undefined;
     this.place.textContent = "";

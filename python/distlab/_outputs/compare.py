@@ -7,6 +7,10 @@ The values themselves are those of ``stats``, for example quantiles of merged hi
 come from the same estimator (<distlab/estimator.h>). Exact models have no intervals.
 """
 
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
 import numpy as np
 
 from distlab._base import codes, grid, intervals
@@ -14,7 +18,13 @@ from distlab._base.checks import boolean, need, real, short, unknown
 from distlab._base.descriptors import Field
 from distlab._outputs import differing, leading, limits, merged, omitted
 from distlab._outputs.layout import Origin, Stored, fitted
+from distlab._outputs.one_run import OneRun
 from distlab._outputs.results import STATS, Sweep
+from distlab._outputs.run import Run
+
+if TYPE_CHECKING:
+    from distlab._plots.request import Columns
+    from distlab._stage.linked import LinkedView
 
 
 class Comparison(Stored):
@@ -263,6 +273,12 @@ class Comparison(Stored):
 
         return plot_compare(self, column, ax, title=title, slide=slide)
 
+    def show(self, *, x: str | None = None, y: Columns | None = None, hue: str | None = None) -> LinkedView:
+        """Both sides as curves, and two of their runs side by side; this is ``dl.show(comparison)``."""
+        from distlab._stage.linked import of_comparison
+
+        return of_comparison(self, x, y, hue, None)
+
     def summary(self, column=None):
         """The differences of a column as a text table, in display units.
 
@@ -313,9 +329,9 @@ def compare(a, b=None, /, *, over=None, baseline=None, confidence=None, paired=N
 
     Parameters
     ----------
-    a, b : Sweep
+    a, b : Sweep or Run
         One sweep and ``over``, or two sweeps of the same model on the same grid. In this case ``a`` is the
-        baseline.
+        baseline. Two runs count as sweeps of one repetition, which cannot tell an effect from noise.
     over : str
         Dimension whose values are compared, such as "servers".
     baseline : optional
@@ -330,9 +346,11 @@ def compare(a, b=None, /, *, over=None, baseline=None, confidence=None, paired=N
     -------
     Comparison
     """
+    if isinstance(a, Run) and isinstance(b, Run):
+        a, b = OneRun(a), OneRun(b)
     for name, value in (("first argument", a), ("second argument", b)):
         if not isinstance(value, Sweep) and not (name[0] == "s" and value is None):
-            raise TypeError(f"compare: the {name} must be a Sweep, not {short(value)}")
+            raise TypeError(f"compare: the {name} must be a Sweep, not {short(value)}; two runs also work")
     confidence = a.confidence if confidence is None else real("confidence", confidence, 0, 1, closed=False)
     if b is not None:
         if over is not None or baseline is not None:

@@ -99,7 +99,8 @@ def compare_html(comparison: Comparison) -> str:
             *(f"<p>{escape(text)}</p>" for text in notes),
             markup.quiet(
                 f"{more}{escape(named.method())} · "
-                "for other columns: <code>.table(column)</code>, <code>.plot(column)</code>"
+                "for other columns: <code>.table(column)</code>, <code>.plot(column)</code> · "
+                "<code>.show()</code> plays both sides"
             ),
         )
 

@@ -14,6 +14,7 @@ from distlab._markup import markup
 from distlab._outputs import parts, summary, varied
 from distlab._outputs.results import Sweep
 from distlab._plots import chart
+from distlab._plots.content import Content
 from distlab._plots.plan import make_plan
 from distlab._plots.request import Request
 
@@ -36,7 +37,8 @@ def html(sweep: Sweep) -> str:
 
 
 def _image(sweep: Sweep) -> str:
-    panels = math.prod(len(sweep.coords[d]) for d in make_plan(sweep, None, panels=True, longest=True).panels)
+    plan = make_plan(sweep, None, panels=Content.panels_max, longest=True)
+    panels = math.prod(len(sweep.coords[d]) for d in plan.panels)
     if varied.sample_text(sweep):
         panels = len(varied.names(sweep))
     if panels > PANELS_MAX:

@@ -243,7 +243,7 @@ def sweep_html(sweep: Sweep, picture: str = "") -> str:
             markup.table(head, rows),
             markup.quiet(
                 (f"and {more} more; " if more else "") + "<code>.frame()</code> <code>.dataset</code> "
-                "<code>.plot()</code>"
+                "<code>.plot()</code> · <code>dl.show(sweep)</code> leads from each point to its runs"
             ),
             markup.quiet("<br>".join(map(escape, special))),
             *(f"<p>{escape(text)}</p>" for text in omitted.remarks(sweep, main) + sweep.remarks),

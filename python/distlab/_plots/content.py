@@ -18,7 +18,7 @@ from distlab._outputs.run import Run
 from distlab._outputs.varied import POINT
 from distlab._plots import captions, course, quantity, scales, series
 from distlab._plots.formula import NAME
-from distlab._plots.plan import Plan, make_plan
+from distlab._plots.plan import PANELS_MAX, Plan, make_plan
 from distlab._plots.request import Request
 from distlab._plots.scales import Scale
 from distlab._plots.series import NO_COLUMN, NO_FIELD, Series
@@ -39,6 +39,8 @@ class Source:
 
 class Content:
     """The series of `data` in the units of the axes `x` and `y`."""
+
+    panels_max: float = PANELS_MAX
 
     def __init__(self, data: object, request: Request, like: Content | None = None) -> None:
         """like: content whose dimensions have the same places."""
@@ -87,7 +89,8 @@ class Content:
         if not sweep.dims and x in self._dims:
             x = None
         hue = None if hue in self._dims and hue not in sweep.dims else hue
-        plan = make_plan(sweep, x, hue, panels=self.request.ax is None, longest=self._is_bare)
+        panels = self.panels_max if self.request.ax is None else 0
+        plan = make_plan(sweep, x, hue, panels=panels, longest=self._is_bare)
         return plan._replace(spelled=self._is_bare and plan.x == POINT), along
 
     def _default(self, source: Source) -> str:
@@ -113,6 +116,7 @@ class Content:
             y = y._replace(failed=along.failed, failure=along.failure)
         if isinstance(result, Run):
             return [series.of_point(y, along)]
+        y = y._replace(point=np.arange(result.points).reshape(result.shape))
         found = series.of_sweep(result, source.plan, y, self.request.real or (), along)
         return found if along else (one.taken(np.argsort(one.at)) for one in found)
 

@@ -64,9 +64,9 @@ def _choose(wanted: str | None, among: Sequence[str], what: str, sweep: Sweep) -
 
 
 def make_plan(
-    sweep: Sweep, x: str | None, hue: str | None = None, *, panels: bool = False, longest: bool = False
+    sweep: Sweep, x: str | None, hue: str | None = None, *, panels: float = 0, longest: bool = False
 ) -> Plan:
-    """x is by default the first dimension with numbers, or the `longest` of them."""
+    """x is by default the first dimension with numbers, or the `longest` of them. panels: the most."""
     size = {dim: len(sweep.coords[dim]) for dim in sweep.dims}
     dims = list(size)
     x, hue = _choose(x, dims, "x", sweep), _choose(hue, dims, "hue", sweep)
@@ -83,7 +83,7 @@ def make_plan(
     if hue in (None, x):
         hue = max(rest, key=size.__getitem__, default=None)
     left = [d for d in rest if d != hue]
-    if left and (not panels or len(left) > 2 or math.prod(size[d] for d in left) > PANELS_MAX):
+    if left and panels < math.inf and (len(left) > 2 or math.prod(size[d] for d in left) > panels):
         left = (left[2:] or left[-1:]) if panels else left
         picks = _names(f"{d}={_literal(sweep.coords[d][0])}" for d in left)
         limit = f"a plot shows only two dimensions on one axes, here x = {x!r} and hue = {hue!r}"

@@ -44,6 +44,7 @@ class Quantity(NamedTuple):
     remark: str = ""  # for a maximum: what it is
     measured: tuple[str, ...] = ()  # the columns behind it
     convert: Callable[[Array], Array] | None = None  # from its only term
+    point: Array | None = None  # the numbers of the points
 
 
 def of_column(result: Sweep | Run, name: str) -> Quantity:

@@ -77,7 +77,7 @@ def plot(sweep: Sweep, request: Request) -> Picture | Axes:
     for name in (x, hue):
         if name is not None and name not in names:
             raise unknown("setting", name, names)
-    found = [quantity.of(sweep, text or _default_column(sweep)) for _, text in request.columns()]
+    found = [quantity.of(sweep, text or default_column(sweep)) for _, text in request.columns()]
     titles = [
         name or units.column_title(one.column)
         for (name, _), one in zip(request.columns(), found, strict=True)
@@ -86,7 +86,7 @@ def plot(sweep: Sweep, request: Request) -> Picture | Axes:
     clouds, levels = _clouds(sweep, found, titles, y, hue), request.heights(found[0].column, y)
     wanted = [x] if x else [name for name in names if name != hue] or names
     every = [varied.setting([sweep], name) for name in wanted]
-    settings = _strongest(every, clouds[0].values, PANELS_MAX if ax is None else 1)
+    settings = strongest(every, clouds[0].values, PANELS_MAX if ax is None else 1)
     settings.sort(key=lambda one: bool(one.labels))  # turned labels make a row tall
     if request.xlabel is not None and len(every) > 1:
         raise ValueError(f'xlabel needs the setting that it names, such as x="{settings[0].name}"')
@@ -138,7 +138,7 @@ def _y_axis(found: Sequence[Quantity], titles: Sequence[str], request: Request) 
     return scales.scale_of(shared, title, request.ylabel, typical)
 
 
-def _default_column(sweep: Sweep) -> str:
+def default_column(sweep: Sweep) -> str:
     """The first of the main columns that is not the same everywhere."""
     names = shown_columns(sweep)
     return next((name for name in names if len(np.unique(sweep.mean(name))) > 1), names[0])
@@ -166,7 +166,7 @@ def _clouds(
     return [Cloud(*part, style.look(k, len(parts)).colour, times) for k, part in enumerate(parts)]
 
 
-def _strongest(settings: list[Setting], values: Array, most: int) -> list[Setting]:
+def strongest(settings: list[Setting], values: Array, most: int) -> list[Setting]:
     """At most so many settings, in their order: those that move the ranks of the values most."""
     if len(settings) <= most:
         return settings

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
     from distlab._plots.quantity import Quantity
 
-ALONG = ("mean", "low", "high", "theory", "agree", "typical", "failed")  # a value at each place
+ALONG = ("mean", "low", "high", "theory", "agree", "typical", "failed", "point")  # a value at each place
 NO_FIELD, NO_COLUMN = Field(name="x"), Column(name="y")  # of the caller's own numbers
 
 
@@ -49,6 +49,7 @@ class Series(NamedTuple):
     tags: Sequence[str] = ()  # of points that are unrelated, and not joined
     dots: bool = True  # whether its points have markers
     steps: bool = False  # each value holds until the next
+    point: Array | None = None  # the number of each place among the points of its sweep
 
     @property
     def has_witness(self) -> bool:

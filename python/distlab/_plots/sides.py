@@ -97,15 +97,24 @@ class Sides:
         return f"{reps} repetitions, {units.number(100 * comparison.confidence)} % intervals, {kind}"
 
 
-def _named(field: Field, value: Any) -> str:
-    """Such as "Retry budget: none"."""
-    heading = units.field_title(field)
+def heading(field: Field) -> str:
+    """The name of a setting: "Retry budget", "Workers (db)"."""
+    row, _, own = units.field_title(field).rpartition(": ")
+    return f"{own} ({row})" if row else own
+
+
+def worded(field: Field, value: Any) -> str:
+    """The value of a setting."""
     text = captions.setting(field.name, value, field).removeprefix("faults:")
-    text = text.removeprefix(units.in_sentence(heading)).lstrip(": ")
+    text = text.removeprefix(units.in_sentence(units.field_title(field))).lstrip(": ")
     if field.get("type") == "distribution":
         text = re.sub(r"(?<==)\d+\.\d{9,}", lambda number: f"{float(number[0]):.4g}", text)
-    row, _, own = heading.rpartition(": ")
-    return f"{own} ({row}): {text}" if row else f"{heading}: {text}"
+    return text
+
+
+def _named(field: Field, value: Any) -> str:
+    """Such as "Retry budget: none"."""
+    return f"{heading(field)}: {worded(field, value)}"
 
 
 def _of_sweeps(comparison: Comparison) -> list[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import functools
 import math
 import re
 from collections.abc import Sequence
@@ -57,11 +58,17 @@ def of_source(source: Source, window: object) -> Scene:
     return Scene(source, None, window)
 
 
+@functools.lru_cache(maxsize=64)
+def worse_end(column: str) -> str | None:
+    """Whether the worst value of a column is its "highest" or its "lowest"; None if its name does not tell."""
+    ends = (("lowest", SPARE), ("highest", BAD), ("lowest", GOOD))
+    return next((which for which, words in ends if re.search(f"(^|_)({words})(_|$)", column)), None)
+
+
 def worst_of(column: str) -> str:
-    """Whether the worst value of a column is its "highest" or its "lowest"."""
-    for which, words in (("lowest", SPARE), ("highest", BAD), ("lowest", GOOD)):
-        if re.search(f"(^|_)({words})(_|$)", column):
-            return which
+    """The same, or an error."""
+    if which := worse_end(column):
+        return which
     raise ValueError(f'it depends on your aim which {column} is the worst: ask for "highest" or "lowest"')
 
 

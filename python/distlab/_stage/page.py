@@ -6,6 +6,9 @@ import base64
 import functools
 import gzip
 import json
+from collections.abc import Callable, Mapping
+
+import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import JsonObject
@@ -21,6 +24,7 @@ from distlab._stage import design as _design
 from distlab._stage import script
 from distlab._stage.source import ModelRun, Source, Window, faults_text, model_run
 
+Answer = Callable[[Mapping[str, str], Window | None, str], tuple[JsonObject, bytes]]
 OWN_KEYS = (
     "example",
     "faults",
@@ -72,7 +76,8 @@ def _control(run: ModelRun, design: JsonObject, control: JsonObject) -> JsonObje
     return {"name": control["name"], "usual": control["usual"], "options": list(options.items())}
 
 
-def _for_player(design: JsonObject) -> JsonObject:
+def for_player(design: JsonObject) -> JsonObject:
+    """The part of a design that the player reads."""
     return {key: value for key, value in design.items() if key not in OWN_KEYS}
 
 
@@ -93,14 +98,14 @@ def offering(design: JsonObject, source: Source, inside: str = "") -> JsonObject
 
 def component(name: str, design: JsonObject, names: str | None) -> JsonObject:
     """A component without its recording; Part in player/session.js describes it."""
-    return {"name": name, "design": _for_player(design), "names": names}
+    return {"name": name, "design": for_player(design), "names": names}
 
 
 def payload(source: Source, design: JsonObject, example: JsonObject, window: Window) -> JsonObject:
     """A scene without its recording; Payload in player/session.js describes it."""
     as_staged = example and not example["own_faults"]
     about: JsonObject = {
-        "design": _for_player(offering(design, source)),
+        "design": for_player(offering(design, source)),
         "title": source.title,
         "topic": design.get("topic", source.title),
         "question": design["question"] if as_staged else design.get("heading", f"A run of {source.title}"),
@@ -136,16 +141,63 @@ def embedded(value: object) -> str:
     return json.dumps(value, separators=(",", ":")).replace("<", "\\u003c")
 
 
+def _deflated(text: str) -> str:
+    return base64.b64encode(gzip.compress(text.encode(), 7, mtime=0)).decode()
+
+
+def packed(value: object) -> str:
+    """JSON as a short text, for `unpacked` in player/packed.js."""
+    return _deflated(json.dumps(value, separators=(",", ":")))
+
+
 @functools.lru_cache(maxsize=4)
 def self_extracting(code: str) -> str:
     """A script element that holds a module in a third of its size, and runs it."""
-    packed = base64.b64encode(gzip.compress(code.encode(), mtime=0)).decode()
-    return f'<script type="module">{EXTRACT.replace("PACKED", packed)}</script>'
+    return f'<script type="module">{EXTRACT.replace("PACKED", _deflated(code))}</script>'
 
 
 def player_style() -> str:
     """The style sheets of the player, as a string in JavaScript."""
     return embedded(script.style("stage") + script.style("choice") + script.style("player"))
+
+
+@functools.cache
+def stage() -> str:
+    """A statement that offers the player to the other scripts of a page."""
+    return f"{{{script.bundle('offer')}\nofferStage({player_style()});}}"
+
+
+def player_element() -> str:
+    """The script that offers the player, and plays all blocks above it."""
+    return self_extracting(f"{stage()}distlabStage.mountBlocks(distlabStage.css);")
+
+
+def _held_core(settings: str) -> str:
+    """The elements that hold the `core_for` these settings in a page; embedded.js reads them."""
+    data = cores.core_for(settings).read_bytes()
+    words = np.frombuffer(data + bytes(-len(data) % 4), ">u4").astype(np.int64)
+    digits = words[:, None] // 85 ** np.arange(4, -1, -1) % 85 + ord("(")
+    text = digits.astype(np.uint8).tobytes().decode().replace("<", "!")
+    code = script.bundle("embedded", cores.HERE)
+    return (
+        f'<script type="text/plain" id="distlab-core" data-bytes="{len(data)}">{text}</script>'
+        f"<script>{{{code}offerCore();}}</script>"
+    )
+
+
+def core_elements(settings: str, address: str | None = None) -> str:
+    """What `openCore` needs: the worker, and the `core_for` these settings or the script at an address."""
+    held = _held_core(settings) if address is None else f'<script src="{address}"></script>'
+    return (
+        f'{held}<script type="text/plain" id="distlab-worker">{script.bundle("worker", cores.HERE)}</script>'
+    )
+
+
+def answered(answer: Answer, request: JsonObject) -> tuple[JsonObject, list[bytes]]:
+    """The reply to `kernelSimulator` in player/simulator.js, and its buffers."""
+    window = request["window"] and tuple(request["window"])
+    result, recording = answer(request["set"], window, request.get("open", ""))
+    return {"result": result}, [recording]
 
 
 def with_rerun(about: JsonObject, source: Source) -> JsonObject:
@@ -163,14 +215,12 @@ def core_settings(about: JsonObject) -> str:
 
 def document(about: JsonObject) -> str:
     """A whole page that plays a scene. A payload `with_rerun` gets the core, to simulate its run again."""
-    if "rerun" in about:
-        worker = (cores.HERE / "worker.js").read_text(encoding="utf-8")
-        about = about | {"core": {"wasm": cores.core_text(core_settings(about)), "worker": worker}}
+    core = core_elements(core_settings(about)) if "rerun" in about else ""
     data = f'<script type="application/json" id="scene">{embedded(about)}</script>'
     code = self_extracting(f"{script.bundle('page')}\nopenPage({player_style()});")
     plain = f"<noscript>{markup.escape(about['question'])} This page needs JavaScript.</noscript>"
     return markup.document(
-        about["question"], "body{margin:0}", f"<main></main>{plain}{data}{code}", responsive=True
+        about["question"], "body{margin:0}", f"<main></main>{plain}{data}{core}{code}", responsive=True
     )
 
 
@@ -180,7 +230,7 @@ def block(about: JsonObject, twin: str = "", *, player: bool = True) -> str:
     A player serves all blocks above it too, so these can leave theirs out.
     """
     data = f'<script type="application/json">{embedded(about)}</script>'
-    code = self_extracting(f"{script.bundle('mount')}\nmountBlocks({player_style()});") if player else ""
+    code = player_element() if player else ""
     mark = f' data-twin="{twin}"' if twin else ""
     if "rerun" in about:  # a page chooses its core by the models that these attributes name
         mark += f' data-spec="{markup.escape(core_settings(about))}"'
@@ -215,3 +265,10 @@ def to_break(source: Source, about: JsonObject, twin: str = "") -> str:
 def module() -> str:
     """The player as the module of a widget."""
     return f"{script.bundle('widget')}\nexport default widgetOf({player_style()});"
+
+
+@functools.cache
+def linked_module(start: str) -> str:
+    """The player and the linked view as a module. It ends with the call `start`, which is given the style."""
+    css = script.style("stage") + script.style("live", cores.HERE) + script.style("linked", cores.HERE)
+    return f"{stage()}{script.bundle('sweep_view', cores.HERE)}\n{start}({embedded(css)});"

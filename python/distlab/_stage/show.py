@@ -1,35 +1,68 @@
-"""``dl.show``: the example of a model on the stage."""
+"""``dl.show``: the example of a model on the stage, or results in the linked view."""
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING, Any, overload
+
 from distlab._base import notices
 from distlab._base.aliases import Duration
-from distlab._base.checks import check_seed, warn
+from distlab._base.checks import check_seed, short, warn
 from distlab._engine.run import check_one, run
 from distlab._engine.unused import fixed_by_preset
 from distlab._inputs import dotted
 from distlab._inputs.design import find_with
 from distlab._inputs.model import Model
+from distlab._outputs.compare import Comparison
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
 from distlab._stage.opening import design_of
 from distlab._stage.scene import Scene
 from distlab._stage.source import model_run
 
+if TYPE_CHECKING:
+    from distlab._stage.linked import LinkedView
 
+AXES = ("x", "y", "hue")
+
+
+@overload
 def show(
-    model: str | Model,
+    model: str | Model | Run,
     /,
     *,
     seed: int | None = None,
     window: tuple[Duration, Duration | None] | None = None,
     **params: object,
-) -> Scene:
-    """Show a model at work: a small run whose settings were chosen for the eye.
+) -> Scene: ...
+@overload
+def show(
+    model: Sweep | Comparison | Run,
+    other: Sweep | Run | None = None,
+    /,
+    *,
+    window: tuple[Duration, Duration | None] | None = None,
+    **params: object,
+) -> LinkedView: ...
+def show(
+    model: str | Model | Run | Sweep | Comparison,
+    other: Sweep | Run | None = None,
+    /,
+    *,
+    seed: int | None = None,
+    window: tuple[Duration, Duration | None] | None = None,
+    **params: object,
+) -> Scene | LinkedView:
+    """Show a model at work, or the runs behind your results.
 
-    ``run.show()`` shows a run of your own instead.
+    A model plays a small run whose settings were chosen for the eye, and a run plays as it was made.
+    A sweep or a comparison opens the linked view: hover a point to read it, click it to watch one of its
+    runs, and choose two to see them side by side.
 
     Parameters
     ----------
-    model : str or Model
+    model : str, Model, Run, Sweep or Comparison
+    other : Run or Sweep, optional
+        A second run or sweep, which plays beside the first.
     seed : int, optional
         Seed of the random numbers; by default that of the example.
     window : (begin, end), optional
@@ -37,12 +70,43 @@ def show(
         with your first fault if that comes later.
     **params
         Parameters as for ``dl.run``. They replace those of the example. A preset, or a topology of
-        services, gets nothing from the example.
+        services, gets nothing from the example. The linked view takes ``x``, ``y`` and ``hue`` instead,
+        as ``dl.plot`` does.
 
     Returns
     -------
-    Scene
+    Scene or LinkedView
     """
+    if other is not None or isinstance(model, Run | Sweep | Comparison):
+        return _of_results(model, other, window, params if seed is None else params | {"seed": seed})
+    return _example(model, seed, window, params)
+
+
+def _of_results(result: object, other: object, window: Any, given: dict[str, Any]) -> Scene | LinkedView:
+    from distlab._stage import linked
+
+    takes = ("window",) if isinstance(result, Run) and other is None else (*AXES, "window")
+    for name in given.keys() - takes:
+        raise TypeError(
+            f"dl.show of this result takes {', '.join(takes)}, not {name}; its runs are already made"
+        )
+    x, y, hue = map(given.get, AXES)
+    match result, other:
+        case Run() as run, None:
+            return run.show(window)
+        case Sweep() as sweep, None:
+            return linked.LinkedView(sweep, x, y, hue, window)
+        case Comparison() as comparison, None:
+            return linked.of_comparison(comparison, x, y, hue, window)
+        case (Run() as a, Run() as b) | (Sweep() as a, Sweep() as b):
+            return linked.of_two(a, b, x, y, hue, window)
+    raise TypeError(
+        f"dl.show: expected two runs or two sweeps, got {short(result)} and {short(other)}; "
+        "other arguments need their names"
+    )
+
+
+def _example(model: str | Model, seed: int | None, window: Any, params: dict[str, Any]) -> Scene:
     fixed = fixed_by_preset(model, params)
     asked, arguments = model, params
     model, params = find_with(model, params)

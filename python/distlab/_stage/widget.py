@@ -1,10 +1,10 @@
-"""The player as a widget, whose clicks the kernel answers. anywidget serves Jupyter, Colab and VS Code."""
+"""Widgets whose requests the kernel answers. anywidget serves Jupyter, Colab and VS Code."""
 
 from __future__ import annotations
 
 import json
 import uuid
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 
 import anywidget
 import traitlets
@@ -12,32 +12,49 @@ import traitlets
 from distlab._base.aliases import JsonObject
 from distlab._pages.twin import view
 from distlab._stage import page
-from distlab._stage.source import Window
 
-Answer = Callable[[Mapping[str, str], Window, str], tuple[JsonObject, bytes]]
+Reply = Callable[[JsonObject], tuple[JsonObject, list[bytes]]]
 
 
-class Player(anywidget.AnyWidget):
-    """widget.js sends {id, set, window, open}, and gets {id, result} with the recording, or {id, error}."""
+class Answering(anywidget.AnyWidget):
+    """player/kernel.js sends a request with an id, and gets the id with a reply or with an error."""
+
+    def __init__(self, reply: Reply, **traits: object) -> None:
+        super().__init__(**traits)
+        self._reply = reply
+        self.on_msg(self._simulate)
+
+    def _simulate(self, _widget: object, request: JsonObject, _buffers: object) -> None:
+        try:
+            reply, buffers = self._reply(request)
+        except (Exception, KeyboardInterrupt) as error:  # noqa: BLE001 - the reader sees it
+            self.send({"id": request["id"], "error": str(error) or type(error).__name__})
+        else:
+            self.send({"id": request["id"]} | reply, buffers)
+
+    def bundle(self) -> JsonObject:
+        """The widget as an output, which is empty where no widgets are shown."""
+        return view(self)
+
+
+class Player(Answering):
+    """A scene; player/widget.js is the other side."""
 
     _esm = page.module()
     payload = traitlets.Unicode().tag(sync=True)
     twin = traitlets.Unicode().tag(sync=True)  # names the output with the recording, which the widget hides
 
-    def __init__(self, payload: JsonObject, answer: Answer) -> None:
-        super().__init__(payload=json.dumps(payload), twin=uuid.uuid4().hex)
+    def __init__(self, payload: JsonObject, answer: page.Answer) -> None:
         self._answer = answer
-        self.on_msg(self._simulate)
+        super().__init__(self._record, payload=json.dumps(payload), twin=uuid.uuid4().hex)
 
-    def _simulate(self, _widget: object, request: JsonObject, _buffers: object) -> None:
-        try:
-            window = (request["window"][0], request["window"][1])
-            result, recording = self._answer(request["set"], window, request.get("open", ""))
-        except (Exception, KeyboardInterrupt) as error:  # noqa: BLE001 - the player shows it
-            self.send({"id": request["id"], "error": str(error) or type(error).__name__})
-        else:
-            self.send({"id": request["id"], "result": result}, [recording])
+    def _record(self, request: JsonObject) -> tuple[JsonObject, list[bytes]]:
+        return page.answered(self._answer, request)
 
-    def bundle(self) -> JsonObject:
-        """The widget as an output, which is empty where no widgets are shown."""
-        return view(self)
+
+class Linked(Answering):
+    """A linked view; _live/sweep_view.js is the other side."""
+
+    _esm = page.linked_module("export default sweepWidget")
+    data = traitlets.Unicode().tag(sync=True)
+    hiding = traitlets.Unicode().tag(sync=True)  # HTML that hides its twin

@@ -20,6 +20,12 @@ export async function inflate(packed) {
 }
 
 /**
+ * The value that `packed` in page.py wrote.
+ * @param {string} text
+ */
+export const unpacked = async (text) => JSON.parse(new TextDecoder().decode(await inflate(text)));
+
+/**
  * The core that this page holds in itself (see embedded.js), or that a shared script has brought.
  * @returns {Gzipped | undefined}
  */

@@ -2,12 +2,12 @@
 
 import { fromLink, toLink } from "./link.js";
 import { mount } from "./mount.js";
-import { workerSimulator } from "./simulator.js";
+import { pageSimulator } from "./simulator.js";
 import { safe } from "./svg.js";
 import { prefersStill, READING } from "./transport.js";
 
 /** @import {Player} from "./player.js" */
-/** @import {Core, Repeatable} from "./simulator.js" */
+/** @import {Payload} from "./session.js" */
 
 /**
  * Show what the address says.
@@ -41,9 +41,9 @@ export async function keepInAddress(player, changed) {
 /** @param {string} css */
 export async function openPage(css) {
   const host = /** @type {HTMLElement} */ (document.querySelector("main"));
-  /** @type {Repeatable & {core?: Core}} `rerun` comes with the core */
+  /** @type {Payload} */
   const payload = JSON.parse(document.getElementById("scene")?.textContent ?? "");
-  const simulate = payload.core && workerSimulator(payload, payload.core);
+  const simulate = pageSimulator(payload);
   const before =
     `<nav><b>distlab</b> / ${safe(payload.topic)}</nav><h1>${safe(payload.question)}</h1>` +
     '<p class="intro"></p>';

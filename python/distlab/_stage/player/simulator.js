@@ -1,106 +1,50 @@
-/* The core as WebAssembly in a worker of the page, which simulates a run again. */
+/* What simulates a run again: the core of the page, or the kernel. */
 
-import { coreOfPage, inflate } from "./packed.js";
+import { openCore, runRequest } from "../../_live/core.js";
 import { readRecording } from "./recording.js";
-import { partOf } from "./session.js";
 
-/** @import {Gzipped} from "./packed.js" */
-/** @import {Payload, Simulator} from "./session.js" */
-/**
- * What page.py puts into a page that simulates.
- * @typedef {object} Core
- * @property {Gzipped} wasm
- * @property {string} worker the script of the playground's worker
- */
-/** @typedef {Payload & Required<Pick<Payload, "rerun">>} Repeatable */
+/** @import {Core} from "../../_live/core.js" */
+/** @import {Buffers} from "./kernel.js" */
+/** @import {Opening} from "./mount.js" */
+/** @import {Simulator} from "./session.js" */
+/** @import {Plain} from "./types.js" */
 
-const STEPS_MAX = 2e9; // about a minute
+/** @type {Core | null} */
+let coreOfScenes = null;
 
-/**
- * The request of page/page.h.
- * @type {(payload: Repeatable, set: Record<string, string>, window: number[], open?: string) => string}
- */
-function requestOf(payload, set, window, open) {
-  const { title, seed, rep, rowsMax, rerun } = payload;
-  const { names } = partOf(payload, open);
-  return [
-    `model ${title}`,
-    `seed ${seed}`,
-    `first ${rep}`,
-    `steps ${STEPS_MAX}`,
-    `scene ${window.join(" ")} ${rowsMax}`,
-    ...Object.entries({ ...rerun.set, ...set }).map(([name, text]) => `set ${name} ${text}`),
-    ...(open ? [`set component_tables ${open}.scene`] : []),
-    ...rerun.columns.map((name) => `get ${name}`),
-    ...(names?.split("\n") ?? []).map((name) => `name ${name}`),
-  ].join("\n");
-}
-
-/** @typedef {{error?: string, broken?: boolean, bytes: ArrayBuffer, values: Float64Array}} Answer */
-
-/** @type {(worker: Worker, message: object) => Promise<Answer>} */
-const answerOf = (worker, message) =>
-  new Promise((resolve, reject) => {
-    worker.onmessage = ({ data }) => resolve(data);
-    worker.onerror = () => reject(new Error("This browser cannot run the core."));
-    worker.postMessage(message);
-  });
-
-/**
- * Requests are answered one after the other. A worker that has run out of memory is replaced.
- * @param {Repeatable} payload
- * @param {Core} core
- * @returns {Simulator}
- */
-export function workerSimulator(payload, core) {
-  const { columns } = payload.rerun;
-  const start = async () => {
-    const worker = new Worker(URL.createObjectURL(new Blob([core.worker], { type: "text/javascript" })));
-    await answerOf(worker, { core: await inflate(core.wasm) });
-    return worker;
-  };
-  let started = start();
-  /** @type {Promise<unknown>} */
-  let previous = Promise.resolve();
-  /** @type {Simulator} */
-  const simulate = async (set, window, open) => {
-    const worker = await started;
-    const request = new TextEncoder().encode(requestOf(payload, set, window, open));
-    const { error, broken, bytes, values } = await answerOf(worker, {
-      kind: "scene",
-      request,
-      columns: columns.length,
-    });
-    if (broken) {
-      worker.terminate();
-      started = start();
-    }
-    if (error) throw new Error(error);
-    return {
-      recording: readRecording(bytes),
-      result: Object.fromEntries(columns.map((name, k) => [name, values[4 * k]])),
-    };
-  };
-  return (set, window, open) => {
-    const answer = previous.then(() => simulate(set, window, open));
-    previous = answer.catch(() => undefined);
-    return answer;
-  };
+/** All scenes of a page share a worker, so that none waits for a sweep. */
+export function sceneCore() {
+  coreOfScenes ??= openCore();
+  return coreOfScenes;
 }
 
 /**
- * The core that the page of a lesson carries, if it has one. Its worker starts with the first request.
- * @param {Payload} payload
- * @returns {Simulator | undefined}
+ * @param {Opening} payload
+ * @param {string[]} more further lines of the request; see page/page.h
+ * @returns {Simulator | undefined} nothing if the page has no core
  */
-export function pageSimulator(payload) {
-  const wasm = coreOfPage();
-  const [worker, { rerun }] = [document.getElementById("distlab-worker")?.textContent, payload];
-  if (!wasm || !worker || !rerun) return undefined;
-  /** @type {Simulator | undefined} */
-  let simulate;
-  return (set, window, open) => {
-    simulate ??= workerSimulator({ ...payload, rerun }, { wasm, worker });
-    return simulate(set, window, open);
+export function pageSimulator(payload, more = []) {
+  const { title, seed = 1, rep = 0, rowsMax, rerun } = payload;
+  const core = rerun && sceneCore();
+  if (!core) return undefined;
+  return async (set, window, open) => {
+    const { names } = payload.components.find(({ name }) => name === open) ?? payload;
+    const request = runRequest({ model: title, seed, set: { ...rerun.set, ...set } }, rep, [
+      `scene ${window?.join(" ") ?? "auto"} ${rowsMax}`,
+      ...(open ? [`set component_tables ${open}.scene`] : []),
+      ...more.filter((line) => !open || line !== "params"), // a component records its own
+      ...rerun.columns.map((name) => `get ${name}`),
+      ...(names?.split("\n") ?? []).map((name) => `name ${name}`),
+    ]);
+    const { bytes, values } = await core.ask({}, "scene", request, rerun.columns.length);
+    const result = Object.fromEntries(rerun.columns.map((name, k) => [name, values[4 * k]]));
+    return { recording: readRecording(bytes), result };
   };
 }
+
+/** @type {(ask: (request: object) => Promise<[{result: Record<string, Plain>}, Buffers]>) => Simulator} */
+export const kernelSimulator = (ask) => async (set, window, open = "") => {
+  const [{ result }, [view]] = await ask({ set, window, open });
+  const bytes = view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength);
+  return { recording: readRecording(bytes), result };
+};

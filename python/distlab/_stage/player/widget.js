@@ -2,29 +2,21 @@
 
 import { askKernel } from "./kernel.js";
 import { mount } from "./mount.js";
-import { readRecording } from "./recording.js";
+import { kernelSimulator } from "./simulator.js";
 
 /** @import {WidgetModel} from "./kernel.js" */
-/** @import {Simulator} from "./session.js" */
 /** @import {Plain} from "./types.js" */
 /** @typedef {WidgetModel<{result: Record<string, Plain>}>} SceneModel */
 
 const PATIENCE = 60_000; // ms
-
-/** @type {(model: SceneModel) => Simulator} */
-const kernelSimulator = (model) => async (set, window, open = "") => {
-  const how = { patience: PATIENCE, source: "cell" };
-  const [{ result }, [view]] = await askKernel(model, { set, window, open }, how);
-  const bytes = view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength);
-  return { recording: readRecording(bytes), result };
-};
 
 /** @param {string} css */
 export const widgetOf = (css) => ({
   /** @param {{model: SceneModel, el: HTMLElement}} view */
   async render({ model, el }) {
     const host = el.appendChild(Object.assign(document.createElement("div"), { className: "distlab-scene" }));
-    const simulate = kernelSimulator(model);
+    const how = { patience: PATIENCE, source: "cell" };
+    const simulate = kernelSimulator((what) => askKernel(model, what, how));
     const open = () => mount(host, JSON.parse(model.get("payload")), css, { simulate });
     let player = open();
     const reopen = () => {

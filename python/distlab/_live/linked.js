@@ -1,0 +1,234 @@
+/* The linked view: hover a point to read it, click it to watch one of its runs, choose two to compare them.
+ * It is given curves, and `Runs` that come from the page's core, from the kernel or from recordings. */
+
+import { differingTitles, pairSentence, rankedRuns, runSentence, settingLines } from "./linked_words.js";
+import { ChartPointer } from "./pointer.js";
+import { StageView } from "./stage.js";
+
+/** @import {Opening} from "../_stage/player/mount.js" */
+/** @import {Simulator} from "../_stage/player/session.js" */
+/** @import {FailureColumn} from "../_stage/player/setting.js" */
+/** @import {ChartSpec} from "./chart.js" */
+/** @typedef {{name: string, label: string, factor: number, unit?: string, source?: string}} Metric */
+/** @typedef {ChartSpec & {y: Metric}} LinkedSpec */
+/**
+ * What stands behind a point. Its `id` outlasts a new drawing, and `settings` are for people.
+ * It has a `y` if the curves show different metrics.
+ * @typedef {{id: string | number, settings: Record<string, string>, y?: Metric}} Watched
+ */
+/**
+ * A metric in each repetition, in SI units; null where the run failed. Points with the same `seed` have
+ * common random numbers. `worst` is "highest" or "lowest", if that is known.
+ * @typedef {{values: (number | null)[], seed: string, worst?: string}} Repetitions
+ */
+/**
+ * @typedef {{payload: Opening, simulate?: Simulator, warning?: string,
+ *   failures: (FailureColumn & {value: number | null})[]}} Opened
+ */
+/** @typedef {Repetitions & Opened & {run: Watched, rep: number}} Shown */
+/**
+ * @template Run
+ * @typedef {object} Runs
+ * @property {(run: Run) => Promise<string>} prepare gets ready for a click; says why nothing plays, if so
+ * @property {(run: Run, y: Metric) => Promise<Repetitions>} values
+ * @property {(run: Run, rep: number) => Promise<Opened>} open
+ */
+
+const FOLLOW_AFTER = 200; // ms without a new curve, after which the scene follows its point
+const INVITATION = "Click a point to watch one of its runs. You can then compare it with a second point.";
+const WATCH_HTML = `<div class="dl-chosen"><div role="status"><b class="dl-where"></b>
+  <p class="dl-which"></p><p class="dl-warning"></p></div><div class="dl-buttons">
+  <span role="group" aria-label="Which run"><button type="button" value="median">Typical</button
+  ><button type="button" value="highest"></button><button type="button" value="lowest"></button></span>
+  <button type="button" value="second"></button><button type="button" value="close">Close</button>
+  </div></div><div class="dl-scenes"></div>`;
+
+/** @type {(of: Repetitions, rank: string) => number} As `Sweep.show` chooses it. */
+function repetitionAt(of, rank) {
+  const known = rankedRuns(of);
+  const ran = of.values.findIndex((value) => value !== null);
+  return known.at({ lowest: 0, highest: -1 }[rank] ?? (known.length - 1) >> 1) ?? Math.max(ran, 0);
+}
+
+/** @template {Watched} Run */
+export class LinkedChart {
+  /** @type {Run[]} */
+  chosen = [];
+  /** @type {Shown[]} */
+  shown = [];
+  rank = "median";
+  wantsSecond = false;
+  /** @type {string | undefined} why nothing plays; undefined until that has been asked */
+  why;
+  asked = 0;
+  following = 0;
+
+  /**
+   * @param {HTMLElement} place
+   * @param {Runs<Run>} runs
+   * @param {{below?: HTMLElement}} options `below` takes the buttons and the scenes instead of `place`
+   */
+  constructor(place, runs, { below } = {}) {
+    const plot = '<div class="dl-plot"></div>';
+    place.innerHTML = plot;
+    this.root = below ?? place;
+    this.root.innerHTML = `<div class="dl-linked"><div>${below ? "" : plot}${WATCH_HTML}</div></div>`;
+    this.runs = runs;
+    this.stage = new StageView(this.find(".dl-scenes"));
+    this.pointer = new ChartPointer(this.find(".dl-plot", place), (run, second) =>
+      this.choose(/** @type {Run} */ (run), second),
+    );
+    this.chart = this.pointer.chart;
+    this.find(".dl-buttons").onclick = ({ target }) =>
+      this.press(/** @type {HTMLButtonElement} */ (target).value);
+    this.tell();
+  }
+
+  /** @param {string} selector */
+  find(selector, within = this.root) {
+    return /** @type {HTMLElement} */ (within.querySelector(selector));
+  }
+
+  /** @param {LinkedSpec} spec */
+  draw(spec) {
+    const { pointer } = this;
+    const state = () => JSON.stringify([this.chosen, pointer.spec?.y.name]);
+    const before = state();
+    pointer.draw(spec);
+    this.chosen = this.chosen.map((run) => /** @type {Run} */ (pointer.placeOf(run)?.point.run ?? run));
+    if (this.chosen.length > 0 && state() !== before) {
+      clearTimeout(this.following);
+      this.following = setTimeout(() => this.watch(this.chosen), FOLLOW_AFTER);
+    }
+    const first = pointer.places.find(({ point }) => point.run)?.point.run;
+    if (!first || this.why !== undefined) return;
+    this.why = "";
+    this.runs.prepare(/** @type {Run} */ (first)).then(
+      (why) => Object.assign(this, { why }).tell(),
+      () => this.tell(), // a click says what is wrong
+    );
+  }
+
+  /** Forget the chosen points, and stop their scenes. */
+  clear() {
+    this.why = undefined;
+    this.watch([]);
+  }
+
+  /** @type {(run: Run, second: boolean) => Promise<void>} While two play, a click replaces B. */
+  async choose(run, second) {
+    const [a, b] = this.chosen;
+    if (this.why || (this.wantsSecond && run.id === a.id)) return;
+    await this.watch(a && run.id !== a.id && (second || b || this.wantsSecond) ? [a, run] : [run]);
+    const isBelow = this.stage.place.getBoundingClientRect().top > innerHeight - 160;
+    if (isBelow && !this.chart.matches(":focus-visible"))
+      this.find(".dl-chosen").scrollIntoView({ block: "center" });
+  }
+
+  /** @param {string} [button] */
+  press(button) {
+    if (button === "second" && this.chosen.length === 2) this.watch([this.chosen[0]]);
+    else if (button === "second") {
+      this.wantsSecond = !this.wantsSecond;
+      this.tell();
+      this.chart.focus();
+    } else if (button === "close") {
+      this.watch([]);
+      this.chart.focus();
+    } else if (button) this.watch(this.chosen, button);
+  }
+
+  /**
+   * Play no point, one or two. B takes the repetition of A, if they have common random numbers.
+   * @param {Run[]} chosen
+   */
+  async watch(chosen, rank = chosen.length > 0 ? this.rank : "median") {
+    const asked = ++this.asked;
+    clearTimeout(this.following);
+    Object.assign(this, { chosen, rank, wantsSecond: false });
+    const y = chosen[0]?.y ?? this.pointer.spec?.y;
+    this.pointer.mark(chosen);
+    if (chosen.length === 0 || !y) return this.stop("");
+    this.stage.place.ariaBusy = "true";
+    this.tell();
+    try {
+      const each = await Promise.all(chosen.map((run) => this.runs.values(run, y)));
+      if (asked !== this.asked) return;
+      const first = repetitionAt(each[0], rank);
+      const opening = each.map(async (of, k) => {
+        const isCommon = of.seed === each[0].seed && typeof of.values[first] === "number";
+        const rep = isCommon ? first : repetitionAt(of, rank);
+        return { ...of, ...(await this.runs.open(chosen[k], rep)), run: chosen[k], rep };
+      });
+      const shown = await Promise.all(opening);
+      if (asked === this.asked) await this.play(shown, y);
+      if (asked === this.asked) this.settle(shown, shown.find(({ warning }) => warning)?.warning ?? "");
+    } catch (error) {
+      if (asked === this.asked) this.stop(/** @type {Error} */ (error).message);
+    }
+  }
+
+  /** @type {(shown: Shown[], y: Metric) => Promise<void>} */
+  play([a, b], y) {
+    return this.stage.put((stage, host) => {
+      this.find(".dl-linked").classList.toggle("dl-two", Boolean(b));
+      if (!b) return stage.mount(host, a.payload, stage.css, { simulate: a.simulate, compact: true });
+      const titles = differingTitles(a.run, b.run).slice(0, 3);
+      const sides = [a, b].map((side) => ({ ...side, label: settingLines(side.run, titles).join(" · ") }));
+      return stage.mountPair(host, sides, stage.css, { differs: pairSentence(a, b, y) });
+    });
+  }
+
+  /** @param {string} warning */
+  stop(warning) {
+    this.stage.close();
+    this.settle([], warning);
+  }
+
+  /** @type {(shown: Shown[], warning: string) => void} */
+  settle(shown, warning) {
+    this.shown = shown;
+    this.stage.place.ariaBusy = "false";
+    this.find(".dl-warning").textContent = warning;
+    this.tell();
+  }
+
+  /** Which runs play, or what to do next. */
+  sentence() {
+    const { shown, rank, why } = this;
+    const [a, b] = shown;
+    const y = a?.run.y ?? this.pointer.spec?.y;
+    if (this.chosen.length === 0) return why === "" ? INVITATION : (why ?? "");
+    if (this.wantsSecond) return "Now choose a second point in the chart.";
+    if (this.stage.place.ariaBusy === "true") return "Simulating…";
+    if (!a || !y) return "";
+    if (!b) return runSentence(a, rank, y);
+    const cause = a.seed === b.seed ? "B lacks this repetition" : "the points have independent seeds";
+    const second =
+      a.seed === b.seed && a.rep === b.rep
+        ? "The same repetition, so the same seed."
+        : `${runSentence(b, rank, y)} They cannot share a seed, because ${cause}.`;
+    return `A: ${runSentence(a, rank, y)}\nB: ${second}`;
+  }
+
+  tell() {
+    const { chosen, shown, rank } = this;
+    const [a] = shown;
+    this.find(".dl-linked").classList.toggle("dl-idle", chosen.length === 0);
+    this.find(".dl-linked").classList.toggle("dl-still", Boolean(this.why));
+    this.find(".dl-where").textContent =
+      chosen.length > 1 ? "Two runs side by side" : chosen.flatMap((run) => settingLines(run)).join(" · ");
+    this.find(".dl-which").textContent = this.sentence();
+    this.find(".dl-buttons span").hidden = a ? rankedRuns(a).length < 2 : rank === "median";
+    for (const [value, plain] of Object.entries({ median: "", highest: "Highest", lowest: "Lowest" })) {
+      const button = this.find(`[value=${value}]`);
+      button.ariaPressed = String(value === rank);
+      if (plain) button.textContent = a?.worst ? (value === a.worst ? "Worst" : "Best") : plain;
+    }
+    Object.assign(this.find("[value=second]"), {
+      textContent: chosen.length > 1 ? "Only A" : "Compare with…",
+      ariaPressed: chosen.length > 1 ? null : String(this.wantsSecond),
+      hidden: this.pointer.places.length < 2,
+    });
+  }
+}

@@ -1,0 +1,111 @@
+/* What the linked view says of a point, of a run, and of the difference between two runs. */
+
+import { limitsText, safely, shown, withUnit } from "./numbers.js";
+
+/** @import {ChartPlace} from "./chart.js" */
+/** @import {LinkedSpec, Metric, Repetitions, Shown, Watched} from "./linked.js" */
+
+const DIFFERENCES_MAX = 4;
+const SETTING_LETTERS = 90;
+const CHANCE = 0.05;
+
+/** @type {(y: Metric) => string} */
+const metricName = ({ label }) => label.replace(/ \([^()]*\)$/, "");
+
+/** @type {(title: string) => string} */
+const midSentence = (title) => title.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
+
+/** @type {(text?: string) => string} */
+const settingText = (text = "not set") =>
+  text.length > SETTING_LETTERS ? `${text.slice(0, SETTING_LETTERS)}…` : text;
+
+/** @type {(y: {label?: string, unit?: string, factor: number}, value: number | null) => string} In SI. */
+function amountText({ label = "", unit = /\(([^()]*)\)$/.exec(label)?.[1] ?? "", factor }, value) {
+  const number = (value ?? NaN) * factor;
+  const nines = unit === "%" && number > 99.9 && number < 100 - 1e-9 ? -Math.log10(100 - number) : 1;
+  if (Number.isNaN(number)) return "no value";
+  return withUnit(shown(number, 3 + Math.ceil(nines)), unit).replace(" ", "\u00a0");
+}
+
+/** @type {(run: Watched, titles?: string[]) => string[]} */
+export const settingLines = ({ settings }, titles = Object.keys(settings)) =>
+  titles.map((title) => `${title}: ${settingText(settings[title])}`);
+
+/** @type {(a: Watched, b: Watched) => string[]} */
+export const differingTitles = ({ settings: a }, { settings: b }) =>
+  Object.keys({ ...a, ...b }).filter((title) => a[title] !== b[title]);
+
+/** @type {(spec: LinkedSpec, place: ChartPlace) => string} */
+export function pointHtml({ x, y, confidence = 95 }, { point }) {
+  const { mean, low = NaN, high = NaN, theory = NaN, run, note, agree } = point;
+  const [limits, drawn] = [limitsText({ mean, low, high }), { ...y, factor: 1 }];
+  const where = run ? settingLines(run) : [`${x.label}: ${x.categories?.[point.x] ?? shown(point.x)}`];
+  const remarks = [
+    y.extreme ? `The ${y.extreme} value seen` : limits && `${confidence} % interval: ${limits}`,
+    agree && "All runs agree",
+    !Number.isNaN(theory) && `Closed form: ${amountText(drawn, theory)}`,
+    note,
+  ];
+  return (
+    where.map((line) => `<div>${safely(line)}</div>`).join("") +
+    `<b>${safely(metricName(run?.y ?? y))}: ${safely(amountText(drawn, mean))}</b>` +
+    remarks.map((line) => (line ? `<div class="dl-quiet">${safely(line)}</div>` : "")).join("")
+  );
+}
+
+/** @type {(of: Repetitions) => number[]} Those that have a value, from the lowest to the highest. */
+export const rankedRuns = ({ values }) =>
+  [...values.keys()]
+    .filter((rep) => !Number.isNaN(values[rep] ?? NaN))
+    .sort((a, b) => Number(values[a]) - Number(values[b]) || a - b);
+
+/** @type {(side: Shown, rank: string, y: Metric) => string} Which run this is. */
+export function runSentence(side, rank, y) {
+  const [known, name] = [rankedRuns(side), midSentence(metricName(y))];
+  const value = amountText(y, side.values[side.rep]);
+  const which = `Repetition ${side.payload.rep ?? side.rep}`;
+  if (known.length === 0) return `${which}. No run here has a value of ${name}.`;
+  if (known.length === 1) return `${which}, with ${name}: ${value}.`;
+  const isSame = known.every((rep) => side.values[rep] === side.values[side.rep]);
+  return `${which}, ${isSame ? "like all" : `the ${rank} of`} ${known.length} runs in ${name}: ${value}.`;
+}
+
+/** @type {(a: Repetitions, b: Repetitions) => string} What all repetitions say, by a two-sided sign test. */
+function evidenceOf(a, b) {
+  const gaps = a.values.map((value, rep) => (b.values[rep] ?? NaN) - (value ?? NaN));
+  const [up, down, same] = [1, -1, 0].map((sign) => gaps.filter((gap) => Math.sign(gap) === sign).length);
+  const count = up + down + same;
+  if (count < 2) return up + down ? " (one pair of runs cannot tell an effect from chance)" : "";
+  if (same === count) return ` (equal in all ${count} repetitions)`;
+  let [logTerm, tail] = [-(up + down) * Math.LN2, 0];
+  for (let k = 0; k <= Math.min(up, down); k++) {
+    tail += Math.exp(logTerm);
+    logTerm += Math.log((up + down - k) / (k + 1));
+  }
+  const doubt = 2 * tail > CHANCE ? ", which may be chance" : "";
+  return ` (${up > down ? "higher" : "lower"} in B in ${Math.max(up, down)} of ${count} repetitions${doubt})`;
+}
+
+/** @type {(a: Shown, b: Shown, y: Metric) => string} The settings that differ, and how these runs end. */
+export function pairSentence(a, b, y) {
+  const titles = differingTitles(a.run, b.run);
+  const changes = titles.slice(0, DIFFERENCES_MAX).map((title) => {
+    const [from, to] = [a, b].map(({ run }) => settingText(run.settings[title]));
+    return midSentence(title) + (from === to ? "" : ` from ${from} to ${to}`);
+  });
+  if (titles.length > DIFFERENCES_MAX) changes.push(`${titles.length - DIFFERENCES_MAX} more`);
+  /** @type {(title: string, texts: string[]) => string} */
+  const both = (title, [one, other]) =>
+    `${midSentence(title)} at ${one === other ? `${one} in both` : `${one} in A and ${other} in B`}`;
+  const main = [a, b].map((side) => amountText(y, side.values[side.rep]));
+  const harms = a.failures.flatMap((one) => {
+    const other = b.failures.find(({ name }) => name === one.name && name !== y.name);
+    const texts = [one, other ?? one].map(({ value }) => amountText(one, value));
+    const said = one.name === "recovered" ? `only ${one.value ? "A" : "B"} recovers` : both(one.title, texts);
+    return texts[0] === texts[1] || texts.includes("no value") ? [] : [`, and ${said}`];
+  });
+  const seeds = a.seed === b.seed && a.rep === b.rep ? "the same seed" : "different seeds";
+  const lead = changes.length ? `B changes ${new Intl.ListFormat("en").format(changes)}; on` : "On";
+  const outcome = both(metricName(y), main) + evidenceOf(a, b) + (harms[0] ?? "");
+  return `${lead} ${seeds}, these two runs have ${outcome}.`;
+}

@@ -1,0 +1,136 @@
+/* A chart whose points can be read and chosen, with a mouse, a finger or the keys. */
+
+import { chartPlaces, drawChart } from "./chart.js";
+import { pointHtml } from "./linked_words.js";
+
+/** @import {ChartPlace} from "./chart.js" */
+/** @import {LinkedSpec, Watched} from "./linked.js" */
+
+const REACH_PX = 60;
+const CHART_KEYS =
+  "Points of the chart. Arrow keys move, Enter plays a run, and Shift with Enter compares two.";
+
+export class ChartPointer {
+  /** @type {ChartPlace[]} */
+  places = [];
+  /** @type {ChartPlace | undefined} */
+  at;
+  /** @type {LinkedSpec | undefined} */
+  spec;
+  /** @type {Watched[]} */
+  chosen = [];
+
+  /**
+   * @param {HTMLElement} root
+   * @param {(run: Watched, second: boolean) => void} choose
+   */
+  constructor(root, choose) {
+    root.innerHTML = `<div tabindex="0" role="application" aria-label="${CHART_KEYS}"></div>
+      <div aria-hidden="true"></div><div class="dl-tip" role="status"></div>`;
+    const [chart, marks, tip] = /** @type {HTMLElement[]} */ ([...root.children]);
+    this.chart = chart;
+    this.marks = marks;
+    this.tip = tip;
+    /** @param {MouseEvent | KeyboardEvent} event */
+    this.choose = (event) =>
+      this.at?.point.run && choose(this.at.point.run, event.shiftKey || event.ctrlKey || event.metaKey);
+    chart.onpointermove = (event) => event.pointerType !== "touch" && this.read(this.nearest(event));
+    chart.onpointerleave = (event) => event.pointerType !== "touch" && this.read();
+    chart.onclick = (event) => {
+      this.read(this.nearest(event));
+      this.choose(event);
+    };
+    chart.onfocus = () => chart.matches(":focus-visible") && this.read(this.at ?? this.start());
+    chart.onblur = () => this.read();
+    chart.onkeydown = (event) => this.press(event);
+  }
+
+  /** @param {LinkedSpec} spec */
+  draw(spec) {
+    this.spec = spec;
+    drawChart(this.chart, spec, (drawn) => {
+      const { at } = this;
+      this.places = chartPlaces(drawn);
+      this.read(at && this.places.find(({ curve, point }) => curve === at.curve && point.x === at.point.x));
+      this.mark();
+    });
+  }
+
+  /** @param {Watched} [run] */
+  placeOf(run) {
+    return run && this.places.find(({ point }) => point.run?.id === run.id);
+  }
+
+  start() {
+    return this.placeOf(this.chosen.at(-1)) ?? this.places[0];
+  }
+
+  /** @param {MouseEvent} event */
+  nearest({ clientX, clientY }) {
+    const box = this.chart.getBoundingClientRect();
+    const [x, y] = [clientX - box.left, clientY - box.top];
+    let [best, least] = [-1, REACH_PX];
+    for (const [k, { left, top, foot }] of this.places.entries()) {
+      const distance = Math.hypot(left - x, Math.max(top - y, y - foot, 0));
+      if (distance < least) [best, least] = [k, distance];
+    }
+    return this.places[best];
+  }
+
+  /** @param {KeyboardEvent} event */
+  press(event) {
+    const at = this.at ?? this.start();
+    if (!at || event.altKey) return;
+    const along = this.places.filter(({ curve }) => curve === at.curve).sort((a, b) => a.left - b.left);
+    const k = along.indexOf(at);
+    /** @type {Map<number, ChartPlace>} of each curve, the point that is nearest along x */
+    const level = new Map();
+    const gap = (/** @type {ChartPlace=} */ place) => Math.abs((place?.point.x ?? Infinity) - at.point.x);
+    for (const place of this.places)
+      if (place === at || gap(place) < gap(level.get(place.curve))) level.set(place.curve, place);
+    const across = [...level.values()].sort((a, b) => a.top - b.top);
+    /** @type {Record<string, ChartPlace | undefined>} */
+    const moves = {
+      ArrowLeft: along[k - 1],
+      ArrowRight: along[k + 1],
+      ArrowUp: across[across.indexOf(at) - 1],
+      ArrowDown: across[across.indexOf(at) + 1],
+      Home: along[0],
+      End: along.at(-1),
+      Enter: at,
+      " ": at,
+    };
+    if (event.key === "Escape") this.read();
+    if (!(event.key in moves)) return;
+    event.preventDefault();
+    event.stopPropagation();
+    this.read(moves[event.key] ?? at);
+    if (event.key === "Enter" || event.key === " ") this.choose(event);
+  }
+
+  /** @param {ChartPlace} [at] */
+  read(at) {
+    const { tip, chart, spec } = this;
+    if (at === this.at) return;
+    this.at = at;
+    this.mark();
+    chart.classList.toggle("dl-over", Boolean(at?.point.run));
+    tip.innerHTML = at && spec ? pointHtml(spec, at) : "";
+    if (!at) return;
+    const left = Math.min(at.left - tip.offsetWidth / 2, chart.clientWidth - tip.offsetWidth);
+    const above = at.top - tip.offsetHeight - 16;
+    const top = above < 0 ? at.top + 16 : above;
+    tip.style.translate = `${Math.round(Math.max(0, left))}px ${Math.round(top)}px`;
+  }
+
+  mark(chosen = this.chosen) {
+    /** @type {(place: ChartPlace | undefined, tag: string, text: string) => string} */
+    const one = (place, tag, text) => {
+      const top = place && (text ? (place.top + place.foot) / 2 : place.top); // a bar has its value on top
+      return top ? `<${tag} class="dl-mark" style="left:${place.left}px;top:${top}px">${text}</${tag}>` : "";
+    };
+    this.chosen = chosen;
+    const letters = chosen.map((run, k) => one(this.placeOf(run), "b", "AB"[k]));
+    this.marks.innerHTML = one(this.at, "i", "") + letters.join("");
+  }
+}

@@ -1,0 +1,223 @@
+/* Results of Python in the linked view. _stage/linked.py writes the data, and answers in a kernel. */
+
+import { askKernel } from "../_stage/player/kernel.js";
+import { unpacked } from "../_stage/player/packed.js";
+import { LinkedChart } from "./linked.js";
+import { safely } from "./numbers.js";
+import { theStage } from "./stage.js";
+
+/** @import {Buffers, WidgetModel} from "../_stage/player/kernel.js" */
+/** @import {Plain} from "../_stage/player/types.js" */
+/** @import {ChartCurve} from "./chart.js" */
+/** @import {RunSetting} from "./core.js" */
+/** @import {LinkedSpec, Metric, Opened, Runs, Watched} from "./linked.js" */
+/** @typedef {(number | string | null)[]} Numbers as JSON holds them: "NaN" and "Infinity" are texts */
+/** @typedef {Watched & {point: number}} SweepPoint */
+/** @typedef {{values: Numbers, seed: string, worst?: string}} SentValues */
+/**
+ * @typedef {Omit<ChartCurve, "points"> & {panel: string[], point: number[], agree: number[], notes: string[],
+ *   numbers: Record<string, Numbers>, y: Metric}} SweepCurve
+ */
+/** @typedef {Omit<LinkedSpec, "curves"> & {curves: SweepCurve[]}} SweepChart */
+/**
+ * What a page has in the place of a kernel. Lists have an entry for each point.
+ * @typedef {object} Held
+ * @property {Record<string, SentValues[]>} values by metric
+ * @property {Record<string, Opened>} scenes recordings, by "point repetition"
+ * @property {string} missing what to say of the other runs
+ * @property {string} stale what to say of a run that differs from its stored row
+ * @property {(RunSetting & {columns: string[], first: number})[]} [sweeps] for a core
+ * @property {{sweep: number, set: Record<string, string>, sums: number[], keys?: string[]}[]} [points]
+ * @property {[number, number] | null} window
+ */
+/**
+ * @typedef {object} SweepData
+ * @property {string} id
+ * @property {Record<string, SweepChart>} charts by metric; the first one shown is ""
+ * @property {[name: string, title: string][]} metrics
+ * @property {Record<string, string>[]} settings of each point
+ * @property {number[]} opens the points that play at once
+ * @property {boolean} bare whether the chart is left out while they play
+ * @property {string} why nothing plays, if so
+ * @property {string[]} remarks
+ * @property {Held} [held]
+ */
+/** @typedef {SentValues & Opened & {chart: SweepChart, result: Record<string, Plain>}} SweepReply */
+/** @typedef {(request: object) => Promise<[SweepReply, Buffers]>} Ask */
+
+const KERNEL_PATIENCE = 120_000; // ms
+
+/** @param {SentValues} sent */
+const receivedValues = ({ values, seed, worst }) => ({
+  values: values.map((value) => (value === null ? null : Number(value))),
+  seed,
+  worst,
+});
+
+/** @type {(ask: Ask) => Runs<SweepPoint>} */
+export const kernelRuns = (ask) => ({
+  prepare: async () => "",
+  values: async (run, y) => receivedValues((await ask({ kind: "values", run, y: y.name }))[0]),
+  async open(run, rep) {
+    const [[opened], stage] = await Promise.all([ask({ kind: "scene", run, rep }), theStage()]);
+    return { ...opened, simulate: stage.kernelSimulator((how) => ask({ kind: "record", run, rep, ...how })) };
+  },
+});
+
+/** @type {(values: number[]) => number} As `checksums` in _stage/held.py. */
+function rowChecksum(values) {
+  const words = new Uint32Array(Float32Array.from(values, (value) => value || 0).buffer);
+  return words.reduce((sum, word) => (31 * sum + word) % 65521, 0);
+}
+
+/** @type {(held: Held) => Runs<SweepPoint>} */
+function heldRuns({ values, scenes, missing, stale, sweeps = [], points, window }) {
+  return {
+    async prepare() {
+      const stage = await theStage();
+      if (!points || !stage.sceneCore()) return Object.keys(scenes).length > 0 ? "" : missing;
+      stage.warmUp(sweeps[0]);
+      return "";
+    },
+    values: async ({ point }, { name }) => receivedValues(values[name][point]),
+    async open({ point }, rep) {
+      const [stage, recorded] = [await theStage(), scenes[`${point} ${rep}`]];
+      if (!points || !stage.sceneCore()) return recorded ?? Promise.reject(new Error(missing));
+      const { sweep, set, sums, keys } = points[point];
+      const { columns, first, ...base } = sweeps[sweep];
+      const setting = { ...base, set: { ...base.set, ...set } };
+      const opened = await stage.openSetting(setting, first + rep, { key: keys?.[rep], columns, window });
+      const isSame = rowChecksum(columns.map((name) => Number(opened.result[name]))) === sums[rep];
+      return { ...opened, warning: isSame ? "" : stale };
+    },
+  };
+}
+
+/** @type {(label: string, options: string[][]) => string} */
+const menuHtml = (label, options) =>
+  `<select aria-label="${label}">${options
+    .map(([value, text = value]) => `<option value="${safely(value)}">${safely(text)}</option>`)
+    .join("")}</select>`;
+
+export class SweepView {
+  /** @type {SweepData | undefined} */
+  data;
+
+  /**
+   * @param {HTMLElement} place
+   * @param {Ask} [ask] the kernel; without it, the data hold all that there is
+   * @param {{below?: HTMLElement, menu?: boolean}} options `menu`: whether the reader chooses the metric here
+   */
+  constructor(place, ask, { below, menu = true } = {}) {
+    place.innerHTML = '<div class="dl-menus"></div><div></div><p class="dl-remarks" role="status"></p>';
+    const [menus, middle, remarks] = /** @type {HTMLElement[]} */ ([...place.children]);
+    this.menus = menus;
+    this.remarks = remarks;
+    this.menu = menu;
+    this.ask = ask ?? (() => Promise.reject(new Error("This needs a running kernel.")));
+    this.linked = new LinkedChart(middle, kernelRuns(this.ask), { below });
+    menus.onchange = () => this.draw().catch(({ message }) => remarks.replaceChildren(message));
+  }
+
+  /** @param {SweepData} data */
+  async show(data) {
+    const { linked } = this;
+    const { curves } = data.charts[""];
+    this.data = data;
+    const runs = data.held ? heldRuns(data.held) : kernelRuns(this.ask);
+    linked.runs = data.why ? { ...runs, prepare: async () => data.why } : runs;
+    linked.why = undefined;
+    const panels = curves[0].panel.map((_, k) => [...new Set(curves.map(({ panel }) => panel[k]))]);
+    this.menus.innerHTML =
+      `<label${this.menu ? "" : " hidden"}>Metric ${menuHtml("Metric", data.metrics)}</label>` +
+      panels.map((names, k) => menuHtml(`Axis ${k + 3}`, names.map((name) => [name]))).join("");
+    const holding = data.opens.map((point) => curves.find((one) => one.point.includes(point)) ?? curves[0]);
+    for (const [k, name] of holding[0]?.panel.entries() ?? []) this.selects()[k + 1].value = name;
+    await this.draw();
+    if (linked.chosen.some((run) => !linked.pointer.placeOf(run))) linked.watch([]);
+    if (data.why || holding.length === 0 || linked.chosen.length > 0) return;
+    linked.root.classList.toggle("dl-bare", data.bare);
+    await linked.watch(data.opens.map((point, k) => this.runAt(point, holding[k], curves)));
+    if (linked.shown.length === 0) linked.root.classList.remove("dl-bare");
+  }
+
+  selects() {
+    return [...this.menus.querySelectorAll("select")];
+  }
+
+  /** @type {(point: number, curve: SweepCurve, curves: SweepCurve[]) => SweepPoint & {of?: string}} */
+  runAt(point, { y }, [first]) {
+    const id = y.name === first.y.name ? point : `${point} ${y.name}`;
+    return { id, point, y, settings: this.data?.settings[point] ?? {}, of: this.data?.id };
+  }
+
+  async draw() {
+    const { data, linked } = this;
+    if (!data) return;
+    const metric = this.selects()[0].value;
+    data.charts[metric] ??= (await this.ask({ kind: "chart", y: metric }))[0].chart;
+    const [now, ...panel] = this.selects().map(({ value }) => value);
+    if (now !== metric) return;
+    const all = data.charts[metric].curves;
+    const curves = all
+      .filter((curve) => curve.panel.every((name, k) => name === panel[k]))
+      .map((curve) => ({
+        ...curve,
+        points: curve.point.map((point, k) => {
+          const [x, mean, low, high, theory] = ["x", "mean", "low", "high", "theory"].map((key) =>
+            Number(curve.numbers[key]?.[k]),
+          );
+          const run = this.runAt(point, curve, all);
+          return { x, mean, low, high, theory, run, agree: curve.agree[k] > 0, note: curve.notes[k] };
+        }),
+      }));
+    // A chosen point of another panel follows the metric too.
+    linked.chosen = linked.chosen.map((run) =>
+      all.some(({ y }) => y.name === run.y?.name) ? run : this.runAt(run.point, all[0], all),
+    );
+    linked.draw({ ...data.charts[metric], curves });
+    const lacks = data.held && !(data.held.points && (await theStage()).sceneCore());
+    const partly = lacks && Object.keys(data.held?.scenes ?? {}).length > 0 ? [data.held?.missing] : [];
+    this.remarks.textContent = [...data.remarks, ...partly].join(" ");
+  }
+}
+
+/**
+ * A view in a shadow root, in the colours of the stage.
+ * @type {(host: HTMLElement, packed: string, css: string, ask?: Ask) => Promise<SweepView>}
+ */
+async function mountSweep(host, packed, css, ask) {
+  host.attachShadow({ mode: "open" });
+  const view = new SweepView((await theStage()).themedRoot(host, css, "dl-sweep"), ask);
+  /** @type {SweepData} */
+  const data = await unpacked(packed);
+  view.show(data).then(() => Object.assign(host.dataset, { ready: "true" }));
+  return Object.assign(host, { view }).view;
+}
+
+/**
+ * Bring the views of a page to life, and those of a notebook once no widget hides them.
+ * @param {string} css
+ */
+export function mountSweeps(css) {
+  for (const host of /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(".distlab-linked"))) {
+    const packed = host.querySelector("script")?.textContent;
+    new IntersectionObserver((seen) => {
+      if (seen.at(-1)?.isIntersecting && packed && !host.shadowRoot) mountSweep(host, packed, css);
+      else if (!host.offsetWidth) Reflect.get(host, "view")?.linked.stage.close();
+    }).observe(host);
+  }
+}
+
+/** @param {string} css */
+export const sweepWidget = (css) => ({
+  /** @param {{model: WidgetModel<SweepReply>, el: HTMLElement}} shown */
+  async render({ model, el }) {
+    el.innerHTML = `<div class="distlab-linked"></div>${model.get("hiding")}`;
+    const host = /** @type {HTMLElement} */ (el.firstChild);
+    const view = await mountSweep(host, model.get("data"), css, (what) =>
+      askKernel(model, what, { patience: KERNEL_PATIENCE, source: "cell" }),
+    );
+    return () => view.linked.clear();
+  },
+});

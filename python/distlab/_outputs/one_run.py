@@ -1,0 +1,49 @@
+"""A run as a sweep of one point and one repetition, so that runs are compared like sweeps."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+
+
+class OneRun(Sweep):
+    """Its only row is `run`."""
+
+    def __init__(self, run: Run) -> None:
+        super().__init__(
+            model=run.model,
+            rows=np.array(run._row).reshape(1),
+            pool=run._pool,
+            dims=(),
+            coords={},
+            about={},
+            aux={},
+            varied=(),
+            keys=np.array([[run._key]], np.uint64),
+            metrics=np.array(run._metrics).reshape(1, 1),
+            fingerprints=np.array([[run.fingerprint or 0]], np.uint64),
+            buckets=run._buckets.view(),
+            series={},
+            tables={},
+            failures=[],
+            seed=run.seed,
+            crn=True,
+            confidence=0.95,
+            mutant=run.mutant,
+            origin=run.origin,
+        )
+        self.run = run
+
+    def replay(self, point: object = 0, rep: int = 0, **options: Any) -> Run:
+        """The run again, also if it has choices or nodes written in Python."""
+        again: Run = self.run.replay(**options)
+        return again
+
+    def theory(self, column: str) -> np.ndarray | None:
+        """As of the run: a component has none."""
+        value = self.run.theory.get(self.column(column).name)
+        return None if value is None else np.array(value)

@@ -1,0 +1,135 @@
+"""The lines of a plot as the data of a linked view; SweepChart in _live/sweep_view.js describes them."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.aliases import JsonObject
+from distlab._base.checks import unknown
+from distlab._base.descriptors import Column
+from distlab._outputs import limits, omitted, varied
+from distlab._plots import sampled
+from distlab._plots.content import TIME, Content, Source
+from distlab._plots.request import Columns, Request
+from distlab._plots.scales import Scale
+from distlab._plots.series import Series
+from distlab._plots.setting_axis import SettingAxis
+from distlab._stage.points import Points, numbers
+
+
+class _Numbered(Content):
+    """Content whose points are numbered through all sweeps. Its panels become menus, so any number fits."""
+
+    panels_max = math.inf
+
+    def __init__(self, points: Points, request: Request, like: Content | None) -> None:
+        self._firsts = dict(zip(points.named, points.firsts, strict=True))
+        super().__init__(points.named, request, like)
+
+    def _lines(self, source: Source, text: str | None) -> Iterable[Series]:
+        first = self._firsts[source.name]
+        return (one._replace(point=np.asarray(one.point) + first) for one in super()._lines(source, text))
+
+
+def _factor(scale: Scale) -> float:
+    """A plot writes percentages at its ticks, and a chart has them as its numbers."""
+    return 100.0 if scale.percent else 1.0
+
+
+class Curves:
+    """Charts of the same points with the same x, for any y. `first` is the content of the y given here."""
+
+    def __init__(self, points: Points, x: str | None, y: Columns | None, hue: str | None) -> None:
+        Request(x, y, hue)  # checks their types
+        sweep = points.sweeps[0]
+        if x == TIME and TIME not in sweep.dims:
+            raise ValueError('x="time" has no points to choose; the scene of a point shows its run over time')
+        self.points, self._axis, self._groups = points, None, None
+        if not sampled.is_meant(sweep, x):
+            self.first = _Numbered(points, Request(x, y, hue), None)
+            return
+        names = varied.names(sweep)
+        for name in {x, hue} - {None, *names}:
+            raise unknown("setting", name, names)
+        if hue not in (None, *sweep.dims):
+            self._groups, hue = varied.setting(points.sweeps, str(hue)), None
+        self.first = _Numbered(points, Request(varied.POINT, y or sampled.default_column(sweep), hue), None)
+        if x is None:
+            values = points.sweeps[0].mean(self.first.sources[0].measured[0]).ravel()
+            x = sampled.strongest([varied.setting([sweep], name) for name in names], values, 1)[0].name
+        self._axis = SettingAxis(varied.setting(points.sweeps, x))
+
+    def chart(self, y: str = "") -> JsonObject:
+        """The chart of a column; by default the first one."""
+        asked = self.first.request
+        content = _Numbered(self.points, Request(asked.x, y, asked.hue), self.first) if y else self.first
+        line, sweep, axis = content.series[0], self.points.sweeps[0], self._axis
+        x = {"label": content.x.label, "log": line.logx, "categories": list(line.names) or None}
+        if axis:
+            x = {"label": axis.scale.label, "log": axis.log, "categories": list(axis.setting.labels) or None}
+        up = _metric(content.column, content.y) | {"label": content.y.label, "log": bool(content.y.log)}
+        if all(one.remark for one in content.series):
+            up |= limits.extreme_entry(content.column)
+        errors: dict[int, list[str]] = {}
+        for first, one in zip(self.points.firsts, self.points.sweeps, strict=True):
+            for point, _, _, text in one._failed:
+                errors.setdefault(first + point, []).append(text)
+        curves = [self._curve(content, part, errors) for one in content.series for part in self._split(one)]
+        return {"x": x, "y": up, "curves": curves, "confidence": round(100 * sweep.confidence, 6)}
+
+    def _split(self, line: Series) -> list[Series]:
+        """A line for each value of the hue, if that is a setting of a sample."""
+        if (groups := self._groups) is None:
+            return [line]
+        values = groups.values[line.point]
+        return [
+            line.taken(values == level)._replace(name=f"{line.name} {groups.text(level)}".strip())
+            for level in np.unique(values)
+        ]
+
+    def _curve(self, content: Content, line: Series, errors: dict[int, list[str]]) -> JsonObject:
+        points = np.asarray(line.point, int)
+        at = line.at * _factor(content.x)
+        if self._axis:
+            at = self._axis.places(points) * _factor(self._axis.scale)
+        parts = {key: getattr(line, key) for key in ("mean", "low", "high", "theory")}
+        shares = np.zeros(len(at)) if line.failed is None else line.failed
+        notes = [
+            f"{len(errors[point])} of its runs failed: {errors[point][0]}"
+            if point in errors
+            else f"{omitted.percent(share)} of the {line.failure}"
+            if share >= omitted.NOTABLE
+            else ""
+            for point, share in zip(points.tolist(), shares.tolist(), strict=True)
+        ]
+        return {
+            "name": line.name,
+            "panel": line.panel,
+            "scatter": bool(self._axis or line.tags),
+            "y": _metric(line.column, content.y),
+            "point": points.tolist(),
+            "agree": np.asarray(line.agree, int).tolist(),
+            "notes": notes,
+            "numbers": {"x": numbers(at)}
+            | {key: numbers(part * _factor(content.y)) for key, part in parts.items() if part is not None},
+        }
+
+    def title(self) -> str:
+        """Such as "Goodput against arrival rate"."""
+        if self._axis:
+            return f"{self.first.y_title} against {units.in_sentence(self._axis.title)}"
+        return self.first.title()
+
+
+def _metric(column: Column, scale: Scale) -> JsonObject:
+    unit = units.split_label(scale.label)[1]
+    return {
+        "name": column.get("formula", column.name),
+        "label": units.with_unit(units.column_title(column), unit),
+        "unit": unit,
+        "factor": scale.factor * _factor(scale),
+    }

@@ -1,0 +1,54 @@
+"""What a page needs to stage any setting of some models; Staging in player/setting.js describes it."""
+
+from __future__ import annotations
+
+import functools
+
+from distlab import _core
+from distlab._base import units
+from distlab._base.aliases import JsonObject
+from distlab._inputs.model import Model, find
+from distlab._outputs import failures
+from distlab._stage import design as _design
+from distlab._stage import page
+from distlab._stage.opening import worse_end
+from distlab._stage.scene import ROWS_RECORDED as ROWS_PAGE
+
+
+def failure_columns(model: Model) -> list[JsonObject]:
+    """The columns that tell what went wrong in a run, the most serious first."""
+    return [
+        {
+            "name": column.name,
+            "title": units.column_title(column),
+            "unit": units.field_unit(column),
+            "factor": units.field_factor(column),
+        }
+        for column in (units.in_percent(one.column) for one in failures.of_model(model))
+        if not column.choices and column.name != "recovery_time"  # which may be only a lower bound
+    ]
+
+
+def _staging(model: Model, design: JsonObject) -> JsonObject:
+    plan = model.fields.get("faults")
+    return {
+        "design": page.for_player(design),
+        "system": design.get("system", {}),
+        "names": _design.names_of(model.name),
+        "columns": [name for name in _design.named(design, "result") if name in model.columns],
+        "failures": failure_columns(model),
+        "worst": {name: end for name in model.columns.names if (end := worse_end(name))},
+        "faults": "" if plan and plan.type == "table" else None,
+        "rowsMax": ROWS_PAGE,
+    }
+
+
+@functools.lru_cache(maxsize=8)
+def _script(names: tuple[str, ...]) -> str:
+    found = {name: _staging(find(name), design) for name in names if (design := _design.load(name))}
+    return f'globalThis.distlabDesigns = "{page.packed(found)}";'
+
+
+def script(settings: str) -> str:
+    """A statement that brings the designs of the models which this text names."""
+    return _script(tuple(name for name in _core.models() if name in settings))

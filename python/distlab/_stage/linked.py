@@ -1,0 +1,228 @@
+"""The linked view: the curves of sweeps, and the runs behind their points. _live/sweep_view.js draws it."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import uuid
+from collections.abc import Mapping, Sequence
+
+import numpy as np
+
+from distlab._base import files, front_end, grid, units
+from distlab._base.aliases import JsonObject
+from distlab._base.checks import boolean, check_window, short
+from distlab._markup import look, markup
+from distlab._outputs import failures, leading, limits
+from distlab._outputs.compare import Comparison, compare
+from distlab._outputs.main_columns import main_columns
+from distlab._outputs.one_run import OneRun
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._pages import twin
+from distlab._plots.request import Columns
+from distlab._stage import designs, held, page
+from distlab._stage.curves import Curves
+from distlab._stage.points import Points, apart
+
+PAGE_DATA, RECORDINGS_PAGE, CHARTS_NOTEBOOK = 820_000, 620_000, 12_000  # bytes; a page stays below 1 MB
+ROWS_NOTEBOOK = 5000  # up to here, an output has what the core of an exported lesson needs
+PAGE_CSS = (
+    "body{margin:0;background:var(--page);color:var(--ink);font:15px/1.5 var(--sans)}"
+    "main{max-width:1400px;margin:auto;padding:16px clamp(8px,2.5vw,28px) 40px}"
+    "h1{margin:4px 0;font:700 clamp(22px,3vw,29px)/1.15 var(--serif);overflow-wrap:anywhere}"
+    "main>p{margin:0;font-size:13.5px;color:var(--soft)}"
+)
+
+
+class LinkedView:
+    """Curves whose points can be read, watched and compared: what ``dl.show`` makes of results.
+
+    A notebook displays it, and ``to_html`` writes it as one page.
+    """
+
+    def __init__(
+        self,
+        data: Sweep | Mapping[str, Sweep],
+        x: str | None = None,
+        y: Columns | None = None,
+        hue: str | None = None,
+        window: object = None,
+    ) -> None:
+        sweeps = {"": data} if isinstance(data, Sweep) else data
+        self._points = Points(sweeps, None if window is None else check_window(window))
+        self._curves = Curves(self._points, x, y, hue)
+        self._opens: Sequence[int] = [0] if self._points.count == 1 else []
+        self._is_of_runs = isinstance(self._points.sweeps[0], OneRun)
+        self._id = uuid.uuid4().hex
+
+    def _metrics(self) -> dict[str, str]:
+        """The titles of what the reader can choose, the main ones first. "" is the first chart."""
+        sweeps, first = self._points.sweeps, self._curves.first
+        model, drawn = sweeps[0].model, {one.column.get("formula", one.column.name) for one in first.series}
+        harms = [one.column.name for one in failures.of_model(model)]
+        found = {"": first.y_title}
+        for column in map(model.column, [*harms, *main_columns(model, None), *model.columns.names]):
+            name, title = column.name, units.column_title(column)
+            if name in found or column.choices or drawn == {name}:
+                continue
+            if all(name in one.model.columns and one.column(name).unit == column.unit for one in sweeps):
+                has_values = any(one._has_values(name) for one in sweeps)
+                found |= {name: name if title in found.values() else title} if has_values else {}
+        return found
+
+    def _data(self) -> JsonObject:
+        """SweepData in _live/sweep_view.js describes it."""
+        sweeps = self._points.sweeps
+        remarks = [text.rstrip(".") + "." for one in sweeps for text in one.remarks]
+        return {
+            "id": self._id,
+            "charts": {"": self._curves.chart()},
+            "metrics": list(self._metrics().items()),
+            "settings": self._points.settings(),
+            "opens": self._opens,
+            "bare": self._is_of_runs,
+            "why": self._points.why_still(),
+            "remarks": list(dict.fromkeys(remarks)),
+        }
+
+    def _answer(self, request: JsonObject) -> tuple[JsonObject, list[bytes]]:
+        """The reply of the kernel to a request of the view, and its buffers."""
+        if request["kind"] == "chart":
+            return {"chart": self._curves.chart(request["y"])}, []
+        point = request["run"]["point"]
+        if request["kind"] == "values":
+            return self._points.values(point, request["y"]), []
+        if request["kind"] == "scene":
+            return self._points.opened(point, request["rep"]), []
+        return page.answered(self._points.scene(point, request["rep"], None)[0]._answer, request)
+
+    def _block(self, core: JsonObject, missing: str, charts: int, recordings: int | None) -> str:
+        """The view without a kernel. charts, recordings: the bytes that further ones may take."""
+        data, points = self._data() | {"id": ""}, self._points
+        metrics, plays = dict(data["metrics"]), not data["why"]
+        data["charts"], values = held.charts(self._curves, list(metrics), charts, plays)
+        data["metrics"] = [(name, metrics[name]) for name in data["charts"]]
+        if len(data["charts"]) < len(metrics):
+            data["remarks"].append(f"This copy holds {len(data['charts'])} of {len(metrics)} metrics.")
+        scenes = {}
+        if plays and recordings is not None:
+            scenes = held.recordings(points, self._opens, next(iter(values)), recordings)
+        if scenes:
+            missing = f"This copy holds recordings of {len(scenes)} of the runs. {missing}"
+        window = points.window and [points.window[0], min(points.window[1], np.finfo(float).max)]
+        data["held"] = core | {"values": values, "scenes": scenes, "window": window}
+        data["held"] |= {"missing": missing, "stale": points.stale()}
+        mark = f' data-spec="{held.models_of(core)}"' if core else ""
+        plain = f"<p>{markup.escape(self._title())}: this view needs JavaScript, and a trusted notebook.</p>"
+        packed = f'<script type="text/plain">{page.packed(data)}</script>'
+        code = page.self_extracting(page.linked_module("mountSweeps"))
+        return f'<div class="distlab-linked"{mark}>{plain}{packed}</div>{code}'
+
+    def to_html(self, path: str | os.PathLike[str], *, live: bool | None = None) -> str:
+        """Write a page that needs neither Python nor a network; returns the path.
+
+        Parameters
+        ----------
+        live : bool, optional
+            Whether the page gets the core, so that every run plays; by default if it can.
+            Without the core, it holds recordings of the typical runs of some points.
+        """
+        if os.fspath(path).lower().endswith((".svg", ".png", ".pdf")):
+            raise ValueError(f"to_html cannot write {short(os.fspath(path))}; plot().save() writes pictures")
+        core, why, scripts = {}, "it was written with live=False", ""
+        if live is None or boolean("live", live):
+            try:
+                core, why = held.for_core(self._points), "this browser cannot run the core"
+            except ValueError as error:
+                if live:
+                    raise ValueError(f"live=True: {error}") from None
+                why = str(error)
+        if core:
+            models = held.models_of(core)
+            scripts = f"{page.core_elements(models)}<script>{designs.script(models)}</script>"
+        missing = f"The page cannot simulate further runs, because {why}."
+        taken = len(scripts) + len(page.packed(core)) if core else RECORDINGS_PAGE
+        block = self._block(
+            core, missing, max(PAGE_DATA - taken, CHARTS_NOTEBOOK), None if core else RECORDINGS_PAGE
+        )
+        about = [self._models(), *([] if self._is_of_runs else map(limits.heading, self._points.sweeps))]
+        head = f"<p><b>distlab</b> / {markup.escape(' · '.join(dict.fromkeys(about)))}</p>"
+        body = f"{scripts}<main>{head}<h1>{markup.escape(self._title())}</h1>{block}</main>"
+        text = markup.document(self._title(), look.colours() + PAGE_CSS, body, responsive=True)
+        return files.write_text(path, [text])
+
+    def _repr_html_(self) -> str:
+        core = {}
+        if sum(one.points * one.reps for one in self._points.sweeps) <= ROWS_NOTEBOOK:
+            with contextlib.suppress(ValueError):
+                core = held.for_core(self._points)
+        missing = "To simulate the run behind any point, run this cell with a kernel and widgets."
+        return self._block(core, missing, CHARTS_NOTEBOOK, 0)
+
+    def _ipython_display_(self) -> None:
+        """A copy that stays in the notebook. While a kernel lives, a widget takes its place."""
+        from IPython.display import display
+
+        html = self._repr_html_()
+        if front_end.has_anywidget():
+            from distlab._stage.widget import Linked
+
+            mark = f"distlab-{uuid.uuid4().hex}"
+            widget = Linked(self._answer, data=page.packed(self._data()), hiding=twin.hiding(mark))
+            display(widget.bundle(), raw=True)
+            html = twin.wrapped(mark, html)
+        display({"text/html": html, "text/plain": repr(self)}, raw=True)
+
+    def _models(self) -> str:
+        return " and ".join(dict.fromkeys(one.model.name for one in self._points.sweeps))
+
+    def _title(self) -> str:
+        return "Two runs side by side" if self._is_of_runs else self._curves.title()
+
+    def __repr__(self) -> str:
+        return f"<distlab linked view of {self._models()}: to_html(path) writes it as a page>"
+
+
+def _named(a: Sweep, b: Sweep) -> dict[str, Sweep]:
+    first, second = ("; ".join(map(": ".join, list(one.items())[:3])) for one in apart(a, b))
+    return {first: a, second: b} if first != second else {"first": a, "second": b}
+
+
+def of_comparison(
+    comparison: Comparison, x: str | None, y: Columns | None, hue: str | None, window: object
+) -> LinkedView:
+    """Both sides of what changed most, with the pair at which it did."""
+    if not comparison._sweeps:
+        raise ValueError("a stored comparison does not hold its runs; compare the sweeps again")
+    (sweep, *other), change = comparison._sweeps, comparison._leading()[0]
+    if isinstance(y, str) and y in comparison.model.columns:
+        change = leading.of_column(comparison, y)
+    at = int(change.order[0])
+    if other:
+        view = LinkedView(_named(sweep, *other), x, change.column.name if y is None else y, hue, window)
+        view._opens = [at, sweep.points + at]
+        return view
+    over = comparison.over
+    if hue is None and x != over and sweep.points > len(sweep.coords[over]):
+        hue = over
+    view = LinkedView(sweep, x, change.column.name if y is None else y, hue, window)
+    every = np.moveaxis(np.arange(sweep.points).reshape(sweep.shape), sweep.dims.index(over), 0)
+    base = grid.locate(over, sweep.coords[over], comparison.baseline)
+    view._opens = [int(every[base].flat[at % every[base].size]), int(np.delete(every, base, 0).flat[at])]
+    return view
+
+
+def of_two(
+    a: Sweep | Run, b: Sweep | Run, x: str | None, y: Columns | None, hue: str | None, window: object
+) -> LinkedView:
+    """Two sweeps or two runs. Runs may be of different models, and a component stands for its system."""
+    one, other = (OneRun(getattr(r, "_whole", r)) if isinstance(r, Run) else r for r in (a, b))
+    if one.model.name == other.model.name or one.dims or other.dims:
+        return of_comparison(compare(one, other), x, y, hue, window)
+    y = y or next((name for name in main_columns(one.model, None) if name in other.model.columns), None)
+    if y is None:
+        raise ValueError(f"{one.model.name} and {other.model.name} have no result in common to compare")
+    view = LinkedView(_named(one, other), x, y, hue, window)
+    view._opens = [0, 1]
+    return view

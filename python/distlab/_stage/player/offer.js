@@ -1,0 +1,20 @@
+/* The player for the other scripts of a page, so that the page holds it once. _live/stage.js takes it. */
+
+import { mount, mountBlocks, themedRoot } from "./mount.js";
+import { mountPair } from "./pair.js";
+import { askAboutRun, openSetting, stagingOf, warmUp } from "./setting.js";
+import { kernelSimulator, pageSimulator, sceneCore } from "./simulator.js";
+import { prefersStill, READING } from "./transport.js";
+
+/** @typedef {ReturnType<typeof offerStage>} Stage */
+
+/** @param {string} css */
+export function offerStage(css) {
+  const distlabStage = {
+    ...{ css, mount, mountBlocks, mountPair, themedRoot, prefersStill, READING },
+    ...{ askAboutRun, openSetting, stagingOf, warmUp, kernelSimulator, pageSimulator, sceneCore },
+  };
+  Object.assign(globalThis, { distlabStage });
+  dispatchEvent(new Event("distlab-stage"));
+  return distlabStage;
+}

@@ -1,0 +1,106 @@
+/* The scene of any setting in a page without Python, as `run.show()` makes it. */
+
+import { runRequest } from "../../_live/core.js";
+import { unpacked } from "./packed.js";
+import { describe } from "./recording.js";
+import { pageSimulator, sceneCore } from "./simulator.js";
+
+/** @import {RunSetting} from "../../_live/core.js" */
+/** @import {Opening} from "./mount.js" */
+/** @import {Simulator} from "./session.js" */
+/** @import {Design} from "./types.js" */
+/** @typedef {{name: string, title: string, unit: string, factor: number}} FailureColumn */
+/**
+ * What designs.py writes for a model.
+ * @typedef {object} Staging
+ * @property {Design} design
+ * @property {Partial<Design>} system what changes if there are components
+ * @property {string} names
+ * @property {string[]} columns those of captions
+ * @property {FailureColumn[]} failures
+ * @property {Record<string, string>} worst "highest" or "lowest", for the columns that tell
+ * @property {string | null} faults the default plan
+ * @property {number} rowsMax
+ */
+
+const WARM_STEPS = 200_000;
+
+/** @type {Promise<Record<string, Staging>> | undefined} */
+let stagings;
+
+/** @type {(model: string) => Promise<Staging | undefined>} */
+export async function stagingOf(model) {
+  stagings ??= unpacked(Reflect.get(globalThis, "distlabDesigns"));
+  return (await stagings)[model];
+}
+
+/** @type {(kind: string, setting: RunSetting, rep: number, lines: string[], columns?: number) =>
+ *   Promise<import("../../_live/core.js").CoreAnswer>} */
+export async function askAboutRun(kind, setting, rep, lines, columns) {
+  const core = sceneCore();
+  if (!core) throw new Error("This browser cannot run the core.");
+  return core.ask({}, kind, runRequest(setting, rep, lines), columns);
+}
+
+/**
+ * Let the browser compile a model before the first click, with the beginning of a run.
+ * @param {RunSetting} setting
+ */
+export async function warmUp(setting) {
+  const lines = [`steps ${WARM_STEPS}`, "scene 0 1e9 1000"];
+  if (await stagingOf(setting.model)) await askAboutRun("scene", setting, 0, lines).catch(() => undefined);
+}
+
+/**
+ * The design without the harms that the core refuses at this setting.
+ * @type {(design: Design, setting: RunSetting, plan: string | null, within: string) => Promise<Design>}
+ */
+async function withTakenHarms(design, setting, plan, within) {
+  const before = plan && plan !== "none" ? `${plan}; ` : "";
+  const taken = Object.entries(design.harms ?? {}).map(async ([name, row]) => {
+    const ends = `node=${within}0${name === "cut" ? `, peer=${within}1` : ""}`;
+    const set = { ...setting.set, faults: `${before}${row}, ${ends}, at=0, lasts=1ms, by_hand=true` };
+    return (await askAboutRun("unused", { ...setting, set }, 0, [])).names ? [[name, row]] : [];
+  });
+  return { ...design, harms: Object.fromEntries((await Promise.all(taken)).flat()) };
+}
+
+/**
+ * Simulate one repetition of a setting for the player.
+ * @param {RunSetting} setting
+ * @param {number} rep
+ * @param {{key?: string, columns?: string[], window?: [number, number] | null}} options
+ *   `key`: of a run that does not follow from its seed; `columns`: further ones for the result
+ */
+export async function openSetting(setting, rep, { key, columns = [], window = null } = {}) {
+  const { model, set, seed } = setting;
+  const staging = await stagingOf(model);
+  if (!staging) throw new Error(`${model} has no scene.`);
+  const wanted = new Set([...staging.columns, ...staging.failures.map(({ name }) => name), ...columns]);
+  const faults = set.faults ?? staging.faults;
+  /** @type {Opening} */
+  const payload = {
+    ...staging,
+    ...{ title: model, topic: model, question: `A run of ${model}`, seed: String(seed), rep, faults, window },
+    ...{ lasts: null, slowed: [], controls: [], components: [], remark: "", open: "" },
+    outcome: { params: {}, result: {} },
+    rerun: { set, columns: [...wanted] },
+  };
+  const again = pageSimulator(payload, key ? ["params", `key ${key}`] : ["params"]);
+  if (!again) throw new Error("This browser cannot run the core.");
+  const first = await again({}, window);
+  const { tables, texts } = first.recording;
+  for (const { kind, fields } of Array.from(tables.actors.text, (text) => describe(texts[text]))) {
+    if (kind !== "component") continue;
+    payload.design = { ...staging.design, ...staging.system };
+    const [name, part] = [String(fields.name), await stagingOf(String(fields.model))];
+    const design = part && (await withTakenHarms(part.design, setting, faults, `${name}.`));
+    if (part && design) payload.components.push({ name, design, names: part.names });
+  }
+  payload.design = await withTakenHarms(payload.design, setting, faults, "");
+  /** @type {Simulator} */
+  const simulate = async (changed, part, open) =>
+    part === window && !open && Object.keys(changed).length === 0 ? first : again(changed, part, open);
+  const failures = staging.failures.map((one) => ({ ...one, value: Number(first.result[one.name]) }));
+  return { payload, simulate, failures, result: first.result };
+}

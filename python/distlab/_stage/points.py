@@ -1,0 +1,175 @@
+"""The points of a linked view: their settings in words, their repetitions, and the scene of each run."""
+
+from __future__ import annotations
+
+import bisect
+import functools
+import itertools
+import math
+import warnings
+from collections.abc import Mapping
+
+import numpy as np
+
+from distlab._base import units
+from distlab._base.aliases import Array, JsonObject
+from distlab._base.checks import DistlabWarning
+from distlab._inputs.written import NO_CODE
+from distlab._outputs import bits, differing, varied
+from distlab._outputs.one_run import OneRun
+from distlab._outputs.results import Sweep
+from distlab._outputs.run import Run
+from distlab._plots import captions, quantity, sides
+from distlab._plots.formula import Formula
+from distlab._plots.plan import dim_field
+from distlab._stage import designs, opening
+from distlab._stage.scene import Scene
+from distlab._stage.source import Window, plain
+
+POINTS_MAX = 50_000
+SCENES_KEPT = 4
+DIGITS = 8
+
+
+def numbers(values: Array) -> list[float | str]:
+    """For JSON, which has only finite ones: the others are texts that JavaScript reads as numbers."""
+    names = {"nan": "NaN", "inf": "Infinity", "-inf": "-Infinity"}
+    return [float(f"{v:.{DIGITS}g}") if math.isfinite(v) else names[str(v)] for v in values.tolist()]
+
+
+def _axes(sweep: Sweep) -> list[dict[str, str]]:
+    """What varies, at each point: {"Servers": "2"}."""
+    every, found = np.arange(sweep.points), {}
+    for name in varied.names(sweep):
+        field = dim_field(sweep, name) | {"name": name}
+        dim = name if name in sweep.dims else varied.POINT
+        if dim == name:
+            values = captions.coordinates(sweep, name, field)
+        else:
+            values = varied.of_aux(sweep, name).tolist()
+        texts, title = [captions.value_name(value, field) for value in values], sides.heading(field)
+        places = np.unravel_index(every, sweep.shape)[sweep.dims.index(dim)]
+        found[name if title in found else title] = [texts[k] for k in places]
+    return [{title: texts[k] for title, texts in found.items()} for k in every]
+
+
+def apart(a: Sweep, b: Sweep) -> list[dict[str, str]]:
+    """What tells two sweeps apart, for each of them."""
+    if a.model.name != b.model.name:
+        return [{"Model": one.model.name} for one in (a, b)]
+    found = differing.settings(a, b)
+    return [{sides.heading(field): sides.worded(field, two[k]) for field, *two in found} for k in range(2)]
+
+
+class Points:
+    """The points of some sweeps, numbered through. `window` is that of all their scenes."""
+
+    def __init__(self, sweeps: Mapping[str, Sweep], window: Window | None) -> None:
+        self.named, self.sweeps, self.window = dict(sweeps), list(sweeps.values()), window
+        *self.firsts, self.count = itertools.accumulate((one.points for one in self.sweeps), initial=0)
+        if self.count > POINTS_MAX:
+            raise ValueError(
+                f"a linked view has at most {POINTS_MAX:,} points, not {self.count:,}; "
+                "select a part with sweep.sel(...)"
+            )
+        self.scene = functools.lru_cache(SCENES_KEPT)(self._scene)
+        self._singles = functools.lru_cache(2 * len(sweeps))(_singles)
+
+    def locate(self, point: int) -> tuple[Sweep, int]:
+        """The sweep of a point, and its number there."""
+        k = bisect.bisect_right(self.firsts, point) - 1
+        return self.sweeps[k], point - self.firsts[k]
+
+    def settings(self) -> list[dict[str, str]]:
+        """What tells each point from the others."""
+        own = apart(*self.sweeps) if len(self.sweeps) == 2 else []
+        if not any(own):
+            kind = "Run" if isinstance(self.sweeps[0], OneRun) else "Sweep"
+            own = [{kind: name} if name else {} for name in self.named]
+        return [whole | at for whole, sweep in zip(own, self.sweeps, strict=True) for at in _axes(sweep)]
+
+    def why_still(self) -> str:
+        """Why no run can be shown; empty if they can."""
+        for sweep in self.sweeps:
+            if sweep.model.written and sweep.model.runner is None:
+                return f"No run plays: {NO_CODE}."
+            try:
+                opening.design_of(sweep.model)
+            except ValueError:
+                if not sweep.model.written and not hasattr(getattr(sweep, "run", None), "cluster"):
+                    return f"No run plays, because {sweep.model.name} records no system over time."
+        return ""
+
+    def singles(self, point: int, y: str) -> tuple[Array, Array]:
+        """A column or a formula in each repetition of a point, and which of them failed."""
+        sweep, at = self.locate(point)
+        values, failed = self._singles(sweep, y)
+        return values[at], failed[at]
+
+    def values(self, point: int, y: str) -> JsonObject:
+        """Repetitions in _live/linked.js describes it."""
+        (values, failed), (sweep, at) = self.singles(point, y), self.locate(point)
+        return {
+            "values": [None if bad else v for v, bad in zip(numbers(values), failed, strict=True)],
+            "seed": f"{int(sweep._keys[at, 0]):x}",
+            "worst": opening.worse_end(y.rpartition(".")[2]) if y.replace(".", "").isidentifier() else None,
+        }
+
+    def stale(self, detail: str = "") -> str:
+        """What is said of a run that differs from its stored row."""
+        versions = {one.origin.version for one in self.sweeps if one.origin}
+        made = f" from distlab {' and '.join(sorted(versions))}" if versions else ""
+        return (
+            f"This result{made} no longer replays{detail and f' ({detail})'}. The scene has its settings "
+            "and its seed, but is not the run behind these numbers. Run it again to renew them."
+        )
+
+    def _scene(self, point: int, rep: int, window: Window | None = None) -> tuple[Scene, JsonObject]:
+        """The scene of a run, and what else Opened in _live/linked.js holds."""
+        sweep, at = self.locate(point)
+        for text in (text for p, r, _, text in sweep._failed if (p, r) == (at, rep)):
+            raise ValueError(f"This run failed: {text}")
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", DistlabWarning)  # the sweep has given them already
+            try:
+                run = sweep.replay(at, rep)
+            except ValueError as error:
+                raise ValueError(f"This result no longer replays: {error}") from None
+            scene = run.show(window or self.window)
+        changed = _difference(sweep, at, rep, run)
+        stored = sweep.array.reshape(-1, sweep.reps)[at, rep]
+        harms = [
+            one | {"value": plain(float(stored[one["name"]]))} for one in designs.failure_columns(run.model)
+        ]
+        return scene, {"warning": changed and self.stale(changed), "failures": harms}
+
+    def opened(self, point: int, rep: int, window: Window | None = None) -> JsonObject:
+        """The same with the recording."""
+        scene, about = self.scene(point, rep, window)
+        return about | {"payload": scene._payload()}
+
+
+def _singles(sweep: Sweep, text: str) -> tuple[Array, Array]:
+    formula = Formula(text, functools.partial(quantity.describe, sweep))
+    terms = {
+        name: quantity.setting(sweep, name)[..., None]
+        if quantity.is_setting(sweep, name)
+        else sweep._singles(name)
+        for name in formula.terms
+    }
+    values = np.broadcast_to(formula(terms), (*sweep.shape, sweep.reps))
+    return values.reshape(-1, sweep.reps), sweep._mask
+
+
+def _difference(sweep: Sweep, point: int, rep: int, run: Run) -> str:
+    """How a replay differs from its stored row; empty if it does not."""
+    without = sweep.origin.metrics if sweep.origin else ()
+    stored = (sweep._metrics[point, rep : rep + 1], sweep._buckets, int(sweep._fingerprints[point, rep]))
+    then = bits.row_bits(sweep.model, *stored, without)
+    now = bits.row_bits(run.model, run._metrics, run._buckets, run.fingerprint or 0, without)
+    names = bits.differing(then, now)
+    for column in (sweep.column(name) for name in names if name in sweep.model.columns):
+        old, new = (units.value_text(np.frombuffer(row[column.name]).item(), column) for row in (then, now))
+        if old != new:
+            return f"{column.name} was {old}, and is {new} now"
+    return "its events or last digits differ" if names else ""
