@@ -1,6 +1,7 @@
 """The scene of binary consensus against the run's trace, and the past of a run with faults by hand."""
 
 import random
+import re
 
 import pytest
 
@@ -20,8 +21,10 @@ def test_the_drawn_decisions_are_those_of_the_metrics_and_rest_on_enough_proposa
             assert decisions[0].time == pytest.approx(run.latency_mean, abs=2e-9), staged
         tolerated = staged.params.get("crashes_tolerated")
         for row in decisions:
-            cells = staged.held("proposals", row.actor, row.time).values()
-            values = [cell.value for cell in cells if cell.kind == "proposal"]
+            steps = staged.held("steps", row.actor, row.time)
+            tally = re.findall(r"(?:(\d+)×)?([01?])", steps[2].name)
+            values = [int(value) for count, value in tally if value != "?" for _ in range(int(count or 1))]
+            assert (steps[3].kind, steps[3].value) == ("decides", run.decided_1), staged
             assert set(values) == {run.decided_1} == {staged.state(row.actor, "value", row.time)}, staged
             assert len(values) > (tolerated if isinstance(tolerated, int) else (len(staged.actors) - 1) // 2)
             compared += 1
@@ -33,6 +36,8 @@ def test_the_adversary_returns_the_processes_to_the_same_values():
     for moment in staged.moments("again"):
         assert sorted(staged.state(actor, "value", moment.time) for actor in range(3)) == [0, 1, 1]
         assert "1 zero and 2 ones" in moment.caption
+    reports = {(m.source, m.round, m.value) for m in staged.messages if m.kind == "report"}
+    assert reports == {(r.owner, r.key, r.value) for r in staged.items if r.place == "rounds" and r.key <= 6}
     assert len(staged.moments("again")) == 3 and staged.run().decided == 0
 
 
