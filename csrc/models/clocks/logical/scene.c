@@ -147,14 +147,14 @@ static void show_event(const shown *v, uint32_t event)
     const dlab_logical_event *events = v->c->events, *e = &events[event];
     const stamp_text stamp = text_of(v, event);
     dlab_scene *s = v->scene;
-    dlab_scene_put(s, e->time, DLAB_PLACE("events", e->process), event + 1, "%s stamp=%s reading=%" PRId64,
-                   kinds[e->kind], stamp.text, e->wall);
+    dlab_scene_put(s, e->time, DLAB_PLACE("events", e->process), event + 1,
+                   "%s stamp=%s reading=%" PRId64 " cause=%u", kinds[e->kind], stamp.text, e->wall,
+                   e->kind == DLAB_LOGICAL_RECEIVE ? e->cause + 1 : 0);
     if (event >= EVENTS_SHOWN)
         dlab_scene_remove(s, e->time, DLAB_PLACE("events", e[-EVENTS_SHOWN].process),
                           event + 1 - EVENTS_SHOWN, DLAB_ITEM_LEFT);
     if (e->kind == DLAB_LOGICAL_RECEIVE) {
         const bool has_earlier = e->earlier != DLAB_LOGICAL_NO_EVENT;
-        dlab_scene_remove(s, e->time, DLAB_PLACE("inbox", e->process), e->cause, DLAB_ITEM_LEFT);
         dlab_scene_event(s, e->time, e->process, e->peer,
                          "receives carried=%s stamp=%s order=%d jump=%u lead=%g", text_of(v, e->cause).text,
                          stamp.text, dlab_logical_compare(v->scheme, v->c, v->vectors, e->cause, event),
@@ -169,11 +169,9 @@ static void show_event(const shown *v, uint32_t event)
         dlab_scene_event(s, e->time, 0, DLAB_NOBODY, "jumps");
 }
 
-/* A message is in the inbox from its arrival until it is received or dropped. */
 static void show_message(const shown *v, uint32_t event, const dlab_drop *drop)
 {
     const dlab_logical_event *e = &v->c->events[event];
-    const dlab_place inbox = DLAB_PLACE("inbox", e->peer);
     const stamp_text stamp = text_of(v, event);
     dlab_hop hop = { e->process, e->peer, e->time, v->c->arrivals[event], DLAB_ARRIVED };
     if (drop != NULL && (drop->reason == DLAB_DROP_CUT || drop->reason == DLAB_DROP_LOSS))
@@ -182,9 +180,6 @@ static void show_message(const shown *v, uint32_t event, const dlab_drop *drop)
     dlab_scene_message(v->scene, hop, "message stamp=%s event=%u", stamp.text, event + 1);
     if (drop != NULL && drop->reason == DLAB_DROP_REFUSED)
         dlab_scene_event(v->scene, drop->time, e->peer, e->process, "refuses");
-    if (hop.end != DLAB_ARRIVED || hop.ended > v->c->events[v->c->count - 1].time) return;
-    dlab_scene_put(v->scene, hop.ended, inbox, event, "waiting stamp=%s", stamp.text);
-    if (drop != NULL) dlab_scene_remove(v->scene, drop->time, inbox, event, DLAB_ITEM_LOST);
 }
 
 int dlab_logical_show_events(int32_t scheme, const dlab_computation *c, const dlab_vectors *vectors,

@@ -1,5 +1,6 @@
 /* Places as parts of the picture: which form draws them, and how they stand beside each other. */
 
+import { CAUSALITY } from "./causality.js";
 import { BARS, TABLE, TREE } from "./forms_blocks.js";
 import { CELLS, GAUGE, GRID, LOG, PACK } from "./forms_rows.js";
 import { AXIS, RING } from "./forms_shared.js";
@@ -32,6 +33,7 @@ export const FORMS = {
   gauge: GAUGE,
   table: TABLE,
   tree: TREE,
+  causality: CAUSALITY,
   bars: BARS,
   ring: RING,
   axis: AXIS,

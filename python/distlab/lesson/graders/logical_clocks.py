@@ -105,6 +105,7 @@ def _look(names: Sequence[str], marked: Sequence[int]) -> JsonObject:
     item = {"name": {"by": "key"} | name, "text": {"by": "key"} | first, "tone": tone}
     carried = {"by": "event"} | first
     return {
+        "kind": "cluster",
         "intro": "The timestamps are those of your rule. The red ones show the mistake.",
         "items": dict.fromkeys(KINDS, item),
         "messages": {"message": {"name": carried, "text": carried}},

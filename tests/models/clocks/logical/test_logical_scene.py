@@ -1,6 +1,7 @@
 """The scene of logical clocks against the run's table of events and its metrics."""
 
 import json
+import re
 from xml.etree import ElementTree
 
 import numpy as np
@@ -19,9 +20,8 @@ def test_a_drawn_vector_counts_the_causes_of_its_event():
     for staged in variations(NAME, 4, fixed=EXACT):
         for event in staged.run(keep=["events"]).tables["events"][::9]:
             items = staged.drawn(float(event["time"]))["items"]
-            vector = [
-                int(i["text"]) for i in items if (i["place"], i["owner"]) == ("vector", event["process"])
-            ]
+            latest = max((i for i in items if i["place"] == "events"), key=lambda i: i["key"])
+            vector = json.loads(latest["text"].split()[-1])
             assert sum(vector) == event["causes"] + 1, staged
             compared += 1
     assert compared > 20
@@ -87,7 +87,7 @@ def test_a_repair_ends_a_crash_that_had_stopped_everything_for_good():
     assert len(times) == 50 and times[-1] > 0.5 and not ((times > 0.1) & (times < 0.5)).any()
 
 
-def test_concurrent_events_are_named_by_the_columns_that_hold_their_timestamps():
+def test_concurrent_events_are_named_by_their_processes_and_timestamps():
     staged = Staged(NAME, 1, example(NAME))
     cells = {item.key: (item.owner, item.stamp) for item in staged.items if item.place == "events"}
     told = [event for event in staged.events if event.kind == "concurrent"]
@@ -100,3 +100,16 @@ def test_concurrent_events_are_named_by_the_columns_that_hold_their_timestamps()
 def test_pruned_vectors_end_with_what_they_miss():
     staged = Staged(NAME, 1, example(NAME) | {"vector": "pruned", "vector_entries": 1})
     assert f"{100 * staged.run().false_concurrency:.0f}\xa0%" in staged.scene.moments[-1].caption
+
+
+def test_the_band_covers_as_many_events_of_each_process_as_the_latest_vector_counts():
+    staged = Staged(NAME, 1, example(NAME) | {"events": 18})
+    for event in [row for row in staged.items if row.place == "events"][2::3]:
+        svg = staged.scene.still(event.time).svg
+        bands = re.findall(r'"tint violet" x="(.*?)" y="(.*?)" width="(.*?)"', svg)
+        stamps = np.array(re.findall(r'"small bold middle \w+" x="([\d.]+)" y="([\d.]+)">\[', svg), float)
+        covered = [
+            sum(x < left + w and 0 < y - top < 28 for x, y in stamps)
+            for left, top, w in np.array(bands, float)
+        ]
+        assert covered == [count for count in json.loads(event.stamp) if count]
