@@ -5,8 +5,8 @@
 #include "engine/scene/scene.h"
 #include "models/observability/incident_process/incident_process.h"
 
-/* A cause with its original share of all incidents, and the share of that which fixes have left. */
-void dlab_incident_process_show_cause(dlab_scene *s, double now, int64_t cause, double share, double left);
+/* Declare the service and the two lists of fixes. */
+void dlab_incident_process_show_open(dlab_scene *s);
 
 /* An incident that begins, with the lengths of its four phases. */
 void dlab_incident_process_show_incident(dlab_scene *s, int64_t number, const dlab_incident_process_row *row,

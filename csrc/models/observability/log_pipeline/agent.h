@@ -19,6 +19,14 @@ typedef struct dlab_log_batch {
     int64_t number; /* of the request in a scene, from 1 */
 } dlab_log_batch;
 
+enum { LOG_PIPELINE_BARS = 30 };
+
+/* What has become of the lines of one interval, for a bar of the scene's histogram. */
+typedef struct dlab_log_bar {
+    int64_t kept, lost, stored[2]; /* of good and of failed requests */
+    bool changed;                  /* since it was recorded */
+} dlab_log_bar;
+
 typedef struct dlab_log_agent {
     const dlab_log_pipeline_params *p;
     dlab_log_pipeline_metrics *m; /* the agent's own counters */
@@ -32,6 +40,9 @@ typedef struct dlab_log_agent {
     double store_crashed_at; /* the start of the store's current crash */
     dlab_scene *scene;       /* NULL unless one is recorded */
     int64_t shown_requests, shown_received, shown_lost, shown_lines, shown_failed, shown_found;
+    double bar_length, bars_due; /* s */
+    double shown_length;         /* s; of the run */
+    dlab_log_bar bars[LOG_PIPELINE_BARS];
 } dlab_log_agent;
 
 /* Send, read and lose lines until this time. */
@@ -47,14 +58,14 @@ void dlab_log_agent_write(dlab_log_agent *a, dlab_log_batch *batch);
 dlab_log_batch *dlab_log_agent_finished(dlab_log_agent *a);
 
 /* Record the scene (scene.c). A loss is shown before the lines leave their batch; `counter` says why. */
-void dlab_log_pipeline_show_open(const dlab_log_agent *a, double length);
+void dlab_log_pipeline_show_open(dlab_log_agent *a, double length);
 void dlab_log_pipeline_show_phase(const dlab_log_agent *a, const dlab_log_pipeline_phase *phase);
 void dlab_log_pipeline_show_request(dlab_log_agent *a, dlab_log_batch *b);
 void dlab_log_pipeline_show_batch(const dlab_log_agent *a, const dlab_log_batch *b);
 void dlab_log_pipeline_show_sent(dlab_log_agent *a, const dlab_log_batch *b, int64_t lines);
 void dlab_log_pipeline_show_loss(dlab_log_agent *a, const dlab_log_batch *b, int64_t lines,
                                  const int64_t *counter);
-void dlab_log_pipeline_show_counts(const dlab_log_agent *a);
+void dlab_log_pipeline_show_counts(dlab_log_agent *a);
 
 /* Record the text of a request's lines, once the store has dealt with them (text.c). */
 void dlab_log_pipeline_show_text(dlab_log_agent *a, const dlab_log_batch *b);

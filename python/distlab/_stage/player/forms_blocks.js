@@ -245,8 +245,13 @@ export const BARS = {
       top: topOf(numberOf(view.design.value ?? "{value}", item.get) || 0),
     }));
     const bars = each(placed, ({ item, left, top }) => {
-      const style = item.look === "solid" ? "fill" : "tint outlined";
-      return group(item.tone, rect(style, left, top, width, base - top, Math.min(3, pitch / 5)));
+      let foot = base;
+      return each(view.design.parts ?? [{ ...item, value: undefined }], ({ value, tone, look = "solid" }) => {
+        const tall = base - (value ? topOf(numberOf(value, item.get)) : top);
+        const style = look === "solid" ? "fill" : `tint outlined${look === "struck" ? " dashed" : ""}`;
+        foot -= tall;
+        return tall > 0 ? group(tone, rect(style, left, foot, width, tall, Math.min(3, pitch / 5))) : "";
+      });
     });
     const levels = (view.design.marks ?? []).map((mark) => topOf(numberOf(mark.at, get)));
     const values = each(placed, ({ item, left, top }) => {

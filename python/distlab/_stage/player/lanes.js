@@ -70,7 +70,9 @@ const lanesOf = (scene, view) =>
       (view.design.row
         ? found.sort(byName)
         : [...new Set([...view.owners.map((owner) => owner?.name ?? ""), ...found])]);
-    const told = scene.moments.map(({ on }) => on?.name ?? "").filter((name) => names.includes(name));
+    const told = scene.moments.flatMap(({ on, say }) =>
+      names.filter((name) => name === on?.name || say.includes(`“${name}”`)),
+    );
     const shown = [...new Set([...told, ...names])].slice(0, LANES_SHOWN);
     const lanes = names
       .filter((name) => shown.includes(name))

@@ -75,6 +75,7 @@
  * @property {Value} [around] what stands at the card of each actor in a set
  * @property {boolean} [apart]
  * @property {Value} [arity]
+ * @property {{value: Value, tone: string, look?: string}[]} [parts] of a stacked bar
  * @property {Value} [tone]
  * @property {string[]} [lanes]
  * @property {string[]} [events]
@@ -151,6 +152,7 @@
  * @property {Value} [arrange]
  * @property {boolean} [flow]
  * @property {ServiceMap} [map]
+ * @property {Value} [flow]
  * @property {boolean} [even]
  * @property {Value} [axis] what stands in place of the time
  * @property {Record<string, string>} [harms]

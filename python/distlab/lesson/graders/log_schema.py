@@ -23,8 +23,8 @@ LOOK = {
     "charts": [],
     "roles": {"store": {"lines": ["lines received"]}},
     "legend": [
-        {"shape": "dot", "tone": "blue", "text": "2", "say": "lines of a good request"},
-        {"shape": "square", "tone": "amber", "text": "3", "say": "lines of a failed request"},
+        {"shape": "dot", "tone": "blue", "text": "ok ×2", "say": "two lines of a good request"},
+        {"shape": "square", "tone": "amber", "text": "error ×3", "say": "three lines of a failed request"},
     ],
     "places": [
         {"name": "buffer", "form": "cells", "of": "agent", "inside": True, "bare": True, "heading": "Buffer"},

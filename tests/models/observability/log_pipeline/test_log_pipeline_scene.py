@@ -43,3 +43,12 @@ def test_lines_that_still_wait_are_not_told_as_stored():
     staged = Staged(NAME, 1, example(NAME) | {"agent_buffer": 1e5, "agent_bandwidth": 100})
     pending = staged.run().lines_pending
     assert pending > 1 and f"{pending:.0f} lines still wait" in staged.scene.moments[-1].caption
+
+
+@pytest.mark.parametrize("changes", [{}, {"traffic": 40}, {"log_source": "socket", "duration": 70.5}])
+def test_the_histogram_ends_with_the_counts_of_the_run(changes):
+    staged = Staged(NAME, 1, example(NAME) | changes)
+    run, bars = staged.run(), staged.held("volume", -1, staged.end).values()
+    assert sum(bar.good + bar.failed for bar in bars) == run.lines_sent
+    assert sum(bar.waiting for bar in bars) == run.lines_pending
+    assert sum(bar.gone for bar in bars) == run.lines_rotated + run.lines_dropped > 0
