@@ -91,6 +91,7 @@ struct job {
     uint32_t count; /* of a write: notices under way; of a flush: writes that it combines */
     int level, kind, message, next_message;
     bool failed, counted, travels, committed;
+    bool duplicate; /* for the scene: its cache was already fetching this item */
     ticket tickets[TIER_LEVELS_MAX];
 };
 

@@ -60,6 +60,7 @@ static void fetch(tier *t, job *j, slot *s, bool was_fetching)
         t->m->herd_size.num++;
         t->m->herd_size.den += s->fetches == 0;
     }
+    j->duplicate = s->fetches > 0;
     s->fetches++;
     if (dlab_recording(t->ctx))
         dlab_tier_show_event(t, j,

@@ -6,6 +6,7 @@
 
 enum { FIRST_ROWS = 12 }; /* the origin shows these keys, and all that are written */
 enum { LEASE_ENDS = 1 };  /* marks an event of the scene's scheduler that is not the expiry of an entry */
+enum { CROWD_RATE = 16, CROWD_KEY_RATE = 5 }; /* requests a second, in all and for each key */
 
 static uint32_t actor_of(const tier *t, uint32_t node) { return node < t->nodes ? node : t->nodes; }
 
@@ -32,12 +33,20 @@ static void show_links(tier *t, uint32_t node)
         dlab_scene_link(t->ctx->scene, 0, node, next, "calls");
 }
 
+/* Are there too many requests to follow one by one? They are then drawn as streams of dots. */
+static bool is_crowd(const tier *t)
+{
+    return t->port != NULL ||
+           t->p->read_rate + t->p->write_rate > fmin(CROWD_RATE, CROWD_KEY_RATE * (double)t->p->keys);
+}
+
 void dlab_tier_show_open(tier *t)
 {
     dlab_scene *scene = t->ctx->scene;
     t->expiries = dlab_alloc(t->ctx, 1, sizeof *t->expiries);
     if (t->expiries == NULL || dlab_scheduler_open(t->expiries, t->ctx->arena.memory, &t->ctx->err)) return;
     dlab_scene_actor(scene, t->nodes, DLAB_NOBODY, "clients");
+    dlab_scene_value(scene, 0, DLAB_NOBODY, "crowd", is_crowd(t));
     for (uint32_t node = 1; node < t->nodes; node++) {
         const int level = (int)t->servers[node].row.level;
         const uint32_t count = (level == t->inner ? t->nodes : t->first[level + 1]) - t->first[level];
@@ -170,9 +179,10 @@ void dlab_tier_show_message(tier *t, const job *j, int64_t delay_ns)
         (j->message == MESSAGE_MISS || (j->message == MESSAGE_DONE && j->kind != JOB_WRITE)) &&
         j->from < t->nodes && t->servers[j->from].faults.crashes > 0;
     const int64_t held = held_version(t, j);
-    dlab_scene_message(t->ctx->scene, hop, "%s of=%u version=%u held=%lld unchanged=%d age=%lld",
+    dlab_scene_message(t->ctx->scene, hop, "%s of=%u version=%u held=%lld unchanged=%d age=%lld old=%d",
                        names[refused ? MESSAGE_ERROR : j->message], j->key, j->version, (long long)held,
-                       j->message == MESSAGE_VALUE && held == j->version, (long long)age_of(t, j));
+                       j->message == MESSAGE_VALUE && held == j->version, (long long)age_of(t, j),
+                       j->version < j->due);
 }
 
 void dlab_tier_show_job(tier *t, const job *j, const char *place, const char *state)
@@ -180,9 +190,9 @@ void dlab_tier_show_job(tier *t, const job *j, const char *place, const char *st
     const dlab_place at = DLAB_PLACE(place, j->node);
     if (state == NULL) dlab_scene_remove(t->ctx->scene, now(t), at, j->message_id, DLAB_ITEM_LEFT);
     else
-        dlab_scene_put(t->ctx->scene, now(t), at, j->message_id, "%s of=%u version=%u is=%s",
+        dlab_scene_put(t->ctx->scene, now(t), at, j->message_id, "%s of=%u version=%u is=%s duplicate=%d",
                        j->kind == JOB_READ || j->kind == JOB_REFRESH ? "read" : "write", j->key, j->version,
-                       state);
+                       state, j->duplicate);
 }
 
 void dlab_tier_show_event(tier *t, const job *j, const char *kind, int64_t count)

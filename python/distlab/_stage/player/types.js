@@ -150,7 +150,6 @@
  * @property {Value} intro
  * @property {string} [noun]
  * @property {Value} [arrange]
- * @property {boolean} [flow]
  * @property {ServiceMap} [map]
  * @property {Value} [flow]
  * @property {boolean} [even]

@@ -35,9 +35,9 @@ ARROWS = {
     "delete": "delete",
     "done": "ok",
 }
-LOOK = {
-    "roles": _ROLES,
-    "charts": [],
+SHOP = {"roles": _ROLES, "charts": []}
+# For old copies of the lesson, which name keys by letters.
+LOOK = SHOP | {
     "legend": [
         {"shape": "square", "tone": "blue", "text": "a:0", "say": "key a, version 0"},
         {"shape": "draft", "tone": "amber", "text": "a:1*", "say": "not saved yet",
@@ -102,6 +102,6 @@ def grader(counters: str, carts: str, addresses: str) -> Finding:
     goals = [goal for _, _, goal in judged]
     for data, choice, goal in judged:
         if not goal.ok:
-            shown = walk(simulated(data, choice).show(window=data.window), look=LOOK)
+            shown = walk(simulated(data, choice).show(window=data.window), look=SHOP)
             return Finding(*goals, run=shown, note=f"The run below shows the {data.name}.")
     return Finding(*goals)

@@ -13,12 +13,14 @@ from distlab.lesson._finding import Finding, Goal
 QUERIES_MAX, WAIT_MAX, SEEDS = 10, 0.1, range(1, 6)
 _PAGE = {"text": "{of:letter}"}
 _QUERIES = {"place": "work", "of": "origin", "say": "queries at the database", "tone": "slate", "area": True}
-# Nothing is written in this lesson, so values need no versions.
-LOOK = {
+SHOP = {
     "roles": {"origin": {"name": "Database"}, "clients": {"lines": []}},
+    "charts": [{"series": [_QUERIES]}],
+}
+# For old copies of the lesson, which name keys by letters.
+LOOK = SHOP | {
     "messages": {"value": _PAGE, "set": _PAGE},
     "items": {"entry": _PAGE, "row": _PAGE, "read": _PAGE},
-    "charts": [{"series": [_QUERIES]}],
     "legend": [
         {"shape": "ring", "tone": "slate", "text": "a", "say": "request for page a"},
         {"shape": "ring", "tone": "amber", "text": "a?", "say": "miss"},
@@ -79,7 +81,7 @@ def outcome(cache: Cache, remedy: str) -> Outcome:
     ]
     worst = max(runs, key=lambda one: one["peak_recomputes"])
     wait = max(one["read_latency_max"] for one in runs)
-    return Outcome(worst["peak_recomputes"], wait, walk(worst.show(window=cache.window), look=LOOK))
+    return Outcome(worst["peak_recomputes"], wait, walk(worst.show(window=cache.window), look=SHOP))
 
 
 def grader(front: str, offers: str, categories: str) -> Finding:

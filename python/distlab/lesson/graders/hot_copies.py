@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from distlab._base.aliases import Axes, FloatArray
 
 SHARDS, IMBALANCE_MAX, READS_MAX, SEEDS = 16, 1.5, 100, range(1, 5)
+# For old copies of the lesson, which name keys by letters.
 _LEGEND = [
     {"shape": "ring", "tone": "slate", "text": "a", "say": "request for page a"},
     {"shape": "ring", "tone": "amber", "text": "a?", "say": "miss"},

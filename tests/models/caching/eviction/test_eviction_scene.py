@@ -75,7 +75,7 @@ def test_a_key_goes_straight_to_the_main_queue_if_and_only_if_it_is_a_ghost():
 @pytest.mark.parametrize(("changes", "blamed"), [({}, True), ({"capacity": 1}, False)])
 def test_the_scan_is_blamed_only_for_a_key_that_it_has_evicted(changes, blamed):
     captions = [moment.caption for moment in Staged(NAME, 1, example(NAME) | changes).moments("after")]
-    assert any("is now a miss" in caption for caption in captions) == blamed
+    assert any("The scan had evicted it" in caption for caption in captions) == blamed
 
 
 def test_users_ask_the_origin_themselves_while_the_cache_is_down():
