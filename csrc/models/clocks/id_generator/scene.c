@@ -4,14 +4,14 @@
 
 #include "models/clocks/id_generator/id_generator.h"
 
-enum { INDEX_ACTOR = DLAB_ID_GENERATORS_MAX, IDS_SHOWN = 10, MILLISECOND_NS = 1000000 };
+enum { INDEX_ACTOR = DLAB_ID_GENERATORS_MAX, IDS_SHOWN = 10, WORDED_MAX = 6, MILLISECOND_NS = 1000000 };
 enum { ULID_TIME_DIGITS = 10, UUID_TIME_DIGITS = 14 }; /* those of a UUID include two hyphens */
 
 void dlab_id_show_generators(dlab_scene *s, const dlab_id_params *p)
 {
     dlab_scene_actor(s, INDEX_ACTOR, DLAB_NOBODY, "index");
     for (uint32_t k = 0; k < p->generators; k++) {
-        dlab_scene_actor(s, k, k, "generator");
+        dlab_scene_actor(s, k, k, "generator many=%d", p->generators > WORDED_MAX);
         dlab_scene_link(s, 0, k, INDEX_ACTOR, "inserts");
     }
 }
@@ -41,6 +41,7 @@ static void put_id(dlab_scene *s, const dlab_id_params *p, const dlab_issued *id
     const dlab_id id = ids[k].id;
     const dlab_string text = dlab_id_text(p, id);
     const char *rest = text.text;
+    const double tick_ms = p->scheme == DLAB_ID_SNOWFLAKE ? 1e3 * p->tick : 1;
     uint64_t worker = 0, sequence = 0;
     if (p->scheme == DLAB_ID_SNOWFLAKE) {
         worker = id.low >> p->sequence_bits & ((UINT64_C(1) << p->worker_bits) - 1);
@@ -51,9 +52,10 @@ static void put_id(dlab_scene *s, const dlab_id_params *p, const dlab_issued *id
     }
     dlab_scene_put(s, ids[k].time, DLAB_PLACE("ids", DLAB_NOBODY), k + 1,
                    "id by=%u order=%s sorts=%.17g stamp=%" PRId64 " worker=%" PRIu64 " sequence=%" PRIu64
-                   " made=%.2f ms head=%.*s name=%s",
+                   " made=%.2f ms head=%.*s reads=%.9g ms name=%s",
                    ids[k].generator, order, sort_key(p, id, ids->id), timestamp_of(p, id), worker, sequence,
-                   (double)ids[k].time / MILLISECOND_NS, ULID_TIME_DIGITS, text.text, rest);
+                   (double)ids[k].time / MILLISECOND_NS, ULID_TIME_DIGITS, text.text,
+                   (double)timestamp_of(p, id) * tick_ms, rest);
 }
 
 int dlab_id_show_ids(const dlab_id_params *p, const dlab_issued *ids, dlab_ctx *ctx)
@@ -69,13 +71,13 @@ int dlab_id_show_ids(const dlab_id_params *p, const dlab_issued *ids, dlab_ctx *
         const bool late = id->rank < ids[highest].rank;
         const char *order = twice ? "duplicate" : late ? "late" : "last";
         if (!late) highest = k;
+        const uint32_t other = twice ? below : highest;
         dlab_scene_remove(s, id->time, DLAB_PLACE("ids", DLAB_NOBODY), (int64_t)k + 1 - IDS_SHOWN,
                           DLAB_ITEM_LEFT);
         put_id(s, p, ids, k, order);
         dlab_scene_message(s, (dlab_hop){ id->generator, INDEX_ACTOR, id->time, id->time, DLAB_ARRIVED },
-                           "insert number=%u order=%s other=%u earlier=%d", k + 1, order,
-                           1 + (twice ? below : highest),
-                           timestamp_of(p, id->id) < timestamp_of(p, ids[highest].id));
+                           "insert number=%u order=%s other=%u earlier=%d listed=%d", k + 1, order, other + 1,
+                           timestamp_of(p, id->id) < timestamp_of(p, ids[highest].id), k - other < IDS_SHOWN);
         dlab_scene_sample(s, id->time, DLAB_NOBODY, "issued", 1);
         if (late) dlab_scene_sample(s, id->time, DLAB_NOBODY, "late", 1);
         if (twice) dlab_scene_sample(s, id->time, DLAB_NOBODY, "duplicate", 1);

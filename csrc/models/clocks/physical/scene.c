@@ -5,7 +5,7 @@
 
 #include "models/clocks/physical/order.h"
 
-enum { TIME_SERVER = 1 << 20, WRITES_SHOWN = 5 };
+enum { TIME_SERVER = 1 << 20, WRITES_SHOWN = 5, PRICES = 90, WORDED_MAX = 6 };
 enum { INTERVAL_KEY, READING_KEY, TIMESTAMP_KEYS }; /* in the place `clock`; then one key for each write */
 
 void dlab_physical_show_nodes(dlab_scene *s, dlab_synced_clock *clocks, uint32_t count)
@@ -14,7 +14,7 @@ void dlab_physical_show_nodes(dlab_scene *s, dlab_synced_clock *clocks, uint32_t
     const bool asks = d->interval != INT64_MAX && d->p->sync != DLAB_SYNC_GPS;
     if (asks) dlab_scene_actor(s, TIME_SERVER, DLAB_NOBODY, "server");
     for (uint32_t k = 0; k < count; k++) {
-        dlab_scene_actor(s, k, k, "node");
+        dlab_scene_actor(s, k, k, "node many=%d", count > WORDED_MAX);
         clocks[k].scene = s;
         if (asks) dlab_scene_link(s, 0, k, TIME_SERVER, "asks");
         else if (k > 0) dlab_scene_link(s, 0, 0, k, "none");
@@ -81,12 +81,15 @@ void dlab_physical_show_step(const dlab_synced_clock *k, bool synced)
                      dlab_seconds(k->found.offset), dlab_seconds(dlab_synced_clock_error(k, k->stepped)));
 }
 
+/* The model has no values. Each write is shown with a price that differs from those of its neighbours. */
+static int price_of(int64_t write) { return (int)(write % PRICES); }
+
 static void put_write(dlab_scene *s, const dlab_order *o, int64_t time, int64_t start, const char *outcome)
 {
     const int64_t began = dlab_time_of_day(o->clocks->by, start);
     dlab_scene_put(s, time, DLAB_PLACE("writes", DLAB_NOBODY), o->count,
-                   "write node=%u began=%.4f s stamp=%.4f s outcome=%s", o->node, dlab_seconds(began),
-                   dlab_seconds(o->stamp), outcome);
+                   "write node=%u began=%.4f s stamp=%.4f s outcome=%s value=%d", o->node,
+                   dlab_seconds(began), dlab_seconds(o->stamp), outcome, price_of(o->count));
 }
 
 /* The timestamp of a write moves along its node's axis until the wait ends. After a wait that was too short,
@@ -117,7 +120,10 @@ void dlab_physical_show_write(dlab_scene *s, const dlab_order *o, int64_t start,
     if (sure > o->last) return;
     put_write(s, o, sure, start, "replicates");
     put_write(s, o, end, start, lost ? "lost" : "stored");
-    dlab_scene_event(s, end, o->node, DLAB_NOBODY, "%s number=%" PRId64 " behind=%g waited=%g",
-                     lost ? "loses" : "stores", o->count, dlab_seconds(o->highest - o->stamp),
-                     dlab_seconds(sure - start));
+    dlab_scene_event(s, end, o->node, DLAB_NOBODY,
+                     "%s number=%" PRId64 " behind=%g waited=%g value=%d kept=%d", lost ? "loses" : "stores",
+                     o->count, dlab_seconds(o->highest - o->stamp), dlab_seconds(sure - start),
+                     price_of(o->count), price_of(o->kept));
+    dlab_scene_put(s, end, DLAB_PLACE("winner", DLAB_NOBODY), 0, "winner value=%d stamp=%.4f s",
+                   price_of(o->kept), dlab_seconds(o->highest));
 }

@@ -57,9 +57,11 @@ void dlab_coordination_service_show_tree(dlab_coordination_service_driver *d, co
         if (tree->index <= d->shown) continue;
         d->shown = tree->index;
         for (const dlab_coordination_service_node *n = nodes; n < nodes + tree->count; n++)
-            dlab_scene_put(d->ctx->scene, now, place, (int64_t)n->directory << 32 | n->name,
-                           "%s path=%s client=%u modified=%u", n->owner != 0 ? "ephemeral" : "persistent",
-                           path_of(path, n->directory, n->name), k->raft.servers + n->client, n->modified);
+            dlab_scene_put(
+                d->ctx->scene, now, place, (int64_t)n->directory << 32 | n->name,
+                "%s path=%s client=%u modified=%u behind=%d", n->owner != 0 ? "ephemeral" : "persistent",
+                path_of(path, n->directory, n->name), k->raft.servers + n->client, n->modified,
+                n > nodes && n[-1].directory == n->directory ? (int)(k->raft.servers + n[-1].client) : -1);
         dlab_scene_prune(d->ctx->scene, now, place, DLAB_ITEM_LEFT);
         dlab_scene_state(d->ctx->scene, now, DLAB_NOBODY, "newest=%u alarm=%u", tree->revision, tree->alarm);
     }

@@ -14,16 +14,18 @@ void dlab_capacity_plan_show_future(const dlab_capacity_plan *c, uint64_t future
 {
     const dlab_place place = DLAB_PLACE("futures", DLAB_NOBODY);
     if (future >= FUTURES_SHOWN) return;
+    const double monthly = 100 * expm1(growth * DLAB_CAPACITY_MONTH);
     bool crosses = runway > 0 && runway < c->runway_max;
     for (int step = 0; step <= SHOWN_STEPS; step++) {
         const double time = time_of_step(c, step), load = fmin(today * exp(growth * time), 1e300);
         if (crosses && runway <= time) {
-            dlab_scene_put(s, dlab_ns(runway), place, (int64_t)future, "future load=%.4g short=1", limit);
+            dlab_scene_put(s, dlab_ns(runway), place, (int64_t)future,
+                           "future load=%.4g short=1 growth=%+.1f %%", limit, monthly);
             dlab_scene_event(s, dlab_ns(runway), DLAB_NOBODY, DLAB_NOBODY, "outgrows future=%d", (int)future);
             crosses = false;
         }
-        dlab_scene_put(s, dlab_ns(time), place, (int64_t)future, "future load=%.4g short=%d", load,
-                       load > limit);
+        dlab_scene_put(s, dlab_ns(time), place, (int64_t)future, "future load=%.4g short=%d growth=%+.1f %%",
+                       load, load > limit, monthly);
     }
 }
 
@@ -40,8 +42,11 @@ void dlab_capacity_plan_show(const dlab_capacity_plan *c, int64_t servers, doubl
     const long long left = dlab_capacity_plan_survivors(c, servers);
     const double z = dlab_normal_quantile(c->plan_quantile);
     dlab_scene_put(s, 0, fleet, 0, "usable at=0 upto=%.6g", limit);
-    dlab_scene_put(s, 0, fleet, 1, "queueing at=%.6g upto=%lld", limit, left);
-    if (left < servers) dlab_scene_put(s, 0, fleet, 2, "reserve at=%lld upto=%lld", left, (long long)servers);
+    dlab_scene_put(s, 0, fleet, 1, "queueing at=%.6g upto=%lld size=%.0f", limit, left,
+                   (double)left - round(limit));
+    if (left < servers)
+        dlab_scene_put(s, 0, fleet, 2, "reserve at=%lld upto=%lld size=%lld", left, (long long)servers,
+                       (long long)servers - left);
     dlab_scene_value(s, 0, DLAB_NOBODY, "servers", (double)servers);
     dlab_scene_value(s, 0, DLAB_NOBODY, "limit", limit);
     dlab_scene_value(s, 0, DLAB_NOBODY, "scale", fmax((double)servers, 1.6 * limit));

@@ -23,7 +23,8 @@ void dlab_flow_control_show_open(flow *f)
                            : !s[1].has_credits ? "asked"
                            : s[1].in_bytes     ? "bytes"
                                                : "items";
-        dlab_scene_actor(scene, (uint32_t)i, (uint32_t)i, "%s unit=%s", i > 0 ? "stage" : "source", unit);
+        dlab_scene_actor(scene, (uint32_t)i, (uint32_t)i, "%s unit=%s unbounded=%d",
+                         i > 0 ? "stage" : "source", unit, i == 0 || (!s->asks && s->buffer == INT64_MAX));
         if (i == 0) continue;
         const bool limited = !s->asks && s->buffer != INT64_MAX;
         dlab_scene_link(scene, 0, (uint32_t)i - 1, (uint32_t)i, "path");
@@ -37,6 +38,12 @@ void dlab_flow_control_show_open(flow *f)
     }
 }
 
+/* Whether station i has an item that it cannot hand on. */
+static void show_holding(flow *f, int i)
+{
+    dlab_scene_value(f->ctx->scene, time_of(f), (uint32_t)i, "holding", f->stations[i + 1].held.count > 0);
+}
+
 void dlab_flow_control_show_item(flow *f, int i, uint32_t at, int stay)
 {
     dlab_scene *s = f->ctx->scene;
@@ -48,12 +55,13 @@ void dlab_flow_control_show_item(flow *f, int i, uint32_t at, int stay)
                    stay == STAY_SERVED              ? "serving"
                    : stay == STAY_WAITING || i == 0 ? "waiting"
                                                     : "held");
-    if (stay == STAY_HELD)
-        dlab_scene_event(s, now, (uint32_t)i, (uint32_t)i + 1, "blocked source=%d reason=%s", i == 0,
-                         i == 0 && f->stations[0].faults.pauses > 0 ? "paused"
-                         : next->has_credits                        ? "credit"
-                         : next->asks                               ? "unasked"
-                                                                    : "full");
+    if (stay != STAY_HELD) return;
+    show_holding(f, i);
+    dlab_scene_event(s, now, (uint32_t)i, (uint32_t)i + 1, "blocked source=%d reason=%s", i == 0,
+                     i == 0 && f->stations[0].faults.pauses > 0 ? "paused"
+                     : next->has_credits                        ? "credit"
+                     : next->asks                               ? "unasked"
+                                                                : "full");
 }
 
 void dlab_flow_control_show_left(flow *f, int i, uint32_t at)
@@ -70,6 +78,7 @@ void dlab_flow_control_show_left(flow *f, int i, uint32_t at)
     const station *next = &f->stations[i + 1];
     const dlab_hop hop = { (uint32_t)i, (uint32_t)i + 1, now, dlab_later(now, next->one_way), DLAB_ARRIVED };
     dlab_scene_message(s, hop, "item");
+    show_holding(f, i);
 }
 
 void dlab_flow_control_show_lost(flow *f, int i, uint32_t at)
@@ -82,6 +91,7 @@ void dlab_flow_control_show_lost(flow *f, int i, uint32_t at)
     dlab_scene_remove(s, now, DLAB_PLACE("buffer", i), at, DLAB_ITEM_LOST);
     dlab_scene_remove(s, now, DLAB_PLACE("servers", i), at, DLAB_ITEM_LOST);
     dlab_scene_value(s, now, (uint32_t)i, "losses", (double)++f->stations[i].losses_shown);
+    show_holding(f, i);
     dlab_scene_event(s, now, (uint32_t)i, DLAB_NOBODY, "loses reason=%s",
                      crash                                                                       ? "crash"
                      : i == 0                                                                    ? "refused"
@@ -94,5 +104,6 @@ void dlab_flow_control_show_returned(flow *f, int i, int64_t amount)
     const station *s = &f->stations[i];
     const dlab_hop hop = { (uint32_t)i, (uint32_t)i - 1, time_of(f), dlab_later(time_of(f), s->one_way),
                            DLAB_ARRIVED };
-    dlab_scene_message(f->ctx->scene, hop, "credit amount=%lld pull=%d", (long long)amount, !s->has_credits);
+    dlab_scene_message(f->ctx->scene, hop, "credit amount=%lld pull=%d bytes=%d", (long long)amount,
+                       !s->has_credits, s->in_bytes);
 }

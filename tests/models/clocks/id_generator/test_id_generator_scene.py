@@ -76,3 +76,9 @@ def test_the_two_fields_of_a_ulid_make_up_its_text(scheme):
     ids = staged.run(keep=["ids"]).tables["ids"]
     assert [item.head + item.name for item in shown] == [text.decode() for text in ids["id"]]
     assert [item.made for item in shown] == [f"{1000 * time:.2f} ms" for time in ids["time"]]
+
+
+def test_a_phone_shows_whole_uuids():
+    staged = Staged(NAME, 1, {"scheme": "uuid4", "ids": 8, "generators": 3})
+    svg = staged.scene.still(staged.end, narrow=True).svg
+    assert sum(len(row.name) == 36 and f">{row.name}<" in svg for row in staged.items) == 8

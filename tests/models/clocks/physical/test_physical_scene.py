@@ -78,3 +78,14 @@ def test_the_four_timestamps_give_the_correction_and_the_round_trip():
         assert (t2 - t1 + t3 - t4) / 2 == pytest.approx(row.correction, abs=1e-4)  # each is rounded to 0.1 ms
         assert (t4 - t1) - (t3 - t2) == pytest.approx(row.round_trip, abs=2e-4)
     assert len(syncs) >= 9
+
+
+def test_the_stored_price_is_that_of_the_write_with_the_highest_timestamp():
+    staged = Staged(NAME, 1, example(NAME))
+    writes = staged.run(keep=["writes"]).tables["writes"]
+    for moment in staged.moments("lost"):
+        stamps = writes["timestamp"][writes["end"] <= moment.time + 1e-9]
+        newest, kept = f"${10 + len(stamps)}", f"${11 + stamps.argmax()}"
+        assert f"to {newest}," in moment.caption and f"older {kept} " in moment.caption
+        assert f">price = {kept}," in staged.scene.still(moment).svg
+    assert staged.moments("lost")

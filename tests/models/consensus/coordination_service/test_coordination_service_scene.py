@@ -18,6 +18,8 @@ def test_a_client_holds_the_lock_only_after_all_lower_nodes_have_left_the_tree()
         for row in (row for row in staged.events if row.kind == "holds it"):
             tree = staged.held("tree", -1, row.time).values()
             assert all(int(node.path.removeprefix("/lock-")) >= row.node for node in tree), staged
+            queue = sorted(tree, key=lambda node: node.key)
+            assert [node.behind for node in queue] == [-1, *(node.client for node in queue)][:-1], staged
             compared += 1
     assert compared > 10
 

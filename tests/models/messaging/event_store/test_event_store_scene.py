@@ -38,7 +38,7 @@ def test_events_stand_under_their_versions_and_each_stream_shows_its_end():
     rows, svg = staged.table("events"), staged.scene.still(staged.end).svg
     assert sorted(r.key for r in staged.items if r.place == "stream") == sorted(r.version for r in rows)
     for row in rows:
-        assert f">{row.amount:+d}<".replace("-", "−") in svg
+        assert f">{row.amount:+d}<".replace("-", "−$").replace("+", "+$") in svg
 
 
 def test_a_projection_that_skips_events_is_marked():

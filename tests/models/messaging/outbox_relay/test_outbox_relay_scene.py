@@ -64,8 +64,9 @@ def test_the_dual_write_of_the_example_loses_the_event_that_its_caption_names():
     dual = {"pattern": "database_first", "faults": "kind=crash, node=writer, at=3.45s, lasts=0.3s"}
     staged = Staged(NAME, 8, example(NAME) | dual)
     rows = staged.run(keep=["changes"]).tables["changes"]
-    (lost,) = rows["change"][(rows["copies"] == 0) & (rows["committed_at"] > 0)].tolist()
-    assert [f"change {lost} " in moment.caption for moment in staged.moments("gives up")] == [True]
+    (lost,) = rows[(rows["copies"] == 0) & (rows["committed_at"] > 0)]
+    words = f"“{('tea', 'jam', 'mug')[lost['key']]} ${10 + lost['change']}”"
+    assert [words in moment.caption for moment in staged.moments("gives up")] == [True]
 
 
 def test_a_row_of_a_snapshot_is_not_drawn_as_a_duplicate():
@@ -81,3 +82,9 @@ def test_a_heading_says_when_rows_are_left_out():
         shown = {row.key for row in staged.items if row.place == "rows"}
         changed = {row.row for row in staged.items if row.place == "changes"}
         assert ("some of the rows" in staged.scene.still(5).svg) == bool(changed - shown) == (keys == 100)
+
+
+@pytest.mark.parametrize("load", [0.5, 2])
+def test_only_the_backlog_of_an_overloaded_sink_is_said_to_grow(load):
+    params = {"event_rate": 20, "events": 400, "sink_time": load / 20, "crash_rate": 0}
+    assert bool(Staged(NAME, 1, params, (0, 18)).moments("grows")) == (load > 1)

@@ -20,6 +20,8 @@ def test_every_item_that_has_not_left_is_in_a_place_or_on_its_way(mode):
             inside = np.sum((items["arrival"] <= time) & (time < items["end"]))
             assert sum(row.time <= time < row.end for row in rows) == inside, staged
             compared += inside
+            holds = any(item.kind == "held" for item in staged.held("servers", 1, time).values())
+            assert bool(staged.state(1, "holding", time)) == holds, staged
         assert sum(event.kind == "loses" for event in staged.events) == items["lost"].sum(), staged
     assert compared > 30
 
@@ -41,3 +43,10 @@ def test_new_items_are_said_to_wait_at_the_source_only_if_it_goes_on_producing(w
     staged = Staged(NAME, 1, example(NAME) | {"when_blocked": when_blocked})
     (moment,) = staged.moments("source")
     assert ("new items wait" in moment.caption) == (len(staged.held("buffer", 0, moment.time + 1)) > 1)
+
+
+@pytest.mark.parametrize(("mode", "where"), [("push", "Stage 1"), ("block", "Source"), ("drop_newest", None)])
+def test_a_backlog_is_said_to_grow_without_end_only_where_nothing_limits_it(mode, where):
+    staged = Staged(NAME, 1, {"stages": 1, "mode": mode, "arrival_rate": 200, "jobs": 800}, (0, 3.5))
+    said = [moment.caption for moment in staged.moments("grows") if "without end" in moment.caption]
+    assert [where in caption for caption in said] == ([True] if where else [])

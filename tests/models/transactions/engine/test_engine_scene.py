@@ -82,3 +82,12 @@ def test_a_script_shows_which_version_each_read_returned(isolation, second):
     staged = Staged(NAME, 1, script | {"isolation": isolation})
     seen = [item["text"] for item in staged.drawn(staged.end)["items"] if item["place"] == "seen"]
     assert seen == ["a: initial", second]
+
+
+def test_clients_and_rows_have_everyday_names_unless_a_script_names_them():
+    (waits, *_) = Staged(NAME, 9, example(NAME)).moments("waits")
+    assert waits.caption.startswith("Ann needs a lock on jam, but Ben holds one")
+    script = {"script": "r3[x] w5[x] c3 c5", "interleave": "written", "isolation": "two_phase_locking"}
+    staged = Staged(NAME, 1, script)
+    assert staged.moments("waits")[0].caption.startswith("T5 needs a lock on row x, but T3 holds one")
+    assert ">read row x<" in staged.scene.still(staged.end).svg
