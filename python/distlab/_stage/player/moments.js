@@ -330,7 +330,7 @@ function applyRule(run, kinds, rule, number, moments, [begin, end] = [run.begin,
     if (seen.has(key)) continue;
     /** @type {Named} */
     const named = {};
-    const say = evaluate(rule.say, get, named);
+    const say = evaluate(rule.say, get, rule.subject === false ? undefined : named);
     if (trigger.unsure && !ofFaults) continue;
     if (say === undefined && number >= 0) run.problems.push(`moment ${number} lacks a value at ${time} s`);
     if (!say) continue;

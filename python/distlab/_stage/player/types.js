@@ -126,6 +126,7 @@
  * @property {string} [once]
  * @property {string} [after]
  * @property {number} [most]
+ * @property {boolean} [subject] false if it names no item
  * @property {boolean} [anew] its limits hold for each episode
  * @property {string | string[]} [of]
  * @property {boolean} [joins]
