@@ -19,6 +19,8 @@ static struct {
     double *table;
     dlab_study study;
     dlab_scene_request scene;
+    bool shows_params;
+    uint64_t key;
     const char *kept;
     const void *rows;
 } page;
@@ -114,6 +116,14 @@ static int read_source(dlab_study *s, source *from, char *line)
     return *from->table != '\0' ? dlab_study_keep(s, from->table) : DLAB_OK;
 }
 
+static int read_key(dlab_study *s, const char *line)
+{
+    dlab_study_plan *plan = dlab_study_open(s);
+    page.key = strtoull(line, NULL, 10);
+    if (plan != NULL) plan->key = &page.key;
+    return s->err.code;
+}
+
 static int read_line(dlab_study *s, char *line, request *r)
 {
     const char *what = page_word(&line);
@@ -123,6 +133,8 @@ static int read_line(dlab_study *s, char *line, request *r)
     else if (strcmp(what, "first") == 0) s->first_rep = strtoul(line, NULL, 10);
     else if (strcmp(what, "seed") == 0) s->seed = strtoull(line, NULL, 10);
     else if (strcmp(what, "steps") == 0) s->sweep.steps_max = strtoull(line, NULL, 10);
+    else if (strcmp(what, "key") == 0) return read_key(s, line);
+    else if (strcmp(what, "params") == 0) page.shows_params = true;
     else if (strcmp(what, "scene") == 0) return read_scene(line);
     else if (strcmp(what, "name") == 0) return add_name(s, r, line);
     else if (strcmp(what, "keep") == 0) return dlab_study_keep(s, page.kept = line);
@@ -201,14 +213,16 @@ done:
 static int write_table(dlab_study *s, const request *r)
 {
     const size_t points = dlab_study_size(s);
-    double *to = page.table = calloc(points * (size_t)r->count + 1, VALUES * sizeof *to);
+    double *to = page.table = calloc(points * (size_t)r->count + 1, (VALUES + 1) * sizeof *to);
     if (to == NULL) return dlab_fail(&s->err, DLAB_ENOMEM, "no memory for %zu points", points);
+    double *errors = to + points * (size_t)r->count * VALUES;
     for (size_t i = 0; i < points && s->err.code == DLAB_OK; i++)
         for (int c = 0; c < r->count; c++, to += VALUES) {
             const source *from = &r->columns[c];
             const bool whole = *from->table == '\0';
             const dlab_interval v =
                 whole ? dlab_study_interval(s, i, from->column) : part_interval(s, i, from);
+            *errors++ = v.se;
             to[0] = v.mean;
             to[1] = v.low;
             to[2] = v.high;
@@ -283,6 +297,8 @@ int page_scene(void)
     dlab_study *s = &page.study;
     size_t size = 0;
     while (s->err.code == DLAB_OK && !DLAB_CHECK(&s->err, s->sweep.scene != NULL)) {
+        for (int k = 0; page.shows_params && k < s->plan->params.count; k++)
+            dlab_scene_parameter(s->sweep.scene, &s->plan->params.fields[k], s->sweep.params, &s->sweep.pool);
         page.rows = dlab_scene_finish(s->sweep.scene, &size, &s->err);
         if (page.rows == NULL || !dlab_scene_again(s->sweep.scene, &page.scene)) break;
         dlab_scene_close(s->sweep.scene);

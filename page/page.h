@@ -10,6 +10,7 @@
  *     model consensus.raft            first
  *     reps 20                         seed, and steps (at most, in one run) the same way
  *     first 3                         begin with this repetition, to see one run of a sweep again
+ *     key 1234                        or take this key, as that of a sweep without common random numbers
  *     set duration 5s                 one value for all points: dlab_study_set
  *     add service exponential(5ms)    one more value of an axis: dlab_study_add
  *     get latency_p99                 a column
@@ -17,6 +18,7 @@
  *
  *     scene 0.5 1.9 40000             record a scene: begin, end (s) and rows_max; see page_scene
  *     scene auto 40000                the same with a window that the core chooses
+ *     params                          the scene also holds the parameters
  *     name timer_election             a name that the scene keeps, one on each line
  *
  * That of page_check is lines such as "spec register", an empty one, and a history; its answer is JSON. */
@@ -30,7 +32,7 @@ char *page_open(size_t size); /* space for a request of this size; NULL: no memo
 const char *page_text(void);  /* why a request failed; or a remark, or the answer */
 
 /* Number of points. page_table has four numbers for each point and column: mean, both ends of the interval,
- * and the closed form, in SI units; NaN where there is none. */
+ * and the closed form, in SI units; NaN where there is none. The standard errors of all follow. */
 int page_sweep(void);
 const double *page_table(void);
 

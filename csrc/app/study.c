@@ -256,7 +256,9 @@ static int write_keys(dlab_study *s, dlab_study_plan *p, size_t points)
     uint64_t *keys = DLAB_ROWS_OF(uint64_t, p->keys);
     for (size_t i = 0; i < points; i++)
         for (size_t r = 0; r < s->reps; r++)
-            *keys++ = dlab_row_key(s->seed, s->own_keys ? i : DLAB_POINT_SHARED, s->first_rep + r);
+            *keys++ = p->key != NULL
+                          ? *p->key
+                          : dlab_row_key(s->seed, s->own_keys ? i : DLAB_POINT_SHARED, s->first_rep + r);
     return DLAB_OK;
 }
 

@@ -19,6 +19,7 @@ struct dlab_study_plan {
     dlab_axis axes[DLAB_AXES_MAX];
     int axis_count;
     bool ran;
+    const uint64_t *key; /* of every run, to repeat one that does not follow from the seed; or NULL */
     dlab_buffer points, keys, metrics_rows; /* filled by the run */
     dlab_buffer unsettled;                  /* dlab_unsettled, by point */
 };

@@ -119,7 +119,7 @@ ARGUMENTS = {
     "join.parts": "Sweep | Sequence[Sweep]",
     "run.model": "str | Model | Preset | Cluster",
     "sweep.model": "str | Model | Preset | Cluster",
-    **{f"{name}.model": "str | Model | Preset" for name in ("show", "estimate", "solve")},
+    **{f"{name}.model": "str | Model | Preset" for name in ("estimate", "solve")},
     "fit_scalability.nodes": "Any",
     "search_quorums.nodes": "int | Sequence[str]",
     "search_quorums.read_fraction": "float | Mapping[float, float]",
@@ -210,7 +210,6 @@ NUMBERS = {
     "slow",
 }
 RETURNS = {
-    "show": "Scene",
     "preset": "Preset",
     "measurements": "Measurements",
     "run": "Run",

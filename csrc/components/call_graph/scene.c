@@ -426,26 +426,6 @@ void dlab_port_show_crash(dlab_port *port, int64_t now, const char *process)
     dlab_scene_value(c->g->ctx->scene, now, actor, "crashes", (double)++c->crashes_shown);
 }
 
-/* A distribution stands for its mean, and a table for its number of rows. */
-static void show_parameter(dlab_scene *scene, const dlab_field *f, const void *row, const dlab_pool *pool)
-{
-    const void *at = (const char *)row + f->offset;
-    char name[2 * DLAB_NAME_MAX], text[256];
-    (void)snprintf(name, sizeof name, "param.%s", f->name);
-    if (f->type == DLAB_TABLE) {
-        if (((const dlab_ref *)at)->count > 0)
-            dlab_scene_outcome(scene, name, ((const dlab_ref *)at)->count, NULL);
-    } else if (dlab_field_is_off(f, row)) {
-        return;
-    } else if (f->type == DLAB_DISTRIBUTION) {
-        dlab_scene_outcome(scene, name, dlab_distribution_mean(at, pool), NULL);
-    } else if (f->type == DLAB_DOUBLE || f->type == DLAB_INT) {
-        dlab_scene_outcome(scene, name, dlab_field_number(f, row), NULL);
-    } else if (dlab_field_format(f, row, pool, text, sizeof text) >= 0) {
-        dlab_scene_outcome(scene, name, 0, text);
-    }
-}
-
 void dlab_graph_show_outcome(graph *g, const component *c, const dlab_setup_result *result)
 {
     dlab_ctx *ctx = g->ctx;
@@ -456,7 +436,7 @@ void dlab_graph_show_outcome(graph *g, const component *c, const dlab_setup_resu
     if (error_of(g) || dlab_layout_init(params, dlab_setup_model(c->setup)->params, &ctx->err)) return;
     dlab_pool pool;
     const void *row = dlab_setup_params(c->setup, &pool);
-    for (int k = 0; k < params->count; k++) show_parameter(scene, &params->fields[k], row, &pool);
+    for (int k = 0; k < params->count; k++) dlab_scene_parameter(scene, &params->fields[k], row, &pool);
     for (int k = 0, count = dlab_columns(metrics, columns, &ctx->err); k < count; k++) {
         char name[sizeof "result." + sizeof columns->name];
         (void)snprintf(name, sizeof name, "result.%s", columns[k].name);

@@ -1,4 +1,5 @@
 /* Actors, their links and states, and what happens at one time. See scene.h. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -186,6 +187,25 @@ void dlab_scene_outcome(dlab_scene *s, const char *name, double value, const cha
     if (!is_kept(s, word)) return;
     const double row[] = { word, value, text != NULL ? (double)dlab_scene_word(s, text, strlen(text)) : -1 };
     dlab_scene_row(s, TABLE_OUTCOME, row);
+}
+
+void dlab_scene_parameter(dlab_scene *scene, const dlab_field *f, const void *row, const dlab_pool *pool)
+{
+    const void *at = (const char *)row + f->offset;
+    char name[2 * DLAB_NAME_MAX], text[256];
+    (void)snprintf(name, sizeof name, "param.%s", f->name);
+    if (f->type == DLAB_TABLE) {
+        if (((const dlab_ref *)at)->count > 0)
+            dlab_scene_outcome(scene, name, ((const dlab_ref *)at)->count, NULL);
+    } else if (dlab_field_is_off(f, row)) {
+        return;
+    } else if (f->type == DLAB_DISTRIBUTION) {
+        dlab_scene_outcome(scene, name, dlab_distribution_mean(at, pool), NULL);
+    } else if (f->type == DLAB_DOUBLE || f->type == DLAB_INT) {
+        dlab_scene_outcome(scene, name, dlab_field_number(f, row), NULL);
+    } else if (dlab_field_format(f, row, pool, text, sizeof text) >= 0) {
+        dlab_scene_outcome(scene, name, 0, text);
+    }
 }
 
 void dlab_scene_event(dlab_scene *s, int64_t time, uint32_t actor, uint32_t peer, const char *format, ...)

@@ -31,6 +31,9 @@ void dlab_scene_expect(dlab_scene *s, const dlab_model *model, const void *param
 /* A value of the whole run, such as "param.nodes" or "result.hit_ratio". Without a text it is a number. */
 void dlab_scene_outcome(dlab_scene *s, const char *name, double value, const char *text);
 
+/* The outcome "param.NAME". A distribution stands for its mean, and a table for its number of rows. */
+void dlab_scene_parameter(dlab_scene *scene, const dlab_field *f, const void *row, const dlab_pool *pool);
+
 /* End the recording, and return its bytes, which live until it is closed; NULL with the error set.
  *
  * The bytes begin with doubles: the beginning and end of the window and the last time of the run, in seconds;

@@ -3,7 +3,8 @@
 /** @import {Estimate, Setting} from "./core.js" */
 
 /** @type {(estimate: Estimate, factor: number) => Estimate} */
-export const scaled = ({ mean, low, high, theory }, factor) => ({
+export const scaled = ({ mean, low, high, theory, agree }, factor) => ({
+  agree,
   mean: mean * factor,
   low: low * factor,
   high: high * factor,

@@ -21,8 +21,9 @@ const answers = {
   /** Four numbers for each point and column: mean, both ends of its interval, closed form. */
   sweep({ columns }) {
     const points = done(core.page_sweep());
-    const values = new Float64Array(core.memory.buffer, core.page_table(), 4 * points * columns).slice();
-    return { points, values, remark: text() };
+    const all = new Float64Array(core.memory.buffer, core.page_table(), 5 * points * columns);
+    const [values, errors] = [all.slice(0, 4 * points * columns), all.slice(4 * points * columns)];
+    return { points, values, noScatter: Array.from(errors, (error) => error === 0), remark: text() };
   },
   /** The rows of the trace of one run. */
   trace() {

@@ -12,7 +12,7 @@ from distlab._outputs import failures
 from distlab._stage import design as _design
 from distlab._stage import page
 from distlab._stage.opening import worse_end
-from distlab._stage.scene import ROWS_RECORDED as ROWS_PAGE
+from distlab._stage.scene import ROWS_PAGE
 
 
 def failure_columns(model: Model) -> list[JsonObject]:

@@ -20,6 +20,7 @@ from distlab._stage.scene import Scene
 from distlab._stage.source import model_run
 
 if TYPE_CHECKING:
+    from distlab import Preset
     from distlab._stage.linked import LinkedView
 
 AXES = ("x", "y", "hue")
@@ -27,7 +28,7 @@ AXES = ("x", "y", "hue")
 
 @overload
 def show(
-    model: str | Model | Run,
+    model: str | Model | Preset | Run,
     /,
     *,
     seed: int | None = None,
@@ -44,7 +45,7 @@ def show(
     **params: object,
 ) -> LinkedView: ...
 def show(
-    model: str | Model | Run | Sweep | Comparison,
+    model: str | Model | Preset | Run | Sweep | Comparison,
     other: Sweep | Run | None = None,
     /,
     *,
@@ -106,7 +107,7 @@ def _of_results(result: object, other: object, window: Any, given: dict[str, Any
     )
 
 
-def _example(model: str | Model, seed: int | None, window: Any, params: dict[str, Any]) -> Scene:
+def _example(model: str | Model | Preset, seed: int | None, window: Any, params: dict[str, Any]) -> Scene:
     fixed = fixed_by_preset(model, params)
     asked, arguments = model, params
     model, params = find_with(model, params)
