@@ -181,7 +181,8 @@ export const SHAPES = {
   ring: (x, y, r, words) => plate("hollow", "toned", x, y, r, r, words),
   square: (x, y, r, words) => plate("fill edged", "on", x, y, r, r / 3, words),
   draft: (x, y, r, words) =>
-    plate("paper", "", x, y, r, r / 3, "") + plate("tint outlined", "toned", x, y, r, r / 3, words),
+    rect("paper", x - halfOfPlate(r, words), y - r, 2 * halfOfPlate(r, words), 2 * r, r / 3) +
+    plate("tint outlined", "toned", x, y, r, r / 3, words),
   ghost: (x, y, r, words) => plate("paper outlined dashed", "toned", x, y, r, r / 3, words),
   diamond: (x, y, r) => outline("solid edged", OUTLINES.diamond(x, y, r)),
   triangle: (x, y, r) => outline("solid edged", OUTLINES.triangle(x, y, r)),

@@ -380,9 +380,11 @@ function swerveOf({ scene, layout: { routes }, time }, row, oncoming) {
 /**
  * A token has a trail, and leaves a cross where it is lost. One that is lost on the way gets half as far.
  * It is still there at the very time of its arrival, which a caption may be about.
- * @type {(frame: Frame, row: number, stripes: Stripes, crowded: boolean, oncoming: number[]) => string}
+ * It loses its text where that would cover one of the `plates` (x, y and half the width), or else joins them.
+ * @type {(frame: Frame, row: number, stripes: Stripes, crowded: boolean, oncoming: number[],
+ *   plates: number[][]) => string}
  */
-function drawToken(frame, row, stripes, crowded, oncoming) {
+function drawToken(frame, row, stripes, crowded, oncoming, plates) {
   const {
     scene,
     layout: { routes },
@@ -403,7 +405,11 @@ function drawToken(frame, row, stripes, crowded, oncoming) {
   const glow = time < ended ? 1 : 1 - ageOf(frame, ended);
   /** @type {(typeof SHAPES)[string]} */
   const shape = (x, y, r, words) => {
-    frame.drawn?.tokens?.push({ row, x, y, r: halfOfPlate(r, words) });
+    const half = halfOfPlate(r, words);
+    if (words && plates.some(([a, b, c]) => Math.abs(a - x) < c + half - 3 && Math.abs(b - y) < 13))
+      return shape(x, y, 4, "");
+    if (words) plates.push([x, y, half]);
+    frame.drawn?.tokens?.push({ row, x, y, r: half });
     return (SHAPES[style.shape] ?? SHAPES.dot)(x, y, r, words);
   };
   if (time < ended) frame.drawn?.messages.push({ row, share });
@@ -452,8 +458,11 @@ export function drawTokens(frame, stripes) {
   for (const row of worded) labels.set(wayOf(row), (labels.get(wayOf(row)) ?? 0) + 1);
   const flying = shown.filter((row) => end[row] >= time && !scene.style("messages", row, time).hidden);
   const ways = groupRows(flying.length, (k) => wayOf(flying[k]));
-  return each([...shown.filter((row) => !worded.has(row)), ...worded], (row) => {
+  /** @type {number[][]} */
+  const plates = [];
+  const fromTop = [...shown.filter((row) => !worded.has(row)), ...worded].reverse().map((row) => {
     const oncoming = (ways.get(`${to[row]} ${from[row]}`) ?? []).map((k) => flying[k]);
-    return drawToken(frame, row, stripes, (labels.get(wayOf(row)) ?? 0) > LABELS_MOST, oncoming);
+    return drawToken(frame, row, stripes, (labels.get(wayOf(row)) ?? 0) > LABELS_MOST, oncoming, plates);
   });
+  return fromTop.reverse().join("");
 }
