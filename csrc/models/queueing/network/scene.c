@@ -98,9 +98,10 @@ static void show_load(const simulation *v, int k)
     const int64_t here = (int64_t)s->heap.count + s->waiting + 1;
     if (is->servers > 0 && here > is->servers)
         dlab_scene_event(v->ctx->scene, v->events.now, (uint32_t)k, DLAB_NOBODY,
-                         "crowded here=%lld all=%lld most=%d shares=%d overloaded=%d", (long long)here,
+                         "crowded here=%lld all=%lld most=%d shares=%d", (long long)here,
                          (long long)v->row.in_system, 2 * here > v->row.in_system,
-                         is->discipline != DLAB_QUEUEING_NETWORK_FIFO, v->overloaded);
+                         is->discipline != DLAB_QUEUEING_NETWORK_FIFO);
+    dlab_scene_value(v->ctx->scene, v->events.now, DLAB_NOBODY, "overloaded", v->overloaded);
 }
 
 void dlab_queueing_network_show_hop(const simulation *v, uint32_t i, int from, int to)

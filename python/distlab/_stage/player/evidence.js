@@ -26,7 +26,7 @@ export function episodeAround(scene, time) {
 }
 
 /** @type {typeof episodeAround} the part of it for which a thinned recording has exact counts */
-function countedEpisode(scene, time) {
+export function countedEpisode(scene, time) {
   const [begin, end] = episodeAround(scene, time);
   return [scene.counted(begin) < begin ? scene.counted(begin + scene.interval) : begin, scene.counted(end)];
 }
@@ -40,7 +40,9 @@ function sumBetween(scene, name, from, to) {
     for (const row of rows) all.push(all[all.length - 1] + sum[row]);
     return all;
   });
-  const [before, after] = [from, to].map((at) => sums[upTo(rows.length, (k) => time[rows[k]], scene.counted(at))]);
+  const [before, after] = [from, to].map(
+    (at) => sums[upTo(rows.length, (k) => time[rows[k]], scene.counted(at))],
+  );
   return to > from ? after - before : 0;
 }
 

@@ -1,5 +1,6 @@
 /* What a box tells of the system inside it: its kind, its nodes, and counters such as a backlog. */
 
+import { shortened } from "./forms_rows.js";
 import { drawName } from "./names.js";
 import { cross, disc, each, fit, group, range, rect, text, toneOf, widthOf } from "./svg.js";
 import { numberOf, textOf } from "./values.js";
@@ -84,7 +85,7 @@ export function drawInside(frame, spot, x, y, whole, harm) {
     nodes +
     each(actor.counters, ({ state, say, tone }, k) => {
       const style = get(state) ? `bold toned ${toneOf(tone ?? "ink")}` : "soft";
-      return text(`small ${style}`, x, top + 17 * k, fit(textOf(say, get), width + 8, 11));
+      return text(`small ${style}`, x, top + 17 * k, shortened(textOf(say, get), width));
     })
   );
 }

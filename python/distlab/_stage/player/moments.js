@@ -1,7 +1,7 @@
 /* The moments of a run: the rules of a design turn recorded rows into captions. */
 
 import { downstreamOf } from "./causes.js";
-import { episodeAround, isGrowing } from "./evidence.js";
+import { countedEpisode, episodeAround, isGrowing } from "./evidence.js";
 import { groupRows } from "./shelf.js";
 import { lacksSubject } from "./subjects.js";
 import { evaluate, holds, textOf } from "./values.js";
@@ -276,9 +276,12 @@ function contextOf(run, trigger, earlier) {
     if (name === "took") trigger.unsure ||= run.snapshots.has(`count.${fields.place}`);
     if (Object.hasOwn(fields, name)) return fields[name];
     if (run.thinned)
-      trigger.unsure ||= run.isHeld(name.replace(/^(actor|peer|was)\./, ""), name.startsWith("was.") ? time - 1e-9 : time);
+      trigger.unsure ||= run.isHeld(
+        name.replace(/^(actor|peer|was)\./, ""),
+        name.startsWith("was.") ? time - 1e-9 : time,
+      );
     if (name === "peer") return peer?.name;
-    if (name === "lasted") return time - episodeAround(run, time)[0];
+    if (name === "lasted") return time - countedEpisode(run, time)[0];
     if (name === "harm") return actor && run.harmAt(actor, time);
     const [scope, rest] = [name.slice(0, Math.max(0, name.indexOf("."))), name.slice(name.indexOf(".") + 1)];
     if (scope === "actor") return actor && run.lookup(actor, time)(rest);
