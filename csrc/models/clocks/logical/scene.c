@@ -103,8 +103,13 @@ static stamp_text text_of(const shown *v, uint32_t event)
     if (v->scheme == DLAB_SCHEME_LAMPORT) dlab_append(&to, "%u", e->lamport);
     if (v->scheme == DLAB_SCHEME_WALL) dlab_append(&to, "%" PRId64, e->wall);
     if (v->scheme == DLAB_SCHEME_HLC) dlab_append(&to, "(%" PRId64 ",%u)", e->hlc, e->hlc_counter);
-    for (uint32_t k = 0, written = 0; v->scheme == DLAB_SCHEME_VECTOR && k < v->c->processes; k++)
+    uint32_t written = 0;
+    for (uint32_t k = 0; v->scheme == DLAB_SCHEME_VECTOR && k < v->c->processes; k++)
         append_entry(&to, 'P', k, v->c->processes, dlab_vector_entry(v->vectors, event, k), &written);
+    if (written > 2) { /* only its own entry tells an event from the previous one */
+        to = dlab_appender_of(out.text, sizeof out.text);
+        dlab_append(&to, "[P%u:%u,…]", e->process, dlab_vector_entry(v->vectors, event, e->process));
+    }
     return out;
 }
 

@@ -5,16 +5,13 @@
 import { arrowhead } from "./annotations.js";
 import { drawCell, itemsOf, rowsOfView } from "./frame.js";
 import { upTo } from "./shelf.js";
-import { clamp, cross, each, group, line, rect, text, widthOf } from "./svg.js";
+import { clamp, cross, each, group, line, range, rect, text, widthOf } from "./svg.js";
 
-/** @import {Form, Frame, View} from "./frame.js" */
+/** @import {Form, View} from "./frame.js" */
 /** @import {Scene} from "./scene.js" */
 /** @import {Point} from "./types.js" */
 /** @typedef {{key: number, cause: number, owner: number, time: number, x: number, w: number}} Stamp */
-/**
- * Where a diagram is in a frame. `top` is NaN for an actor without a lane.
- * @typedef {{from: number, left: (time: number) => number, top: (actor: number) => number}} Sheet
- */
+/** @typedef {{from: number, to: number, x: number, until: number, fate: number}} Passage of a message */
 
 const PROCESSES_MOST = 16;
 const STAMP_STEP = 27; // between events of different processes
@@ -28,7 +25,7 @@ const stampsOf = (scene, view) =>
       cause: Number(scene.description(texts[row]).fields.cause),
       owner: owner[row],
       time: time[row],
-      w: Math.max(22, widthOf(scene.style("items", row, time[row]).text, 11.5) + 14),
+      w: Math.max(22, widthOf(scene.style("items", row, time[row]).text, 12) + 14),
     }));
     const changes = scene.changes.filter((at) => at > scene.begin && at < scene.end);
     const free = new Map([[-1, 0]]);
@@ -62,23 +59,41 @@ function causalPast(stamps) {
 }
 
 /**
- * An arrow grows from the event that sends a message to the one that receives it.
- * @type {(frame: Frame, stamps: Stamp[], sheet: Sheet) => string}
+ * Received messages are taken from their events, because a thinned recording has only some messages.
+ * @type {(scene: Scene, stamps: Stamp[]) => Passage[]}
  */
-function drawCauses({ scene, time }, stamps, { from: edge, left, top }) {
-  const { time: sent, end, from, to, fate, text: texts } = scene.tables.messages;
-  const receipts = scene.once("receipts", () => new Map(stamps.map((one) => [one.cause, one.time])));
-  return each(scene.messages.during(scene.begin, time).slice(-200), (row) => {
-    const ended = receipts.get(Number(scene.description(texts[row]).fields.event)) ?? end[row];
-    const side = 10 * Math.sign(top(to[row]) - top(from[row]));
-    const [x, y] = [left(sent[row]), top(from[row]) + side];
-    const [dx, dy] = [left(ended) - x, (top(to[row]) - side - y) * (fate[row] === 1 ? 0.4 : 1)];
-    const [first, last] = [x < edge ? (edge - x) / dx : 0, time < ended ? (left(time) - x) / dx : 1];
-    if (!side || !(first < last)) return "";
-    const [tail, tip] = [first, last].map((k) => /** @type {Point} */ ([x + k * dx, y + k * dy]));
-    const head = fate[row] && last === 1 ? group("red", cross(...tip, 4)) : arrowhead(tail, tip);
-    return group(scene.style("messages", row, time).tone, line("thin", ...tail, ...tip) + head);
+const passagesOf = (scene, stamps) =>
+  scene.once("passages", () => {
+    const { time, end, from, to, fate, text: texts } = scene.tables.messages;
+    const sends = new Map(stamps.map((one) => [one.key, one]));
+    const received = stamps.flatMap(({ cause, owner, x }) => {
+      const send = cause && sends.get(cause);
+      sends.delete(cause);
+      return send ? { from: send.owner, to: owner, x: send.x, until: x, fate: 0 } : [];
+    });
+    const others = range(scene.thinned ? 0 : time.length).flatMap((row) => {
+      const send = sends.get(Number(scene.description(texts[row]).fields.event));
+      const until = offsetOfTime(stamps, end[row]);
+      return send ? { from: from[row], to: to[row], x: send.x, until, fate: fate[row] } : [];
+    });
+    return [...received, ...others];
   });
+
+/**
+ * The part of an arrow between two offsets. `at` gives NaN for an actor without a lane.
+ * @type {(passage: Passage, edge: number, now: number, at: (x: number, actor: number) => Point) => string}
+ */
+function drawPassage({ from, to, x, until, fate }, edge, now, at) {
+  const first = x < edge ? (edge - x) / (until - x) : 0;
+  const last = now < until ? (now - x) / (until - x) : 1;
+  if (first >= last) return "";
+  const [[x0, y0], [x1, y1]] = [at(x, from), at(until, to)];
+  const side = 10 * Math.sign(y1 - y0);
+  const rise = (y1 - y0 - 2 * side) * (fate === 1 ? 0.4 : 1);
+  /** @type {Point[]} */
+  const [tail, tip] = [first, last].map((k) => [x0 + k * (x1 - x0), y0 + side + k * rise]);
+  const head = fate && last === 1 ? group("red", cross(...tip, 4)) : arrowhead(tail, tip);
+  return side ? group("blue", line("thin", ...tail, ...tip) + head) : "";
 }
 
 /** @type {(scene: Scene, view: View) => import("./run.js").Actor[]} first those that captions name */
@@ -101,7 +116,9 @@ export const CAUSALITY = {
     const [from, to] = [box.x + 36, box.x + box.w];
     const room = to - from - stamps.reduce((most, { w }) => Math.max(most, w / 2), STAMP_STEP);
     const scale = clamp(room / (stamps.at(-1)?.x ?? 1), 1, 3);
-    const start = from - Math.max(0, scale * offsetOfTime(stamps, time) - room);
+    const now = offsetOfTime(stamps, time);
+    const edge = Math.max(0, now - room / scale);
+    const start = from - scale * edge;
     const left = (/** @type {number} */ at) => start + scale * offsetOfTime(stamps, at);
     const middles = new Map(lanes.map(({ number }, k) => [number, (k + 0.5) / lanes.length]));
     const top = (/** @type {number} */ actor) => box.y + box.h * (middles.get(actor) ?? Number.NaN);
@@ -115,7 +132,9 @@ export const CAUSALITY = {
       return (
         text("bold end", from - 8, y + 4, actor.name) +
         line("tick", from, y, to, y) +
-        (known ? rect("tint violet", from, y - 14, left(known.time) + known.w / 2 + 4 - from, 28, 14) : "") +
+        (known
+          ? rect("tint violet", from, y - 14, scale * (known.x - edge) + known.w / 2 + 4, 28, 14)
+          : "") +
         each(harms, (harm) => {
           const x = Math.max(from, left(harm.from));
           return (
@@ -135,7 +154,9 @@ export const CAUSALITY = {
     const more = view.owners.length - lanes.length;
     return (
       behind +
-      drawCauses(frame, stamps, { from, left, top }) +
+      each(passagesOf(scene, stamps), (one) =>
+        drawPassage(one, edge, now, (x, actor) => [start + scale * x, top(actor)]),
+      ) +
       cells +
       text("tiny soft", from, box.y + box.h + 8, more > 0 ? `and ${more} more` : "")
     );
