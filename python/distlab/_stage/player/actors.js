@@ -117,7 +117,7 @@ function drawLabel(frame, spot, words, ink) {
   const { w, spots, routes } = frame.layout;
   const { y, free } = labelLineOf(frame, spot);
   const [style, size] = r < 19 ? [`tiny ${ink}`, 10] : [`small ${ink}`, 11.5];
-  const shown = fit(words, r < 19 ? 76 : 150, 11.5);
+  const shown = fitNote(words, r < 19 ? 76 : 150, 11.5);
   const half = widthOf(shown, size) / 2;
   const middle = clamp(x + (above || r < 19 ? 14 * lean : 0), half, w - half);
   const alone = spots.every((other) => other === spot || Math.abs(other.y - spot.y) > r + other.h / 2);
@@ -184,10 +184,14 @@ function drawCompactTexts(spot, note, style) {
   const high = note || spot.actors[0].design.values;
   return spot.h < 20
     ? drawName("tiny bold", spot.name, 10, { x, y: y + 12, w: free + 2, h: 0 }) +
-        text(`tiny ${style}`, x + after, y + 12, free > after + 20 ? fit(note, free - after, 9.5) : "")
+        text(`tiny ${style}`, x + after, y + 12, free > after + 20 ? fitNote(note, free - after, 9.5) : "")
     : drawName("small bold", spot.name, 11.5, { x, y: y + (high ? 15 : 22), w: free, h: high ? 19 : 32 }) +
-        text(`tiny ${style}`, x, y + 28, fit(note, free, 9.5));
+        text(`tiny ${style}`, x, y + 28, fitNote(note, free, 9.5));
 }
+
+/** @type {typeof fit} of a label and a harm that do not fit together, only the harm */
+const fitNote = (words, width, size) =>
+  fit(widthOf(words, size) > width ? words.replace(/^.*, /, "") : words, width, size);
 
 /** @type {(words: string, x: number, y: number, width: number) => string} smaller where it is too wide */
 function drawFigure(words, x, y, width) {
