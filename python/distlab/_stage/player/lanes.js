@@ -28,7 +28,7 @@ import { textOf } from "./values.js";
 /** @import {Form, Frame, View} from "./frame.js" */
 /** @import {Layout} from "./layout.js" */
 /** @import {Scene} from "./scene.js" */
-/** @import {Box, Picture, Point} from "./types.js" */
+/** @import {Box, Point} from "./types.js" */
 /** @typedef {{name: string, bars: {row: number, level: number}[], events: number[], levels: number}} Lane */
 
 export const MARGIN = 12; // of the picture, left and right
@@ -349,7 +349,6 @@ function drawBand(span, left, y) {
  * @param {Scene} scene
  * @param {Layout} layout
  * @param {number} time
- * @returns {Picture}
  */
 export function spaceTime(scene, layout, time) {
   const { w } = layout;
@@ -407,9 +406,10 @@ export function spaceTime(scene, layout, time) {
     return { still: svg, marks: drawn };
   });
   const veil = drawVeil(left(time), { ...box, h: box.h + 8 });
-  if (!scene.design.annotated) return { w, h: box.y + box.h + 12, layers: [still, veil] };
+  const measures = { w, h: box.y + box.h + 12, left, middles, part };
+  if (!scene.design.annotated) return { ...measures, layers: [still, veil] };
   // Marks that have happened lie above the cursor, which would otherwise strike out the latest one.
   const coming = each(marks, (one) => (one.time > time ? one.svg : ""));
   const past = each(marks, (one) => (one.time > time ? "" : one.svg));
-  return { w, h: box.y + box.h + 12, layers: [still, coming + group("sheer", veil) + past] };
+  return { ...measures, layers: [still, coming + group("sheer", veil) + past] };
 }

@@ -1,5 +1,7 @@
 /* The player: caption, picture, time line and controls, in a shadow root that no page's style reaches. */
 
+import { tellEffect } from "./effect.js";
+import { Inspector } from "./inspector.js";
 import { MARGIN } from "./lanes.js";
 import { layoutOf } from "./layout.js";
 import { paint, replace, setChanged } from "./paint.js";
@@ -19,7 +21,8 @@ import { formatted, grouped } from "./values.js";
 
 const KEYS =
   "<kbd>Space</kbd> plays. <kbd>←</kbd> <kbd>→</kbd> go from moment to moment, " +
-  "or in small steps with <kbd>Shift</kbd>.";
+  "or in small steps with <kbd>Shift</kbd>. On the picture, <kbd>↑</kbd> <kbd>↓</kbd> show states.";
+const DOUBLE_TAP = 400; // ms; not every browser counts taps as it counts clicks
 const NARROW = 640; // px
 
 /**
@@ -39,6 +42,8 @@ export class Player {
   view = "scene";
   /** @type {number | undefined} the first end of a link that is being chosen */
   firstEnd = undefined;
+  /** @type {{key: string, scene: Scene} | undefined} the run without clicks */
+  baseline = undefined;
   asked = 0;
   clicked = Promise.resolve();
   unanswered = ""; // the target of the latest click, until it is answered
@@ -65,6 +70,7 @@ export class Player {
     root.classList.toggle("lesson", Boolean(session.payload.lesson));
     this.view = session.payload.view ?? "scene";
     this.steps = session.payload.steps && new StepList(root, session, this.transport);
+    this.inspector = new Inspector(this.$(".view"), () => this.shown());
     this.listen();
     this.offerHarms();
     this.resizes = new ResizeObserver(() => this.narrow !== this.isNarrow() && this.arrange());
@@ -101,10 +107,13 @@ export class Player {
       Object.assign(this, { [name]: value, firstEnd: undefined });
       this.arrange();
     });
+    let [byTouch, last] = [false, { value: "", timeStamp: 0 }];
     for (const selector of [".targets", ".named"])
-      this.$(selector).addEventListener("click", ({ target, detail }) => {
+      this.$(selector).addEventListener("click", ({ target, detail, timeStamp }) => {
         const { value } = /** @type {HTMLButtonElement} */ (target);
-        if (value) this.click(value.split(" ").map(Number), detail > 1);
+        const isDoubleTap = byTouch && value === last.value && timeStamp - last.timeStamp < DOUBLE_TAP;
+        last = { value, timeStamp };
+        if (value) this.click(value.split(" ").map(Number), detail > 1 || isDoubleTap);
       });
     for (const selector of [".tabs", ".openers"])
       on(selector, "click", (target) => {
@@ -119,7 +128,9 @@ export class Player {
     });
     this.$(".line").addEventListener("pointerdown", (event) => this.scrub(event));
     this.$(".line").addEventListener("pointermove", (event) => this.scrub(event));
-    this.root.addEventListener("pointerdown", () => Object.assign(this, { touched: true }));
+    this.root.addEventListener("pointerdown", ({ pointerType }) => {
+      [this.touched, byTouch] = [true, pointerType === "touch"];
+    });
     this.root.addEventListener("click", (event) => this.refocus(event));
     this.root.addEventListener("keydown", (event) => this.press(event));
   }
@@ -152,7 +163,10 @@ export class Player {
     const target = /** @type {HTMLElement} */ (event.composedPath()[0]);
     const by = key === "ArrowLeft" ? -1 : key === "ArrowRight" ? 1 : 0;
     if (event.altKey || event.ctrlKey || event.metaKey) return;
-    if (key === "Escape" && this.session.changes.open) {
+    if (key === "Escape" && this.inspector.key && !this.inspector.point) this.inspector.choose("");
+    else if (target.matches(".picture") && (key === "ArrowUp" || key === "ArrowDown"))
+      this.inspector.next(key === "ArrowUp" ? -1 : 1);
+    else if (key === "Escape" && this.session.changes.open) {
       this.$(".card").focus({ preventScroll: true });
       this.open("");
     } else if (target.matches("input")) {
@@ -189,6 +203,7 @@ export class Player {
     this.root.classList.add("busy");
     try {
       const scene = await this.session.sceneWith(changes);
+      await this.compare(scene, changes);
       return asked === this.asked ? scene : undefined;
     } catch (error) {
       if (asked === this.asked)
@@ -198,6 +213,20 @@ export class Player {
     } finally {
       if (asked === this.asked) this.root.classList.remove("busy");
     }
+  }
+
+  /**
+   * Let a scene say at its end what its clicks have changed.
+   * @param {Scene} scene
+   * @param {Changes} changes
+   */
+  async compare(scene, { clicks, ...others }) {
+    if (clicks.length === 0) return;
+    const key = JSON.stringify(others);
+    if (this.baseline?.key !== key)
+      this.baseline = { key, scene: await this.session.newScene({ ...others, clicks: [] }) };
+    const [without, times] = [this.baseline.scene, clicks.map(({ time }) => time)];
+    scene.once("effect", () => tellEffect(scene, without, times));
   }
 
   /**
@@ -392,10 +421,16 @@ export class Player {
     return `${safe(sentences.filter(Boolean).join(" "))}${buttons}<span class="keys">${keys}</span>`;
   }
 
-  show() {
+  /** In a pair, the other run may go on after this one has ended. */
+  shown() {
     const { narrow, view, transport } = this;
     const { scene } = this.session;
-    const time = Math.max(scene.begin, Math.min(transport.time, scene.end)); // its partner may run longer
+    return { scene, narrow, view, time: Math.max(scene.begin, Math.min(transport.time, scene.end)) };
+  }
+
+  show() {
+    const { transport } = this;
+    const { scene, narrow, view, time } = this.shown();
     const [moment, moving, layout] = [scene.momentAt(time), transport.moving(), layoutOf(scene, narrow)];
     const put = (/** @type {string} */ selector, /** @type {string} */ html) =>
       replace(this.$(selector), html);
@@ -416,5 +451,6 @@ export class Player {
         "aria-label",
         clickOn(scene, (button.getAttribute("value") ?? "").split(" ").map(Number), this.harm, time).words,
       );
+    this.inspector.show();
   }
 }

@@ -59,7 +59,7 @@ export function skeleton(session) {
   return `<div class="card" role="group" tabindex="-1" aria-label="${safe(session.payload.question)}">
     ${tabsOf(session)}
     <p class="say"><span class="count"></span><span class="words" aria-live="polite"></span></p>
-    <div class="view"><div class="picture" role="img"></div><div class="targets"></div>
+    <div class="view"><div class="picture" role="img" tabindex="0"></div><div class="targets"></div>
       <div class="openers"></div></div>
     <div class="line" role="slider" tabindex="0" aria-label="Time"
       aria-valuemin="0" aria-valuemax="100"></div>

@@ -37,6 +37,8 @@ export function targetsOf({ w, routes }, h, harm) {
   const button = (/** @type {string} */ value, /** @type {Box} */ box, /** @type {string} */ style) =>
     `<button value="${value}" class="${style}" style="${placeOf(box, w, h)}"></button>`;
   const nodes = each(routes.spots, (spot) => {
+    if (spot.pips?.some(({ actor }) => actor.node !== nodeOf(spot)))
+      return each(spot.pips, (pip) => button(`${pip.actor.number}`, { ...pip, h: pip.h + 12 }, "pip"));
     const margin = spot.r >= 14 ? 14 : spot.r ? 4 : 0;
     return nodeOf(spot) < 0
       ? ""
@@ -68,7 +70,8 @@ export const openersOf = ({ w, spots }, h, names, whole) =>
   each(
     spots.filter(({ actors }) => actors[0].holds && names.includes(String(actors[0].fields.name))),
     (spot) =>
-      `<div style="${placeOf(spot, w, h)}" class="${spot.size}${whole ? " whole" : ""}">` +
+      `<div style="${placeOf((!whole && spot.opener) || spot, w, h)}"
+        class="${spot.opener ? "drawn whole" : `${spot.size}${whole ? " whole" : ""}`}">` +
       `<button value="${safe(String(spot.actors[0].fields.name))}" aria-label="Open ${safe(spot.name)}">` +
       "<span>Open</span></button></div>",
   );
