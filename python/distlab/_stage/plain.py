@@ -105,6 +105,7 @@ def design(take: Take) -> JsonObject:
     messages = _messages(_kinds(take, "messages")[:KINDS_MAX])
     return {
         "kind": "cluster",
+        "plain": True,
         "intro": "Each disc is a node, and each shape between them is a message.",
         "harms": HARMS | {"slow": "kind=slow_link, amount=8"},
         "roles": _roles(take),

@@ -7,37 +7,22 @@ import { formatted, grouped, textOf } from "./values.js";
 /** @import {Member} from "./layout.js" */
 /** @import {Actor} from "./run.js" */
 /** @import {Scene} from "./scene.js" */
-/** @import {Lookup} from "./types.js" */
+/** @import {Lookup, Value} from "./types.js" */
 /** @typedef {{title: string, about: string, harm: string, rows: string[][]}} Details */
 
 const FATES = ["", "lost on the way", "its receiver cannot take it"];
 
-/**
- * A state or field as the design prints it elsewhere, which gives it its unit or its everyday name. A number
- * that the design never prints is left out, because its unit is unknown; a flag is yes or no.
- * @type {(scene: Scene, name: string, get: Lookup) => string[][]}
- */
-function detailOf(scene, name, get) {
-  const { template, isFlag } = scene.once(`detail ${name}`, () => {
-    const design = scene.once("design", () => JSON.stringify(scene.design));
-    const word = name.replace(/\W/g, ".");
-    const uses = [...design.matchAll(new RegExp(`\\{(?:(?:actor|peer|was)\\.)?${word}(:[^}]*)?\\}`, "g"))];
-    const format = uses.find((use) => use[1])?.[1] ?? "";
-    return {
-      template: uses.length > 0 && `{${name}${format.includes("|") ? ":n" : format}}`,
-      isFlag: new RegExp(`"${word}":1[,}]|"1":[^{}]*"by":"${word}"`).test(design),
-    };
-  });
-  const value = get(name);
-  const said = template
-    ? textOf(template, get)
-    : isFlag && (value === 0 || value === 1)
-      ? ["no", "yes"][value]
-      : typeof value === "string" || (Number.isInteger(value) && !scene.design.places)
-        ? String(value)
-        : "";
-  return said && value !== -1 ? [[name.replaceAll("_", " "), said]] : [];
-}
+/** @type {(details: Record<string, Value> | undefined, get: Lookup) => string[][]} those with a value */
+const listedDetails = (details, get) =>
+  Object.entries(details ?? {})
+    .map(([name, value]) => [name, textOf(value, get)])
+    .filter(([, said]) => said);
+
+/** @type {(scene: Scene, names: string[], get: Lookup) => string[][]} a plain scene shows all that it has */
+const plainDetails = (scene, names, get) =>
+  names
+    .filter((name) => scene.design.plain && get(name) !== undefined)
+    .map((name) => [name, formatted(get(name), undefined)]);
 
 /** @type {(scene: Scene, actor: Actor) => string[]} */
 const stateNamesOf = (scene, { number }) =>
@@ -47,16 +32,19 @@ const stateNamesOf = (scene, { number }) =>
       .map(([row]) => scene.recording.texts[scene.tables.states.name[row]]),
   );
 
-/** @type {(scene: Scene, actors: Actor[], time: number) => string[][]} how much each of their places holds */
+/** @type {(scene: Scene, actors: Actor[], time: number) => string[][]} what their places hold */
 const fillingsOf = (scene, actors, time) =>
   scene
     .once("views", () => viewsOf(scene))
-    .filter(({ owners, design }) => owners.includes(actors[0]) && ["pack", "cells"].includes(design.form))
-    .map(({ name, design }) => {
+    .filter(({ owners }) => owners.includes(actors[0]))
+    .flatMap(({ name, design }) => {
       const total = (/** @type {(actor: Actor) => number} */ of) => actors.reduce((n, one) => n + of(one), 0);
       const capacity = total((actor) => Number(textOf(design.capacity, scene.lookup(actor, time))));
       const count = grouped(total((actor) => scene.count(name, actor.number, time)));
-      return [name.replaceAll("_", " "), capacity > 0 ? `${count} of ${grouped(capacity)}` : count];
+      const get = scene.lookup(actors[0], time);
+      if (design.form === "pack" || design.form === "cells")
+        return [[name.replaceAll("_", " "), capacity > 0 ? `${count} of ${grouped(capacity)}` : count]];
+      return design.form === "gauge" && actors.length === 1 ? [[textOf(design.say, get), ""]] : [];
     });
 
 /** @type {(scene: Scene, member: Member, time: number) => Details} */
@@ -70,19 +58,18 @@ export function detailsOfMember(scene, { actors, name: title, group }, time) {
   const [{ design }, get] = [actor, scene.lookup(actor, time)];
   const isUp = scene.status(actor, time) === "up";
   const [label, timer] = [textOf(design.label, get), textOf(design.timer, get)];
-  const states = stateNamesOf(scene, actor)
-    .filter((name) => name !== "status" && name !== timer)
-    .flatMap((name) => detailOf(scene, name, get))
-    .filter(([, said]) => said !== label);
+  const said = [design.badge, ...(design.lines ?? []), ...actor.counters.map(({ say }) => say)];
+  const lines = said.map((line, k) => [textOf(line, get), k === 1 ? textOf(design.figure, get) : ""]);
+  const own = [...fillingsOf(scene, actors, time), ...listedDetails(design.details, get)];
+  const names = stateNamesOf(scene, actor).filter((name) => name !== "status" && name !== "state");
+  const states = plainDetails(scene, names, get);
   const left = Number(get(timer)) - time;
-  const lines = [design.figure, ...(design.lines ?? [])].map((line) => textOf(line, get));
-  const figure = lines[0] ? [[lines[1] ?? "", lines[0]]] : [];
   const due = isUp && left >= 0 && left < Infinity ? [["timer fires in", formatted(left, "time")]] : [];
   return {
     title,
-    about: [actor.holds, isUp && label, group].filter(Boolean).join(", "),
+    about: [actor.holds, isUp && label, group].filter((one) => one && one !== title).join(", "),
     harm: scene.status(actor, time) === "absent" ? "not running" : scene.harmAt(actor, time),
-    rows: [...figure, ...fillingsOf(scene, actors, time), ...states, ...due],
+    rows: [...lines, ...own, ...states, ...due].filter(([name, value]) => name || value),
   };
 }
 
@@ -98,7 +85,8 @@ export function detailsOfMessage(scene, row, time) {
     about: `from ${scene.actors.get(from[row])?.name} to ${scene.actors.get(to[row])?.name}`,
     harm: FATES[fate[row]],
     rows: [
-      ...Object.keys(fields).flatMap((field) => detailOf(scene, field, get)),
+      ...listedDetails(scene.design.messages?.[kind]?.details, get),
+      ...plainDetails(scene, Object.keys(fields), get),
       ["sent at", scene.timeText(sent[row])],
       ...(fate[row] === 1 ? [] : [["takes", formatted(end[row] - sent[row], "time")]]),
     ],

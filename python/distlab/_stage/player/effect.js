@@ -1,15 +1,18 @@
-/* What the reader's clicks have changed: the scene's own charts, against those of the run without them. */
+/* What the reader's clicks have changed: a scene's last caption and charts, against those
+ * of the run without them. */
 
-import { chartsOf } from "./chart.js";
+import { momentsOf } from "./moments.js";
+import { chartsOf } from "./series.js";
 import { upTo } from "./shelf.js";
 import { range } from "./svg.js";
 import { formatted, textOf } from "./values.js";
 
-/** @import {Curve} from "./chart.js" */
+/** @import {Curve} from "./series.js" */
 /** @import {Scene} from "./scene.js" */
 
 const CLEAR = 0.15; // of a curve's greatest value; a click also reshuffles later events, which makes less
 const PROBES = 200;
+const AMOUNT = /((?:[+−]|\b)\d+(?:[.,]\d+)*(?:\u00a0[^\s.,:;]+)?)/;
 
 /** @param {number[]} values */
 const averageOf = (values) => values.reduce((sum, value) => sum + value, 0) / values.length;
@@ -51,17 +54,13 @@ function contrastOf(curves, from, to) {
   if (rises) return measure("at the end", (values) => values[values.length - 1], start);
   const average = measure("on average", averageOf);
   if (!isLevel) return average;
-  const extremes = [
-    measure("at most", (values) => Math.max(...values)),
-    measure("at the lowest", (values) => Math.min(...values)),
-  ];
-  const extreme = extremes[average.values[0] > average.values[1] ? 0 : 1];
-  return extreme.size >= CLEAR ? { ...extreme, size: (extreme.size + average.size) / 2 } : average;
+  const peak = measure("at most", (values) => Math.max(...values));
+  return peak.size >= Math.max(CLEAR, average.size / 2) ? peak : average;
 }
 
 /** @type {(scenes: Scene[], from: number, to: number) => string[]} the clearest first, and harm before all */
 function changedCurves(scenes, from, to) {
-  const [own, other] = scenes.map(chartsOf);
+  const [own, other] = scenes.map((scene) => chartsOf(scene));
   const found = own.flatMap(({ chart, curves }) => {
     const sides = [curves, other.find((one) => one.chart === chart)?.curves ?? []];
     return [...new Map(sides.flat().map((curve) => [curve.say, curve])).values()].map(({ say, tone }) => {
@@ -72,24 +71,50 @@ function changedCurves(scenes, from, to) {
       const [is, was] = values.map((value) => formatted(Number(value.toPrecision(digits)), unit));
       const noun = chart.say && is !== "1" ? ` ${chart.say}` : "";
       const rank = size + (tone === "red" || tone === "green" ? 1 : 0);
-      return { size: is === was ? 0 : size, rank, words: `${say}: ${is}${noun} ${how}, instead of ${was}` };
+      return { size: is === was ? 0 : size, rank, words: `“${say}”: ${is}${noun} ${how}, not ${was}` };
     });
   });
   const clear = found.filter(({ size }) => size >= CLEAR);
   return clear.sort((a, b) => b.rank - a.rank).map(({ words }) => words);
 }
 
-/** @type {(scenes: Scene[], time: number) => string[]} such as who leads */
+/** @type {(scenes: Scene[], time: number) => string[][]} such as who leads, if that differs */
 function changedRoles(scenes, time) {
-  const [is, was] = scenes.map((scene) =>
+  const both = scenes.map((scene) =>
     [...scene.actors.values()]
       .filter((actor) => scene.status(actor, time) === "up")
-      .map((actor) => textOf(actor.design.band, scene.lookup(actor, time)))
-      .filter(Boolean),
+      .map((actor) => textOf(actor.design.band, scene.lookup(actor, time))),
   );
-  const [come, gone] = [is.find((one) => !was.includes(one)), was.find((one) => !is.includes(one))];
-  if (come) return [`now ${come}${gone ? ` (otherwise ${gone})` : ""}`];
-  return gone ? [`it is no longer true that ${gone}`] : [];
+  const own = both.map((bands, k) => bands.find((band) => band && !both[1 - k].includes(band)));
+  return own.map((band) => (band && own.every(Boolean) ? [`${band}.`] : []));
+}
+
+/** @param {Scene} scene the sentences with which its design sums it up */
+function summaryOf(scene) {
+  const moments = scene.design.moments?.filter(({ when }) => when === "end") ?? [];
+  const ending = Object.assign(Object.create(scene), { design: { ...scene.design, steps: null, moments } });
+  const last = (moments.length > 0 ? momentsOf(ending) : scene.moments).at(-1);
+  const sentences = last?.time === scene.end && last.rule >= 0 ? last.say.split(/(?<=\.) /) : [];
+  return moments.length > 0 ? sentences : sentences.slice(-1);
+}
+
+/**
+ * Sentences, with the other run's numbers beside those that differ; then what only the other run says.
+ * @type {(is: string[], was: string[], clicks: string) => string}
+ */
+function contrasted(is, was, clicks) {
+  const wordsOf = (/** @type {string} */ sentence) => sentence.replace(new RegExp(AMOUNT, "g"), "#");
+  let told = 0;
+  const sentences = is.map((sentence) => {
+    const other = (was.find((one) => wordsOf(one) === wordsOf(sentence)) ?? sentence).split(AMOUNT);
+    const marked = (/** @type {string} */ part, /** @type {number} */ k) =>
+      part === other[k] ? part : `${part} (${other[k]} without${told++ ? "" : ` ${clicks}`})`;
+    return sentence.split(AMOUNT).map(marked).join("");
+  });
+  const rest = was.filter((one) => !is.map(wordsOf).includes(wordsOf(one))).join(" ");
+  if (!told && is.length > 0) sentences.unshift(`With ${clicks}:`);
+  if (rest) sentences.push(`Without ${clicks}: ${rest}`);
+  return sentences.join(" ");
 }
 
 /**
@@ -102,13 +127,14 @@ export function tellEffect(scene, without, times) {
   const [from, to] = [Math.max(scene.begin, times[0]), Math.min(scene.end, without.end)];
   if (from >= to) return;
   const both = [scene, without];
-  const changes = [...changedRoles(both, to), ...changedCurves(both, from, to)].slice(0, 2);
-  const clicks = times.length > 1 ? `your ${times.length} clicks` : "your click";
+  const clicks = times.length > 1 ? "your clicks" : "your click";
+  const [is, was] = changedRoles(both, to).map((roles, k) => [...roles, ...summaryOf(both[k])]);
+  const [curve] = changedCurves(both, from, to);
+  const charted = curve ? `changed ${curve}` : "made little difference to the chart";
   const say =
-    changes.length > 0
-      ? `What ${clicks} changed. ${changes.map((one) => `${one[0].toUpperCase()}${one.slice(1)}.`).join(" ")}`
-      : `Up to here, the chart is about the same as without ${clicks}.`;
-  const last = scene.moments.at(-1);
-  if (last?.time === scene.end) last.say = `${say} ${last.say}`;
-  else scene.moments.push({ time: scene.end, say, rule: -1 });
+    String(is) === String(was)
+      ? [`Y${clicks.slice(1)} ${charted}.`, ...is].join(" ")
+      : contrasted(is, was, clicks);
+  if (scene.moments.at(-1)?.time === scene.end) scene.moments.pop();
+  scene.moments.push({ time: scene.end, say, name: "end", rule: -1 });
 }

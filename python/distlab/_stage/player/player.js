@@ -2,7 +2,6 @@
 
 import { tellEffect } from "./effect.js";
 import { Inspector } from "./inspector.js";
-import { MARGIN } from "./lanes.js";
 import { layoutOf } from "./layout.js";
 import { paint, replace, setChanged } from "./paint.js";
 import { axisLeft, picture } from "./picture.js";
@@ -12,7 +11,7 @@ import { choice, harmChoice, skeleton } from "./skeleton.js";
 import { StepList } from "./steps.js";
 import { each, safe } from "./svg.js";
 import { clickOn, namedTargetsOf, openersOf, targetsOf } from "./targets.js";
-import { timeline } from "./timeline.js";
+import { timeAtPoint, timeline } from "./timeline.js";
 import { prefersStill, READING, Transport } from "./transport.js";
 import { formatted, grouped } from "./values.js";
 
@@ -152,9 +151,9 @@ export class Player {
     const { scene } = this.session;
     const [line, layout] = [this.$(".line"), layoutOf(scene, this.narrow)];
     const [box, left] = [line.getBoundingClientRect(), axisLeft(layout, this.view)];
-    const share = (((event.clientX - box.left) / box.width) * layout.w - left) / (layout.w - MARGIN - left);
+    const [x, y] = [event.clientX - box.left, event.clientY - box.top].map((d) => (d * layout.w) / box.width);
     if (event.type === "pointerdown") line.setPointerCapture(event.pointerId);
-    this.transport.seek(scene.timeAt(Math.max(0, Math.min(1, share))));
+    this.transport.seek(timeAtPoint(scene, layout.w, left, x, y));
   }
 
   /** @param {KeyboardEvent} event */
@@ -338,7 +337,8 @@ export class Player {
       return this.note("The model makes this fault by itself, so a click cannot end it.");
     if (moment === undefined || moment >= scene.end)
       return this.note("This run takes no faults so late. Try an earlier time.");
-    const [was, is] = [before, scene].map(({ recording }) => pastOf(recording, moment));
+    const was = pastOf(before.recording, moment, scene.recording);
+    const is = pastOf(scene.recording, moment, before.recording);
     this.accept(changes, scene);
     const past =
       was.count === is.count && was.sum === is.sum
@@ -412,6 +412,7 @@ export class Player {
     const sentences = [
       seed ? `One real run of ${title}, seed ${seed}${rep ? `, repetition ${rep}` : ""}${part}.` : "",
       remark,
+      scene.thinned ? "The dots are a sample; the numbers count everything." : "",
       slowed.length > 0 ? `Slowed for the eye: ${slowed.join("; ")}.` : "",
       !seed ? "" : faults === null ? "It takes no faults by hand." : lacking,
     ];

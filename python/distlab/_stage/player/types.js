@@ -27,6 +27,7 @@
  * @property {Value[]} [lines]
  * @property {Value[]} [values] one for the right end of each line
  * @property {Counter[]} [counters]
+ * @property {Record<string, Value>} [details] more for its tooltip
  * @property {Value} [holds] the kind of system inside
  * @property {Value} [noun] for the nodes inside
  * @property {Value} [leader]
@@ -43,6 +44,7 @@
  * @property {Value} [size]
  * @property {Value} [hidden]
  * @property {Value} [name] on the arrow of a message or at the dot of an item
+ * @property {Record<string, Value>} [details] for the tooltip of a message
  * @property {boolean} [quiet]
  * @property {string} [flow]
  */
@@ -166,6 +168,7 @@
  * @property {Outage[]} [outages] that parameters set instead of the fault plan
  * @property {Rule[]} [moments]
  * @property {Step[]} [steps] of a walk; they replace all moments
+ * @property {boolean} [plain] it was derived from a trace
  * @property {boolean} [annotated] the space-time diagram has arrowheads and names
  * @property {boolean} [numbered] the captions name actors as {NUMBER}
  * @property {[number, string, {name?: string, tone?: string, on?: number}?][]} [captions] times and texts
