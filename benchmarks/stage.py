@@ -3,10 +3,14 @@
 A frame is the player's script with the style and layout that it causes, while the scene plays. A click
 lasts from the button to the new picture, with the core in a worker. The storm is the preset retry_storm with
 4100 requests and some 44 000 calls. Each click stands beside the native run that records the same scene.
+
+In the linked view, each example's settings are swept with five repetitions, on two seeds. A click lasts from
+a point to the first frame of its run, and is the first one on its page. A frame of a pair draws both scenes.
 """
 
 import shutil
 import statistics
+import warnings
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -21,13 +25,21 @@ if TYPE_CHECKING:
     from selenium.webdriver import Chrome
 
 CLICKS = 7
+GOALS = {
+    "a frame": (8, "ms"),
+    "a click": (150, "ms"),
+    "a recorded page": (300, "kB"),
+    "a click on a point": (300, "ms"),
+    "a frame of two scenes": (8, "ms"),
+}
 STORM = {"jobs": 4100, "delay": "10ms", "faults": "kind=slow, node=1, amount=4, at=3s, lasts=3s"}
 READY = """
 const wait = () => (document.querySelector("main").dataset.ready ? arguments[0]() : setTimeout(wait, 10));
 wait();
 """
 FRAMES = """
-const { player } = document.querySelector("main"), { transport, session: { scene } } = player, times = [];
+const main = document.querySelector("main"), player = main.player ?? main.linked.stage.player;
+const { transport } = player, scene = transport.scene(), times = [];
 for (let k = 0; k < 120; k++) {
   const screen = (scene.clock.length * Math.floor(k / 10)) / 12 + (k % 10) / 60, begun = performance.now();
   Object.assign(transport, { playing: true, rest: 0, time: scene.clock.time(screen) });
@@ -50,6 +62,17 @@ else player.click([Number(buttons[k % buttons.length].value)]).then(() => {
   player.transport.seek(scene.begin);
   done(took);
 });
+"""
+POINT = """
+const [count, done] = arguments, main = document.querySelector("main");
+const host = main.querySelector(".distlab-linked");
+const click = async () => {
+  const { linked } = Object.assign(main, { linked: host.view.linked }), begun = performance.now();
+  await linked.choose(linked.pointer.places[count - 1].point.run, true);
+  requestAnimationFrame(() => done(linked.shown.length === count ? performance.now() - begun : null));
+};
+const wait = () => (host.dataset.ready ? setTimeout(click, 500) : setTimeout(wait, 10)); // a reader aims
+wait();
 """
 
 
@@ -75,6 +98,22 @@ def played(driver: "Chrome", scene: dl.Scene) -> tuple[float, list[float]]:
     return statistics.mean(frames), [took for took in clicks if took is not None]
 
 
+def linked(driver: "Chrome", name: str) -> tuple[float, float]:
+    """The time of the first click on a point, and the mean time of a frame of two scenes, in ms."""
+    example = (design.load(name) or {})["example"]
+    given = dict(example.get("set", {}))
+    for control in example.get("controls", []):
+        given |= control["options"][control["usual"]]
+    with warnings.catch_warnings(action="ignore"):
+        sweeps = {str(seed): dl.sweep(name, reps=5, seed=seed, progress=False, **given) for seed in (1, 2)}
+    driver.get("about:blank")
+    driver.get(Path(dl.LinkedView(sweeps).to_html(Path(folder().name, "linked.html"))).as_uri())
+    clicks = [driver.execute_async_script(POINT, count) for count in (1, 2)]
+    if None in clicks:
+        raise RuntimeError(f"{name}: a point plays no run")
+    return clicks[0], statistics.mean([driver.execute_script(FRAMES) for _ in range(2)][1])
+
+
 def examples() -> Iterator[tuple[str, dl.Scene]]:
     """The example of each model that has one."""
     return ((name, dl.show(name)) for name in dl.models().names if design.load(name))
@@ -86,7 +125,7 @@ def measure() -> None:
         not_measured("the stage", "needs chromium, its driver and `make page-core`")
         return
     storm = dl.run("services.graph", **dl.preset("retry_storm", **STORM)).show((1, 13))
-    figures: dict[str, dict[str, float]] = {"a frame": {}, "a click": {}, "a recorded page": {}}
+    figures: dict[str, dict[str, float]] = {title: {} for title in GOALS}
     with browser() as driver:
         frame, clicks = played(driver, storm)
         native = [timed(lambda: storm._answer({}, storm.window)) for _ in clicks]
@@ -104,7 +143,9 @@ def measure() -> None:
             figures["a click"] |= {name: statistics.median(clicks)} if clicks else {}
             path = Path(scene.to_html(Path(folder().name, "scene.html"), live=False))
             figures["a recorded page"][name] = path.stat().st_size / 1e3
-    for (title, values), goal, unit in zip(figures.items(), (8, 150, 300), ("ms", "ms", "kB"), strict=True):
+            figures["a click on a point"][name], figures["a frame of two scenes"][name] = linked(driver, name)
+    for title, (goal, unit) in GOALS.items():
+        values = figures[title]
         worst = max(values, key=values.__getitem__)
         report(f"{title}, {len(values)} examples", list(values.values()), f"<= {goal}", unit)
         report(f"  the worst: {worst}", [values[worst]], f"<= {goal}", unit)

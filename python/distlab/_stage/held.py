@@ -111,7 +111,7 @@ def _together(points: Points, chosen: Sequence[int], y: str) -> JsonObject:
         is_common = own["seed"] == seed and own["values"][first : first + 1] not in ([], [None])
         runs.append((point, first if is_common else _typical(points, point, y)))
     try:
-        windows = {points.scene(*run, None)[0].window for run in runs}
+        windows = {points.scene(*run)[0].window for run in runs}
         window = (min(w[0] for w in windows), max(w[1] for w in windows)) if len(windows) > 1 else None
         return {f"{point} {rep}": points.opened(point, rep, window) for point, rep in runs}
     except ValueError:

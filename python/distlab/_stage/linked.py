@@ -12,6 +12,7 @@ import numpy as np
 from distlab._base import files, front_end, grid, units
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import boolean, check_window, short
+from distlab._inputs.params import decode
 from distlab._markup import look, markup
 from distlab._outputs import failures, leading, limits
 from distlab._outputs.compare import Comparison, compare
@@ -19,7 +20,7 @@ from distlab._outputs.main_columns import main_columns
 from distlab._outputs.one_run import OneRun
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._pages import twin
+from distlab._pages import cores, twin
 from distlab._plots.request import Columns
 from distlab._stage import designs, held, page
 from distlab._stage.curves import Curves
@@ -69,7 +70,7 @@ class LinkedView:
             if all(name in one.model.columns and one.column(name).unit == column.unit for one in sweeps):
                 has_values = any(one._has_values(name) for one in sweeps)
                 found |= {name: name if title in found.values() else title} if has_values else {}
-        return found
+        return found | _of_services(sweeps, drawn)
 
     def _data(self) -> JsonObject:
         """SweepData in _live/sweep_view.js describes it."""
@@ -95,12 +96,13 @@ class LinkedView:
             return self._points.values(point, request["y"]), []
         if request["kind"] == "scene":
             return self._points.opened(point, request["rep"]), []
-        return page.answered(self._points.scene(point, request["rep"], None)[0]._answer, request)
+        return page.answered(self._points.scene(point, request["rep"])[0]._answer, request)
 
     def _block(self, core: JsonObject, missing: str, charts: int, recordings: int | None) -> str:
         """The view without a kernel. charts, recordings: the bytes that further ones may take."""
         data, points = self._data() | {"id": ""}, self._points
-        metrics, plays = dict(data["metrics"]), not data["why"]
+        metrics = {name: title for name, title in data["metrics"] if "." not in name}  # those repeat the runs
+        plays = not data["why"]
         data["charts"], values = held.charts(self._curves, list(metrics), charts, plays)
         data["metrics"] = [(name, metrics[name]) for name in data["charts"]]
         if len(data["charts"]) < len(metrics):
@@ -182,6 +184,17 @@ class LinkedView:
 
     def __repr__(self) -> str:
         return f"<distlab linked view of {self._models()}: to_html(path) writes it as a page>"
+
+
+def _of_services(sweeps: Sequence[Sweep], drawn: set[str]) -> dict[str, str]:
+    """The titles of the main columns of each service of a graph."""
+    first = sweeps[0]
+    if any(one.model.name != cores.GRAPH for one in sweeps):
+        return {}
+    rows = decode(first.model, first.model.field("topology"), first._rows[0], first._pool)
+    services = [] if rows is None else [row["name"] for row in rows if row["name"] and not row["model"]]
+    names = [f"{service}.{column}" for service in services for column in ("utilisation", "latency_p99")]
+    return {name: units.column_title(first.column(name)) for name in names if name not in drawn}
 
 
 def _named(a: Sweep, b: Sweep) -> dict[str, Sweep]:

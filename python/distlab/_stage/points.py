@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import bisect
+import copy
 import functools
 import itertools
 import math
@@ -13,7 +14,7 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Array, JsonObject
-from distlab._base.checks import DistlabWarning
+from distlab._base.checks import DistlabWarning, short
 from distlab._inputs.written import NO_CODE
 from distlab._outputs import bits, differing, varied
 from distlab._outputs.one_run import OneRun
@@ -53,12 +54,26 @@ def _axes(sweep: Sweep) -> list[dict[str, str]]:
     return [{title: texts[k] for title, texts in found.items()} for k in every]
 
 
+def _of_cluster(sweep: Sweep) -> dict[str, str]:
+    """What a run of nodes in Python has beside its row; nothing for any other result."""
+    cluster = getattr(getattr(sweep, "run", None), "cluster", None)
+    if cluster is None:
+        return {}
+    kinds = dict.fromkeys(getattr(kind, "__name__", None) or short(kind) for kind in cluster.nodes)
+    return {"Code": ", ".join(kinds)} | {units.title(name): short(v) for name, v in cluster.params.items()}
+
+
 def apart(a: Sweep, b: Sweep) -> list[dict[str, str]]:
     """What tells two sweeps apart, for each of them."""
     if a.model.name != b.model.name:
         return [{"Model": one.model.name} for one in (a, b)]
     found = differing.settings(a, b)
-    return [{sides.heading(field): sides.worded(field, two[k]) for field, *two in found} for k in range(2)]
+    own = [_of_cluster(a), _of_cluster(b)]
+    return [
+        {title: text for title, text in own[k].items() if own[1 - k].get(title) != text}
+        | {sides.heading(field): sides.worded(field, two[k]) for field, *two in found}
+        for k in range(2)
+    ]
 
 
 class Points:
@@ -96,7 +111,7 @@ class Points:
             try:
                 opening.design_of(sweep.model)
             except ValueError:
-                if not sweep.model.written and not hasattr(getattr(sweep, "run", None), "cluster"):
+                if not sweep.model.written and not _of_cluster(sweep):
                     return f"No run plays, because {sweep.model.name} records no system over time."
         return ""
 
@@ -124,7 +139,7 @@ class Points:
             "and its seed, but is not the run behind these numbers. Run it again to renew them."
         )
 
-    def _scene(self, point: int, rep: int, window: Window | None = None) -> tuple[Scene, JsonObject]:
+    def _scene(self, point: int, rep: int) -> tuple[Scene, JsonObject]:
         """The scene of a run, and what else Opened in _live/linked.js holds."""
         sweep, at = self.locate(point)
         for text in (text for p, r, _, text in sweep._failed if (p, r) == (at, rep)):
@@ -135,7 +150,7 @@ class Points:
                 run = sweep.replay(at, rep)
             except ValueError as error:
                 raise ValueError(f"This result no longer replays: {error}") from None
-            scene = run.show(window or self.window)
+            scene = run.show(self.window)
         changed = _difference(sweep, at, rep, run)
         stored = sweep.array.reshape(-1, sweep.reps)[at, rep]
         harms = [
@@ -144,8 +159,12 @@ class Points:
         return scene, {"warning": changed and self.stale(changed), "failures": harms}
 
     def opened(self, point: int, rep: int, window: Window | None = None) -> JsonObject:
-        """The same with the recording."""
-        scene, about = self.scene(point, rep, window)
+        """The same with the recording; with a window, as much of that as fits into a page."""
+        scene, about = self.scene(point, rep)
+        if window:
+            scene = copy.copy(scene)
+            scene._asked, scene._take = window, scene._record_page(window)
+            scene.window = (scene._take.recording.begin, scene._take.recording.end)
         return about | {"payload": scene._payload()}
 
 

@@ -20,7 +20,7 @@ from distlab._stage.scene import Scene
 from distlab._stage.source import model_run
 
 if TYPE_CHECKING:
-    from distlab import Preset
+    from distlab._inputs.presets import Preset
     from distlab._stage.linked import LinkedView
 
 AXES = ("x", "y", "hue")

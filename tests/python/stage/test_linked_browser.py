@@ -1,0 +1,111 @@
+"""The linked view in an exported page."""
+
+from pathlib import Path
+
+import pytest
+
+import distlab as dl
+from accessibility import overhang, pretend, serious
+from distlab._pages import cores
+from distlab._stage import design
+from jupyter_driving import until
+from staging import example
+
+pytestmark = [pytest.mark.browser, pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")]
+with_core = pytest.mark.skipif(
+    not cores.available(), reason="optional: no core for pages, see make page-core"
+)
+VIEW = 'const host = document.querySelector(".distlab-linked"), linked = host.view?.linked;'
+
+
+class Page:
+    def __init__(self, driver, view, folder, width=1100, **how):
+        self.driver, path = driver, Path(view.to_html(folder / "view.html", **how))
+        assert path.stat().st_size < 1_000_000
+        pretend(driver, width, dark=width < 500, still=True)
+        driver.get(path.as_uri())
+        until(lambda: self.value("host.dataset.ready"))
+
+    def value(self, expression):
+        return self.driver.execute_script(f"{VIEW} return {expression}")
+
+    def part(self, selector):
+        """An element, once all that was asked for is there."""
+        until(lambda: self.value('linked.stage.place.ariaBusy !== "true"'))
+        return self.value(f"host.shadowRoot.querySelector({selector!r})")
+
+    def click(self, k):
+        box = self.value("scrollTo(0, 0), linked.chart.getBoundingClientRect()")
+        place = self.value(f"linked.pointer.places.map(({{ left, top }}) => [left, top])[{k}]")
+        at = {"x": box["x"] + place[0], "y": box["y"] + place[1], "button": "left", "clickCount": 1}
+        for kind in ("mousePressed", "mouseReleased"):
+            self.driver.execute_cdp_cmd("Input.dispatchMouseEvent", at | {"type": kind})
+
+    def playing(self):
+        assert self.part(".dl-warning").text == ""
+        return self.value("linked.shown.map(({ run, rep }) => [run.point, rep])")
+
+
+def station(**given):
+    return dl.sweep("queueing.station", arrival_rate=[20, 50, 90], jobs=200, reps=7, **given)
+
+
+@with_core
+def test_clicks_lead_to_the_typical_run_the_worst_and_a_pair(driver, tmp_path):
+    sweep = station()
+    order = sweep.array["latency_mean"][2].argsort()
+    page = Page(driver, dl.show(sweep, y="latency_mean"), tmp_path)
+    page.click(2)
+    assert f"{1e3 * sweep['latency_mean'][2]:.4g} ms" in page.part(".dl-tip").text
+    assert page.playing() == [[2, order[3]]] and f"Repetition {order[3]}," in page.part(".dl-which").text
+    assert page.part("[value=highest]").text == "Worst"
+    page.part("[value=highest]").click()
+    page.part("[value=second]").click()
+    page.click(0)
+    assert page.playing() == [[2, order[-1]], [0, order[-1]]]
+    said = page.value("linked.stage.player.root.querySelector('.differs').textContent")
+    assert "from 90/s to 20/s; on the same seed" in said and "lower in B in 7 of 7 repetitions)" in said
+    assert f"{1e3 * sweep.replay(0, order[-1]).latency_mean:.4g}\xa0ms in B" in said
+    page.part("option[value=throughput]").click()
+    until(lambda: "in throughput" in page.part(".dl-which").text)
+    assert page.playing()[0] == [2, sweep.array["throughput"][2].argmax()]
+
+
+@with_core
+def test_keys_choose_two_independent_runs_on_a_phone(driver, tmp_path):
+    from selenium.webdriver import Keys
+
+    sweep = station(crn=False)
+    page = Page(driver, dl.show(sweep, y="latency_mean"), tmp_path, 390)
+    page.part("[role=application]").send_keys(Keys.RIGHT, Keys.ENTER, Keys.END, Keys.SHIFT, Keys.ENTER)
+    assert page.playing() == [[k, sweep.array["latency_mean"][k].argsort()[3]] for k in (1, 2)]
+    assert "cannot share a seed" in page.part(".dl-which").text
+    assert overhang(driver) == 0 and not serious(driver)
+
+
+@with_core
+def test_a_page_notices_a_row_that_no_longer_replays(driver, tmp_path):
+    sweep = station()
+    page = Page(driver, dl.show(sweep._like(rows=sweep._rows[::-1].copy())), tmp_path)
+    page.click(0)
+    assert "no longer replays" in page.part(".dl-warning").text
+
+
+def test_a_page_without_a_core_plays_its_recordings(driver, tmp_path):
+    page = Page(driver, station().compare("arrival_rate").show(), tmp_path, live=False)
+    assert len(page.playing()) == 2
+    page.part("[value=highest]").click()
+    assert "live=False" in page.part(".dl-warning").text
+
+
+@with_core
+@pytest.mark.sampled(11)
+@pytest.mark.parametrize("name", [name for name in dl.models().names if design.load(name)])
+def test_a_page_stages_a_setting_as_python_does(driver, tmp_path, name):
+    sweep = dl.sweep(name, reps=2, **example(name))
+    page = Page(driver, dl.show(sweep), tmp_path)
+    scene = sweep.replay(*page.playing()[0]).show()
+    said = page.value("linked.stage.player.session.scene.moments.map(({ say }) => say)")
+    assert said == [moment.caption for moment in scene.moments]
+    harms = page.value("linked.stage.player.session.harms()")
+    assert harms == ([] if scene._payload()["faults"] is None else list(scene._payload()["design"]["harms"]))
