@@ -13,6 +13,7 @@ import numpy as np
 
 from distlab._base.aliases import Array, JsonObject
 
+TIMES = ("time", "end", "since")
 WHOLE_MAX = 2.0**52
 COMPONENT = re.compile(r"component .*? model=(\S+) name=(.*)")
 
@@ -82,14 +83,21 @@ def read(raw: bytes) -> Recording:
     return Recording(begin, min(end, last), last, texts, tables)
 
 
-def _coded(name: str, table: Mapping[str, Array]) -> tuple[str, Array]:
-    """A column as small whole numbers that are not negative, if it can be: times as differences in ns."""
+def _coded(name: str, table: Mapping[str, Array], times: Array) -> tuple[str, Array]:
+    """A column as small whole numbers that are not negative, if it can be.
+
+    Many rows share a time, so times are differences between places in the list of all `times`.
+    """
     column = table[name]
-    if name in ("time", "end", "since"):
-        ns, time = np.rint(column * 1e9), np.rint(table["time"] * 1e9)
+    if name == "ns":
+        return name, np.diff(column, prepend=-1)
+    if name in TIMES:
+        place, time = np.searchsorted(times, column), np.searchsorted(times, table["time"])
         if name == "time":
-            return name, np.diff(ns, prepend=-1)
-        return name, time - ns if name == "since" else np.where(np.isinf(ns), 0, ns - time + 1)
+            return name, np.diff(place, prepend=-1)
+        return name, time - place if name == "since" else np.where(np.isinf(column), 0, place - time + 1)
+    if name == "sum":  # that of a single sample is its value
+        column = np.where(table["weight"] == 1, 0, column)
     if np.all((column >= -1) & (column < WHOLE_MAX) & (column == np.floor(column))):
         return "whole", column + 1
     return "double", column
@@ -101,9 +109,11 @@ def pack(recording: Recording) -> str:
     It is gzip in base 64 of a JSON head, a NUL, and each column as eight planes of bytes.
     """
     columns, planes = [], []
-    for table_name, table in recording.tables.items():
+    used = [table[name] for table in recording.tables.values() for name in TIMES if name in table]
+    times = np.setdiff1d(np.concatenate(used), [np.inf])
+    for table_name, table in (recording.tables | {"times": {"ns": np.rint(times * 1e9)}}).items():
         for name in table:
-            coding, values = _coded(name, table)
+            coding, values = _coded(name, table, times)
             columns.append([table_name, name, len(values), coding])
             cells = values.astype("<f8" if coding == "double" else "<u8")
             planes.append(cells.view(np.uint8).reshape(-1, 8).T.tobytes())

@@ -75,15 +75,19 @@ export async function unpackRecording(text) {
     const { time } = tables[table];
     for (let k = 0; k < rows; k++) {
       if (coding === "whole") column[k] -= 1;
-      if (coding === "time") column[k] += k > 0 ? column[k - 1] : -1;
+      if (coding === "time" || coding === "ns") column[k] += k > 0 ? column[k - 1] : -1;
       if (coding === "end") column[k] = column[k] === 0 ? Infinity : time[k] + column[k] - 1;
       if (coding === "since") column[k] = time[k] - column[k];
     }
     tables[table][name] = column;
   }
+  const { times, ...rest } = tables;
   for (const [table, name, , coding] of columns)
-    if (coding === name) tables[table][name] = tables[table][name].map((ns) => ns / 1e9);
-  return { ...head, tables };
+    if (coding === name && table in rest)
+      rest[table][name] = rest[table][name].map((place) => (times.ns[place] ?? Infinity) / 1e9);
+  const { sum, value, weight } = rest.samples;
+  rest.samples.sum = sum.map((one, row) => (weight[row] === 1 ? value[row] : one));
+  return { ...head, tables: rest };
 }
 
 /**
