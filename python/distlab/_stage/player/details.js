@@ -9,6 +9,7 @@ import { formatted, grouped, textOf } from "./values.js";
 /** @import {Scene} from "./scene.js" */
 /** @import {Lookup, Value} from "./types.js" */
 /** @typedef {{title: string, about: string, harm: string, rows: string[][]}} Details */
+/** @typedef {ReturnType<typeof import("./rates.js").linksAt>[0]} RatedLink */
 
 const FATES = ["", "lost on the way", "its receiver cannot take it"];
 
@@ -47,12 +48,23 @@ const fillingsOf = (scene, actors, time) =>
       return design.form === "gauge" && actors.length === 1 ? [[textOf(design.say, get), ""]] : [];
     });
 
-/** @type {(scene: Scene, member: Member, time: number) => Details} */
-export function detailsOfMember(scene, { actors, name: title, group }, time) {
+/** @type {(scene: Scene, actors: Actor[], links: RatedLink[]) => string[][]} its callers, then its callees */
+const callsOf = (scene, actors, links) =>
+  links
+    .filter(({ to }) => to.actors === actors)
+    .concat(links.filter(({ from }) => from.actors === actors))
+    .map(({ from, to, calls, failures }) => [
+      to.actors === actors ? `from ${from.name}` : `to ${to.name}`,
+      rateText(scene, calls) + (failures > 0 ? `, ${rateText(scene, failures)} fail` : ""),
+    ]);
+
+/** @type {(scene: Scene, member: Member, time: number, links: RatedLink[]) => Details} */
+export function detailsOfMember(scene, { actors, name: title, group }, time, links) {
+  const shared = [...fillingsOf(scene, actors, time), ...callsOf(scene, actors, links)];
   if (actors.length > 1) {
     const harms = actors.map((one) => [one.name, scene.harmAt(one, time)]).filter(([, harm]) => harm);
     const harm = harms.length > 1 ? `${harms.length} have a fault` : (harms[0]?.join(": ") ?? "");
-    return { title, about: `${actors.length} together`, harm, rows: fillingsOf(scene, actors, time) };
+    return { title, about: `${actors.length} together`, harm, rows: shared };
   }
   const [actor] = actors;
   const [{ design }, get] = [actor, scene.lookup(actor, time)];
@@ -60,7 +72,7 @@ export function detailsOfMember(scene, { actors, name: title, group }, time) {
   const [label, timer] = [textOf(design.label, get), textOf(design.timer, get)];
   const said = [design.badge, ...(design.lines ?? []), ...actor.counters.map(({ say }) => say)];
   const lines = said.map((line, k) => [textOf(line, get), k === 1 ? textOf(design.figure, get) : ""]);
-  const own = [...fillingsOf(scene, actors, time), ...listedDetails(design.details, get)];
+  const own = [...shared, ...listedDetails(design.details, get)];
   const names = stateNamesOf(scene, actor).filter((name) => name !== "status" && name !== "state");
   const states = plainDetails(scene, names, get);
   const left = Number(get(timer)) - time;
@@ -93,7 +105,7 @@ export function detailsOfMessage(scene, row, time) {
   };
 }
 
-/** @type {(scene: Scene, link: ReturnType<typeof import("./rates.js").linksAt>[0]) => Details} */
+/** @type {(scene: Scene, link: RatedLink) => Details} */
 export const detailsOfLink = (scene, { from, to, calls, retries, answers, failures }) => ({
   title: `${from.name} → ${to.name}`,
   about: "",

@@ -27,10 +27,10 @@ const NOWHERE = { x: 0, y: -2 * REACH, w: 0, h: 0 };
 const aloneOf = (actor) => ({ actors: [actor], name: actor.name, group: actor.group, merged: false });
 
 /** @type {(shown: Shown, member: Member, box: Box) => Inspectable} */
-const inspectableMember = ({ scene, time }, member, box) => ({
+const inspectableMember = ({ scene, time, narrow }, member, box) => ({
   key: member.actors.map(({ number }) => number).join(),
   box,
-  details: () => detailsOfMember(scene, member, time),
+  details: () => detailsOfMember(scene, member, time, linksAt(scene, layoutOf(scene, narrow), time)),
 });
 
 /** @type {(shown: Shown, row: number, at: Point, size: number) => Inspectable} */
