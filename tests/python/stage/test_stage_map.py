@@ -14,7 +14,7 @@ from real_systems import LONGEST, SMALL, SYSTEMS, fault, random_system, system
 
 pytestmark = pytest.mark.filterwarnings("ignore")
 MAPS = [name for name in SYSTEMS if name != "recommendations"]
-HEIGHT_MAX = 475  # with caption, legend, two charts and time line, this makes 800 px
+HEIGHT_MAX = 430  # with caption, legend, two charts and time line, this makes 800 px
 
 
 def shown(params, **options):
@@ -134,3 +134,9 @@ def test_names_stay_inside_their_cards_in_a_browser(driver, tmp_path):  # noqa: 
           [...name.parentNode.querySelectorAll(".box")].some((box) => within(name.getBBox(), box.getBBox()))]);
     """)
     assert len(names) > 250 and [name for name, inside in names if not inside] == []
+
+
+def test_the_replicas_of_a_few_services_have_their_own_links():
+    cells = {"api": {"replicas": 5, "failing_replicas": 1}}
+    links = drawn(shown(system("web > api", cells, [], **STEADY)), 3)["links"]
+    assert len(links) == 6 and {link["to"] for link in links if link["tone"] == "red"} == {"web", "api.0"}

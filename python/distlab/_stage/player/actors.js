@@ -118,7 +118,7 @@ function drawLabel(frame, spot, words, ink) {
   const { y, free } = labelLineOf(frame, spot);
   const [style, size] = r < 19 ? [`tiny ${ink}`, 10] : [`small ${ink}`, 11.5];
   const shown = fitNote(words, r < 19 ? 76 : 150, 11.5);
-  const half = widthOf(shown, size) / 2;
+  const half = nameWidth(shown, size) / 2 + 2;
   const middle = clamp(x + (above || r < 19 ? 14 * lean : 0), half, w - half);
   const alone = spots.every((other) => other === spot || Math.abs(other.y - spot.y) > r + other.h / 2);
   if (free < 12 && alone && routes.direction !== "across")

@@ -2,7 +2,7 @@
 
 import { shortened } from "./forms_rows.js";
 import { drawName } from "./names.js";
-import { cross, disc, each, fit, group, range, rect, text, toneOf, widthOf } from "./svg.js";
+import { cross, disc, each, group, range, rect, text, toneOf, widthOf } from "./svg.js";
 import { numberOf, textOf } from "./values.js";
 
 /** @import {Frame} from "./frame.js" */

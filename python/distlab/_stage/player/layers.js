@@ -80,8 +80,11 @@ const framesNeed = (layer) =>
 /** @param {Member[][]} layers */
 const hasComponents = (layers) => layers.flat().some(({ actors }) => actors[0].holds);
 
-/** @param {Member[][]} layers */
-const isLong = (layers) => layers.length >= LONG_LEAST && hasComponents(layers);
+/** @param {Scene} scene of services, and no walk: it has to fit a screen, also as half of a pair */
+const savesSpace = ({ design }) => Boolean(design.map) && !design.annotated;
+
+/** @type {(scene: Scene, layers: Member[][]) => boolean} */
+const isLong = (scene, layers) => layers.length >= LONG_LEAST && (hasComponents(layers) || savesSpace(scene));
 
 /** @type {(views: View[], member: Member) => View[]} */
 const viewsInside = (views, { actors }) =>
@@ -229,7 +232,7 @@ function barsInside(scene, views, x = 3, w = TILE - 10, middle = 9.5) {
  */
 function sized(scene, views, layer, width, size, narrow) {
   const owners = layer.map(({ actors }) => actors[0]);
-  const tight = scene.design.map && !scene.design.annotated && (narrow || layer.length > 1);
+  const tight = savesSpace(scene) && (narrow || layer.length > 1);
   const tallest = !tight ? Infinity : layer.length > 2 ? 40 : layer.length > 1 ? 62 : 78;
   const spots = layer.map((member) => {
     const spot = discAt(
@@ -298,7 +301,7 @@ const tallness = (spot) =>
 /** @type {(scene: Scene, views: View[], layers: Member[][], width: number) => Spot[]} */
 function across(scene, views, layers, width) {
   const gaps = layers.length - 1;
-  const crowded = isLong(layers);
+  const crowded = isLong(scene, layers);
   const wishes = layers.map((layer) => (crowded ? 126 : wishOf(views, layer, scene)));
   const wanted = wishes.reduce((sum, wish) => sum + wish, 0);
   const usual = (scene.design.flow ? 150 : 96) - 14 * Math.max(0, gaps - 2);
@@ -375,8 +378,8 @@ function downwards(scene, views, layers, width, narrow) {
       });
     });
     const pair = layers.length === 2 && layers.every((one) => one.length === 1 && isDisc(one[0]));
-    const chain = isLong(layers) && layer.length === 1 && layers[k + 1]?.length === 1;
-    const far = scene.design.flow ? (scene.design.map && !scene.design.annotated ? 56 : 80) : 62;
+    const chain = isLong(scene, layers) && layer.length === 1 && layers[k + 1]?.length === 1;
+    const far = scene.design.flow ? (savesSpace(scene) ? 56 : 80) : 62;
     const gap = chain ? 28 : scene.design.monitored ? 36 : layers.length > 4 ? 52 : pair ? 110 : far;
     y += Math.ceil(layer.length / side) * step + gap + (hasComponents(layers) ? 16 : 0);
     return spots;
@@ -395,7 +398,7 @@ function downwards(scene, views, layers, width, narrow) {
  */
 export function arrangeLayers(scene, all, members, links, used, width, narrow) {
   const layers = layersOf(members, links);
-  const views = isLong(layers) ? all.map((view) => ({ ...view, small: true })) : all;
+  const views = isLong(scene, layers) ? all.map((view) => ({ ...view, small: true })) : all;
   if (!narrow && layers.length <= ACROSS_MOST)
     return { down: false, spots: across(scene, views, layers, width) };
   const depths = members.map((member) => layers.findIndex((layer) => layer.includes(member)));

@@ -46,6 +46,7 @@ const ARRANGEMENTS = {
 };
 const HALF = 456; // the width of a picture's left part
 const PANEL_GAP = 22;
+const APART_MOST = 17; // links up to which each replica of a few services has its own card
 
 /** @param {Scene} scene */
 function membersOf(scene) {
@@ -156,7 +157,9 @@ function placeDiagram(scene, members, views, narrow) {
  * @type {(scene: Scene, members: Member[], w: number, narrow: boolean) => Layout}
  */
 function mapLayout(scene, members, w, narrow) {
-  const [services, width] = [withReplicasJoined(scene, members), w - 2 * MARGIN];
+  const [joined, width] = [withReplicasJoined(scene, members), w - 2 * MARGIN];
+  const apart = joined.length <= 4 && pairsOf(members, scene.tables.links).length <= APART_MOST;
+  const services = apart ? members : joined;
   const { spots, routes, h } = arrangeMap(services, pairsOf(services, scene.tables.links), width, narrow);
   const views = viewsOf(scene).filter(({ design }) => design.form !== "pack");
   const panels = stackPanels(scene, views, MARGIN, h + 14, width).panels.filter(

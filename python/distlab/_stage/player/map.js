@@ -44,7 +44,7 @@ export function withReplicasJoined(scene, members) {
  */
 export function needsMap({ design }, members, links, narrow) {
   const isChain = [0, 1].every((end) => new Set(links.map((link) => link[end])).size === members.length - 1);
-  const most = isChain && links.length < members.length && !narrow ? 6 : 4;
+  const most = isChain && links.length < members.length ? (narrow ? 4 : 6) : narrow ? 3 : 4;
   return Boolean(design.map) && !design.annotated && members.length > most;
 }
 

@@ -18,7 +18,7 @@ import { clamp, range } from "./svg.js";
  */
 /** @typedef {{from: Stop, y: number, back: boolean, ends: Map<Stop, number>, x: number}} Trunk */
 
-export const MAP_HEIGHT = 450; // leaves room for caption, legend, charts and time line in 800 px
+export const MAP_HEIGHT = 410; // leaves room for caption, legend, charts and time line in 800 px
 export const PORT_PITCH = 14; // between the links that end at one card
 const STUB = 37; // the end of a link, with its rate
 const CHANNEL = 55; // between columns, on average
@@ -31,7 +31,7 @@ export const sumOver = (list, of) => list.reduce((sum, item, k) => sum + of(item
 
 /** @type {(at: number[], a: number, b: number) => number} a link reads best if it goes to the next column */
 const stretchOf = (at, a, b) =>
-  at[a] < at[b] ? 0.3 * (at[b] - at[a] - 1) : a === 0 ? 1 : b === a + 1 ? 4 : 6;
+  at[a] < at[b] ? 0.06 * (at[b] - at[a] - 1) : a === 0 ? 1 : b === a + 1 ? 4 : 6;
 
 /**
  * A column for each card. Cards move while that shortens links or relieves a column that is too high.
@@ -44,7 +44,7 @@ function chooseColumns(calls, heights, start, count, most) {
     for (const [a, b] of calls) {
       cost += stretchOf(at, a, b);
       if (at[a] === at[b]) used[at[a]] += DROP - CARD_GAP;
-      for (; reach[a] < at[b] - 1; cost += 0.8) used[++reach[a]] += 8;
+      for (; reach[a] < at[b] - 1; cost += 1.2) used[++reach[a]] += 8;
     }
     for (let k = 0; k < at.length; k++) used[at[k]] += heights[k] + CARD_GAP;
     return cost + sumOver(used, (h) => (h / most) ** 2 + Math.max(0, h - most) ** 1.3 / 4);
@@ -241,7 +241,10 @@ function draftColumns(calls, at, measure, width) {
   const crossings = orderColumns(columns);
   const looped = columns[0].some(({ above }, n) => above.some((from) => from !== columns[0][n - 1]));
   const alone = +(columns[0].length === 1);
-  const passing = Math.max(0, sumOver(columns.flat(), ({ passes }) => +passes) - 6);
+  const passing = Math.max(
+    0,
+    sumOver(columns.flat(), ({ passes, before }) => +passes + Math.max(0, before.length - 2)) - 6,
+  );
   const free =
     width - CHANNEL * (columns.length - 1 + +looped) - USERS_WIDTH * alone - Math.min(2 * passing, 90);
   const w = Math.min(176, free / (columns.length - alone));
@@ -253,7 +256,13 @@ function draftColumns(calls, at, measure, width) {
     cost += 3 * +cramped;
   }
   const height = Math.max(MAP_HEIGHT, ...columns.flatMap((column) => packColumn(column, CARD_GAP)));
-  return { columns, chains, widths, height, cost: cost + 2 * height + 20 * Math.max(0, 102 - w) };
+  return {
+    columns,
+    chains,
+    widths,
+    height,
+    cost: cost + passing / 2 + 2 * height + 20 * Math.max(0, 102 - w),
+  };
 }
 
 /** @type {(count: number, calls: Call[], measure: Measure, width: number) => Plan} */

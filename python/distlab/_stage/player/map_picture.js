@@ -79,9 +79,19 @@ function drawServiceStatus(
     share >= FAILING_FROM && (waiting >= QUEUE_FROM || nameWidth(label, 10) < w - 38)
       ? `${Math.round(100 * share)}%`
       : "";
+  const sent = links.filter(({ from }) => from === spot && actor.design.figure); // by the users
   const taken = fails ? widthOf(fails, 11.5) + 10 : 0;
   const [words, tone] = [
-    [workers ? "" : `${rateText(scene, links[0].answers)} answered`, "ink"],
+    [
+      sent.length > 0
+        ? `${rateText(
+            scene,
+            sumOver(sent, ({ answers }) => answers),
+          )} answered`
+        : "",
+      "ink",
+    ],
+    [workers ? "" : "not running", ""],
     [waiting >= QUEUE_FROM ? `queue ${fewDigits(waiting)}` : "", "amber"],
     [label, "amber"],
     [fails ? "" : textOf(counter?.say, get), counter?.tone ?? "amber"],

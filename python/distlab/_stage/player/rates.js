@@ -49,7 +49,7 @@ const talliesOf = (scene, { routes: { wires, numbers }, w }) =>
           .get(Number(numbers.get(from[row])) * 4096 + Number(numbers.get(to[row])))
           ?.forEach((list, k) => {
             if (scene.design.map?.[TALLIES[k]].includes(kind))
-              list.push([table.time[row], table.weight?.[row] ?? 1]);
+              list.push([table.time[row], table.weight[row]]);
           });
       }
     }
@@ -70,7 +70,7 @@ const talliesOf = (scene, { routes: { wires, numbers }, w }) =>
  */
 export function linksAt(scene, layout, time) {
   const { routes } = layout;
-  const until = Math.max(scene.counted?.(time) ?? time, scene.begin + scene.interval);
+  const until = scene.counted(Math.max(time, scene.begin + scene.interval));
   /** @type {(list: number[][], at: number) => number} */
   const countAt = (list, at) => list[upTo(list.length, (k) => list[k][0], at) - 1]?.[1] ?? 0;
   const tallies = scene.design.map ? talliesOf(scene, layout) : [];
@@ -84,9 +84,10 @@ export function linksAt(scene, layout, time) {
     k++
   )
     span = k * scene.interval;
+  const since = scene.counted(until - span);
   return tallies.map((lists, k) => {
     const [calls, retries, answers, failures] = lists.map(
-      (list) => (countAt(list, until) - countAt(list, until - span)) / span,
+      (list) => (countAt(list, until) - countAt(list, since)) / (until - since),
     );
     const [a, b] = routes.wires[k];
     const { wire, label: [x, y] = wire(0.5) } = routes.between(a, b);
