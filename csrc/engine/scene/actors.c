@@ -28,6 +28,20 @@ bool dlab_scene_opens(dlab_scene *s, int64_t time, int64_t *before)
     return s->opened = true;
 }
 
+bool dlab_scene_glances(dlab_scene *s, int64_t time, size_t calls, int64_t *at)
+{
+    course *c = &s->course;
+    if (!s->opened && time >= s->begin) {
+        *at = s->begin - 1;
+        return s->opened = true;
+    }
+    if (time > c->end || dlab_scene_within(s, time)) return false;
+    if (++c->unseen < calls || time - c->glanced <= time / (2 * BINS)) return false;
+    c->unseen = 0;
+    *at = c->glanced = time;
+    return true;
+}
+
 /* The beginning of the next "name=" at or after the start of a word; the end of the text if there is none. */
 static const char *next_field(const char *word)
 {
@@ -212,15 +226,17 @@ void dlab_scene_event(dlab_scene *s, int64_t time, uint32_t actor, uint32_t peer
 {
     char buffer[TEXT_MAX];
     va_list arguments;
-    if (!dlab_scene_covers(s, time) || !dlab_scene_has(s, actor) || !dlab_scene_has(s, peer)) return;
+    const bool is_within = dlab_scene_within(s, time);
+    const bool listens = s->chooses && s->course.alarm == 0 && s->course.planned.count == 0 && time <= s->course.end;
+    if (!(is_within || listens) || !dlab_scene_has(s, actor) || !dlab_scene_has(s, peer)) return;
     va_start(arguments, format);
     const char *text = dlab_scene_format(buffer, format, arguments);
     va_end(arguments);
     const uint32_t kind = dlab_scene_word(s, text, length_before(text, next_field(text)));
     if (!is_kept(s, kind)) return;
-    if (s->chooses && s->course.alarm == 0 && dlab_scene_asks(s, "alarm", kind))
+    if (listens && dlab_scene_asks(s, "alarm", kind))
         s->course.alarm = (double)time;
-    if (time < s->begin || time > s->end) return;
+    if (!is_within) return;
     const double row[] = { (double)time, actor_cell(actor), actor_cell(peer),
                            dlab_scene_word(s, text, strlen(text)), 1 };
     dlab_scene_row(s, TABLE_EVENTS, row);

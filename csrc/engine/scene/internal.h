@@ -110,9 +110,6 @@ bool dlab_scene_has(dlab_scene *s, uint32_t actor);
 /* Fail unless an entry's last change was at this time or before. */
 bool dlab_scene_in_order(dlab_scene *s, const entry *e, int64_t time);
 
-/* actors.c. The run has lasted until this time. Is it within the window? */
-bool dlab_scene_within(dlab_scene *s, int64_t time);
-
 /* window.c. The greatest of 1, 2, 5, 10, 20, ... that is not above a value, or 1. */
 double dlab_scene_round_below(double value);
 

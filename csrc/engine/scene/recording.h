@@ -14,6 +14,7 @@ typedef struct dlab_scene_request {
      *   @thin                 thin the rows (thinning.h) instead of ending early
      *   @flow                 keep the counts of messages and events exact for each pair of actors
      *   @pack:NAME @log:NAME  the form of a place
+     *   @list:NAME            a place of which only one end is in sight
      *   @chart:... @warns:... a series over the whole run (course.h)
      *   @alarm:KIND           a harmful event
      *   @rows:NUMBER          the most rows of a chosen window without any trouble */
@@ -24,6 +25,13 @@ typedef struct dlab_scene_request {
 /* A recording for one run: dlab_sweep.scene takes it. NULL with the error set. */
 dlab_scene *dlab_scene_open(const dlab_scene_request *request, dlab_error *err);
 void dlab_scene_close(dlab_scene *s);
+
+/* Is this time within the window? dlab_scene_covers also holds outside it, for charts of the whole run. */
+bool dlab_scene_within(dlab_scene *s, int64_t time);
+
+/* For a state that takes long to record: dlab_scene_opens, but also true now and then outside the window, as
+ * the charts need it, and at most once in `calls`. */
+bool dlab_scene_glances(dlab_scene *s, int64_t time, size_t calls, int64_t *at);
 
 /* Note the faults whose times are parameters of a model, as its `course` names them. */
 void dlab_scene_expect(dlab_scene *s, const dlab_model *model, const void *params);

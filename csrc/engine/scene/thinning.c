@@ -8,6 +8,8 @@
 enum {
     LEVEL_MAX = 8,
     STREAMS_MAX = 200, /* further streams tell only kinds apart */
+    LIST_LEVEL = 6, /* from here on, a list keeps only its ends */
+    LIST_END = 24,
     FIRST_FEW = 3,
     FIRSTS_MAX = 1200, /* rows that stay as the first of their actor; each episode gets a part */
     INTERVALS_MANY = 48
@@ -17,7 +19,7 @@ enum { ITEM_END = 1, ITEM_SINCE, ITEM_PLACE, ITEM_OWNER, ITEM_KEY, ITEM_TEXT, IT
 typedef struct stream {
     double seen;
     uint32_t name; /* of a state or a place; otherwise 0 */
-    bool is_place, is_pack, is_log;
+    bool is_place, is_pack, is_log, is_list;
 } stream;
 
 /* The columns of a table; 0 where it has none. */
@@ -152,6 +154,7 @@ void dlab_scene_classify(dlab_scene *s, int table, double *row)
         own->name = (uint32_t)name;
         own->is_place = table == TABLE_ITEMS;
         own->is_pack = own->is_place && dlab_scene_asks(s, "pack", own->name);
+        own->is_list = own->is_place && dlab_scene_asks(s, "list", own->name);
         own->is_log = own->is_place && dlab_scene_asks(s, "log", own->name);
     }
     own->seen++;
@@ -196,8 +199,10 @@ static uint64_t group_of(const dlab_scene *s, int table, double *row, const stre
     if (table == TABLE_STATES) return mixed(key, row[0]);
     row[ITEM_END] = snapped(s, row[ITEM_END]);
     if (own->is_pack || own->is_log) row[ITEM_SINCE] = snapped(s, row[ITEM_SINCE]);
-    if (!own->is_pack || row[ITEM_END] == row[0]) return 0;
-    key = mixed(key + likeness_of(s, row[ITEM_TEXT]).look, row[ITEM_FATE] == DLAB_ITEM_LOST);
+    const bool merges = own->is_pack || (own->is_list && t->level >= LIST_LEVEL);
+    if (!merges || row[ITEM_END] == row[0]) return 0;
+    if (own->is_pack) key += likeness_of(s, row[ITEM_TEXT]).look;
+    key = mixed(key, row[ITEM_FATE] == DLAB_ITEM_LOST);
     return mixed(mixed(key, fmax(row[0], begin)), fmin(row[ITEM_END], 2 * (double)s->end));
 }
 
@@ -216,6 +221,32 @@ static void merge(int table, double **leader, double *row, double share)
     other[tag] = -1;
 }
 
+typedef struct group {
+    double *leader;
+    size_t count, passed;
+} group;
+
+/* The first sweep counts the rows of each group of a list, and the second merges. */
+static void sweep(dlab_scene *s, int table, keyed_rows *groups, bool counts)
+{
+    const int tag = columns[table].tag;
+    for (size_t k = 0; k < s->tables[table].count; k++) {
+        double *row = row_of(s, table, k);
+        const stream *own = DLAB_ROWS_OF(const stream, s->thinning.streams.rows) + (size_t)row[tag];
+        const double share = share_of(s, own);
+        if (share >= 1 || row[0] > (double)s->end || (counts && !own->is_list)) continue;
+        const uint64_t key = group_of(s, table, row, own);
+        group *g = key != 0 ? dlab_scene_keyed(s, groups, &key, sizeof key, sizeof *g) : NULL;
+        if (g == NULL) {
+            if (!counts && row[ITEM_END] == row[0] && row[tag] > floor(row[tag])) row[tag] = -1;
+        } else if (counts) {
+            g->count++;
+        } else if (!own->is_list || (++g->passed > LIST_END && g->passed + LIST_END <= g->count)) {
+            merge(table, &g->leader, row, share);
+        }
+    }
+}
+
 /* Returns the size of the settled rows, in rows with exact times. Those of snapshots compress better. */
 static double thin_table(dlab_scene *s, int table)
 {
@@ -224,16 +255,8 @@ static double thin_table(dlab_scene *s, int table)
     const int tag = columns[table].tag;
     dlab_buffer *rows = &s->tables[table];
     keyed_rows groups = { 0 };
-    for (size_t k = 0; k < rows->count; k++) {
-        double *row = row_of(s, table, k);
-        const stream *own = &streams[(size_t)row[tag]];
-        const double share = share_of(s, own);
-        if (share >= 1 || row[0] > (double)s->end) continue;
-        const uint64_t key = group_of(s, table, row, own);
-        double **leader = key != 0 ? dlab_scene_keyed(s, &groups, &key, sizeof key, sizeof *leader) : NULL;
-        if (leader != NULL) merge(table, leader, row, share);
-        else if (row[ITEM_END] == row[0] && row[tag] > floor(row[tag])) row[tag] = -1;
-    }
+    if (table == TABLE_ITEMS) sweep(s, table, &groups, true);
+    sweep(s, table, &groups, false);
     dlab_scene_free_keyed(s, &groups);
     seen_texts seen = { { 0 } };
     size_t kept = 0;

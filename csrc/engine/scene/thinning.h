@@ -6,6 +6,7 @@
  *  - States and places become snapshots: each change moves to the next instant of a set, and what comes and
  *    goes between two instants is dropped. The set has a grid, the faults, and those first few rows.
  *  - In a queue, items that look alike and lie in the same snapshots become one row with a weight.
+ *    In a very long list, so do those between the first and the last few.
  *
  * Each level keeps a part of what the level before keeps, so a recording is thinned while it grows. */
 #ifndef DISTLAB_SCENE_THINNING_H

@@ -9,6 +9,7 @@ enum {
     FAULTS_SHOWN = 12, /* with more, a run has faults all the time, and the first few tell its story */
     FIRST_FAULTS = 3,
     AFTERMATH = 3, /* times the length of a fault */
+    RECOVERY = 8, /* times as long as that, a window may wait for the peak and the recovery */
     RISE = 4,      /* times the usual value */
     RISE_LEAST = 10
 };
@@ -127,7 +128,8 @@ double dlab_scene_round_below(double value)
 static span story_of(const course *c, double last, double fits)
 {
     const spans *faults = &c->planned;
-    if (faults->count == 0 && c->rise.end == 0)
+    const bool has_onset = 3 * c->rise.begin > c->rise.end; /* a steady overload shows from the start */
+    if (faults->count == 0 && !has_onset)
         return (span){ c->alarm, c->alarm > 0 ? c->alarm + fits / 2 : 0, 0 };
     span story = { faults->count > 0 ? faults->at[0].begin : c->rise.begin, 0, 0 };
     if (faults->count == 0) story.end = c->rise.end + fmax(c->rise.end - c->rise.begin, last / 10);
@@ -137,8 +139,9 @@ static span story_of(const course *c, double last, double fits)
         story.end = fmax(story.end, one->begin + length + fmax(after, fits / 2));
     }
     if (c->rise.begin <= story.end) {
-        const double over = fmax(c->rise.end, c->recovered);
-        story.end = fmax(story.end, over + (over - story.begin) / 4);
+        const double most = story.begin + RECOVERY * (story.end - story.begin);
+        const double over = c->recovered < most ? fmax(c->rise.end, c->recovered) : c->rise.end;
+        if (over < most) story.end = fmax(story.end, over + (over - story.begin) / 4);
     }
     return story;
 }

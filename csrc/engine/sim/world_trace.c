@@ -1,5 +1,6 @@
 /* What a world tells of its events (see world.h): the records of its trace, and the same for a scene. */
 #include "engine/containers/rows.h"
+#include "engine/scene/recording.h"
 #include "engine/sim/trace_scene.h"
 #include "engine/sim/world_internal.h"
 
@@ -78,7 +79,7 @@ static void show_at(dlab_world *w, uint32_t i, int64_t time, bool down)
 
 void dlab_world_show(dlab_world *w, uint32_t node)
 {
-    if (dlab_recording(w->ctx) && w->core->show != NULL && dlab_scene_covers(w->ctx->scene, w->scheduler.now))
+    if (dlab_recording(w->ctx) && w->core->show != NULL && dlab_scene_within(w->ctx->scene, w->scheduler.now))
         show_at(w, node, w->scheduler.now, w->nodes[node].status == DLAB_NODE_DOWN);
 }
 
@@ -87,7 +88,7 @@ void dlab_world_show(dlab_world *w, uint32_t node)
 static void open_window(dlab_world *w, uint32_t starting)
 {
     int64_t before;
-    if (w->core->show == NULL || !dlab_scene_opens(w->ctx->scene, w->scheduler.now, &before) || before < 0)
+    if (w->core->show == NULL || !dlab_scene_glances(w->ctx->scene, w->scheduler.now, w->core->nodes, &before) || before < 0)
         return;
     for (uint32_t i = 0; i < w->core->nodes; i++)
         show_at(w, i, before, i == starting || w->nodes[i].status == DLAB_NODE_DOWN);

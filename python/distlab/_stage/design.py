@@ -85,10 +85,15 @@ def _course_lines(design: JsonObject) -> Iterator[str]:
 
 def _thinning_lines(design: JsonObject) -> Iterator[str]:
     yield from ("@thin", "@flow") if design.get("flow") else ("@thin",)
-    forms = {(place.get("name"), place["form"]) for place in design.get("places", [])}
-    for name, form in forms:
-        if form in ("pack", "log") and sum(other == name for other, _ in forms) == 1:
-            yield f"@{form}:{name}"
+    places = design.get("places", [])
+    for name in {place.get("name") for place in places}:
+        forms = {place["form"] for place in places if place.get("name") == name}
+        if forms == {"log"}:
+            yield f"@log:{name}"
+        elif forms - {"lanes"} == {"pack"}:
+            yield f"@pack:{name}"
+        elif forms <= {"pack", "cells", "table", "lanes"}:
+            yield f"@list:{name}"
 
 
 def recorded_names(design: JsonObject | None, whole_run: bool = True) -> str:

@@ -20,7 +20,7 @@ from distlab._stage.recording import pack
 from distlab._stage.source import Request, Source, Take, Window, fitted
 
 ROWS_PAGE = 22_000  # these take about PACKED_MAX; the components of a system share as many again
-PACKED_MAX = 200_000  # bytes, so that a page with its player stays below 300 kB
+PACKED_MAX = 170_000  # bytes, so that a page with its player stays below 300 kB
 ROWS_CHOSEN = 400_000  # of a window that the user has chosen
 STRIP_FRAMES = 4
 

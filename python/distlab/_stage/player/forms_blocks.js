@@ -124,7 +124,7 @@ export const TABLE = {
     const lines = linesOf(frame.scene, view);
     const items = itemsOf(frame, view, owner);
     const live = items.filter(({ age }) => age === undefined);
-    const more = live.length + frame.scene.omitted(view.name, numberOfOwner(owner)) - lines;
+    const more = live.length + frame.scene.unlisted(view.name, numberOfOwner(owner), frame.time) - lines;
     const drawLine = (/** @type {Item | undefined} */ item, /** @type {number} */ k) => {
       const top = y + 15 + k * pitch;
       if (!item) return rect("slot", x, top, w, h, 4);

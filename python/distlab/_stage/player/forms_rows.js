@@ -270,7 +270,7 @@ export const CELLS = {
     });
     const items = itemsOf(frame, view, owner);
     const live = items.filter(({ age }) => age === undefined);
-    const count = live.length + frame.scene.omitted(view.name, numberOfOwner(owner));
+    const count = live.length + frame.scene.unlisted(view.name, numberOfOwner(owner), frame.time);
     const fits = across * down;
     const shown = keptInSight(frame, view, items, count > fits ? fits - 1 : fits);
     const room = view.design.bare ? 1 : capacityOf(frame.scene, view, owner, frame.time) || fits;

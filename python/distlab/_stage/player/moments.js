@@ -216,7 +216,7 @@ function triggersOf(run, kinds, rule) {
     const ticks = Math.ceil((run.end - run.begin) / run.interval - 1e-9) - 1;
     const times =
       rule.when === "tick"
-        ? Array.from({ length: ticks }, (_, k) => run.begin + (k + 1) * run.interval).filter(
+        ? Array.from({ length: ticks }, (_, k) => run.counted(run.begin + (k + 1) * run.interval)).filter(
             (time) => !run.changes.includes(time),
           )
         : [rule.when === "end" ? run.end : run.begin];
@@ -275,11 +275,8 @@ function contextOf(run, trigger, earlier) {
   return (name) => {
     if (name === "took") trigger.unsure ||= run.snapshots.has(`count.${fields.place}`);
     if (Object.hasOwn(fields, name)) return fields[name];
-    if (run.thinned)
-      trigger.unsure ||= run.isHeld(
-        name.replace(/^(actor|peer|was)\./, ""),
-        name.startsWith("was.") ? time - 1e-9 : time,
-      );
+    const read = name.startsWith("was.") ? time - 1e-9 : time;
+    if (run.thinned) trigger.unsure ||= run.shownAt(name.replace(/^(actor|peer|was)\./, ""), read) < read;
     if (name === "peer") return peer?.name;
     if (name === "lasted") return time - countedEpisode(run, time)[0];
     if (name === "harm") return actor && run.harmAt(actor, time);

@@ -220,6 +220,16 @@ export class Run {
   }
 
   /**
+   * How many of these have no row of their own.
+   * @param {string} place
+   * @param {number} owner
+   * @param {number} time
+   */
+  unlisted(place, owner, time) {
+    return this.count(place, owner, time) - (this.shelf(place, owner)?.at(time).length ?? 0);
+  }
+
+  /**
    * The last time by then up to which the weights of the rows are exact.
    * @param {number} time
    */
@@ -246,14 +256,15 @@ export class Run {
   }
 
   /**
-   * Is a state, or `count.PLACE`, at this time only that of an earlier snapshot?
+   * The time from which a state, or `count.PLACE`, is shown at a time: that of its last snapshot.
    * @param {string} name
    * @param {number} time
    */
-  isHeld(name, time) {
-    if (!this.snapshots.has(name)) return false;
-    const tick = this.begin + Math.round((time - this.begin) / this.grid) * this.grid;
-    return ![tick, ...this.instants].some((instant) => time - instant > -1e-10 && time - instant < 1e-9);
+  shownAt(name, time) {
+    if (!this.snapshots.has(name)) return time;
+    const tick = this.begin + Math.floor((time + 1e-10 - this.begin) / this.grid) * this.grid;
+    const last = Math.max(tick, ...this.instants.filter((instant) => instant <= time + 1e-10));
+    return time - last < 1e-9 ? time : last;
   }
 
   /**

@@ -48,7 +48,7 @@ import { Scene } from "./scene.js";
 /**
  * Simulates the run again with some parameters set, in the kernel or in a worker. It records the scene of
  * the component `open`, if there is one.
- * @typedef {(set: Record<string, string>, window: [number, number], open?: string) =>
+ * @typedef {(set: Record<string, string>, window: [number, number] | null, open?: string) =>
  *   Promise<{recording: Recording, result: Record<string, Plain>}>} Simulator
  */
 
