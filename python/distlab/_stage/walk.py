@@ -73,6 +73,8 @@ class Walk:
         words = ".*".join(rf"(?<![\w-]){re.escape(part.strip())}(?![\w-])" for part in cue.split("*"))
         among = [e for e in self.events if e.text.startswith("caption") == cue.startswith("caption")]
         matches = [event for event in among if re.search(words, event.text)]
+        if cue == "caption":  # one without a name comes first, since a name would have been given
+            matches.sort(key=lambda event: not event.text.startswith("caption:"))
         if found := next((event for event in matches if event.time > after), None):
             return found
         if matches:

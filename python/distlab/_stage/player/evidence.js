@@ -7,7 +7,7 @@ import { niceBelow } from "./values.js";
 /** @import {Actor} from "./run.js" */
 /** @import {Scene} from "./scene.js" */
 
-const OBSERVED_LEAST = 20; // observations behind a ratio
+const OBSERVED_LEAST = 20; // observations behind a ratio; half as many for one that only reports counts
 const LEVEL_PARTS = 48; // of an episode, at whose ends a level is read
 const GROWTH_BATCHES = 8;
 const GROWTH_T = 5; // a random walk exceeds this t statistic once in 1,300 tries
@@ -91,9 +91,14 @@ export function measured(scene, name, time) {
     to = Math.min(end, to + scene.interval);
   while (scope === "ratio" && from > begin && sums()[1] < OBSERVED_LEAST)
     from = Math.max(begin, from - scene.interval);
+  while (scope === "ratio" && to < end && sums()[1] < OBSERVED_LEAST) to = Math.min(end, to + scene.interval);
   const [count, of] = sums();
   if (scope === "rate") return knownDigits(count / (to - from), Math.sqrt(count) / (to - from));
-  return of === undefined ? count : of >= OBSERVED_LEAST ? count / of : undefined;
+  return of === undefined
+    ? count
+    : of >= OBSERVED_LEAST / (scope === "ratio" ? 1 : 2)
+      ? count / of
+      : undefined;
 }
 
 /**
