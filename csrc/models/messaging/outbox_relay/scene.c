@@ -7,6 +7,7 @@
 
 /* Cells of a log or a row of keys; changes that stay in their table when all is done with them. */
 enum { CELLS = 48, PASSED_SHOWN = 3, UNRELAYED_SHOWN = 6 };
+enum { NAMED_PRODUCTS = 32 }; /* in player/everyday.js */
 
 static dlab_place changes_place(void) { return DLAB_PLACE("changes", DATABASE_NODE); }
 static uint32_t partition_of(const reader *task) { return DLAB_NO_NODE + task->node; }
@@ -20,7 +21,8 @@ typedef struct fields {
 static fields name_value(const pipeline *s, uint32_t key, int32_t value)
 {
     fields f;
-    const size_t used = (size_t)(s->p->keys > 0 ? snprintf(f.text, sizeof f.text, " what=%u", key)
+    const size_t used = (size_t)(s->p->keys > 0 ? snprintf(f.text, sizeof f.text, " what=%s%u",
+                                                           key < NAMED_PRODUCTS ? "" : "item #", key)
                                                 : snprintf(f.text, sizeof f.text, " what=order"));
     if (value < 0)
         (void)snprintf(f.text + used, sizeof f.text - used, " is=%s",
@@ -154,7 +156,8 @@ void dlab_outbox_show_change(pipeline *s, int32_t number)
     put_change(s, number);
     if (s->relays > 0 || number <= UNRELAYED_SHOWN) return;
     s->changes[number - UNRELAYED_SHOWN].passed = true;
-    dlab_scene_remove(s->ctx->scene, now(s), changes_place(), number - UNRELAYED_SHOWN, DLAB_ITEM_LEFT);
+    dlab_scene_remove_range(s->ctx->scene, now(s), changes_place(), 0, number - UNRELAYED_SHOWN,
+                            DLAB_ITEM_LEFT);
 }
 
 void dlab_outbox_show_failure(const pipeline *s, int32_t number, uint32_t message, bool crashed)

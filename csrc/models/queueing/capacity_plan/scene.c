@@ -42,14 +42,14 @@ void dlab_capacity_plan_show(const dlab_capacity_plan *c, int64_t servers, doubl
     const long long left = dlab_capacity_plan_survivors(c, servers);
     const double z = dlab_normal_quantile(c->plan_quantile);
     dlab_scene_put(s, 0, fleet, 0, "usable at=0 upto=%.6g", limit);
-    dlab_scene_put(s, 0, fleet, 1, "queueing at=%.6g upto=%lld size=%.0f", limit, left,
-                   (double)left - round(limit));
+    dlab_scene_put(s, 0, fleet, 1, "queueing at=%.6g upto=%lld", limit, left);
     if (left < servers)
         dlab_scene_put(s, 0, fleet, 2, "reserve at=%lld upto=%lld size=%lld", left, (long long)servers,
                        (long long)servers - left);
     dlab_scene_value(s, 0, DLAB_NOBODY, "servers", (double)servers);
     dlab_scene_value(s, 0, DLAB_NOBODY, "limit", limit);
-    dlab_scene_value(s, 0, DLAB_NOBODY, "scale", fmax((double)servers, 1.6 * limit));
+    dlab_scene_value(s, 0, DLAB_NOBODY, "scale",
+                     fmax((double)servers, 1.6 * fmax(limit, dlab_capacity_plan_load(c, 0, 0))));
     for (int step = 0; step <= SHOWN_STEPS; step++) {
         const double time = time_of_step(c, step);
         dlab_scene_value(s, dlab_ns(time), DLAB_NOBODY, "median", dlab_capacity_plan_load(c, time, 0));

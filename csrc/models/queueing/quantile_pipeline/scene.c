@@ -114,7 +114,8 @@ int64_t dlab_quantile_pipeline_show_replies(const params *p, const dlab_measured
                      .filled = dlab_alloc(ctx, servers, sizeof *h.filled) };
     if (ctx->err.code || dlab_cursor_open(&h.faults, m->faults)) return 0;
     open_histograms(&h, t, dlab_distribution_mean(&t->service, ctx->pool));
-    dlab_scene_state(h.scene, 0, DLAB_NOBODY, "percentile=p%.9g", 100 * p->quantile);
+    dlab_scene_state(h.scene, 0, DLAB_NOBODY, "percentile=p%.9g percent=%.9g %%", 100 * p->quantile,
+                     100 * p->quantile);
     show_freezes(t, m->faults != NULL, h.scene);
     sort_replies(m->replies, n, m->replies + n);
     const int64_t due = dlab_traffic_due(t, t->clients), interval = !p->corrected ? 0 : due > 0 ? due : 1;
