@@ -353,7 +353,7 @@ function drawBand(span, left, y) {
 export function spaceTime(scene, layout, time) {
   const { w } = layout;
   const part = partAt(scene, time, layout.narrow ? ARROWS_MOST / 2 : ARROWS_MOST);
-  const [x, members] = [gutterOf(w), layout.members.slice(0, 14)];
+  const [x, members] = [gutterOf(w), layout.map ? layout.spots.slice(0, 31) : layout.members.slice(0, 14)];
   const [least, most] = scene.design.annotated ? [60, 92] : [26, 72];
   const pitch = clamp(360 / Math.max(members.length, 1), least, most);
   const box = { x, y: 22, w: w - MARGIN - x, h: pitch * members.length };
@@ -366,7 +366,7 @@ export function spaceTime(scene, layout, time) {
     const [actor, y] = [actors[0], box.y + (k + 0.5) * pitch];
     const spans = actors.length > 1 ? [] : bandsOfLane(scene, actor);
     return (
-      drawName("small bold soft end", name, 11.5, { x: x - 8, y: y + 4, w: x - 8, h: pitch }) +
+      drawName("small bold soft end", name, 11.5, { x: x - 8, y: y + 4, w: x - 8, h: 0.85 * pitch }) +
       drawName("tiny soft end", merged ? actor.group : "", 10, { x: x - 8, y: y + 15, w: x - 8, h: 0 }) +
       line("tick", x, y, x + box.w, y) +
       each(spans.filter(({ from, to }) => to > part.from && from < part.to).slice(0, SHAPES_MOST), (span) =>
@@ -375,7 +375,7 @@ export function spaceTime(scene, layout, time) {
     );
   };
   const { still, marks } = scene.once(`space-time ${w} ${part.from}`, () => {
-    const omitted = layout.members.length - members.length;
+    const omitted = (layout.map ? layout.spots : layout.members).length - members.length;
     const said = (/** @type {number} */ at) => scene.timeText(at, (part.to - part.from) / 50);
     const notes = [
       part.whole ? "" : `From ${said(part.from)} to ${said(part.to)}`,

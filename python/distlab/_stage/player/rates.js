@@ -62,7 +62,7 @@ const talliesOf = (scene, { routes: { wires, numbers }, w }) =>
 
 /**
  * The links, in the order of the layout's wires, with their rates a second just before a time. All are
- * counted over enough requests, but not back beyond the last change of a fault.
+ * counted over enough requests, but not back beyond a change of a fault or a jump in the users' answers.
  * x and y are the middle of the label.
  * @param {Scene} scene
  * @param {Layout} layout
@@ -74,17 +74,17 @@ export function linksAt(scene, layout, time) {
   /** @type {(list: number[][], at: number) => number} */
   const countAt = (list, at) => list[upTo(list.length, (k) => list[k][0], at) - 1]?.[1] ?? 0;
   const tallies = scene.design.map ? talliesOf(scene, layout) : [];
-  const requests = tallies[routes.wires.findIndex(([from]) => from === 0)]?.[0] ?? [];
+  const [requests = [], , answered = []] = tallies[routes.wires.findIndex(([from]) => from === 0)] ?? [];
   const earliest = Math.max(scene.begin, scene.changes[scene.episode(time) - 1] ?? 0);
   const most = Math.min(INTERVALS_MOST, (until - earliest) / scene.interval + 1e-6);
-  let span = scene.interval;
-  for (
-    let k = 2;
-    k <= most && countAt(requests, until) - countAt(requests, until - span) < REQUESTS_LEAST;
-    k++
-  )
-    span = k * scene.interval;
-  const since = scene.counted(until - span);
+  const lately = (/** @type {number[][]} */ list, /** @type {number} */ intervals) =>
+    countAt(list, until) - countAt(list, until - intervals * scene.interval);
+  let span = 1;
+  for (; span + 1 <= most && lately(requests, span) < REQUESTS_LEAST; span++) {
+    const [now, all] = [lately(answered, span), lately(answered, span + 1)];
+    if (Math.abs(all - now - now / span) > 3 * Math.sqrt(all / span)) break; // more than chance explains
+  }
+  const since = scene.counted(until - span * scene.interval);
   return tallies.map((lists, k) => {
     const [calls, retries, answers, failures] = lists.map(
       (list) => (countAt(list, until) - countAt(list, since)) / (until - since),
