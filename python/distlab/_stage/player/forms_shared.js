@@ -124,6 +124,15 @@ export function byName(a, b) {
   return first < second ? -1 : first > second ? 1 : 0;
 }
 
+/** @type {(scene: Scene, names: string[], most: number) => string[]} those of captions are kept first */
+export function lanesShown(scene, names, most) {
+  const told = scene.moments.flatMap(({ on, say }) =>
+    names.filter((name) => name === on?.name || say.includes(`“${name}”`)),
+  );
+  const shown = [...new Set([...told, ...names])].slice(0, most);
+  return names.filter((name) => shown.includes(name));
+}
+
 /** @type {(scene: Scene, view: View) => {lanes: string[], more: number, low: number, high: number}} */
 const extentOf = (scene, view) =>
   scene.once(`extent ${view.key}`, () => {
@@ -138,7 +147,7 @@ const extentOf = (scene, view) =>
     const all = view.design.lanes ?? (view.design.row ? [...lanes].sort(byName) : [...lanes]);
     const margin = low < high ? (high - low) / 25 : 1;
     const ends = low <= high ? { low: low - margin, high: high + margin } : { low: 0, high: 1 };
-    return { lanes: all.slice(0, LANES_MOST), more: all.length - LANES_MOST, ...ends };
+    return { lanes: lanesShown(scene, all, LANES_MOST), more: all.length - LANES_MOST, ...ends };
   });
 
 /** @type {(frame: Frame, view: View) => [number, number]} */
@@ -205,8 +214,10 @@ function dodged(points) {
 export const AXIS = {
   owners: "shared",
   least: 260,
-  height: (scene, view) =>
-    30 * Math.max(1, extentOf(scene, view).lanes.length) + 24 + (view.design.marks ? 16 : 0),
+  height(scene, view) {
+    const { lanes, more } = extentOf(scene, view);
+    return 30 * Math.max(1, lanes.length) + (more > 0 ? 38 : 24) + (view.design.marks ? 16 : 0);
+  },
   draw(frame, view, box) {
     const { lanes, more } = extentOf(frame.scene, view);
     const gutter = Math.min(
@@ -216,7 +227,7 @@ export const AXIS = {
     const [x, w, top] = [box.x + gutter, box.w - gutter, box.y + (view.design.marks ? 16 : 0)];
     const [low, high] = rangeOfAxis(frame, view);
     const left = (/** @type {number} */ value) => x + (w * (value - low)) / (high - low);
-    const base = box.y + box.h - 22;
+    const base = box.y + box.h - (more > 0 ? 36 : 22);
     const items = allItems(frame, view)
       .map((item) => ({
         item,
@@ -255,13 +266,9 @@ export const AXIS = {
         lanes,
         (lane, k) =>
           rect("slot", x, top + 30 * k + 1, w, 26, 4) +
-          text(
-            "small bold soft end",
-            x - 8,
-            top + 30 * k + 18,
-            fit(more > 0 && k === lanes.length - 1 ? `${lane} +${more}` : lane, gutter - 8, 11),
-          ),
+          text("small bold soft end", x - 8, top + 30 * k + 18, fit(lane, gutter - 8, 11)),
       ) +
+      text("tiny soft", x, base + 30, more > 0 ? `and ${more} more` : "") +
       drawn +
       bars +
       (points.length > 60

@@ -2,7 +2,7 @@
  * covers what is yet to come. */
 
 import { arrowhead, arrowNames, eventMarks, stepNumbers } from "./annotations.js";
-import { byName, laneOf } from "./forms_shared.js";
+import { byName, laneOf, lanesShown } from "./forms_shared.js";
 import { rowsOfView } from "./frame.js";
 import { drawName } from "./names.js";
 import { groupRows, upTo } from "./shelf.js";
@@ -70,34 +70,28 @@ const lanesOf = (scene, view) =>
       (view.design.row
         ? found.sort(byName)
         : [...new Set([...view.owners.map((owner) => owner?.name ?? ""), ...found])]);
-    const told = scene.moments.flatMap(({ on, say }) =>
-      names.filter((name) => name === on?.name || say.includes(`“${name}”`)),
-    );
-    const shown = [...new Set([...told, ...names])].slice(0, LANES_SHOWN);
-    const lanes = names
-      .filter((name) => shown.includes(name))
-      .map((name) => {
-        /** @type {{end: number, key: number}[]} */
-        const levels = [];
-        const own = (bars.get(name) ?? [])
-          .map((k) => rows[k])
-          .sort((a, b) => items.time[a] - items.time[b] || items.since[a] - items.since[b] || a - b)
-          .map((row) => {
-            const isFree = (/** @type {{end: number}} */ { end }) => end <= items.time[row];
-            const same = levels.findIndex((level) => isFree(level) && level.key === items.key[row]);
-            const free = same >= 0 ? same : levels.findIndex(isFree);
-            const level = free >= 0 ? free : levels.length;
-            levels[level] = { end: items.end[row], key: items.key[row] };
-            return { row, level };
-          });
-        const most = view.design.rows ?? LEVELS_MOST;
-        return {
-          name,
-          bars: own.map(({ row, level }) => ({ row, level: level % most })),
-          events: marks.get(name) ?? [],
-          levels: clamp(levels.length, 1, most),
-        };
-      });
+    const lanes = lanesShown(scene, names, LANES_SHOWN).map((name) => {
+      /** @type {{end: number, key: number}[]} */
+      const levels = [];
+      const own = (bars.get(name) ?? [])
+        .map((k) => rows[k])
+        .sort((a, b) => items.time[a] - items.time[b] || items.since[a] - items.since[b] || a - b)
+        .map((row) => {
+          const isFree = (/** @type {{end: number}} */ { end }) => end <= items.time[row];
+          const same = levels.findIndex((level) => isFree(level) && level.key === items.key[row]);
+          const free = same >= 0 ? same : levels.findIndex(isFree);
+          const level = free >= 0 ? free : levels.length;
+          levels[level] = { end: items.end[row], key: items.key[row] };
+          return { row, level };
+        });
+      const most = view.design.rows ?? LEVELS_MOST;
+      return {
+        name,
+        bars: own.map(({ row, level }) => ({ row, level: level % most })),
+        events: marks.get(name) ?? [],
+        levels: clamp(levels.length, 1, most),
+      };
+    });
     return { lanes, more: names.length - lanes.length };
   });
 
@@ -201,10 +195,8 @@ function drawLanes(scene, view, box) {
     }
     for (const row of lane.events.filter((_, k) => k % Math.ceil(lane.events.length / SHAPES_MOST) === 0)) {
       const { tone, shape, size, text: words } = scene.style("events", row, events.time[row]);
-      front += group(
-        tone,
-        (SHAPES[shape] ?? SHAPES.dot)(left(events.time[row]), top + h / 2 - 1, Math.min(size, h / 2), words),
-      );
+      const r = shape === "mark" && 14 * lane.events.length > box.w ? 3 : Math.min(size, h / 2); // no wall
+      front += group(tone, (SHAPES[shape] ?? SHAPES.dot)(left(events.time[row]), top + h / 2 - 1, r, words));
     }
     top += h;
   }
