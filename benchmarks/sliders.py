@@ -32,7 +32,7 @@ wait();
 """
 MOVE = """
 const [selector, done] = arguments, place = document.querySelector(selector);
-const picture = place.querySelector(".pg-picture, .dl-picture");
+const picture = place.querySelector(".pg-picture");
 const axis = place.querySelector("[name=x]")?.value;
 const bar = [...place.querySelectorAll("input[type=range]")].find(
   (one) => one.checkVisibility() && !one.parentElement.querySelector(`#dl-${axis}`));
@@ -44,7 +44,7 @@ const times = [], begun = performance.now(), watcher = new MutationObserver((cha
   place.getBoundingClientRect();
   const isWhole = changes.some(({ attributeName }) => attributeName === "data-ready");
   const isRefused = picture.matches(".dl-old") && changes.some(({ target }) => target.matches?.(".dl-said"));
-  if (isWhole || isRefused || changes.some(({ target }) => target === picture))
+  if (isWhole || isRefused || changes.some(({ target }) => picture.contains(target)))
     times.push(performance.now() - begun);
   if (!isWhole && !isRefused) return;
   watcher.disconnect();

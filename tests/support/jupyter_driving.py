@@ -216,6 +216,12 @@ def in_panels(driver, selector, within=".jupyter-widgets"):
     return driver.execute_script(script, selector)
 
 
+def in_explorer(driver, selector):
+    """An element of the first explorer or live figure."""
+    script = "return document.querySelector('.dlab-live')?.shadowRoot?.querySelector(arguments[0])"
+    return until(lambda: driver.execute_script(script, selector), text=selector)
+
+
 def submit(driver, form):
     """Fill in a guess or a task with its first options."""
     driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", form)

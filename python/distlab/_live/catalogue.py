@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
+from typing import Any
 
 from distlab import _core
 from distlab._base import codes, units
@@ -37,15 +38,21 @@ def _takes(field: Field) -> str:
     return accepted(field)
 
 
-def _field(model: Model, field: Field) -> JsonObject:
+def text_of(field: Field, value: Any) -> str:
+    """A number, a truth value, a set of flags or None as the text that the core takes."""
+    if value is None or isinstance(value, str):
+        return "none" if value is None else value
+    if field.type in NUMBERS:
+        return repr(int(value) if field.type == "int" else float(value)).removesuffix(".0")
+    if field.type == "flags":
+        return "|".join(name for name in field.choices if name in value) or "none"
+    return str(value).lower()
+
+
+def field_entry(model: Model, field: Field) -> JsonObject:
     """One parameter; its default as the text that the core takes."""
     field = units.in_percent(field)
     kind, default = field.type, field.default
-    text = "none" if default is None else str(default).lower() if kind == "bool" else default
-    if kind in NUMBERS and default is not None:
-        text = repr(int(default) if kind == "int" else float(default)).removesuffix(".0")
-    if kind == "flags":
-        text = "|".join(default or ()) or "none"
     about = {
         "name": field.name,
         "kind": kind,
@@ -56,7 +63,7 @@ def _field(model: Model, field: Field) -> JsonObject:
         "takes": _takes(field),
         "applies": field.applies or "",
         "group": units.title(field.group or "Parameters"),
-        "text": text,
+        "text": text_of(field, default),
         "optional": field.optional,
     }
     if field.choices:
@@ -77,7 +84,7 @@ def _field(model: Model, field: Field) -> JsonObject:
     return about
 
 
-def _column(column: Column) -> JsonObject:
+def column_entry(column: Column) -> JsonObject:
     """One column; a column of codes has their names, and may have a metric to show instead."""
     column = units.in_percent(column)
     about: JsonObject = {
@@ -100,7 +107,8 @@ def _parts(graph: Model) -> JsonObject:
     every["services"] = list(dotted.results_of(graph.outputs["services"]).values())
     return {
         name: [
-            [_column(c)[key] for key in ("name", "label", "factor")] + [*limits.extreme_entry(c).values()]
+            [column_entry(c)[key] for key in ("name", "label", "factor")]
+            + [*limits.extreme_entry(c).values()]
             for c in columns
             if c.part != "se" and not c.choices
         ]
@@ -110,7 +118,7 @@ def _parts(graph: Model) -> JsonObject:
 
 def _axes(model: Model, fields: Iterable[Field]) -> list[JsonObject]:
     """The parameters that have a typical range, without descriptions."""
-    described = (_field(model, field) for field in fields if field.type in NUMBERS)
+    described = (field_entry(model, field) for field in fields if field.type in NUMBERS)
     return [{key: about[key] for key in AXIS_KEYS} for about in described if "low" in about]
 
 
@@ -140,7 +148,7 @@ def entry(model: Model) -> JsonObject:
     """One model."""
     x, y, _ = model.headline
     schema = _core.trace_schema(model.name)
-    fields = [_field(model, field) for field in model.fields]
+    fields = [field_entry(model, field) for field in model.fields]
     axes = [field["name"] for field in fields if "low" in field]
     x = x if x in axes else axes[0] if axes else None
     return {
@@ -151,13 +159,14 @@ def entry(model: Model) -> JsonObject:
         "essentials": [*model.essentials, *filter(None, compared(model._about)[:1])],
         "leaves_out": f"Leaves out {model.leaves_out}." if model.leaves_out else "",
         "exact": model.exact,
+        "scene": design.load(model.name) is not None,
         "fields": fields,
-        "columns": [_column(c) for c in model.columns if c.part != "se"],
+        "columns": [column_entry(c) for c in model.columns if c.part != "se"],
         **({"parts": _parts(model), "part_axes": _part_axes(model)} if model.name == cores.GRAPH else {}),
         "theory": list(model.theory_columns),
         "x": x,
         "xs": values(model.field(x), span(model._about, x)) if x else [],
-        "y": model.column(y).name,
+        "y": model.column(y or model.main_column).name,
         "set": opening(model),
         "trace": {k: v for k, v in schema.items() if v} if schema else None,
     }

@@ -2,6 +2,7 @@
  * A control gives back the very text that it was given until somebody changes what it shows. */
 
 import { fromBox, positions, rounded, safely, toBox, withUnit } from "./numbers.js";
+import { numberOfCell } from "./topology.js";
 import { proseHtml } from "./views.js";
 
 /** @import {Entry, EntryField} from "./entry.js" */
@@ -9,9 +10,11 @@ import { proseHtml } from "./views.js";
 const LETTERS_IN_A_BOX = 10;
 
 /** @type {(field: EntryField) => boolean} */
-const takesNumber = ({ kind }) => kind === "double" || kind === "int";
+const takesNumber = ({ kind, positions }) => !positions && (kind === "double" || kind === "int");
 
-class Control {
+let slidersMade = 0; // a lesson's figures share one page, and may share names
+
+export class Control {
   given = { text: "", shown: "" };
   /** @type {number[]} */
   stops = [];
@@ -23,20 +26,20 @@ class Control {
   constructor(field, changed) {
     this.field = field;
     this.changed = changed;
-    const id = `dl-${field.name}`;
+    const id = `dl-${field.kind === "steps" ? slidersMade++ : field.name}`;
     const unit = field.unit && takesNumber(field) ? ` <span>${safely(`(${field.unit})`)}</span>` : "";
     this.row = document.createElement("div");
     this.row.className = `dl-control dl-takes-${field.kind}`;
     this.row.innerHTML = `<label for="${id}">${safely(field.label)}${unit}</label>`;
     this.input = this.build();
-    Object.assign(this.input, { id, title: `Takes ${field.takes}.` });
+    Object.assign(this.input, { id, title: field.positions ? "" : `Takes ${field.takes}.` });
     this.input.setAttribute("aria-describedby", `${id}-doc`);
-    this.input.addEventListener("change", () => this.typed());
-    this.bar = "low" in field ? this.slider() : undefined;
-    const innerHTML = `<code>${safely(field.name)}</code>: ${proseHtml(field.doc)} `;
-    const doc = this.add("p", { id: `${id}-doc`, innerHTML });
+    this.input.addEventListener(this.input.type === "range" ? "input" : "change", () => this.typed());
+    this.bar = "low" in field && !field.positions ? this.slider() : undefined;
+    const innerHTML = field.doc ? `<code>${safely(field.name)}</code>: ${proseHtml(field.doc)} ` : "";
+    const doc = this.add("p", { id: `${id}-doc`, innerHTML, hidden: !innerHTML });
     this.warning = doc.appendChild(document.createElement("strong"));
-    if (field.rows) this.offerRows(field.rows);
+    if (field.rows && !field.positions) this.offerRows(field.rows);
     this.text = field.text;
   }
 
@@ -50,9 +53,15 @@ class Control {
     return this.row.appendChild(Object.assign(document.createElement(tag), attributes));
   }
 
-  /** A menu, or a box for text as the core reads it: distributions, tables, numbers with units, none. */
+  /** A menu, a slider over given values, or a box for any text that the core reads. */
   build() {
-    const { kind, choices = ["true", "false"], optional } = this.field;
+    const { kind, choices = ["true", "false"], optional, positions: offered } = this.field;
+    if (offered) {
+      const options = offered.map(({ shown }, k) => `<option value="${k}">${safely(shown)}</option>`);
+      if (kind === "choice") return this.add("select", { innerHTML: options.join("") });
+      this.output = this.add("b", { ariaHidden: "true" });
+      return this.add("input", { type: "range", min: 0, max: offered.length - 1 });
+    }
     if (kind === "choice" || kind === "bool") {
       const menu = this.add("select", {});
       for (const word of new Set([...choices, ...(optional ? ["none"] : [])]))
@@ -141,6 +150,7 @@ class Control {
 
   /** @param {number} number */
   place(number) {
+    if (this.output) this.output.textContent = this.input.ariaValueText = this.words(this.text);
     if (!this.bar) return;
     this.stops = positions(this.field, number);
     const away = this.stops.map((stop) => Math.abs(stop - number));
@@ -150,8 +160,27 @@ class Control {
     this.bar.classList.toggle("dl-unset", Number.isNaN(number));
   }
 
+  /** Its number in SI units, or NaN. */
+  get value() {
+    return this.field.positions?.[Number(this.text)]?.at ?? numberOfCell(this.text);
+  }
+
+  /** @param {string} text as people read it */
+  words(text) {
+    const [number, { positions: offered, factor, unit }] = [this.number(text), this.field];
+    if (Number.isNaN(number)) return offered?.[Number(text)]?.shown ?? text;
+    return withUnit(toBox(number, factor), unit);
+  }
+
+  /** @param {string} text The parameters that it sets with this text: none at its default. */
+  sets(text) {
+    const { name, text: usual, positions: offered } = this.field;
+    if (!offered && (text === usual || this.number(text) === this.number(usual))) return {};
+    return offered?.[Number(text)]?.set ?? { [name]: text };
+  }
+
   get isDefault() {
-    return this.text === this.field.text || this.number(this.text) === this.number(this.field.text);
+    return Object.keys(this.sets(this.text)).length === 0;
   }
 }
 
@@ -176,6 +205,7 @@ export function arrangeControls(form, controls, main) {
     }
     groups.get(field.group)?.append(row);
   }
+  rest.hidden = groups.size === 0;
   if (groups.size === 1) rest.querySelector("details")?.setAttribute("open", "");
   form.replaceChildren(...[...main].flatMap((name) => controls.get(name)?.row ?? []), rest);
 }
@@ -190,7 +220,7 @@ export function arrangeControls(form, controls, main) {
 export function hideUnused(form, controls, unused, needed) {
   for (const [name, { field, row, warning, isDefault }] of controls) {
     const idle = unused.includes(name);
-    row.hidden = idle && isDefault && !needed.has(name) && !row.contains(document.activeElement);
+    row.hidden = idle && isDefault && !needed.has(name) && !row.matches(":focus-within");
     warning.textContent = idle ? `No effect here${field.applies && `: it applies if ${field.applies}`}.` : "";
   }
   for (const fold of form.querySelectorAll("details")) {

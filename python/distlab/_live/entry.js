@@ -1,5 +1,6 @@
 /* A model as catalogue.py and listing.py describe it. */
 
+/** @import {Cell, Part, PartColumn} from "./topology.js" */
 /**
  * A parameter. Only numbers with a typical range have `low` and `high`.
  * @typedef {object} EntryField
@@ -18,12 +19,20 @@
  * @property {Record<string, string>} [rows] examples of rows for a table, by their names
  * @property {number} low
  * @property {number} high
+ * @property {Position[]} [positions] the only values that it offers; its text is then an index into them
+ */
+/** @typedef {{shown: string, at?: number, set?: Record<string, string>}} Position */
+/**
+ * What can be the axis. That of a figure has the `texts` that the core gets at its points.
+ * @typedef {{name: string, label: string, unit: string, factor: number, low: number, high: number,
+ *   log?: boolean, text?: string, texts?: string[], spellings?: string[], cell?: Cell}} EntryAxis
  */
 /**
  * A result. One of a service or a component has a `source`, and a code has `names`.
  * The value of a maximum or minimum is the `extreme` of all runs: "largest" or "smallest".
  * @typedef {{name: string, label: string, factor: number, unit?: string, doc?: string, names?: string[],
- *   source?: string, spellings?: string[], extreme?: string}} EntryColumn
+ *   source?: string, spellings?: string[], extreme?: string, instead?: string,
+ *   repeated?: boolean}} EntryColumn
  */
 /**
  * @typedef {object} Entry
@@ -38,10 +47,43 @@
  * @property {string[]} essentials
  * @property {EntryField[]} fields
  * @property {EntryColumn[]} columns
+ * @property {boolean} exact
+ * @property {string} x
+ * @property {number[]} xs
+ * @property {string} y
+ * @property {Record<string, string>} set where its controls begin
+ * @property {Record<string, string>} [fixed] parameters that have no control
+ * @property {string[]} [needed] controls that stay where they have no effect
+ * @property {number} [points] along a new axis
+ * @property {Record<string, PartColumn[]>} [parts]
+ * @property {Record<string, Part>} part_axes comes with `parts`
+ * @property {string} [topology] the one that `axes` and `columns` are for
+ * @property {EntryAxis[]} [axes] besides the fields
+ * @property {boolean} [brief] whether its panel has only the curve and the sliders
+ * @property {string} [call] the code that makes such a panel
  * @property {boolean} [scene]
  * @property {[title: string, address: string][]} [lessons]
  * @property {string} [reference]
  */
+
+/**
+ * A curve with sliders, as spec.py describes it. Those of release 0.2.0 lack the optional members.
+ * @typedef {{model: string, exact: boolean, set: Record<string, string>, scene?: boolean, call?: string,
+ *   x: {param: string, label: string, log: boolean, points: {at: number, text: string}[]}, y: EntryColumn,
+ *   sliders: {name?: string, label: string, start: number, positions: Position[]}[]}} FigureSpec
+ */
+
+/** @param {FigureSpec} figure */
+export function entryOfFigure({ model, exact, set, scene, call, x, y, sliders }) {
+  const fields = sliders.map((one, k) => ({ name: String(k), ...one, kind: "steps", text: `${one.start}` }));
+  const texts = x.points.map(({ text }) => text);
+  const axes = [{ name: x.param, label: x.label, unit: "", factor: 1, log: x.log, texts }];
+  const curve = { axes, columns: [y], x: x.param, xs: x.points.map(({ at }) => at), y: y.name };
+  const controls = { fields, essentials: fields.map(({ name }) => name), set: {}, fixed: set };
+  /** @type {object} A brief panel reads no descriptions. */
+  const entry = { name: model, exact, scene, call, brief: true, ...curve, ...controls };
+  return /** @type {Entry} */ (entry);
+}
 
 /**
  * The column with this name in any spelling. As in Python, the name of a histogram means its mean.

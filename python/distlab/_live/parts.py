@@ -7,14 +7,15 @@ from __future__ import annotations
 
 import re
 
-from distlab._markup import markup
+from distlab import _core
+from distlab._markup import look, markup
 from distlab._pages.cores import CORE, DRILL, HERE, available, core_for, core_text
-from distlab._stage import designs
+from distlab._stage import design, designs
 from distlab._stage import page as _page
 from distlab._stage.script import bundle
 
 __all__ = ["CORE", "DRILL", "HERE", "available", "core_for"]
-FIGURE = ("numbers", "core", "chart", "results", "preview", "live")
+PANEL_STYLE = ("live", "linked", "panel")
 
 
 def core_script(settings: str = "") -> str:
@@ -24,20 +25,24 @@ def core_script(settings: str = "") -> str:
 
 def style(*names: str) -> str:
     """Style sheets as one text."""
-    return "".join((HERE / f"{name}.css").read_text(encoding="utf-8") for name in names)
+    return "".join(look.compact(HERE / f"{name}.css") for name in names)
 
 
 def scripts(names: tuple[str, ...], start: str, core: str | None = None, settings: str = "") -> str:
     """The elements that bring the core and these scripts; `start` is the call that begins.
 
-    core: the address of a shared `core_script`; by default the page holds the `core_for` its settings.
+    core: the address of a shared `core_script`; by default the page holds the `core_for` its settings, and
+    the scripts are compressed to make room for it.
     """
-    code = f'<script type="module">{bundle(names, HERE)}\n{start}</script>'
-    return _page.core_elements(settings, core) + code
+    code = f"{bundle(names, HERE)}\n{start}"
+    element = f'<script type="module">{code}</script>' if core else _page.self_extracting(code)
+    return _page.core_elements(settings, core) + element
 
 
 def stage(settings: str, page: str = "") -> str:
     """The elements that play any setting of the models which this text names. `page` may have the player."""
+    if not any(name in settings and design.load(name) for name in _core.models()):
+        return ""
     player = _page.player_element()
     return f"<script>{designs.script(settings)}</script>{'' if player in page else player}"
 
@@ -48,4 +53,4 @@ def figures(page: str, core: str | None = None) -> str:
         return ""
     settings = " ".join(spec for _, spec in re.findall(r"""data-spec=(["'])(.*?)\1""", page))
     staged = stage(settings, page) if re.search("dl-live|distlab-linked", page) else ""
-    return staged + markup.style(style("live")) + scripts(FIGURE, "startFigures();", core, settings)
+    return staged + markup.style(style(*PANEL_STYLE)) + scripts(("live",), "startFigures();", core, settings)

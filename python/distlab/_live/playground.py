@@ -14,10 +14,7 @@ from distlab._live import catalogue, listing, parts, scenes
 from distlab._markup import look
 from distlab._pages import cores
 
-PLAYGROUND = (
-    "numbers", "core", "chart", "results", "entry", "controls", "link", "trace", "run", "views", "goals",
-    "task", "preview", "view_previews", "topology", "stage", "playground",
-)  # fmt: skip
+PLAYGROUND = ("page_panel", "link", "trace", "run", "goals", "task", "playground")
 GALLERY = ("search", "gallery")  # a page with one model has no list of models
 CHECKER = ("numbers", "core", "damaged", "isolation", "check")
 OWN_PAGES = {"Models": "index.html", "Check a history": "check.html"}
@@ -63,21 +60,24 @@ def page(
     if cores.GRAPH in names:  # the reader can write any component into its rows
         names += "".join(f" {name}" for name in cores.components())
     entries = [entry | (more or {}).get(entry["name"], {}) for entry in catalogue.entries(models)]
-    listed = {"entries": entries, "vocabulary": listing.vocabulary() if len(models) > 1 else None}
+    listed: JsonObject = {"entries": entries, "vocabulary": listing.vocabulary() if len(models) > 1 else None}
+    listed["diagram"] = frame("/*data*/") if any(entry["trace"] for entry in entries) else ""
     listed = json.loads(json.dumps(listed), parse_float=_shortest, object_hook=_packed)
     data = json.dumps(listed, separators=(",", ":"), ensure_ascii=False)
+    data = data.replace("\\", "\\\\").replace("'", "\\'").replace("<", "\\x3c")  # as a string in a script
     begin = f"if (!location.hash) history.replaceState(null, '', {json.dumps(start)});" if start else ""
     begin += (
         'new Playground(document.getElementById("playground"), '
-        'JSON.parse(document.getElementById("distlab-models").textContent, unpackFields), openCore());'
+        f"JSON.parse('{data}', unpackFields), openCore());"
     )
     body = _filled(
         "playground.html",
-        DIAGRAM=frame("/*data*/").replace("</script>", "<\\/script>"),
-        MODELS=data.replace("<", "\\u003c"),
         SCRIPTS=_scripts(PLAYGROUND + GALLERY if len(models) > 1 else PLAYGROUND, begin, core, names),
     )
-    return look.document(title, parts.style("live", "forms", "playground"), (links or look.bar()) + body)
+    body += parts.stage(names) if core is None else ""
+    return look.document(
+        title, parts.style("forms", *parts.PANEL_STYLE, "playground"), (links or look.bar()) + body
+    )
 
 
 def checker(core: str | None = None, links: str = "") -> str:
@@ -108,7 +108,7 @@ def write(
         raise ValueError(MISSING)
     folder, models = Path(directory), list(models)
     folder.mkdir(parents=True, exist_ok=True)
-    more: dict[str, JsonObject] = {model.name: {"scene": scenes.has_scene(model)} for model in models}
+    more: dict[str, JsonObject] = {model.name: {"example": scenes.has_scene(model)} for model in models}
     if site is None:
         first, second = (look.bar(OWN_PAGES, here=words) for words in OWN_PAGES)
     else:

@@ -20,10 +20,11 @@ function asPython(text) {
   return text === "true" ? "True" : text === "false" ? "False" : JSON.stringify(text);
 }
 
-/** @type {(setting: Setting) => string} The call that makes the same numbers. */
-export function pythonLine({ model, set, x, xs = [], reps, seed }) {
+/** @type {(setting: Setting, asScene?: boolean) => string} The call that makes the same numbers, or scene. */
+export function pythonLine({ model, set, x, xs = [], reps, seed }, asScene = false) {
   const given = Object.entries(set).filter(([name]) => name !== x);
   const values = given.map(([name, text]) => `${name}=${asPython(text)}`);
+  if (asScene) return `dl.run("${model}", ${[...values, `seed=${seed}`].join(", ")}).show()`;
   const list = `[${xs.map(asPython).join(", ")}]`;
   const axis = x ? [x.includes(".") ? `**{${JSON.stringify(x)}: ${list}}` : `${x}=${list}`] : [];
   return `dl.sweep("${model}", ${[...axis, ...values, `reps=${reps}`, `seed=${seed}`].join(", ")})`;

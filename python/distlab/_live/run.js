@@ -66,7 +66,7 @@ class RunView {
   }
 
   draw(data, reps) {
-    const { picture, run } = this.playground;
+    const { other: picture, run } = this.playground;
     const frame = Object.assign(document.createElement("iframe"), { title: "Space-time diagram" });
     if (this.bar.parentNode !== picture) picture.replaceChildren(this.bar); // else it keeps the focus
     picture.querySelector("iframe")?.remove();
@@ -77,7 +77,7 @@ class RunView {
     frame.style.height = `${Math.min(640, 190 + 62 * data.nodes.length)}px`;
     const text = JSON.stringify(data).replace(/</g, "\\u003c");
     this.ready = new Promise((done) => frame.addEventListener("load", done));
-    const page = document.getElementById("distlab-diagram").textContent.replace(/<\\\/(?=script>)/, "</");
+    const page = this.playground.diagram;
     frame.srcdoc = page.replace("</head>", `${FRAME_STYLE}</head>`).replace("/*data*/", () => text);
   }
 
@@ -106,6 +106,6 @@ class RunView {
   /** A message to the diagram, as soon as it is there. */
   async tell(message) {
     await this.ready;
-    this.playground.picture.querySelector("iframe")?.contentWindow.postMessage(message, "*");
+    this.playground.other.querySelector("iframe")?.contentWindow.postMessage(message, "*");
   }
 }

@@ -77,7 +77,7 @@ class Figure:
     def _check_models(self, name: str) -> None:
         """Refuse a column of a component if a slider gives it a model without that column, or none."""
         for slider in (one for one in self.sliders if "topology" in self._changed_by(one)):
-            for shown, given in zip(self._shown(slider), self._sets(slider), strict=True):
+            for shown, given in zip(self._shown(slider), self.sets(slider), strict=True):
                 model = design.plan(find(self.model.name), (), dict(given), check=False).model
                 try:
                     has_column = dotted.result(model, name).of is not None
@@ -102,7 +102,7 @@ class Figure:
         """The parameters that a dimension changes."""
         return dotted.parameters(self.model, (p for p, dim in self.plan.varied.items() if dim == name))
 
-    def _sets(self, name: str) -> list[dict[str, str]]:
+    def sets(self, name: str) -> list[dict[str, str]]:
         """For each value of a dimension, the parameters that it sets, as texts."""
         k = self.plan.dims.index(name)
         rows = np.moveaxis(self.plan.rows, k, 0).reshape(self.plan.shape[k], -1)[:, 0]
@@ -151,11 +151,12 @@ class Figure:
             },
             "sliders": [
                 {
+                    "name": name,
                     "label": units.field_title(self._described(name)),
                     "start": self.at[name],
                     "positions": [
                         {"shown": text, "set": one}
-                        for text, one in zip(self._shown(name), self._sets(name), strict=True)
+                        for text, one in zip(self._shown(name), self.sets(name), strict=True)
                     ],
                 }
                 for name in self.sliders
@@ -163,7 +164,7 @@ class Figure:
         }
 
     def _axis(self) -> JsonObject:
-        about, coords, sets = self._described(self.x), self.plan.coords[self.x], self._sets(self.x)
+        about, coords, sets = self._described(self.x), self.plan.coords[self.x], self.sets(self.x)
         if coords.dtype.kind not in "fiu":
             raise ValueError(f"{self.x}: the axis of a live figure needs numbers, not {coords.tolist()[:3]}")
         if len(sets[0]) != 1:

@@ -1,16 +1,16 @@
 /* The columns and parameters of the services in a topology, with the names that _inputs/dotted.py gives them.
  * The core does not know such names, so an axis such as "db.workers" becomes one topology for each point. */
 
+/** @import {EntryAxis, EntryColumn} from "./entry.js" */
 /** @typedef {[name: string, label: string, factor: number, extreme?: string]} PartColumn */
-/** @typedef {{name: string, label: string, low: number, high: number, text?: string}} Parameter */
 /**
  * @typedef {object} Part What a service or a model offers as an axis; see `_part_axes` in catalogue.py.
- * @property {Parameter[]} fields
+ * @property {EntryAxis[]} fields
  * @property {string[]} shared names that both the model and its row have
  * @property {string[]} replaced names that the model does not take if its row has `calls`
  */
 /** @typedef {{row: number, key: string, inModel: boolean}} Cell */
-/** @typedef {Parameter & {spellings: string[], section: string, cell: Cell}} Axis */
+/** @typedef {EntryAxis & {spellings: string[], section: string, cell: Cell}} Axis */
 
 /** @type {Record<string, number>} */
 const CELL_UNITS = {
@@ -86,7 +86,7 @@ function servicesOf(topology) {
 export function partColumns(parts, topology) {
   const taken = new Set(parts.services.flatMap(([name]) => [name, name.replace(/_mean$/, "")]));
   return servicesOf(topology).flatMap(({ service, model }, key) => {
-    /** @type {(column: PartColumn, places: (string | number)[], table: string) => object} */
+    /** @type {(column: PartColumn, places: (string | number)[], table: string) => EntryColumn} */
     const column = ([name, label, factor, extreme], places, table) => {
       const spellings = places.map((place) => `${place}.${name}`);
       const about = { name: spellings[0], spellings, label: `${places[0]}: ${label}`, factor };
@@ -113,7 +113,7 @@ export function partAxes(parts, topology) {
     // Python finds a component only by its name.
     const inner = valueIn(cells, "name") ? parts[model] : undefined;
     const hasCalls = !/^(none)?$/i.test(unwrapped(valueIn(cells, "calls") ?? ""));
-    /** @type {(field: Parameter, inModel: boolean) => Axis} */
+    /** @type {(field: EntryAxis, inModel: boolean) => Axis} */
     const axis = (field, inModel) => {
       const key = field.name;
       const explicit = inModel ? [`${service}.model`] : [`${service}.row`, row];

@@ -7,6 +7,7 @@ import { scaled } from "./results.js";
 /** @import {Estimate} from "./core.js" */
 /** @import {Entry, EntryColumn} from "./entry.js" */
 /** @import {Gallery} from "./gallery.js" */
+/** @typedef {ChartSpec & {y: EntryColumn, here: number}} MarkedSpec */
 
 const LESSONS_UNFOLDED = 6;
 const WHY_OPEN = "An upper limit is missing where the runs show too little of the tail. More runs help.";
@@ -42,11 +43,11 @@ export function readingHtml(column, estimate, remark) {
 /**
  * A curve with the goal of a task, and the value at the setting of the controls. A graded value is always
  * drawn: by itself, if its setting has no place on the axis.
- * @param {ChartSpec & {y: EntryColumn, here: number}} spec
+ * @param {MarkedSpec} spec
  * @param {number | undefined} value in SI units
  * @param {{sign: string, limit: number} | undefined} goal
  * @param {boolean} graded
- * @returns {ChartSpec}
+ * @returns {MarkedSpec}
  */
 export function markedChart(spec, value, goal, graded) {
   const { y, here, curves } = spec;
@@ -71,8 +72,11 @@ export function markedChart(spec, value, goal, graded) {
 const nameOfCode = (names, { mean, low, high }) =>
   low < high ? "differs between runs" : (names[mean] ?? "–");
 
-/** @type {(columns: EntryColumn[], row: Estimate[], remark?: string) => string} A preview has a remark. */
-export function numbersHtml(columns, row, remark) {
+/**
+ * A preview has a remark. `notes` stand below the table.
+ * @type {(columns: EntryColumn[], row: Estimate[], remark?: string, notes?: string[]) => string}
+ */
+export function numbersHtml(columns, row, remark, notes) {
   const rows = columns.map(({ label, factor, names, extreme }, k) => {
     const { mean, low, high, theory } = scaled(row[k], factor);
     const interval = names || remark ? "" : intervalText(columns[k], { mean, low, high, theory });
@@ -86,10 +90,11 @@ export function numbersHtml(columns, row, remark) {
   const lines = rows.map((one, k) => `<tr title="${tips[k]}">${cellsHtml("td", one)}</tr>`);
   const head = ["Metric", remark ? `Value (${remark})` : "Value", "95 % interval", "Closed form"];
   const isOpen = columns.some(({ extreme }, k) => !extreme && row[k].high === Infinity && !remark);
+  const below = (notes ?? (isOpen ? [WHY_OPEN] : [])).map((one) => `<p class="dl-quiet">${safely(one)}</p>`);
   return (
     '<div class="pg-table" tabindex="0" role="group" aria-label="All metrics"><table><thead><tr>' +
     `${cellsHtml("th", head)}</tr></thead>` +
-    `<tbody>${lines.join("")}</tbody></table>${isOpen ? `<p class="dl-quiet">${WHY_OPEN}</p>` : ""}</div>`
+    `<tbody>${lines.join("")}</tbody></table>${below.join("")}</div>`
   );
 }
 
@@ -128,10 +133,13 @@ export function introduce(page, entry, gallery) {
 }
 
 /**
- * The options of a menu; consecutive rows with the same section form a group.
+ * Fill a menu; consecutive rows with the same section form a group.
+ * @param {HTMLElement & {value: string}} menu
  * @param {{name: string, label: string, section?: string}[]} rows
+ * @param {string | undefined} wanted
+ * @param {string} usual is chosen if there is no such row
  */
-export function menuItems(rows) {
+export function fillMenu(menu, rows, wanted, usual) {
   /** @type {HTMLElement[]} */
   const items = [];
   for (const [k, { name, label, section }] of rows.entries()) {
@@ -140,5 +148,6 @@ export function menuItems(rows) {
     if (section) items.at(-1)?.append(new Option(label, name));
     else items.push(new Option(label, name));
   }
-  return items;
+  menu.replaceChildren(...items);
+  menu.value = rows.find(({ name }) => name === wanted)?.name ?? usual;
 }

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
-from distlab._base import units
+from distlab._base import front_end, units
 from distlab._base.aliases import Axes
 from distlab._histories import cycle
 from distlab._plots import compared, sequence, special, tradeoff
-from distlab._studies.explore.live import Live
+from distlab._studies.explore.explorer import explore
 from distlab._traces.plot import LEGEND_COLUMNS
 from distlab.lesson import _page, _typed
 from distlab.lesson._play import Play
@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
     from distlab._outputs.run import Run
     from distlab._pages.twin import Twin
+    from distlab._studies.explore.live import Live
     from distlab._studies.search.result import ScheduleSearch
 
 
@@ -155,7 +156,8 @@ class Drawings:
 
     def live(self, model: str | Model, *axes: Axis, caption: str = "", **how: Any) -> None:
         """A curve that follows its sliders: `live("queueing.station", y="latency_p99",
-        arrival_rate=range(10, 100, 5), servers=[1, 2, 3])`.
+        arrival_rate=range(10, 100, 5), servers=[1, 2, 3])`. It is `dl.explore(..., only_named=True)`, with a
+        caption, behind the lesson's guess.
 
         The first parameter with several values, or `x`, is the axis, and every other one a slider that begins
         at `start={name: value}` or at its first value. It simulates in notebooks and on exported pages.
@@ -163,8 +165,9 @@ class Drawings:
         `wording={name: "Words (unit)"}` gives the column, the axis and the sliders the lesson's labels and
         units. Its axes are then linear, unless `logx` or `logy` is true.
         """
-        figure = Live(model, *axes, **how)
-        text, tools = _page.inline(caption), _page.widgets()
+        listed: dict[str, Any] = {k: list(v) for k, v in how.items() if isinstance(v, tuple)}  # not ranges
+        figure = cast("Live", explore(model, *axes, only_named=True, **how | listed))
+        text, tools = _page.inline(caption), _page.widgets() if front_end.has_anywidget() else None
         picture = figure.picture()
         png = self.note("live", picture)
         head = f'<p class="dl-head">{text}</p>' if text else ""
@@ -175,7 +178,7 @@ class Drawings:
         self.live_figures.append(figure)
         still = _page.image(png, picture.caption, 700) + head + _typed.sliders(name, *figure.positions())
         self.place_when_open(
-            tools, lambda: (figure.widgets(tools), tools.HTML(_page.page(head))), lambda: _page.page(still)
+            tools, lambda: (figure.box, tools.HTML(_page.page(head))), lambda: _page.page(still)
         )
 
     def play(self, run: Run, goal: str) -> Play:

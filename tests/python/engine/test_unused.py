@@ -1,5 +1,6 @@
 """Warnings about parameters that do not apply, and the controls that are hidden for the same reason."""
 
+import json
 import warnings
 
 import pytest
@@ -39,8 +40,8 @@ def test_explore_hides_a_control_until_it_applies_or_is_changed():
     explorer = dl.explore(GRAPH, x="arrival_rate", points=2, reps=1, **SHORT)
 
     def shown():
-        assert explorer.result is not None
-        return explorer.controls["breaker_window"].widget.layout.display != "none"
+        assert explorer.box is not None and explorer.wait(60)
+        return "breaker_window" not in json.loads(explorer.box.shown)["unused"]
 
     try:
         assert not shown()
@@ -89,19 +90,6 @@ def test_a_setting_that_prevents_what_its_condition_measures_has_an_effect(model
 def test_alternatives_share_their_predicate():
     applies = dl.models()["replication.leader_follower_store"].field("failover").applies
     assert "there are faults, or crash_rate, partition_rate, pause_rate or loss is above 0, or " in applies
-
-
-def test_explore_hides_a_group_without_controls():
-    explorer = dl.explore("queueing.analytic", x="arrival_rate", points=2)
-    try:
-        assert explorer.result is not None
-        explorer._hide(set(explorer.controls))
-        assert all("dlab-empty" in pane._dom_classes for pane in explorer._panes)
-        explorer._hide(set(explorer.controls) - {"arrival_rate"})
-        kept = [pane for pane in explorer._panes if "dlab-empty" not in pane._dom_classes]
-        assert len(kept) == 1 and explorer.controls["arrival_rate"].widget in kept[0].children
-    finally:
-        explorer.close()
 
 
 def test_a_metric_that_an_old_checkpoint_lacks_is_not_taken_for_zero(monkeypatch):

@@ -28,6 +28,7 @@ from jupyter_driving import (
     environment,
     errors,
     idle,
+    in_explorer,
     notebook,
     one,
     opened,
@@ -118,34 +119,34 @@ def move(driver, handle, times=1, key="ARROW_RIGHT"):
 def number(driver, metric):
     """The cell beside the name of a metric in the table of an explorer."""
     return driver.execute_script(
-        "return [...document.querySelectorAll('.dlab-live tr')]"
+        "return [...document.querySelector('.dlab-live').shadowRoot.querySelectorAll('tr')]"
         ".filter(r => r.innerText.startsWith(arguments[0])).map(r => r.cells[1].innerText)[0]",
         metric,
     )
 
 
 def press(driver, label):
-    until(lambda: [b for b in css(driver, ".dlab-live button") if b.text == label])[0].click()
+    driver.execute_script("arguments[0].click()", in_explorer(driver, f"[value={label.lower()}]"))
 
 
 def test_a_slider_moves_the_number_and_the_picture_and_the_page_keeps_it(lab, browser, folder, tmp_path):
     path = folder / "explore.ipynb"
     opened(browser, lab, path.name)
     do(browser, "notebook:run-all-cells")
-    picture, handle = one(browser, ".dlab-live img"), one(browser, ".dlab-live .noUi-handle")
-    first = picture.get_attribute("src")
+    picture, handle = in_explorer(browser, ".pg-chart:has(svg)"), in_explorer(browser, "#dl-arrival_rate + *")
+    first = picture.get_attribute("innerHTML")
     stills = css(browser, '[id^="dlab-still"]')
     assert stills and not any(still.is_displayed() for still in stills), "the picture is there twice"
-    move(browser, handle, 4)
-    until(lambda: "arrival_rate=82," in one(browser, ".dlab-line").text, text="the line of code")
-    until(lambda: picture.get_attribute("src") != first, text="another picture")
+    move(browser, handle, 2)
+    until(lambda: "arrival_rate=82," in in_explorer(browser, ".dl-code").text, text="the line of code")
+    until(lambda: picture.get_attribute("innerHTML") != first, text="another picture")
     press(browser, "Numbers")
     load = until(lambda: number(browser, "Utilisation"), text="the table")
     assert re.match(r"8\d\b", load)
-    move(browser, handle, 20, "ARROW_LEFT")
+    move(browser, handle, 10, "ARROW_LEFT")
     until(lambda: re.match(r"7\d\b", number(browser, "Utilisation")), text="another number")
     press(browser, "Curve")
-    until(lambda: "arrival_rate=72," in one(browser, ".dlab-line").text, text="the line of code")
+    until(lambda: "arrival_rate=72," in in_explorer(browser, ".dl-code").text, text="the line of code")
     run_last(browser)
     node = saved(browser, path)
     assert not errors(node) and "AT 72.0 5" in str(outputs(node)[-1])
@@ -366,7 +367,7 @@ def test_lesson(lab, browser, folder, name):
     opened(browser, lab, name)
     do(browser, "notebook:run-all-cells")
     until(lambda: idle(browser), text="all cells")
-    assert not css(browser, ".jupyter-widgets .noUi-handle"), "a live figure is open before the guess"
+    assert not css(browser, ".dlab-live, .noUi-handle"), "a live figure is open before the guess"
     if "lesson.guess(" in (folder / name).read_text(encoding="utf-8"):
         answer_the_panels(browser)
         assert not errors(saved(browser, folder / name))

@@ -19,6 +19,7 @@ from jupyter_driving import (
     environment,
     errors,
     idle,
+    in_explorer,
     in_panels,
     notebook,
     one,
@@ -127,11 +128,11 @@ def test_notebook_7_has_the_lessons_the_stage_and_a_drill(server, browser, folde
     path = with_tools(folder, LESSON, "notebook_7.ipynb")
     run_all(browser, server, path.name)
     answer_the_panels(browser)
-    picture, handle = one(browser, "img.widget-image"), one(browser, ".noUi-handle")
-    before = picture.get_attribute("src")
+    picture, handle = in_explorer(browser, ".pg-chart:has(svg)"), in_explorer(browser, "[type=range]")
+    before = picture.get_attribute("innerHTML")
     browser.execute_script("arguments[0].scrollIntoView({block: 'center'})", handle)
     ActionChains(browser).drag_and_drop_by_offset(handle, 150, 0).perform()
-    until(lambda: picture.get_attribute("src") != before, text="another curve")
+    until(lambda: picture.get_attribute("innerHTML") != before, text="another curve")
     until(lambda: not browser.execute_script(f"return {TWINS}.length"), text="nothing is shown twice")
     last_but_one = css(browser, ".jp-CodeCell")[-2]
     browser.execute_script("arguments[0].scrollIntoView()", last_but_one)

@@ -114,7 +114,7 @@ def test_a_page_names_what_it_cannot_show(driver, open_graph):
     open_graph(y="db.lga", x="db.wrokers", task=json.dumps(task))
     for name in ("db.lga", "db.wrokers", "db.nothing"):
         assert name in said(driver)
-    assert driver.execute_script(f"return {PAGE}.xs === {PAGE}.entry.xs")
+    assert driver.execute_script(f"return {PAGE}.axis.xs === {PAGE}.entry.xs")
 
 
 def test_a_column_follows_its_service_through_edits(driver, open_graph):
@@ -140,7 +140,7 @@ def test_an_exported_explorer_shows_its_column(driver, tmp_path):
     y, given = "db.model.lag_p99", {"topology": STORE, "jobs": 100, "reps": 2, "seed": 1}
     dl.explore(GRAPH, x="arrival_rate", y=y, **given).to_html(tmp_path / "a.html")
     visit(driver, tmp_path / "a.html")
-    sweep = dl.sweep(GRAPH, arrival_rate=driver.execute_script(f"return {PAGE}.xs"), **given)
+    sweep = dl.sweep(GRAPH, arrival_rate=driver.execute_script(f"return {PAGE}.axis.xs"), **given)
     assert_array_equal(means(driver, f"{PAGE}.seen[0]"), sweep.mean(y))
 
 
@@ -156,7 +156,7 @@ def test_a_slider_changes_the_model_of_a_component(driver, tmp_path, y):
     for k, expected in enumerate(dl.sweep(GRAPH, seed=1, **given).mean(y).T):
         driver.execute_script(move, k)
         wait(driver, f"!!{READY}.figure.seen")
-        assert_array_equal(means(driver, f"{READY}.figure.seen"), expected)
+        assert_array_equal(means(driver, f"{READY}.figure.seen[0]"), expected)
 
 
 @pytest.mark.parametrize("other", ["consensus.raft", None])
@@ -214,7 +214,7 @@ def test_an_axis_from_the_menu_has_a_range_a_unit_and_a_link(driver, open_graph)
     wait(driver, READY)
     ends = [driver.find_element("name", end).get_property("value") for end in ("low", "high")]
     assert ends == ["10", "3000"]
-    assert_axis(driver, "db.election_timeout", driver.execute_script(f"return {PAGE}.xs"), RAFT)
+    assert_axis(driver, "db.election_timeout", driver.execute_script(f"return {PAGE}.axis.xs"), RAFT)
 
 
 def test_an_axis_and_a_kept_curve_follow_their_service_through_edits(driver, open_graph):
@@ -230,7 +230,7 @@ def test_an_axis_and_a_kept_curve_follow_their_service_through_edits(driver, ope
     wait(driver, f"{PAGE}.seen.length === 1")
     driver.execute_async_script(EDIT, "name=api")
     assert "cannot vary edge.workers" in said(driver)
-    assert driver.execute_script(f"return {PAGE}.xs === {PAGE}.entry.xs")
+    assert driver.execute_script(f"return {PAGE}.axis.xs === {PAGE}.entry.xs")
 
 
 @pytest.mark.parametrize("x", ["db.election_timeout", "db.workers"])

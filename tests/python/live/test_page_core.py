@@ -287,7 +287,7 @@ def test_an_exported_lesson_stays_below_a_megabyte_with_any_model(pages):
 
     frame = len(dl.lesson.page(nbformat.v4.new_notebook())) + 80_000  # with room for the lesson's text
     for name in [*(model.name for model in MODELS), "lab.fault_campaign services.graph", parts.DRILL]:
-        assert frame + len(parts.figures(f'<figure data-spec="{name}">')) < 1_000_000, name
+        assert frame + len(parts.figures(f'<figure class="dl-live" data-spec="{name}">')) < 1_000_000, name
     assert parts.core_for("lab.fault_campaign consensus.raft") == parts.core_for() == parts.CORE
     assert parts.core_for(f"{parts.DRILL} lab.fault_campaign") == parts.CORE
     assert (
@@ -308,10 +308,10 @@ def test_a_live_figure_follows_its_slider(driver, tmp_path):
     driver.get(path.as_uri())
     ready = "return document.querySelector('.dl-live').dataset.ready"
     wait(driver, f"{ready} >= 1")
-    move = "const bar = document.querySelector('.dl-slide input'); bar.value = 1;"
+    move = "const bar = document.querySelector('.dl-control input'); bar.value = 1;"
     driver.execute_script(f"{move} bar.dispatchEvent(new Event('input'))")
     wait(driver, f"{ready} >= 2")
-    rows = driver.execute_script("return document.querySelector('.dl-live').figure.seen.rows")
+    rows = driver.execute_script("return document.querySelector('.dl-live').figure.seen[0].rows")
     want = dl.sweep("queueing.station", arrival_rate=[20, 50, 80], servers=2, jobs=2000, reps=4, seed=1)
     np.testing.assert_array_equal([row[0]["mean"] for row in rows], want.mean("latency_mean"))
 
@@ -333,7 +333,7 @@ def test_long_numbers_below_an_axis_stay_apart(driver, tmp_path):
     line = min(y for y, _, _ in boxes)  # the title of the axis is lower
     spans = sorted((left, right) for y, left, right in boxes if y == line)
     assert len(spans) >= len(rows)
-    assert spans[-1][1] <= driver.execute_script("return document.querySelector('.dl-picture').clientWidth")
+    assert spans[-1][1] <= driver.execute_script("return document.querySelector('.pg-picture').clientWidth")
     assert all(a[1] < b[0] for a, b in itertools.pairwise(spans))
 
 
@@ -377,7 +377,7 @@ def test_no_digit_is_lost_in_a_link_a_box_or_the_axis(page):
     move = """const page = document.getElementById("playground").playground;
     page.controls.get("linger").input.value = "1.23456789012";
     page.named("high").value = "234.5678";
-    page.newEnds();"""
+    page.axis.newEnds();"""
     settled(browser, lambda: browser.execute_script(move))
     found = browser.execute_script('return document.getElementById("playground").playground.setting()')
     assert found["set"] == given | {"duration": "1", "linger": "0.00123456789012"}
@@ -393,6 +393,9 @@ def test_a_control_is_hidden_until_it_applies(page):
     native = never_applying(plan.model, plan.rows.reshape(1), plan.pool)
     assert sorted(browser.execute_script(hidden)) == native
     assert "breaker_window" in browser.execute_script(hidden)
+    folds = "return [...document.querySelectorAll('.pg-more details')].map((one) => "
+    empty = browser.execute_script(folds + "!one.querySelector('.dl-control:not([hidden])'))")
+    assert any(empty) and browser.execute_script(folds + "one.hidden)") == empty
     switch = controls + 'controls.get("breaker").text = "calls"; page.changed();'
     settled(browser, lambda: browser.execute_script(switch))
     assert "breaker_window" not in browser.execute_script(hidden)
@@ -435,6 +438,7 @@ def test_a_system_has_the_same_bits_in_the_core_for_systems(driver, pages, topol
     assert parts.core_for(f"services.graph {topology}").name == "core-systems.wasm.gz"
     assert path.stat().st_size < 1_000_000
     driver.get(path.as_uri())
+    wait(driver, 'return !!document.getElementById("playground").playground')
     given = {"topology": topology, "faults": "kind=crash, node=c1, at=0.5, lasts=0.3", "jobs": 100}
     given |= {"read_fraction": 0 if "outbox" in topology else 0.5, "check_history": True, "keys": 20}
     names = [c["name"] for c in dl.services.graph.columns if c["part"] != "se" and not c["choices"]]
@@ -455,7 +459,7 @@ def test_a_live_figure_takes_parameters_of_components(driver, pages):
     (pages / "system.html").write_text(text)
     driver.get((pages / "system.html").as_uri())
     wait(driver, "return document.querySelector('.dl-live').dataset.ready >= 1")
-    rows = driver.execute_script("return document.querySelector('.dl-live').figure.seen.rows")
+    rows = driver.execute_script("return document.querySelector('.dl-live').figure.seen[0].rows")
     want = dl.sweep("services.graph", seed=1, **given).mean("latency_max")
     assert [row[0]["mean"] for row in rows] == want.tolist() and want[0] < want[2] and len(text) < 1_000_000
 
@@ -470,7 +474,10 @@ def test_pages_show_columns_of_services_and_components(driver, pages, y):
     link = playground.link(
         "services.graph", settings(dl.services.graph, given), x="arrival_rate", xs="50,100", y=y, reps=3
     )
-    for name, start, seen in (("part.html", "", "figure.seen"), ("index.html", link, "playground.seen[0]")):
+    for name, start, seen in (
+        ("part.html", "", "figure.seen[0]"),
+        ("index.html", link, "playground.seen[0]"),
+    ):
         driver.get((pages / name).as_uri() + start)
         wait(driver, "return !!document.querySelector('[data-ready]')")
         texts = "map(([{mean, low, high}]) => [mean, low, high].map(String))"

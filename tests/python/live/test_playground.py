@@ -206,7 +206,7 @@ def test_a_control_that_does_not_move_the_curve_says_so(reader):
 
 def test_a_link_with_only_an_axis_gets_its_typical_range(reader):
     reader.opens("queueing.station", {"jobs": "200"}, x="servers")
-    field, xs = dl.queueing.station.field("servers"), reader.value(f"{PAGE}.xs")
+    field, xs = dl.queueing.station.field("servers"), reader.value(f"{PAGE}.axis.xs")
     assert (xs[0], xs[-1]) == (min(field.low, field.default), field.high)
 
 
@@ -235,6 +235,39 @@ def test_a_click_in_the_scene_is_simulated_by_the_core(reader):
     reader.value(f"{STAGE}.$('.targets button').click()")
     reader.until(f"{STAGE}.session.changes.clicks.length === 1")
     assert reader.value(f"{STAGE}.session.scene !== {STAGE}.session.first")
+
+
+def test_watch_plays_the_setting_and_follows_the_controls(reader):
+    reader.opens("consensus.raft", {"duration": "3", "nodes": "3"}, view="watch")
+    for nodes in (3, 4):
+        run = dl.run("consensus.raft", duration=3, nodes=nodes)
+        result = reader.value(f"{STAGE}.session.payload.outcome.result")
+        known = {name: value for name, value in result.items() if value is not None}
+        assert known and known == {name: run[name] for name in known}
+        assert reader.value(f"{STAGE}.session.payload.rerun.set.nodes") == str(nodes)
+        reader.does(lambda: reader.find("#dl-nodes + input").send_keys(RIGHT))
+
+
+def test_a_kept_point_plays_beside_a_current_one(reader):
+    from selenium.webdriver import ActionChains
+
+    def choose(k, count):
+        dot = reader.value(f"document.querySelectorAll('.pg-chart circle')[{k}]")
+        ActionChains(reader.driver, duration=0).move_to_element(dot).click().perform()
+        reader.until(f"{PAGE}.linked.shown.length === {count}")
+
+    reader.opens("queueing.station", {"jobs": "300"}, xs="20,90", y="wait", reps=3)
+    reader.clicks("[name=keep]")
+    reader.does(lambda: reader.find("#dl-servers + input").send_keys(RIGHT))
+    choose(3, 1)
+    reader.find("[value=second]").click()
+    choose(1, 2)
+    sweep = dl.sweep("queueing.station", servers=[1, 2], arrival_rate=90, jobs=300, reps=3)
+    want = [[sweep.replay(point, rep).wait for rep in range(3)] for point in range(2)]
+    assert reader.value(f"{PAGE}.linked.shown.map((one) => one.values)") == want
+    reader.clicks("[name=keep]")
+    reader.until(f"{PAGE}.linked.shown.length === 1")
+    assert reader.value(f"{PAGE}.linked.shown[0].values") == want[1]
 
 
 def test_a_fault_is_added_by_a_button(reader):

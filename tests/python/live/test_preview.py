@@ -53,8 +53,8 @@ def test_a_figure_previews_its_latest_setting_and_ends_with_the_full_answer(driv
     figure = Live(MODEL, arrival_rate=RATES, servers=[1, 2, 3], jobs=500, y="latency_mean", reps=4).page()
     place = opened(driver, tmp_path / "figure.html", figure + parts.figures(figure), ".dl-live")
     for servers in (2, 3):
-        driver.execute_script(MOVE, ".dl-slide input")
-        until(driver, f"previews.length === 3 && held.length === {servers - 1}")
+        driver.execute_script(MOVE, ".dl-control input")
+        until(driver, "previews.length === 3 && held.length === 1")
         found = driver.execute_script("return previews")
         np.testing.assert_array_equal(found, means(1, arrival_rate=RATES, servers=servers))
     driver.execute_script("held.shift()()")  # the answer for two servers comes too late
@@ -62,7 +62,7 @@ def test_a_figure_previews_its_latest_setting_and_ends_with_the_full_answer(driv
     assert place.get_attribute("data-ready") == "1"
     driver.execute_script("release()")
     until(driver, "document.querySelector('.dl-live').dataset.ready === '2'")
-    rows = driver.execute_script("return arguments[0].figure.seen.rows", place)
+    rows = driver.execute_script("return arguments[0].figure.seen[0].rows", place)
     np.testing.assert_array_equal([row[0]["mean"] for row in rows], means(4, arrival_rate=RATES, servers=3))
     assert "preview" not in place.text and "95 % interval" in place.text
 

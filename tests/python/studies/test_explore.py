@@ -1,6 +1,7 @@
 """Exploring by hand: controls from the descriptor of every model, and requests of which the newest wins."""
 
-import itertools
+import base64
+import json
 import re
 import subprocess
 import sys
@@ -13,18 +14,13 @@ import pytest
 import distlab as dl
 import probe
 from distlab._inputs.literal import literal
-from distlab._inputs.params import convert
-from distlab._studies.explore import parameter_controls
+from distlab._live import listing
+from distlab._live.spec import settings
 from distlab._studies.explore.latest import Latest
 
-widgets = pytest.importorskip("ipywidgets", reason="optional: needs ipywidgets")
+pytest.importorskip("anywidget", reason="optional: needs anywidget")
 probe.register()
 NAMES = [model.name for model in dl.models()]
-KINDS = {
-    "bool": "Checkbox", "choice": "Dropdown", "distribution": "Text", "flags": "Checkbox",
-    "phrase": "Text", "model": "Text",
-    "double": ("FloatSlider", "SelectionSlider"), "int": ("IntSlider", "FloatSlider", "SelectionSlider"),
-}  # fmt: skip
 FAST = {"jobs": 200, "points": 4, "reps": 2}
 
 
@@ -173,113 +169,62 @@ def test_real_threads_many_quick_changes(explore):
 def test_controls_of_every_model(name, explore):
     e = explore(name, points=3, reps=1)
     model = dl.models()[name]
-    tables = [f["name"] for f in model.fields if f["type"] == "table"]
-    assert [*e.controls] == [f for f in model.fields.names if f not in tables]
-    for field in model.fields:
-        if field["name"] in tables:
-            assert e.value[field["name"]] == model.headline[2].get(field["name"])
-            continue
-        control = e.controls[field["name"]]
-        for part in control.parts:
-            assert type(part).__name__ in KINDS[field["type"]]
-            assert field["doc"] in part.tooltip and field["name"] in part.tooltip
-        assert (control.switch is not None) == field["optional"]
-        want = frozenset(field["default"]) if field["type"] == "flags" else field["default"]
-        if field["name"] in model.headline[2]:  # the explorer opens there
-            text = model.headline[2][field["name"]]
-            want = convert(model, field, text) if field["type"] in ("double", "int", "bool") else text
-            want = frozenset(text.split("|")) if field["type"] == "flags" else want
-            want = None if field["optional"] and want == field["off"] else want
-        if isinstance(want, float):
-            assert control.value == pytest.approx(want, rel=1e-9)
-        else:
-            assert control.value == want
-        _ends(field, control, want)
-    groups = [g for g in dict.fromkeys(f["group"] or "Parameters" for f in model.fields)]
-    assert [t.lower() for t in e.box.children[1].titles] == [
-        g.lower()
-        for g in groups
-        if any((f["group"] or "Parameters") == g for f in model.fields if f["name"] in e.controls)
-    ]
+    assert [*e.controls] == [*model.fields.names]
+    opening = model.headline[2] | listing.opening(model)
+    assert settings(model, e.value) == settings(model, opening)
+    for about in json.loads(json.dumps(e._about(), allow_nan=False))["entry"]["fields"]:
+        field, control = model.field(about["name"]), e.controls[about["name"]]
+        assert about["doc"] == field.doc and (control.text == about["text"] or field.name in opening)
+        if "low" in about:
+            typical = [v for v in (field.low, field.high, field.default, control.value) if v is not None]
+            assert field.min <= about["low"] == min(typical) < max(typical) == about["high"] <= field.max
+        control.take(control.text)
+    assert e.runs.asked == 0, "a value has changed on its way through the panel"
     assert {value for _, value in e.y.options} <= set(model.columns.names)
-    given = {k: v for k, v in e.value.items() if k not in tables}
-    dl.run(model, **given | ({"jobs": 10} if "jobs" in given else {}))
+    dl.run(model, **e.value | ({"jobs": 10} if "jobs" in e.value else {}))
 
 
-def _ends(field, control, start):
-    """Every end of a slider is a value that the parameter takes, in SI units."""
-    (*_, part) = control.parts
-    kind = type(part).__name__
-    if "Slider" not in kind:
-        return
-    if kind != "SelectionSlider":
-        _on_a_step(part)
-    if control.switch is not None:
-        assert part.disabled == (start is None) == (control.value is None)
-        control.switch.value = True
-        assert not part.disabled
-    seen = []
-    ends = [part.options[0][1], part.options[-1][1]] if kind == "SelectionSlider" else [part.min, part.max]
-    for end in ends:
-        part.value = end
-        seen.append(control.value)
-        assert field["min"] <= control.value <= field["max"]
-        assert isinstance(control.value, int) == (field["type"] == "int")
-    typical = [field["low"], field["high"], *([] if start is None else [start])]
-    assert seen == pytest.approx([min(typical), max(typical)], rel=1e-9)
-    control.set(field["default"])
-
-
-def _on_a_step(slider):
-    """A front end would move a slider that stands between two steps."""
-    steps = (slider.value - slider.min) / slider.step
-    assert abs(steps - round(steps)) < 1e-6
-    assert slider.step == 1 or slider.max - slider.min >= 99 * slider.step
-
-
-def test_display_units_become_si(explore):
+def test_values_are_in_si_units(explore):
     e = explore(probe.NAME, points=2, reps=1)
-    slider = e.controls["retry_delay"].parts[0]
-    assert (slider.min, slider.max, slider.value) == (0, 10_000, 100) and "(ms)" in slider.description
-    slider.value = 250
-    assert e.value["retry_delay"] == 0.25
-    e.set(retry_delay="1s", features={"beta"}, service="constant(3ms)", timeout=None)
-    e.set(retry_delay=0.1234567)
-    _on_a_step(slider)
-    e.set(retry_delay="1s")
-    assert slider.value == 1000 and e.value["features"] == frozenset({"beta"})
+    e.set(retry_delay="250ms", features={"beta"}, service="constant(3ms)", timeout=None)
+    assert e.value["retry_delay"] == 0.25 and e.value["features"] == frozenset({"beta"})
     assert e.value["service"] == "constant(3ms)" and e.value["timeout"] is None
 
 
-def test_round_values():
-    field = dl.queueing.station.field("think_time") | {"type": "double", "unit": "s", "display": "ms"}
-    span = parameter_controls.Range(field, 0.01, 10)
-    values = parameter_controls.round_values(span, 0.123)
-    assert span.log and values == sorted(values) and {0.01, 0.123, 1, 10} <= set(values)
-    assert 0.022 in values and 0.51 in values and all(0.01 <= v <= 10 for v in values)
-    assert all(b / a < 1.3 for a, b in itertools.pairwise(values))
-    whole = parameter_controls.round_values(
-        parameter_controls.Range(dl.queueing.station.field("clients"), 1, 500), 7
-    )
-    assert whole[:10] == [*range(1, 11)] and whole[-1] == 500 and all(isinstance(v, int) for v in whole)
+def test_the_controls_begin_at_a_preset_and_nothing_of_the_example_remains(explore):
+    preset = dl.preset("retry_storm")
+    e = explore(preset)
+    assert settings(e.model, e.value) == settings(e.model, preset) and e.x.value == "arrival_rate"
+    assert e.controls["timeout"].value == 0.1 and e.fixed == {}
 
 
-@pytest.mark.parametrize(
-    ("low", "high", "value", "whole", "step"),
-    [
-        (5, 99, 80, False, 0.5),
-        (0.01, 0.5, 0.1, False, 0.002),
-        (0, 0.2, 0.001, False, 0.001),  # 0.002 would be enough, but leads past the value
-        (0, 1, 0.333, False, 0.001),
-        (1, 16, 3, True, 1),
-        (0, 20_000, 0, True, 200),
-        (0, 20_000, 150, True, 50),
-        (0, 20_000, 7, True, 1),
-        (0, 10_000, 123.4567, False, 0.0001),
-    ],
-)
-def test_nice_step(low, high, value, whole, step):
-    assert parameter_controls.nice_step(low, high, value, whole) == step
+def test_the_graph_opens_where_it_serves_its_load(explore):
+    e = explore("services.graph")
+    assert dl.run(e.model, **e.value).goodput > 0.9 * e.value["arrival_rate"]
+
+
+def test_a_parameter_may_be_called_mode(explore):
+    e = explore("replication.causal_store").set(mode="causal").set(mode="Numbers")
+    assert (e.value["mode"], e.mode.value) == ("causal", "Numbers")
+
+
+def moved(e, **changes):
+    """Send changes as the panel does; returns what the panel gets."""
+    e.box._simulate(None, {"turn": 7, "changes": changes}, [])
+    assert e.wait(60)
+    return json.loads(e.box.shown)
+
+
+def test_the_panel_gets_the_numbers_of_a_sweep_and_of_the_kept_one(explore):
+    given = {"topology": "name=api, calls=db; name=db", "jobs": 200, "reps": 2}
+    e = explore("services.graph", **given)
+    moved(e, kept={}, x="db.workers", xs=[1, 4], y="db.utilisation")
+    shown = moved(e, set={"arrival_rate": "20"}, seed="5")
+    want = dl.sweep(e.model, arrival_rate=[80, 20], **{"db.workers": [1, 4]}, seed=5, **given)
+    found = [[float(row[0]["mean"]) for row in shown["rows"][curve]] for curve in ("kept", "now")]
+    assert found == want["db.utilisation"].tolist() and shown["state"]["turn"] == 7
+    assert again(shown["code"])["db.utilisation"].tolist() == found[1]
+    assert "arrival_rate" in moved(e, set={"arrival_rate": "fast"})["error"]
 
 
 def test_fixed_and_ranges(explore):
@@ -289,9 +234,10 @@ def test_fixed_and_ranges(explore):
         **FAST,
     )  # fmt: skip
     assert "deadline" not in e.controls and e.value["deadline"] == "50ms"
-    slider = e.controls["arrival_rate"].parts[0]
-    assert (slider.min, slider.max, slider.value) == (50, 90, 80)
-    assert [v for _, v in e.controls["servers"].parts[0].options] == [1, 2, 4]
+    slider = e.controls["arrival_rate"]
+    assert (slider.about()["low"], slider.about()["high"], slider.value) == (50, 90, 80)
+    for name, labels in {"servers": ["1", "2", "4"], "service": ["steady", "noisy"]}.items():
+        assert [one["shown"] for one in e.controls[name].about()["positions"]] == labels
     assert 5 <= e.value["capacity"] <= 50
     assert e.value["discipline"] == "ps" and e.value["service"] == "exponential(10ms)"
     assert [v for _, v in e.x.options][:2] == ["arrival_rate", "peak_factor"]
@@ -323,6 +269,7 @@ def test_fixed_and_ranges(explore):
         ({"x": "discipline"}, KeyError, "axis"),
         ({"x": "arrival_rate", "arrival_rate": 3}, KeyError, "axis"),
         ({"y": "latency_p98"}, KeyError, "latency_p"),
+        ({"start": {"servers": 2}}, TypeError, "only_named"),
         ({"points": 1}, ValueError, "points"),
         ({"reps": 0}, ValueError, "reps"),
         ({"seed": -1}, ValueError, "seed"),
@@ -354,8 +301,8 @@ def test_the_line_makes_what_is_seen(name, explore):
     e = explore(name, points=3, reps=2)
     for mode in ("Curve", "Numbers"):
         e.set(mode=mode)
-        for value in e.controls["bug"].parts[0].options[:2]:
-            e.set(bug=value[1])
+        for value in e.controls["bug"].field.choices[:2]:
+            e.set(bug=value)
             seen, made = e.result, again(e.code())
             assert type(seen) is type(made)
             np.testing.assert_equal(seen.array.tolist(), made.array.tolist())
@@ -420,7 +367,6 @@ def test_numbers_have_intervals_and_closed_forms(explore):
     sweep, page = e.result, e.table.value
     assert len(re.findall(r"\d ± \d|\([\d.]+ to [\d.]+\)", page)) > 10
     assert sweep.dims == () and "closed form" in page and "latency_max is the largest value in" in page
-    assert e.image.layout.display == "none" and e.table.layout.display is None
     theory = float(sweep.theory("latency_mean"))
     assert theory == pytest.approx(0.02)
     assert ">20<" in page
@@ -443,14 +389,14 @@ def test_a_bad_combination_is_one_sentence(explore):
         "where no job waits"
     )
     assert sentence in e.status.value and "Traceback" not in e.status.value
-    assert e.image.value == picture and "dlab-old" in e.image._dom_classes
+    assert e.image.value == picture
     assert e.error == sentence
     with pytest.raises(ValueError, match="where no job waits"):
         _ = e.result
-    e.controls["service"].parts[0].value = "lognorml(3)"  # as somebody types it
+    e.controls["service"].take("lognorml(3)")  # as somebody types it
     assert e.wait(20) and "lognormal" in e.status.value
     e.set(service="exponential(5ms)", discipline="fifo")
-    assert e.result.points == 4 and e.error is None and "dlab-old" not in e.image._dom_classes
+    assert e.result.points == 4 and e.error is None
 
 
 def test_points_that_cannot_run_are_left_out_and_said(explore):
@@ -474,11 +420,14 @@ def test_what_stays_on_a_page_without_a_kernel(explore):
     assert e.result.points == 4
     bundle = e._last.bundle()
     assert bundle["image/png"] in bundle["text/html"].replace("\n", "") and e.code() == bundle["text/plain"]
-    assert f'id="{e._mark}"' in bundle["text/html"] and f"#{e._mark}," in e.box.children[0].value
+    assert f'id="{e._mark}"' in bundle["text/html"] and f"#{e._mark}," in e.box.about
+    assert e.set(y="wait").wait(20)
+    svg = base64.b64decode(re.search(r'svg\+xml;base64,([^"]+)', e._last.bundle()["text/html"])[1]).decode()
+    assert svg.count("<circle") == 4 and f"{1e3 * e.result['wait'][-1]:.4g} at 99" in svg
     e.set(mode="Numbers")
     assert e.result.dims == ()
     later = e._last.bundle()
-    assert "<table" in later["text/html"] and later["image/png"] == bundle["image/png"]
+    assert "<table" in later["text/html"] and "image/png" not in later
 
 
 def test_no_pyplot_and_no_ipywidgets():
@@ -488,7 +437,7 @@ def test_no_pyplot_and_no_ipywidgets():
         "e = dl.explore('queueing.analytic', points=3); e.result\n"
         "assert 'matplotlib.pyplot' not in sys.modules\n"
         "sys.modules['ipywidgets'] = None\n"
-        "try: dl.explore('queueing.analytic')\n"
+        "try: dl.explore('queueing.analytic').box\n"
         "except ImportError as error: print(error)\n"
     )
     out = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=False)

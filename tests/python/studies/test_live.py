@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._base import front_end
 from distlab._live.spec import settings
 from distlab._pages.twin import Twin
 from distlab._studies.explore.live import Live
@@ -22,15 +23,21 @@ def cut(seconds):
 
 
 def test_a_slider_simulates():
-    tools = pytest.importorskip("ipywidgets", reason="optional: ipywidgets is not installed")
-    figure = Live("queueing.station", arrival_rate=[20, 80], servers=[1, 2], start={"servers": 2}, **SMALL)
-    box = figure.widgets(tools)
-    before = figure.image.value
-    assert figure.sliders[0].label == "2" and box.children[0] is figure.sliders[0]
-    figure.sliders[0].value = 0
-    assert figure.runs.wait(60)
-    assert figure.image.value != before and figure.sweep.params["servers"] == 1
-    figure.runs.close()
+    given = {"arrival_rate": (20, 80), "points": 3, "servers": [1, 2], "start": {"servers": 2}}
+    figure = dl.explore("queueing.station", only_named=True, **given, **SMALL)
+    assert figure.value == {"jobs": 1000, "servers": 2} and [*figure.controls] == ["servers"]
+    want = dl.sweep("queueing.station", arrival_rate=[20, 50, 80], jobs=1000, reps=3).mean("latency_mean")
+    for found in (figure.set(servers=1).result, figure.sweep, eval(figure.code())):
+        np.testing.assert_array_equal(found.mean("latency_mean"), want)
+    figure.close()
+
+
+def test_a_reader_can_copy_the_call_of_a_figure():
+    load = dl.axis("load", [0.2, 0.8], lambda share: {"arrival_rate": 100 * share})
+    given = {"service": {"steady": "10ms", "noisy": "exponential(10ms)"}, "servers": [1, 2]}
+    looks = {"start": {"service": "noisy"}, "wording": {"load": ("Load (%)", 100)}}
+    figure = Live("queueing.station", load, **given, **looks, **SMALL)
+    assert eval(figure.spec["call"]).spec == figure.spec
 
 
 def test_the_vertical_axis_has_one_label_in_the_picture_and_on_the_page():
@@ -85,6 +92,7 @@ def test_it_waits_for_the_guess(monkeypatch):
     tools = pytest.importorskip("ipywidgets", reason="optional: ipywidgets is not installed")
     placed = []
     monkeypatch.setattr(_page, "widgets", lambda: tools)
+    monkeypatch.setattr(front_end, "has_anywidget", lambda: True)
     monkeypatch.setattr(_page, "attended", lambda: True)
     monkeypatch.setattr(Twin, "show", lambda place, html, *_: placed.append((place.box, html)))
     monkeypatch.setattr(_lesson.Lesson, "open", property(lambda self: self.decided))
@@ -95,4 +103,4 @@ def test_it_waits_for_the_guess(monkeypatch):
     assert "This opens when" in box.children[-1].value and "<img" not in html
     lesson.decided = True
     lesson.open_gate()
-    assert isinstance(box.children[1].children[0], tools.Image) and "<img" in placed[-1][1]
+    assert box.children[1] is lesson.live_figures[0].box and "<img" in placed[-1][1]

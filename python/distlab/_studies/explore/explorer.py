@@ -3,73 +3,70 @@
 Everything is built from the descriptor: one control for each parameter, a menu of metrics, a menu of axes. A
 change asks for a new run and returns at once, because front ends deliver changes in a thread that must not
 be held up and that no interrupt reaches; the run happens in the background and is cancelled by its token when
-something newer is asked for. Nothing is drawn through pyplot.
+something newer is asked for. The state is here, so it works without a browser; the panel follows it.
 """
 
 from __future__ import annotations
 
-import itertools
 import threading
 import time
-from collections.abc import Callable, Collection, Sequence
-from typing import TYPE_CHECKING, Any, Self, TypedDict
+import uuid
+from collections.abc import Callable, Collection
+from importlib.util import find_spec
+from typing import TYPE_CHECKING, Any, Self
 
 from distlab import _core
-from distlab._base import front_end, notices, units
-from distlab._base import style as _style
-from distlab._base.aliases import FilePath, FloatArray
-from distlab._base.checks import REPS_MAX, check_seed, integer, is_nan, need, unknown
-from distlab._base.descriptors import Field
-from distlab._engine import unused
+from distlab._base import codes, front_end, units
+from distlab._base.aliases import FilePath, JsonObject
+from distlab._base.checks import REPS_MAX, boolean, check_seed, integer, need, unknown
+from distlab._base.files import write_text
+from distlab._inputs import dotted
 from distlab._inputs import params as _params
-from distlab._inputs.design import find_with
-from distlab._inputs.distribution import Distribution
+from distlab._inputs.design import Axis, find_with
 from distlab._inputs.literal import literal
 from distlab._inputs.model import Model
 from distlab._inputs.system import of_call
-from distlab._inputs.table import Table
+from distlab._live import catalogue, playground, scenes, spec
 from distlab._pages import twin
 from distlab._studies.explore import parameter_controls, views
+from distlab._studies.explore.answers import Along, Answer, Request, Sweeps
 from distlab._studies.explore.latest import Latest
-from distlab._studies.explore.parameter_controls import Span
+from distlab._studies.explore.parameter_controls import Control, Input, Menu, Range, Slider
 
 if TYPE_CHECKING:
     from IPython.display import DisplayHandle
     from ipywidgets import Widget
 
-    from distlab._outputs.results import Sweep
-    from distlab._outputs.run import Run
+    from distlab._base.style import Picture
+    from distlab._studies.explore.widget import PanelWidget
 
 REPS, POINTS, POINTS_MAX = 8, 17, 500
 TELL_AFTER = 0.4  # seconds until a run in flight is mentioned
-_count = itertools.count(1)
-
-
-class Request(TypedDict):
-    """What the controls ask for. Without `x`, it is the table of numbers."""
-
-    params: dict[str, Any]
-    x: str | None
-    y: str
+UNFOLDED = 6  # controls of a model that names no essential parameters
+ONLY_NAMED = ("start", "wording", "y_label", "logx", "logy")
 
 
 def explore(
     model: str | Model,
     /,
-    *,
+    *axes: Axis,
     x: str | None = None,
     y: str | None = None,
     reps: int | None = None,
     seed: int | None = 1,
     points: int = POINTS,
     threads: int | None = None,
+    only_named: bool = False,
     **params: Any,
 ) -> Explorer:
-    """Controls for every parameter of a model, and a curve and a table that follow (notebooks extra).
+    """Controls for every parameter of a model, and a curve, numbers and a scene that follow them.
 
     Parameters
     ----------
-    model : str or Model
+    model : str, Model or Preset
+        The controls begin at the values of a preset.
+    *axes : Axis
+        With ``only_named``: sliders, or the axis, made by ``dl.axis``.
     x : str, optional
         The parameter along the axis to begin with: any number with a typical range.
     y : str, optional
@@ -81,6 +78,10 @@ def explore(
         Positions along the axis.
     threads : int, optional
         Default: one for each core this process may use.
+    only_named : bool
+        Show only the curve, and a slider for each parameter that is given several values, as lessons do. The
+        first of these, or ``x``, is the axis. It also takes ``start={name: value}``,
+        ``wording={name: "Words (unit)"}``, ``y_label``, ``logx`` and ``logy``.
     **params
         One value fixes a parameter, which then has no control. (low, high) is the range of its control; a
         list, array or dict of labels is what the control offers. Names such as ``db.workers`` work, too.
@@ -89,7 +90,14 @@ def explore(
     ``.code()`` (the line that makes what is seen), ``.result`` (its Run or Sweep), ``.set(...)``.
     UnknownNameError (a KeyError), TypeError and ValueError name the parameter, the value and what it takes.
     """
-    return Explorer(model, x=x, y=y, reps=reps, seed=seed, points=points, threads=threads, params=params)
+    how: dict[str, Any] = {"x": x, "y": y, "reps": reps, "seed": seed, "points": points, "threads": threads}
+    if boolean("only_named", only_named):
+        from distlab._studies.explore.live import Live
+
+        return Live(model, *axes, **how, **params)
+    if axes:
+        raise TypeError("dl.explore takes parameters as keywords, and dl.axis(...) only with only_named=True")
+    return Explorer(model, **how, params=params)
 
 
 class Explorer:
@@ -100,9 +108,12 @@ class Explorer:
     model : Model
     controls : dict parameter -> Control
     fixed : dict parameter -> value given in the call
+    x, y, mode : menus with a ``value`` and ``options``
     runs : Latest, which counts runs: started, finished, cancelled
     error : str or None, the sentence shown when the last setting could not be run
     """
+
+    _reads_setting = True  # whether the panel shows the value at the setting beside the curve
 
     def __init__(
         self,
@@ -117,9 +128,7 @@ class Explorer:
         params: dict[str, Any],
         latest: Callable[..., Latest[Request]] = Latest,
     ) -> None:
-        self._tools = need("ipywidgets", "notebooks")
-        _style.require()
-        self.model, params = find_with(model, params)
+        self.model, given = find_with(model, params)
         wanted = REPS if reps is None else integer("reps", reps, 1, REPS_MAX)
         self.reps = 1 if self.model.exact else wanted
         self.points = integer("points", points, 2, POINTS_MAX)
@@ -127,150 +136,110 @@ class Explorer:
         self.seed = check_seed(seed)
         self.error: str | None = None
         self.fixed: dict[str, Any] = {}
-        self.controls: dict[str, parameter_controls.Control] = {}
-        self._mark = f"dlab-still-{next(_count)}-{time.time_ns() % 10**9:x}"
-        self._spans: dict[str, Span] = {}
-        self._seen: Run | Sweep | None = None
-        self._shown: tuple[object, Sweep] | None = None  # the last sweep, after the key that identifies it
-        self._still: DisplayHandle | None = None
-        self._without_effect: list[notices.Said] = []  # the warnings of that sweep
-        self._png: bytes | None = None
-        self._how = ""  # what to type where the controls are not drawn
-        self._last: views.Still | None = None
-        self._lock = threading.RLock()
-        self._better: dict[str, str] = {}  # initial values from the model's headline
-        given = x
-        if x is None and y is None:
-            first, y, self._better = self.model.headline
-            x = None if first in params and not _params.is_axis(params[first]) else first
-        self._brought = of_call(self.model, [params])[1]
-        self._fields, params = parameter_controls.with_parts(self.model, params, x)
-        self._take(self._with_tables(params))
-        axes = [name for name, span in self._spans.items() if isinstance(span, parameter_controls.Range)]
-        if given is None and x not in axes:
-            x = None  # the headline is about a distribution, which has no slider
-        if x is not None and x not in axes:
-            raise unknown(f"{self.model.name}: axis", x, axes)
-        column = self.model.column(self.model.main_column if y is None else y).name
+        self.controls: dict[str, Slider] = {}
         self.runs = latest(self._work)
-        self._build(axes, x, column)
+        self._sweeps = Sweeps(self.threads, of_call(self.model, [given])[1])
+        self._answer: Answer | None = None  # the last one that succeeded
+        self._answered: Request | None = None  # also if it failed
+        self._kept: tuple[dict[str, Any], dict[str, str]] | None = None  # values, and texts of controls
+        self._typed_axis: dict[str, list[float]] = {}
+        self._turn = 0  # of the panel's last message
+        self._mark = f"dlab-still-{uuid.uuid4().hex}"
+        self._widget: PanelWidget | None = None
+        self._parts: dict[str, Widget] = {}
+        self._still: DisplayHandle | None = None
+        self._how = ""  # what to type where the controls are not drawn
+        self._lock = threading.RLock()
+        self.x, self.y, self.mode = self._build(given, given.keys() - params.keys(), x, y)
+        for one in (self.x, self.y, self.mode, *self.controls.values()):
+            one.observe(self._changed)
 
     # Controls
 
-    def _with_tables(self, params: dict[str, Any]) -> dict[str, Any]:
-        """Add the headline's tables, which have no controls. They belong together, so any table of the
-        caller replaces all of them."""
-        tables = {field.name for field in self.model.fields if field.type == "table"}
-        if tables & params.keys():
-            return params
-        return {name: text for name, text in self._better.items() if name in tables} | params
-
-    def _take(self, params: dict[str, Any]) -> None:
-        """Sort what was given into fixed values and ranges, and find the ranges of the rest."""
-        self._ranged = {name for name, value in params.items() if _params.is_axis(value)}
-        for field in self._fields:
-            name = field.name
-            if name not in params:
-                self._spans[name] = parameter_controls.base_range(field, self._first(field))
-            elif name in self._ranged:
-                self._spans[name] = parameter_controls.given_range(self.model, field, params[name])
-            else:
-                stored = _params.convert(self.model, field, params[name])
-                if field.type in ("double", "int") and params[name] is not None:
+    def _build(
+        self, given: dict[str, Any], of_preset: Collection[str], x: str | None, y: str | None
+    ) -> tuple[Menu, Menu, Menu]:
+        """Sort what was given into fixed values and controls; returns the menus x, y and mode."""
+        model, first, starts = self.model, None, {}
+        for name in (name for name in ONLY_NAMED if name in given and name not in model.fields.names):
+            raise TypeError(f"{name} needs only_named=True")
+        if x is None and y is None:
+            first, y, _ = model.headline
+            starts = {} if of_preset else parameter_controls.opening(model, given)
+        fields, given = parameter_controls.with_parts(model, given, x)
+        self._names = [field.name for field in fields]
+        self._ranged = [name for name, value in given.items() if _params.is_axis(value)]
+        self._spans: dict[str, Range] = {}
+        for field in fields:
+            name, value = field.name, given.get(field.name)
+            if name in given and name not in self._ranged and name not in of_preset:
+                stored = _params.convert(model, field, value)
+                if field.type in ("double", "int") and value is not None:
                     parameter_controls.check_ends(field, stored)
-                self.fixed[name] = params[name]
-
-    def _first(self, field: Field) -> Any:
-        """The value that the headline gives to a parameter, or else its default."""
-        text = self._better.get(field.name)
-        if text is None:
-            return field.default
-        if field.type not in ("double", "int", "bool"):
-            return text
-        value = _params.convert(self.model, field, text)
-        return None if field.optional and (value == field.off or is_nan(value)) else value
-
-    def _start(self, field: Field, span: Span) -> object:
-        """Where a control begins: the default or the nearest in its range; a range given is never off."""
-        start = self._first(field)
-        if isinstance(span, parameter_controls.Range):
-            if start is None and field.name in self._ranged:
-                start = parameter_controls.middle(span)
-            if start is not None:
-                start = min(max(start, span.low), span.high)
-                start = int(start) if field.type == "int" else start
-        return start
-
-    def _build(self, axes: list[str], x: str | None, column: str) -> None:
-        tools = self._tools
-        groups: dict[str, list[Widget]] = {}
-        for field in self._fields:
-            if field.name in self.fixed:
+                self.fixed[name] = value
                 continue
-            span = self._spans[field.name]
-            made = parameter_controls.make(tools, field, span, self._start(field, span))
-            if made is not None:
-                self.controls[field.name] = made
-                groups.setdefault(field.group or "Parameters", []).append(made.widget)
-                made.observe(self._changed)
-        panes = self._panes = [tools.VBox(widgets) for widgets in groups.values()]
-        left = tools.Accordion(panes, selected_index=0 if panes else None)
-        left.layout = {
-            "flex": "1 1 400px",
-            "min_width": "330px",
-            "max_width": "460px",
-            "margin": "0 12px 0 0",
-        }
-        for k, name in enumerate(groups):
-            left.set_title(k, units.title(name))
-        menu = {"style": {"description_width": "auto"}, "layout": {"width": "auto", "max_width": "215px"}}
-        self.mode = tools.ToggleButtons(
-            options=["Curve", "Numbers"] if axes else ["Numbers"],
-            tooltips=["One metric along one parameter", "Every metric at this setting"][0 if axes else 1 :],
-            style={"button_width": "86px"},
+            offered = value if name in self._ranged else None
+            start = value if name in of_preset and offered is None else starts.get(name, field.default)
+            self.controls[name] = control = Control(model, field, start, offered)
+            if isinstance(control.span, Range):
+                self._spans[name] = control.span
+        if x is not None and x not in self._spans:
+            raise unknown(f"{model.name}: axis", x, list(self._spans))
+        x = x or (first if first in self._spans else next(iter(self._spans), None))
+        column = model.column(model.main_column if y is None else y)
+        codes.warn_of_mean(column)
+        y = model.column(column.instead or model.main_column).name if column.choices else column.name
+        drawn = [c for c in views.columns(model, y) if c.part != "se" and not c.choices]
+        plays = scenes.has_scene(model) or _core.trace_schema(model.name) is not None
+        modes = {"Curve": x is not None, "Numbers": True, "Watch": plays}
+        return (
+            Menu("x", [(units.axis_label(units.in_percent(model.field(n))), n) for n in self._spans], x),
+            Menu("y", [(units.column_label(units.in_percent(c)), c.name) for c in drawn], y),
+            Menu("mode", filter(modes.get, modes), "Curve" if x else "Numbers"),
         )
-        drawn = [c for c in views.columns(self.model, column) if c.name == column or not c.choices]
-        columns = [(units.column_label(units.in_percent(c)), c.name) for c in drawn if c.part != "se"]
-        self.y = tools.Dropdown(options=columns, value=column, description="Show", **menu)
-        labels = [(units.axis_label(units.in_percent(self.model.field(name))), name) for name in axes]
-        self.x = tools.Dropdown(
-            options=labels, value=x or (axes[0] if axes else None), description="against", **menu
-        )
-        self.image = tools.Image(
-            format="png", layout={"width": f"{views.PIXELS}px", "max_width": "100%", "margin": "0"}
-        )
-        self.table, self.status, self.line = tools.HTML(), tools.HTML(), tools.HTML()
-        for widget in (self.mode, self.y, self.x):
-            widget.observe(self._changed, names="value")
-        self._head = tools.HBox([self.mode, self.y, self.x], layout={"flex_flow": "row wrap"})
-        style = tools.HTML(views.STYLE + twin.hiding(self._mark), layout={"height": "0"})
-        shown = tools.VBox([self._head, self.image, self.table, self.status, self.line])
-        shown.layout = {"flex": "1 1 480px", "min_width": "0", "max_width": f"{views.PIXELS + 20}px"}
-        for widget in (self.table, self.status, self.line):
-            widget.layout.width = "auto"
-        self.box = tools.HBox(
-            [style, left, shown], layout={"flex_flow": "row wrap", "align_items": "flex-start"}
-        )
-        self.box.add_class("dlab-live")
-        self._arrange()
 
-    def _arrange(self) -> None:
-        """Show what belongs to the mode."""
-        curve = self.mode.value == "Curve"
-        for widget, seen in ((self.x, curve), (self.y, curve), (self.image, curve), (self.table, not curve)):
-            widget.layout.display = None if seen else "none"
+    def _about(self) -> JsonObject:
+        """The model with these controls, for the panel."""
+        model, entry = self.model, catalogue.entry(self.model)
+        columns = [c for c in views.columns(model, self.y.value) if dotted.is_dotted(c.name)]
+        entry["columns"] += [catalogue.column_entry(column) for column in columns]
+        entry["fields"] = [one.about() for one in self.controls.values() if isinstance(one, Control)]
+        entry["essentials"] = [*self._ranged, *(entry["essentials"] or list(self.controls)[:UNFOLDED])]
+        if "topology" in self.fixed:
+            entry["fixed"] = spec.settings(model, {"topology": self.fixed["topology"]})
+        own = {"x": self.x.value, "points": self.points, "scene": "Watch" in self.mode.options}
+        return {"entry": entry | own | {"set": self._texts(), "needed": self._ranged, "trace": None}}
 
-    def _hide(self, names: Collection[str]) -> None:
-        """Hide the controls of these parameters, and groups that have no others; show the rest."""
-        for name, control in self.controls.items():
-            control.widget.layout.display = "none" if name in names else None
-        for pane in self._panes:
-            empty = all(widget.layout.display == "none" for widget in pane.children)
-            (pane.add_class if empty else pane.remove_class)("dlab-empty")
+    def _texts(self) -> dict[str, str]:
+        return {name: control.text for name, control in self.controls.items()}
+
+    def _state(self) -> JsonObject:
+        """What the panel's controls and menus show: a PanelState of `panel.js`."""
+        menus = {"x": self.x.value or "", "y": self.y.value, "view": self.mode.value.lower()}
+        runs = {"reps": self.reps, "seed": str(self.seed), "kept": self._kept and self._kept[1]}
+        return menus | runs | {"set": self._texts(), "xs": self._positions(), "turn": self._turn}
+
+    def _follow(self, message: JsonObject) -> None:
+        """Take over what somebody has changed in the panel. The run says what is wrong with it."""
+        if message.get("stop"):
+            self.runs.stop()
+            return
+        changes = message["changes"]
+        for name, text in changes.get("set", {}).items():
+            self.controls[name].take(text)
+        if "xs" in changes:
+            self._typed_axis[changes.get("x", self.x.value)] = changes["xs"]
+        if "kept" in changes:
+            self._kept = None if changes["kept"] is None else (self.value, self._texts())
+        self.reps, self.seed = int(changes.get("reps", self.reps)), int(changes.get("seed", self.seed))
+        Input.set(self.x, changes.get("x", self.x.value))  # the panel also offers those of each service
+        Input.set(self.y, changes.get("y", self.y.value))
+        self.mode.set(changes.get("view", self.mode.value).title())
+        self._turn = max(self._turn, message["turn"])
+        self._changed()
 
     def _changed(self, _change: object = None) -> None:
         """A control has changed: request a run without waiting for it."""
-        self._arrange()
         self.runs.ask(self._request())
 
     # Questions and answers
@@ -278,33 +247,22 @@ class Explorer:
     @property
     def value(self) -> dict[str, Any]:
         """The parameters it stands at (dict): ``dl.run(model, **e.value)`` runs them. SI units, None: off."""
-        out = {}
-        for field in self._fields:
-            name = field.name
-            if name in self.fixed:
-                out[name] = self.fixed[name]
-            elif name in self.controls:
-                out[name] = self.controls[name].value
-            else:
-                out[name] = None
-        return out
+        return {n: self.fixed[n] if n in self.fixed else self.controls[n].value for n in self._names}
 
     def set(self, **params: Any) -> Self:
-        """Move controls by name, also x, y and mode ("Curve" or "Numbers"); returns the Explorer."""
+        """Move controls by name, also x, y and mode ("Curve", "Numbers" or "Watch"); returns the Explorer.
+
+        Where a model has a parameter `mode`, its values go to that parameter.
+        """
         for name, value in params.items():
-            if name in ("x", "y", "mode"):
-                menu = getattr(self, name)
-                known = [o[1] if isinstance(o, tuple) else o for o in menu.options]
-                if value not in known:
-                    raise unknown(name, value, known)
-                menu.value = value
-                continue
-            field = self.model.field(name)
-            if name not in self.controls:
-                raise ValueError(f"{name} has no control here: it is given in the call of dl.explore")
-            stored = _params.convert(self.model, field, value)
-            plain = field.type in ("double", "int", "bool") and value is not None
-            self.controls[name].set(stored if plain else value)
+            is_menu = name in ("x", "y", "mode")
+            if name in self.controls and not (is_menu and value in getattr(self, name).names):
+                self.controls[name].set(value)
+            elif is_menu:
+                getattr(self, name).set(value)
+            else:
+                self.model.field(name)
+                raise ValueError(f"{name} has no control here: give it several values in dl.explore")
         return self
 
     def code(self) -> str:
@@ -312,10 +270,8 @@ class Explorer:
 
         Samples and tables of more than some 10 000 characters stand in it by their parameter's name.
         """
-        return self._line(self._request(), self.error is None and self._masked())
-
-    def _masked(self) -> bool:
-        return bool(getattr(self._seen, "failures", None))
+        answer = self._answer if self.error is None else None
+        return self._request().line(bool(answer and answer.sweeps["now"].failures))
 
     @property
     def result(self) -> Any:
@@ -323,176 +279,170 @@ class Explorer:
 
         ValueError with the sentence shown where this setting cannot be run.
         """
-        if self._seen is None and self.error is None and self.runs.idle:
-            self.runs.ask(self._request())
         self.runs.wait()
-        if self.error is not None:
-            raise ValueError(self.error)
-        return self._seen
+        if self._answered is None or self._answered.state != self._state():
+            self._changed()
+            self.runs.wait()
+        if self.error is not None or self._answer is None:
+            raise ValueError(self.error or "the explorer was stopped before its first result")
+        now = self._answer.sweeps["now"]
+        return now.replay() if self.model.exact and not now.dims else now
 
     def wait(self, timeout: float | None = None) -> bool:
         """Wait until what is shown belongs to the controls; False after timeout seconds."""
         return self.runs.wait(timeout)
 
-    def _axis(self, x: str) -> tuple[Sequence[float] | FloatArray, str]:
-        span = self._spans[x]
-        assert isinstance(span, parameter_controls.Range)
-        return span.axis(self.points)
+    def _along(self) -> Along:
+        x = self.x.value
+        if typed := self._typed_axis.get(x):
+            return Along(x, typed, f"[{', '.join(map(literal, typed))}]")
+        return Along(x, *self._spans[x].axis(self.points))
+
+    def _positions(self) -> list[float]:
+        return [float(value) for value in self._along().values] if self.x.value else []
 
     def _request(self) -> Request:
-        x = self.x.value if self.mode.value == "Curve" else None
-        return {"params": self.value, "x": x, "y": self.y.value}
-
-    def _line(self, request: Request, mask: bool = False) -> str:
-        """The call behind a request."""
-        values, x = dict(request["params"]), request["x"]
-        if x is None and self.model.exact:
-            return views.call("run", self.model.name, views.arguments(self.model, values))
-        given = views.arguments(self.model, {name: v for name, v in values.items() if name != x})
-        if x is not None:
-            given.insert(0, (x, self._axis(x)[1]))
-        if not self.model.exact:
-            given += [("reps", str(self.reps)), ("seed", str(self.seed))]
-        return views.call("sweep", self.model.name, [*given, *([("errors", '"mask"')] if mask else [])])
+        along = self._along() if self.mode.value == "Curve" else None
+        kept = self._kept[0] if self._kept else None
+        reps = 1 if self.mode.value == "Watch" else self.reps
+        return Request(self.model, self.value, along, reps, self.seed, kept, self._state())
 
     def _work(self, request: Request, token: _core.Token) -> None:
-        """In the background: run what is asked for, draw it, show it unless something newer came."""
-        began = time.monotonic()
+        """In the background: run what is asked for, and show it unless something newer came."""
+        began, widget = time.monotonic(), self._widget
 
         def tell(done: int, total: int) -> None:
-            if time.monotonic() - began > TELL_AFTER and not token.cancelled:
-                self.status.value = views.said(f"running … {done} of {total}", "quiet")
+            if widget and time.monotonic() - began > TELL_AFTER and not token.cancelled:
+                widget.progress = f"Simulating … {done} of {total} runs"
 
         try:
-            sweep = self._run(request, token, tell)
-            self._answer(request, sweep, token)
+            answer = self._sweeps.answer(request, token, tell, with_own=bool(widget) and self._reads_setting)
+            self._publish(token, request, answer, None)
         except _core.Cancelled:
             raise
         except Exception as error:  # noqa: BLE001 - whatever went wrong becomes the one sentence on the page
-            text = str(error) or type(error).__name__
-            self._publish(token, request, error=text)
-
-    def _run(self, request: Request, token: _core.Token, progress: Callable[[int, int], None]) -> Sweep:
-        """The sweep of a request; the last one again where only its picture changes."""
-        from distlab._engine.sweep import sweep
-
-        params, x = dict(request["params"]), request["x"]
-        if x is not None:
-            params[x] = self._axis(x)[0]
-        key = self._line(request), [v for v in params.values() if isinstance(v, (Table, Distribution))]
-        if self._shown is not None and self._shown[0] == key:
-            return self._shown[1]
-        with notices.collected(*notices.WITHOUT_EFFECT, "left_out") as self._without_effect:
-            made = sweep(
-                self.model,
-                reps=self.reps,
-                seed=self.seed,
-                threads=self.threads,
-                errors="mask",
-                progress=progress,
-                token=token,
-                **params,
-            )
-        if len({f["point"] for f in made.failures}) == made.points:
-            raise ValueError(made.failures[0]["text"])
-        self._shown = (key, made)
-        return made
-
-    def _answer(self, request: Request, sweep: Sweep, token: _core.Token) -> None:
-        """Show a sweep as a plot or a table, with its warnings."""
-        kind, text = views.remarks(sweep, self._without_effect, self._brought)
-        self._hide(set(unused.never_applying(self.model, sweep._rows, sweep._pool)) - self._ranged)
-        if request["x"] is None:
-            seen = sweep.replay() if self.model.exact else sweep
-            self._publish(token, request, seen, table=views.numbers_html(sweep), said=(text, kind))
-            return
-        drawn = views.picture(sweep, request["y"], request["params"][request["x"]])
-        png = drawn.png(views.DOTS)
-        self._publish(token, request, sweep, png=png, caption=drawn.caption, said=(text, kind))
+            self._publish(token, request, self._answer, str(error) or type(error).__name__)
 
     def _publish(
-        self,
-        token: _core.Token,
-        request: Request,
-        seen: Run | Sweep | None = None,
-        png: bytes | None = None,
-        table: str | None = None,
-        caption: str = "",
-        said: tuple[str, str] = ("", ""),
-        error: str | None = None,
+        self, token: _core.Token, request: Request, answer: Answer | None, error: str | None
     ) -> None:
         """Show a result atomically, unless a newer request has cancelled it."""
-        line = self._line(request, error is None and bool(getattr(seen, "failures", None)))
         with self._lock:
             if token.cancelled:
                 raise _core.Cancelled("something newer was asked for")
-            self.error, self._seen = error, seen
-            if png is not None:
-                self._png = png
-                self.image.value = png
-            if table is not None:
-                self.table.value = table
-            for widget in (self.image, self.table):
-                (widget.add_class if error else widget.remove_class)("dlab-old")
-            self.status.value = views.said(error, "bad") if error else views.said(*said)
-            self.line.value = views.code_html(line)
-            body = table or (views.picture_html(self._png, caption) if self._png else "")
-            body += views.said(error, "bad") if error else views.said(*said) if said[0] else ""
-            still = views.Still(self._mark, body, self._png, line)
-            self._last = still
+            if self._widget is not None:
+                self._widget.show(request.state, answer, error)
+            self.error, self._answer, self._answered = error, answer, request
+            for name, part in self._parts.items():
+                part.value = self._content(name)
             if self._still is not None:
-                self._still.update(still.bundle(self._how), raw=True)
+                self._still.update(self._last.bundle(self._how), raw=True)
 
     def to_html(self, path: FilePath | None = None) -> str:
         """Write a page that simulates without Python, at this setting; without a path, return it.
 
         It holds the core as WebAssembly and needs no network. ValueError for a model of one's own.
         """
-        from distlab._base.files import write_text
-        from distlab._live import playground, spec
-
         if not self.model.built_in:
             raise ValueError(f"{self.model.name} is not part of the core that pages hold")
-        x = self.x.value
-        along = ",".join(literal(float(v)) for v in self._axis(x)[0]) if x else None
-        place = playground.link(
-            self.model.name,
-            spec.settings(self.model, self.value),
-            x=x,
-            xs=along,
-            y=self.y.value,
-            seed=self.seed,
-            reps=self.reps,
-            view="curve" if self.mode.value == "Curve" else "numbers",
-        )
-        text = playground.page([self.model], f"distlab: {self.model.title}", start=place)
+        text = self._document(f"distlab: {self.model.title}")
         return text if path is None else write_text(path, [text])
 
+    def _document(self, title: str) -> str:
+        state = {key: self._state()[key] or None for key in ("x", "y", "seed", "reps", "view")}
+        along = ",".join(map(literal, self._positions())) or None
+        place = playground.link(self.model.name, spec.settings(self.model, self.value), xs=along, **state)
+        return playground.page([self.model], title, start=place)
+
     # On the page
+
+    @property
+    def box(self) -> Widget:
+        """The panel as a widget, to place among others."""
+        if self._widget is None:
+            need("ipywidgets", "notebooks")
+            need("anywidget", "notebooks")
+            from distlab._studies.explore.widget import PanelWidget
+
+            self._widget = PanelWidget(self)
+            self._changed()
+        return self._widget
+
+    def _part(self, name: str) -> Widget:
+        """A widget that follows the results. It is made, and drawn, only for those who ask for it."""
+        with self._lock:
+            if name not in self._parts:
+                tools = need("ipywidgets", "notebooks")
+                self._parts[name] = (tools.Image if name == "image" else tools.HTML)(
+                    value=self._content(name)
+                )
+            return self._parts[name]
+
+    image = property(lambda self: self._part("image"), doc="The curve as a widget, whose value is a PNG.")
+    table = property(lambda self: self._part("table"), doc="The numbers as an HTML widget.")
+    status = property(lambda self: self._part("status"), doc="The error or warning as an HTML widget.")
+    line = property(lambda self: self._part("line"), doc="The line of code as an HTML widget.")
+
+    def _content(self, name: str) -> Any:
+        answer = self._answer
+        if name == "line":
+            return views.code_html(self.code())
+        if name == "status":
+            remark = answer.remark if answer else ""
+            return views.said(self.error or remark, "bad" if self.error else remark and "mind")
+        if name == "image":
+            return self._picture(answer).png(views.DOTS) if answer and answer.request.along else b""
+        return views.numbers_html(answer.sweeps["now"]) if answer and not answer.request.along else ""
+
+    def _picture(self, answer: Answer) -> Picture:
+        return views.picture(answer.sweeps["now"], answer.request.state["y"], answer.request.here)
+
+    def _chart(self, answer: Answer) -> str:
+        sweep, state, here = answer.sweeps["now"], answer.request.state, answer.request.here
+        field = units.in_percent(sweep.model.field(state["x"]))
+        at, factor = state["xs"], units.field_factor(field)
+        x = {"label": units.axis_label(field), "log": Range(field, at[0], at[-1]).log}
+        y = catalogue.column_entry(sweep.model.column(state["y"]))
+        return views.chart_html(
+            answer.sweeps, x | {"at": [v * factor for v in at]}, y, here and here * factor
+        )
+
+    @property
+    def _last(self) -> views.Still:
+        """The last result without the panel. matplotlib draws it only where no panel follows the controls."""
+        answer, png = self._answer, None
+        if answer is None or answer.request.along is None:
+            body = self._content("table")
+        elif self._widget is not None and find_spec("quickjs"):
+            body = self._chart(answer)
+        else:
+            drawn = self._picture(answer)
+            body = views.picture_html(png := drawn.png(views.DOTS), drawn.caption)
+        return views.Still(self._mark, body + self._content("status"), png, self.code())
 
     def _ipython_display_(self) -> None:
         from IPython.display import display
 
-        if front_end.optional_widgets():
+        if front_end.optional_widgets() and find_spec("anywidget"):
             display(twin.view(self.box), raw=True)
         if front_end.person():
-            moved = {name: value for name, value in self.value.items() if name in self.controls}
+            moved = {name: control.value for name, control in self.controls.items()}
             self._how = views.to_type(twin.name_of(self), moved | {"x": self.x.value, "y": self.y.value})
         try:
-            self.runs.ask(self._request())
+            self._changed()
             self.runs.wait()
         except KeyboardInterrupt:
             self.runs.stop()
             raise
         with self._lock:
-            if self._last is not None:
-                self._still = display(self._last.bundle(self._how), raw=True, display_id=self._mark)
+            self._still = display(self._last.bundle(self._how), raw=True, display_id=self._mark)
 
     def close(self) -> None:
         """Stop what runs and take the controls away."""
         self.runs.close()
         self._still = None
-        self.box.close()
+        if self._widget is not None:
+            self._widget.close()
 
     def __repr__(self) -> str:
         given = ", ".join(f"{k}={t}" for k, t in views.arguments(self.model, self.value))

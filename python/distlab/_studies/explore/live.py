@@ -1,46 +1,55 @@
-"""A curve whose sliders simulate: widgets where a kernel runs, the core itself on exported pages, and a
-picture where neither works."""
+"""An explorer with only a curve and the sliders that its call names. The kernel simulates in a notebook, the
+core itself on exported pages, and a picture stays where neither works."""
 
 from __future__ import annotations
 
 import base64
 import json
-import warnings
-from collections.abc import Mapping
-from types import ModuleType
+from collections.abc import Collection, Mapping
 from typing import TYPE_CHECKING, Any, cast
 
 import numpy as np
 
-from distlab import _core
-from distlab._base import notices, style, units
-from distlab._base.checks import REPS_MAX, DistlabWarning, check_seed, integer, short, unknown
-from distlab._engine.sweep import sweep as run_sweep
+from distlab._base import style, units
+from distlab._base.checks import short, unknown
 from distlab._inputs.design import Axis, axis
-from distlab._inputs.model import Model, find
+from distlab._inputs.literal import literal
+from distlab._live import parts, playground, scenes
 from distlab._live.spec import Figure
 from distlab._live.wording import Label, reword
+from distlab._markup import look
 from distlab._markup.markup import escape
 from distlab._plots import compared, quantity, series
 from distlab._plots.plan import make_plan
 from distlab._studies.explore import views
-from distlab._studies.explore.latest import Latest
+from distlab._studies.explore.answers import Along, Answer, Request
+from distlab._studies.explore.explorer import POINTS, Explorer
+from distlab._studies.explore.parameter_controls import Menu, Range, Slider, given_range, held
 
 if TYPE_CHECKING:
-    from ipywidgets import Widget
-
+    from distlab._base.aliases import JsonObject
     from distlab._base.style import Picture
     from distlab._core import Token
+    from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
 
-REPS = 8
+
+def _code(value: object) -> str:
+    """Nested lists, tuples and dicts as Python code."""
+    if isinstance(value, Mapping):
+        return "{" + ", ".join(f"{_code(key)}: {_code(one)}" for key, one in value.items()) + "}"
+    if isinstance(value, list | tuple):
+        return ("[{}]" if isinstance(value, list) else "({})").format(", ".join(map(_code, value)))
+    return literal(value)
 
 
-class Live:
+class Live(Explorer):
     """One column against one parameter, with a slider for every other parameter that has several values.
 
-    ``.sweep`` is what it shows now; lessons make one with ``lesson.live(...)``.
+    ``dl.explore(..., only_named=True)`` makes one. ``.sweep`` is what it shows now.
     """
+
+    _reads_setting = False
 
     def __init__(
         self,
@@ -49,18 +58,18 @@ class Live:
         x: str | None = None,
         y: str | None = None,
         start: Mapping[str, Any] | None = None,
-        reps: int = REPS,
-        seed: int = 1,
+        reps: int | None = None,
+        seed: int | None = 1,
+        points: int = POINTS,
+        threads: int | None = None,
         y_label: str | None = None,
         wording: Mapping[str, Label] | None = None,
         logx: bool | None = None,
         logy: bool | None = None,
         **params: Any,
     ) -> None:
-        self.model = find(model)
-        self.seed = check_seed(seed)
-        self.figure = Figure(self.model, axes, params, x, y, start)
-        self.spec = self.figure.data(integer("reps", reps, 1, REPS_MAX), self.seed)
+        self._axes, self._start = axes, start
+        super().__init__(model, x=x, y=y, reps=reps, seed=seed, points=points, threads=threads, params=params)
         if y_label is not None:
             unit = units.label_unit(units.in_percent(self.figure.column))
             self.spec["y"]["label"] = units.with_unit(y_label, unit)
@@ -68,20 +77,66 @@ class Live:
         if self._is_worded:
             reword(self.figure, self.spec, wording or {})
             self.spec["x"]["log"], self.spec["y"]["log"] = bool(logx), bool(logy)
-        with warnings.catch_warnings():  # sliders go to extremes on purpose
-            warnings.simplefilter("ignore", DistlabWarning)
-            self.sweep = self.run([slider["start"] for slider in self.spec["sliders"]])
-        self.sliders: list[Widget] = []
+        looks = {"y_label": y_label, "wording": wording, "logx": logx, "logy": logy}
+        self.spec["call"] = self._call({name: value for name, value in looks.items() if value is not None})
+        self.sweep = self.run([slider["start"] for slider in self.spec["sliders"]])
 
-    def run(self, places: list[int], token: Token | None = None) -> Sweep:
-        """The sweep with the sliders at these positions."""
-        given = dict(self.spec["set"])
+    def _build(
+        self, given: dict[str, Any], of_preset: Collection[str], x: str | None, y: str | None
+    ) -> tuple[Menu, Menu, Menu]:
+        for name, value in given.items():
+            if isinstance(value, tuple) and len(value) == 2:
+                span = given_range(self.model, self.model.field(name), value)
+                given[name] = span.axis(self.points)[0] if isinstance(span, Range) else value
+        self.figure = figure = Figure(self.model, self._axes, given, x, y, self._start)
+        self.model, self.spec = figure.model, figure.data(self.reps, self.seed)
+        self.fixed = self._values(self.spec["set"])
+        offered, start = self.positions()
+        self.controls = {name: Slider(name, values, start[name]) for name, values in offered.items()}
+        x, y = self.spec["x"]["param"], figure.column.name
+        return Menu("x", [x], x), Menu("y", [y], y), Menu("mode", ["Curve"], "Curve")
+
+    def _values(self, texts: Mapping[str, str]) -> dict[str, Any]:
+        """The texts that a page gives to the core, with numbers as numbers."""
+        return {name: held(self.model, self.model.field(name), text) for name, text in texts.items()}
+
+    def _setting(self, places: list[int]) -> dict[str, Any]:
+        given = dict(self.fixed)
         for slider, place in zip(self.spec["sliders"], places, strict=True):
-            given |= slider["positions"][place]["set"]
-        reps = self.spec["reps"]
-        # A lesson's slider may well reach settings in which another has no effect.
-        with notices.collected(*notices.WITHOUT_EFFECT):
-            return run_sweep(self.model, self._along(), reps=reps, seed=self.seed, token=token, **given)
+            given |= self._values(slider["positions"][place]["set"])
+        return given
+
+    @property
+    def value(self) -> dict[str, Any]:
+        """The parameters that the call and the sliders set (dict), without that of the axis."""
+        return self._setting([int(control.text) for control in self.controls.values()])
+
+    def run(self, places: list[int]) -> Sweep:
+        """The sweep with the sliders at these positions. ValueError if a point cannot be run."""
+        made, _ = self._sweeps.one(self._request()._replace(params=self._setting(places)))
+        if made.failures:
+            raise ValueError(made.failures[0]["text"])
+        return made
+
+    def _call(self, looks: Mapping[str, object]) -> str:
+        """The call that makes this figure, for readers to copy."""
+        figure, axes = self.figure, []
+        given = [("only_named", "True"), ("x", literal(figure.x)), ("y", literal(figure.column.name))]
+        for name in figure.plan.dims:
+            coords = figure.plan.coords[name].tolist()
+            sets = dict(zip(coords, map(self._values, figure.sets(name)), strict=True))
+            if all(one == {name: at} for at, one in sets.items()):
+                given.append((name, _code(coords)))
+            elif all(isinstance(at, str) and list(one) == [name] for at, one in sets.items()):
+                given.append((name, _code({at: one[name] for at, one in sets.items()})))
+            else:
+                about = figure.plan.about[name]
+                more = "".join(f", {key}={literal(about[key])}" for key in ("unit", "display") if about[key])
+                axes.append(f"dl.axis({literal(name)}, {_code(coords)}, {_code(sets)}.get{more})")
+        start = {name: value for name, value in self.positions()[1].items() if figure.at[name]}
+        rest = {**({"start": start} if start else {}), "reps": self.reps, "seed": self.seed, **looks}
+        given += [*views.arguments(self.model, self.fixed), *((k, _code(v)) for k, v in rest.items())]
+        return views.call("explore", self.model.name, given, axes)
 
     def positions(self) -> tuple[dict[str, list[Any]], dict[str, Any]]:
         """The values of each slider, and the value at which it begins."""
@@ -99,7 +154,14 @@ class Live:
         self.sweep = self.run([offered[name].index(value) for name, value in (start | values).items()])
         return self.picture()
 
-    def _along(self) -> Axis:
+    def _along(self) -> Along:
+        param, points = self.spec["x"]["param"], self.spec["x"]["points"]
+        return Along(param, self._axis(), _code([self._values({param: p["text"]})[param] for p in points]))
+
+    def _positions(self) -> list[float]:
+        return [point["at"] for point in self.spec["x"]["points"]]
+
+    def _axis(self) -> Axis:
         """The axis, which sets its parameter to the same texts as the page does."""
         name, param = self.figure.x, self.spec["x"]["param"]
         about, coords = self.figure.plan.about[name], self.figure.plan.coords[name]
@@ -128,7 +190,7 @@ class Live:
     def page(self, png: bytes | None = None, caption: str = "") -> str:
         """The figure as HTML: a picture, which a page with the scripts of `distlab._live` brings to life."""
         data = base64.b64encode(self.picture().png() if png is None else png).decode()
-        spec = escape(json.dumps(self.spec, separators=(",", ":"), ensure_ascii=False))
+        spec = escape(json.dumps(self._about()["figure"], separators=(",", ":"), ensure_ascii=False))
         return (
             f'<figure class="dl-live" data-spec="{spec}"><div class="dl-picture">'
             f'<img alt="{escape(caption)}" src="data:image/png;base64,{data}"></div></figure>'
@@ -137,36 +199,28 @@ class Live:
     def _repr_html_(self) -> str:
         return self.page()
 
-    # With a kernel
+    def _document(self, title: str) -> str:
+        if not parts.available():
+            raise ValueError(playground.MISSING)
+        self.sweep = self.result
+        body = f'<main class="pg"><h1>{escape(self.model.title)}</h1>{self.page()}</main>'
+        return look.document(title, parts.style("forms"), look.bar() + body + parts.figures(body))
 
-    def widgets(self, tools: ModuleType) -> Widget:
-        """The sliders and the curve as widgets."""
-        about = {"style": {"description_width": "220px"}, "layout": {"width": "700px"}}
-        self.sliders = [
-            tools.SelectionSlider(
-                options=[(one["shown"], k) for k, one in enumerate(slider["positions"])],
-                value=slider["start"],
-                description=slider["label"],
-                **about,
-            )
-            for slider in self.spec["sliders"]
-        ]
-        self.image, self.said = tools.Image(format="png", width=700), tools.HTML()
-        self.runs = Latest(self._work)
-        self.image.value = self.picture().png()
-        for slider in self.sliders:
-            slider.observe(lambda _: self.runs.ask([s.value for s in self.sliders]), names="value")
-        return tools.VBox([*self.sliders, self.image, self.said])
+    def _about(self) -> JsonObject:
+        sliders = [one | {"start": int(self.controls[one["name"]].text)} for one in self.spec["sliders"]]
+        return {"figure": self.spec | {"sliders": sliders, "scene": scenes.has_scene(self.model)}}
 
-    def _work(self, places: list[int], token: Token | None) -> None:
-        """In the background: simulate and draw."""
-        try:
-            self.sweep = self.run(places, token)
-            self.image.value, self.said.value = self.picture().png(), ""
-        except _core.Cancelled:
-            raise
-        except Exception as error:  # noqa: BLE001 - whatever went wrong becomes the one sentence on the page
-            self.said.value = views.said(str(error) or type(error).__name__, "bad")
+    def _publish(self, token: Token, request: Request, answer: Answer | None, error: str | None) -> None:
+        self.sweep = answer.sweeps["now"] if answer else self.sweep
+        super()._publish(token, request, answer, error)
+
+    def _picture(self, answer: Answer) -> Picture:
+        return self.picture()
+
+    def _chart(self, answer: Answer) -> str:
+        return views.chart_html(
+            answer.sweeps, self.spec["x"] | {"at": self._positions()}, self.spec["y"], None
+        )
 
     def __repr__(self) -> str:
         return f"<distlab live figure of {self.model.name}: {self.spec['y']['label']}>"[:100]

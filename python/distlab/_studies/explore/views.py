@@ -1,11 +1,12 @@
-"""What an explorer shows: a small table of numbers, a picture with the current setting, the line of code.
+"""What an explorer shows outside of its panel: the table of numbers, the picture and the line of code.
 
-The page holds everything twice: as widgets, and as their twin (see `_pages.twin`).
+They make up the twin of the panel (see `_pages.twin`), which a notebook without a kernel keeps.
 """
 
 from __future__ import annotations
 
 import base64
+import json
 import math
 import re
 import textwrap
@@ -15,17 +16,20 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab._base import codes, style, units
+from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column
-from distlab._base.notices import Said, sentences_of
+from distlab._base.notices import WITHOUT_EFFECT, Said, sentences_of
 from distlab._engine.model_notices import of_sweep
 from distlab._inputs import dotted
 from distlab._inputs.literal import literal
 from distlab._markup import markup
 from distlab._markup.markup import escape
-from distlab._outputs import cells, limits
+from distlab._outputs import cells, limits, omitted
 from distlab._outputs.theory import reasons, sentences
-from distlab._pages import twin
+from distlab._pages import cores, twin
+from distlab._plots import quantity
 from distlab._plots.scales import scale_of
+from distlab._stage import script
 from distlab._studies import wording
 
 if TYPE_CHECKING:
@@ -37,17 +41,6 @@ DOTS = 110  # dots an inch
 LINE = 96  # characters of a line of code
 
 STYLE = markup.style(
-    ".dlab-live{max-width:1240px}"
-    ".dlab-live .widget-label,.dlab-live .dlab-name{text-overflow:ellipsis;font-size:12.5px}"
-    ".dlab-live .widget-inline-hbox .widget-label{white-space:normal;line-height:1.1;align-content:center}"
-    ".dlab-live .dlab-name{text-align:right;padding-right:4px}"
-    ".dlab-live .widget-readout{min-width:46px;font-size:12.5px}"
-    ".dlab-live .jupyter-widget-Collapse-contents,.dlab-live .jupyter-widget-Accordion-child"
-    " .jupyter-widget-Collapse-contents{padding:6px 8px 6px 4px}"
-    ".dlab-live .widget-checkbox .widget-label-basic,.dlab-live .widget-checkbox label{align-items:center}"
-    ".dlab-live img{background:#fff;border-radius:4px}"
-    ".dlab-live .jupyter-widget-Accordion-child:has(.dlab-empty){display:none}"
-    ".dlab-live .dlab-old{opacity:.35}"
     ".dlab-said{font-size:13px;line-height:1.4;min-height:1.4em;padding:2px 8px;"
     "border-left:3px solid transparent}"
     ".dlab-said.bad{border-color:#d6453d;background:rgba(214,69,61,.11)}"
@@ -69,10 +62,10 @@ def code_html(line: str) -> str:
     return f'<div class="dlab-line" title="Makes what is seen; click to select.">{escape(line)}</div>'
 
 
-def call(function: str, model: str, arguments: list[tuple[str, str]]) -> str:
+def call(function: str, model: str, arguments: list[tuple[str, str]], axes: Sequence[str] = ()) -> str:
     """A call with keywords, folded where it is long."""
     words = [f'**{{"{name}": {text}}}' if "." in name else f"{name}={text}" for name, text in arguments]
-    words.insert(0, f'"{model}"')
+    words = [f'"{model}"', *axes, *words]
     line = f"dl.{function}({', '.join(words)})"
     if len(line) <= LINE:
         return line
@@ -116,18 +109,40 @@ def columns(model: Model, first: str) -> list[Column]:
     return [*model.columns, *(model.column(f"{place}.{name}") for name in names)]
 
 
-def remarks(sweep: Sweep, without_effect: Sequence[Said], quiet: Collection[str]) -> tuple[str, str]:
-    """What the model has to say about these parameters, and which points are missing."""
-    model, failed = sweep.model, sorted({f["point"] for f in sweep.failures})
-    if failed:
-        return "mind", f"{len(failed)} of {sweep.points} points are missing: {sweep.failures[0]['text']}"
-    if without_effect:
-        return "mind", sentences_of(without_effect[0])
-    warned = of_sweep(model, sweep._rows, sweep._pool, quiet)
-    if not warned:
-        return "", ""
-    where = f" ({len(warned)} of {sweep.points} points)" if sweep.dims else ""
-    return "mind", sentences_of(warned[0]) + where
+def remarks(sweep: Sweep, said: Sequence[Said], quiet: Collection[str]) -> str:
+    """The first of: which points are missing, what has no effect, and what else the model or sweep says."""
+    if failed := {failure["point"] for failure in sweep.failures}:
+        return f"{len(failed)} of {sweep.points} points are missing: {sweep.failures[0]['text']}"
+    urgent = [one for one in said if one[0].kind in (*WITHOUT_EFFECT, "left_out")]
+    if not urgent and (warned := of_sweep(sweep.model, sweep._rows, sweep._pool, quiet)):
+        return sentences_of(warned[0]) + (f" ({len(warned)} of {sweep.points} points)" if sweep.dims else "")
+    return sentences_of((urgent or said)[0]) if said else ""
+
+
+def footnotes(sweep: Sweep, names: Sequence[str]) -> list[str]:
+    """Why these columns of a single setting lack closed forms or limits."""
+    model = sweep.model
+    theory = {name: float(sweep.theory(name)) for name in names if name in model.theory_columns}
+    closed = not model.exact and any(map(math.isfinite, theory.values()))
+    why = sentences(reasons(model, sweep._rows, sweep._pool)[0], theory) if closed else []
+    return why + limits.remarks(sweep, names)
+
+
+def estimates(sweep: Sweep, name: str, factor: float = 1) -> list[JsonObject]:
+    """A column at each point, as the Estimate of `core.js`, with a note where it leaves out failures."""
+    if sweep.column(name).choices:  # codes have no mean
+        each = sweep._singles(name).reshape(sweep.points, -1).astype(float).tolist()
+        return [{"mean": one[0], "low": min(one), "high": max(one), "theory": math.nan} for one in each]
+    stats, found = sweep.stats(name), quantity.of_column(sweep, name)
+    numbers = {key: np.ravel(stats[key]) for key in ("mean", "low", "high")}
+    numbers["theory"] = np.full(sweep.points, np.nan) if found.theory is None else np.ravel(found.theory)
+    shares = np.zeros(sweep.points) if found.failed is None else np.ravel(found.failed)
+    return [
+        {key: float(values[k]) * factor for key, values in numbers.items()}
+        | {"agree": bool(np.ravel(found.agree)[k])}
+        | ({"note": f"{omitted.percent(share)} of the {found.failure}"} if share >= omitted.NOTABLE else {})
+        for k, share in enumerate(shares.tolist())
+    ]
 
 
 def numbers_html(sweep: Sweep) -> str:
@@ -155,8 +170,7 @@ def numbers_html(sweep: Sweep) -> str:
     head = ["metric", markup.Number("value"), "unit", *([markup.Number("closed form")] if closed else [])]
     how = limits.heading(sweep)
     more = f" · {missing} metric{'s' if missing != 1 else ''} without a value here" if missing else ""
-    why = sentences(reasons(model, sweep._rows, sweep._pool)[0], theory) if closed else []
-    why += limits.remarks(sweep, [column.name for column in shown])
+    why = footnotes(sweep, [column.name for column in shown])
     return markup.block(markup.table(head, rows), markup.quiet("<br>".join([how + more, *map(escape, why)])))
 
 
@@ -170,12 +184,29 @@ def picture(sweep: Sweep, y: str, here: float | None) -> style.Picture:
     return drawn
 
 
-def picture_html(png: bytes, caption: str) -> str:
+def chart_html(sweeps: Mapping[str, Sweep], x: JsonObject, y: JsonObject, here: float | None) -> str:
+    """The curve as the panel draws it, by its own script. `x` has the positions `at`, in display units."""
+    import quickjs
+
+    alone = "computed" if sweeps["now"].model.exact else "simulated"
+    names = {"now": "blue: now", "kept": "brown: kept, same seeds"} if "kept" in sweeps else {"now": alone}
+    spec: JsonObject = {"x": x, "y": y, "curves": [], "here": math.nan if here is None else here}
+    for curve, name in names.items():
+        rows = zip(x["at"], estimates(sweeps[curve], y["name"], y["factor"]), strict=True)
+        spec["curves"].append({"name": name, "points": [{"x": at} | row for at, row in rows]})
+    code = f"{script.bundle('chart', cores.HERE)}\nconst drawn = {json.dumps(spec)};"
+    code += "JSON.stringify([chart(drawn), legend(drawn.curves, drawn.y.extreme)])"
+    svg, key = json.loads(quickjs.Context().eval(code))
+    key = key.replace('<i class="dl-dashed"></i>', "dashed: ").replace("</span><span", "</span> · <span")
+    svg = svg.replace("<svg ", '<svg xmlns="http://www.w3.org/2000/svg" width="720" ', 1)
+    return picture_html(svg.encode(), f"{y['label']} against {x['label']}", "svg+xml") + f"<p>{key}</p>"
+
+
+def picture_html(image: bytes, caption: str, kind: str = "png") -> str:
     """A picture that travels inside the page."""
-    data = base64.b64encode(png).decode()
     return (
         f'<img alt="{escape(caption)}" style="width:{PIXELS}px;max-width:100%;background:#fff" '
-        f'src="data:image/png;base64,{data}">'
+        f'src="data:image/{kind};base64,{base64.b64encode(image).decode()}">'
     )
 
 

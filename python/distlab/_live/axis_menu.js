@@ -1,0 +1,107 @@
+/* The axis of a panel's curve: the menu of parameters, the boxes for its ends, and the values along it. */
+
+import { axisValues, fromBox, rounded, toBox } from "./numbers.js";
+import { numberOfCell, partAxes, withCell } from "./topology.js";
+import { fillMenu } from "./views.js";
+
+/** @import {Setting} from "./core.js" */
+/** @import {EntryAxis} from "./entry.js" */
+/** @import {Panel} from "./panel.js" */
+
+const AXIS_POINTS = 13;
+
+export class AxisMenu {
+  /** @type {number[]} in SI units */
+  xs = [];
+  /** @type {{x?: string, xs?: number[]} | undefined} what was asked for, if the menu does not have it */
+  missing;
+
+  /** @param {Panel} panel */
+  constructor(panel) {
+    this.panel = panel;
+    this.menu = panel.named("x");
+    this.boxes = [panel.named("low"), panel.named("high")];
+    this.menu.addEventListener("change", () => {
+      this.missing = undefined;
+      this.spread(this.typicalValues(this.field));
+      panel.changed();
+    });
+    for (const box of this.boxes) box.addEventListener("change", () => this.newEnds());
+  }
+
+  /** @returns {EntryAxis[]} The parameters that can be the axis. */
+  offered() {
+    const { fields, axes = [] } = this.panel.entry;
+    return [...fields.filter((field) => "low" in field), ...axes];
+  }
+
+  /** @type {(name?: string, axes?: EntryAxis[]) => EntryAxis | undefined} By any spelling of its name. */
+  find(name = "", axes = this.offered()) {
+    return axes.find((field) => (field.spellings ?? [field.name]).includes(name));
+  }
+
+  /** The chosen parameter. Only a panel with a curve has one. */
+  get field() {
+    return /** @type {EntryAxis} */ (this.find(this.menu.value));
+  }
+
+  /** @param {{x?: string, xs?: number[]}} wanted */
+  fill({ x, xs }) {
+    const { entry } = this.panel;
+    const axis = this.find(x || entry.x);
+    fillMenu(this.menu, this.offered(), axis?.name, entry.x);
+    this.missing = x && !axis ? { x, xs } : undefined;
+    this.spread((axis && xs) || (axis && axis.name !== entry.x ? this.typicalValues(axis) : entry.xs));
+  }
+
+  /** The value that the controls give to the parameter; NaN if it is not a number. */
+  current({ name, cell, text } = this.field) {
+    const control = this.panel.controls.get(cell?.key ?? name);
+    return cell && text ? rounded(numberOfCell(text)) : (control?.value ?? NaN);
+  }
+
+  /** @type {(field: EntryAxis, low: number, high: number) => number[]} */
+  between(field, low, high) {
+    const count = this.panel.entry.points ?? AXIS_POINTS;
+    return axisValues({ ...field, low, high, log: field.log && low > 0 }, count);
+  }
+
+  /** @param {EntryAxis} field The typical range of a service's parameter includes its current value. */
+  typicalValues(field) {
+    const ends = [field.low, field.high, field.cell ? this.current(field) : NaN].filter(Number.isFinite);
+    return this.between(field, Math.min(...ends), Math.max(...ends));
+  }
+
+  get ends() {
+    return [Math.min(...this.xs), Math.max(...this.xs)];
+  }
+
+  /** @param {number[]} xs */
+  spread(xs) {
+    this.xs = xs;
+    for (const [k, box] of this.boxes.entries()) box.value = toBox(this.ends[k], this.field?.factor ?? 1);
+  }
+
+  newEnds() {
+    const { field, ends, panel } = this;
+    const [low, high] = this.boxes.map(({ value }, k) =>
+      value === toBox(ends[k], field.factor) ? ends[k] : fromBox(value, field.factor),
+    );
+    if (!(low < high && Number.isFinite(high - low)))
+      return panel.say("The axis runs from a smaller to a larger number.", true);
+    this.xs = this.between(field, low, high);
+    panel.changed();
+  }
+
+  /**
+   * A setting as the core takes it; null if its topology does not have the parameter of the axis.
+   * @type {(setting: Setting) => Setting | null}
+   */
+  forCore(setting) {
+    if (!this.find(setting.x)?.cell) return setting;
+    const { topology = "" } = setting.set;
+    const cell = this.find(setting.x, partAxes(this.panel.entry.part_axes, topology))?.cell;
+    if (!cell) return null;
+    return { ...setting, x: "topology", xs: setting.xs?.map((text) => withCell(topology, cell, text)) };
+  }
+}

@@ -1,0 +1,178 @@
+/* A panel whose answers come from the core in the page, with a preview while they take their time. */
+
+import { Replaced, sweepRequest, table } from "./core.js";
+import { Panel } from "./panel.js";
+import { Preview, pointsOf, previewCurves, previewName } from "./preview.js";
+import { pythonLine } from "./results.js";
+import { settingRuns } from "./stage.js";
+import { numbersHtml, readingHtml } from "./views.js";
+
+/** @import {Core, CoreAnswer, Setting} from "./core.js" */
+/** @import {PanelRows, Texts} from "./panel.js" */
+
+const ANSWERS_KEPT = 8;
+const OVERTAKEN_AFTER = 700; // ms for which a newer setting waits for the answer to an older one
+export const NO_CORE = "This browser cannot run the core, which needs WebAssembly.";
+
+export class PagePanel extends Panel {
+  /** @type {Map<string, CoreAnswer>} */
+  answers = new Map();
+  visit = 0;
+  outdated = false;
+  /** @type {Promise<void> | undefined} */
+  working;
+  /** @type {number | undefined} */
+  overtaking;
+
+  /**
+   * @param {HTMLElement} root
+   * @param {Core | null} core
+   * @param {Core} [second] for previews
+   * @param {HTMLElement} [place]
+   */
+  constructor(root, core, second, place) {
+    super(root, settingRuns(), place);
+    this.core = core;
+    this.preview = new Preview(second);
+    this.named("stop").addEventListener("click", () => core?.stop());
+  }
+
+  /** Answers that are still under way will not be shown. */
+  leave() {
+    super.leave();
+    this.visit++;
+    this.outdated = false;
+    this.preview.forget();
+  }
+
+  /** The promise is kept when the panel shows the latest setting. */
+  changed() {
+    super.changed();
+    this.codes[0].textContent = pythonLine(this.setting(), this.view === "watch");
+    this.outdated = true;
+    this.beginPreview(this.setting());
+    this.overtaking ??= setTimeout(() => {
+      this.overtaking = undefined;
+      if (this.outdated && this.core?.running?.asker === this) this.core.stop(new Replaced());
+    }, OVERTAKEN_AFTER);
+    this.working ??= this.work();
+    return this.working;
+  }
+
+  /** @type {(setting: Setting, column: string) => boolean} Whether the menus are still at these axes. */
+  hasAxes({ x, xs }, column) {
+    const now = this.setting();
+    return JSON.stringify([x, xs, column]) === JSON.stringify([now.x, now.xs, this.column().name]);
+  }
+
+  /** @param {Setting} setting First the value there, then the curve, unless only its marker has moved. */
+  beginPreview(setting) {
+    const [{ preview, charted, axis }, { reps }, columns] = [this, setting, this.numberColumns()];
+    if (this.view === "numbers") {
+      const names = columns.map(({ name }) => name);
+      return preview.begin([setting], names, ([row]) =>
+        this.showTable(numbersHtml(columns, row, previewName(reps))),
+      );
+    }
+    if (!charted || !this.hasAxes(charted.setting, charted.spec.y.name))
+      return preview.begin([], [], () => {});
+    const { y, curves } = charted.spec;
+    const [before, ...kept] = curves;
+    const stays = sweepRequest(setting, []) === sweepRequest(charted.setting, []);
+    const alone = this.entry.brief ? [] : [{ ...setting, x: undefined }];
+    const points = [...alone, ...(stays ? [] : pointsOf(axis.forCore(setting) ?? setting))];
+    const [xs, here] = [before.points.map(({ x }) => x), axis.current() * axis.field.factor];
+    return preview.begin(points, [y.source ?? y.name], (rows) => {
+      const own = alone.length ? rows[0][0] : undefined;
+      const [fresh, old] = previewCurves(xs, rows.slice(alone.length), { factor: y.factor, reps, before });
+      this.say("");
+      this.reading.innerHTML = own ? readingHtml(y, own, previewName(reps)) : "";
+      this.draw({ ...charted.spec, here, curves: stays ? curves : [fresh, ...kept, old] }, own?.mean);
+    });
+  }
+
+  /** Simulate and show, again and again while a slider moves. */
+  async work() {
+    do {
+      this.outdated = false;
+      const { visit } = this;
+      const waiting = setTimeout(() => visit === this.visit && this.say("Simulating …"), 500);
+      try {
+        const remark = await this.show(this.setting());
+        if (this.outdated || visit !== this.visit) continue;
+        this.preview.end();
+        this.answered(remark);
+      } catch (error) {
+        if (error instanceof Replaced || visit !== this.visit || this.outdated) continue;
+        this.preview.end();
+        this.say(/** @type {Error} */ (error).message, true);
+      } finally {
+        clearTimeout(waiting);
+      }
+    } while (this.outdated);
+    this.working = undefined;
+  }
+
+  /**
+   * Ask the core, unless it has just answered the same.
+   * @type {(kind: string, request: string, columns?: number) => Promise<CoreAnswer>}
+   */
+  async ask(kind, request, columns) {
+    const [{ visit, answers }, key] = [this, `${kind} ${request}`];
+    if (!this.core) throw new Error(NO_CORE);
+    const answer = answers.get(key) ?? (await this.core.ask(this, kind, request, columns));
+    answers.delete(key);
+    if (kind === "sweep") answers.set(key, answer);
+    if (answers.size > ANSWERS_KEPT) answers.delete([...answers.keys()][0]);
+    if (visit !== this.visit) throw new Replaced();
+    return answer;
+  }
+
+  /** @param {Setting} setting Fill the view, with only the controls that apply; returns a remark. */
+  async show(setting) {
+    const texts = this.texts();
+    if (!this.entry.brief) {
+      const { names } = await this.ask("unused", sweepRequest(this.axis.forCore(setting) ?? setting, []));
+      if (this.outdated) return ""; // the axis may be another one by now
+      if (names) this.hide(names);
+    }
+    return this.view === "curve" ? this.curveView(setting, texts) : this.settingView(setting);
+  }
+
+  /** @type {(setting: Setting, texts: Texts) => Promise<string>} */
+  async curveView(setting, texts) {
+    const [y, { axis }] = [this.column(), this];
+    let remark = "";
+    /** @param {Setting} one */
+    const sweep = async (one) => {
+      const answer = await this.ask("sweep", sweepRequest(one, [y.source ?? y.name]), 1);
+      remark ||= one === kept ? "" : answer.remark;
+      return table(answer, [y.name]);
+    };
+    const earlier = this.kept && this.setting(this.kept);
+    const isComparable = !y.source || earlier?.set.topology === setting.set.topology;
+    const kept = earlier && isComparable && axis.forCore(earlier);
+    /** @type {PanelRows} */
+    const rows = { now: await sweep(axis.forCore(setting) ?? setting) };
+    if (kept) rows.kept = await sweep(kept);
+    try {
+      if (!this.entry.brief) rows.own = await sweep({ ...setting, x: undefined });
+    } catch (error) {
+      if (error instanceof Replaced) throw error;
+      remark = `At this setting: ${/** @type {Error} */ (error).message}`;
+    }
+    if (this.outdated && (this.preview.isShown || !this.hasAxes(setting, y.name))) return "";
+    return this.showCurves(rows, texts, remark);
+  }
+
+  /** @param {Setting} setting A view without an axis. */
+  async settingView(setting) {
+    if (this.view === "watch") return this.watch(setting).then(() => "");
+    const columns = this.numberColumns();
+    const names = columns.map(({ name }) => name);
+    const answer = await this.ask("sweep", sweepRequest(setting, names), names.length);
+    if (this.outdated && this.preview.isShown) return "";
+    this.showTable(numbersHtml(columns, table(answer, names)[0]));
+    return answer.remark;
+  }
+}

@@ -1,0 +1,329 @@
+/* The controls of a model beside its curve, its numbers or its scene: the playground, `dl.explore` and the
+ * sliders of lessons. A subclass simulates, with the core of the page or with a kernel. */
+
+import { AxisMenu } from "./axis_menu.js";
+import { arrangeControls, controlsOf, hideUnused } from "./controls.js";
+import { findColumn } from "./entry.js";
+import { LinkedChart } from "./linked.js";
+import { shown, withUnit } from "./numbers.js";
+import { scaled } from "./results.js";
+import { StageView } from "./stage.js";
+import { partAxes, partColumns } from "./topology.js";
+import { bareLabel, fillMenu, markedChart, proseHtml, readingHtml } from "./views.js";
+
+/** @import {Control} from "./controls.js" */
+/** @import {Estimate, Setting} from "./core.js" */
+/** @import {Entry, EntryColumn} from "./entry.js" */
+/** @import {Runs, Watched} from "./linked.js" */
+/** @import {MarkedSpec} from "./views.js" */
+/** @typedef {Record<string, string>} Texts */
+/** @typedef {Watched & {setting: Setting, curve: string, point: number}} PanelRun */
+/**
+ * What the controls and menus show. `set` and `kept` have the texts of controls.
+ * @typedef {{set: Texts, x?: string, xs?: number[], y?: string, view?: string, reps?: number,
+ *   seed?: number | string, kept?: Texts | null}} PanelState
+ */
+/** @typedef {{now: Estimate[][], kept?: Estimate[][], own?: Estimate[][]}} PanelRows `own`: at the setting */
+
+const OTHER_METRIC = "The curve shows another metric.";
+const PANEL_HTML = `<div class="pg-views" role="radiogroup" aria-label="View"></div>
+<div class="pg-body">
+<div class="pg-side"><form class="pg-controls"></form></div>
+<div class="pg-figure"><p class="pg-reading pg-curve" aria-live="polite"></p>
+<div class="pg-picture"><div class="pg-chart pg-curve"></div><div class="pg-other"></div>
+<div class="pg-stage"></div></div><p class="dl-said" role="status"></p></div>
+<div class="pg-runs pg-curve"></div>
+<div class="pg-options">
+<p class="dl-row pg-curve"><label>Show <select name="y"></select></label>
+<label>against <select name="x"></select></label></p><p class="pg-meaning pg-curve"></p>
+<p class="dl-row"><label class="pg-curve">From <input name="low"></label>
+<label class="pg-curve">to <input name="high"></label>
+<label class="pg-reps">Runs <input name="reps"></label><label>Seed <input name="seed"></label></p>
+<p class="dl-row"><button name="keep" class="pg-curve"></button><button name="stop">Stop</button></p>
+</div></div>
+<details class="pg-same"><summary>The same in Python</summary>
+<pre class="dl-code"></pre><pre class="dl-code"></pre></details>`;
+
+export class Panel {
+  entry = /** @type {Entry} */ ({});
+  /** @type {Map<string, Control>} */
+  controls = new Map();
+  /** @type {Texts | null} */
+  kept = null;
+  view = "";
+  /** @type {string[]} to say with the next answer */
+  notes = [];
+  /** @type {string | undefined} what was asked for, if the menu does not have it */
+  missingColumn;
+  /** @type {{spec: MarkedSpec, setting: Setting, numbers: string} | undefined} the last full curve */
+  charted;
+
+  /**
+   * @param {HTMLElement} root counts the answers in `data-ready`
+   * @param {Runs<PanelRun>} runs where scenes come from
+   * @param {HTMLElement} [place] for the panel, within the root
+   */
+  constructor(root, runs, place = root.appendChild(document.createElement("div"))) {
+    this.root = root;
+    this.place = Object.assign(place, { className: "pg-panel", innerHTML: PANEL_HTML });
+    this.picture = this.find(".pg-picture");
+    this.other = this.find(".pg-other");
+    this.reading = this.find(".pg-reading");
+    this.status = this.find(".dl-said");
+    this.codes = [...place.querySelectorAll(".dl-code")];
+    this.axis = new AxisMenu(this);
+    this.linked = new LinkedChart(this.find(".pg-chart"), runs, { below: this.find(".pg-runs") });
+    this.stage = new StageView(this.find(".pg-stage"));
+    this.find(".pg-views").addEventListener("change", ({ target }) => {
+      this.turnTo(/** @type {HTMLInputElement} */ (target).value);
+      this.changed();
+    });
+    for (const name of ["y", "seed", "reps"])
+      this.named(name).addEventListener("change", () => this.changed());
+    this.named("keep").addEventListener("click", () => {
+      this.kept = this.kept ? null : this.texts();
+      this.changed();
+    });
+    this.find(".pg-controls").addEventListener("submit", (event) => event.preventDefault());
+    const figure = this.find(".pg-figure"); // on a phone, a control with the focus must not lie under it
+    new ResizeObserver(() => place.style.setProperty("--figure", `${figure.offsetHeight}px`)).observe(figure);
+  }
+
+  /** @param {string} selector */
+  find(selector) {
+    return /** @type {HTMLElement} */ (this.root.querySelector(selector));
+  }
+
+  /** @param {string} name */
+  named(name) {
+    return /** @type {HTMLInputElement} */ (this.find(`[name="${name}"]`));
+  }
+
+  /** @type {(entry: Entry, state: PanelState) => void} Make the controls of a model. */
+  load(entry, state) {
+    this.entry = entry;
+    this.leave();
+    this.controls = controlsOf(entry, () => this.changed());
+    this.place.classList.toggle("pg-brief", Boolean(entry.brief));
+    this.find(".pg-same").toggleAttribute("open", !entry.brief);
+    this.codes[1].textContent = entry.call ?? "";
+    const views = Object.entries(this.views()).filter(([, words]) => words);
+    this.find(".pg-views").innerHTML = views
+      .map(([view, words]) => `<label><input type="radio" name="view" value="${view}"><span>${words}</span>`)
+      .join("</label>");
+    const has = views.some(([view]) => view === state.view);
+    if (state.view && !has) this.notes.push(`This page has no view “${state.view}” of this model.`);
+    this.apply({ ...state, view: has ? state.view : undefined });
+    this.arrange();
+  }
+
+  /** @returns {Record<string, string | false | undefined>} The names of the views that this model has. */
+  views() {
+    return { watch: this.entry.scene && "Watch", curve: this.entry.x && "Curve", numbers: "Numbers" };
+  }
+
+  /** @param {PanelState} state Move the controls that it names, and the menus. */
+  apply(state) {
+    for (const [name, text] of Object.entries(state.set)) {
+      const control = this.controls.get(name);
+      if (control) control.text = text;
+      else this.notes.push(`This model has no parameter ${name}.`);
+    }
+    this.updateParts();
+    this.menus(state);
+    this.kept = state.kept ?? null;
+    this.named("seed").value = String(state.seed ?? 1);
+    this.named("reps").value = String(state.reps ?? (this.entry.exact ? 1 : 8));
+    this.turnTo(state.view ?? (this.entry.x ? "curve" : "numbers"));
+  }
+
+  /** @param {string[]} [first] by default the axis, the model's main controls and those that a link sets */
+  arrange(first) {
+    const { entry, controls } = this;
+    const own = [...controls].filter(([name, one]) => !one.isDefault && one.text !== entry.set[name]);
+    const main = first ?? [this.axis.menu.value, ...entry.essentials, ...own.map(([name]) => name)];
+    arrangeControls(this.find(".pg-controls"), controls, new Set(main));
+  }
+
+  /** @type {(unused: string[], needed?: string[]) => void} Hide the controls that have no effect. */
+  hide(unused, needed = this.entry.needed ?? []) {
+    const kept = new Set([this.setting().x ?? "", ...needed]);
+    hideUnused(this.find(".pg-controls"), this.controls, unused, kept);
+  }
+
+  /** Give a graph the columns and axes of its current services; true if its topology has changed. */
+  updateParts() {
+    const { entry } = this;
+    const { topology = "" } = this.values();
+    if (!entry.parts || topology === entry.topology) return false;
+    const own = entry.columns.filter(({ source }) => !source);
+    const taken = new Set([...own, ...entry.fields].map(({ name }) => name));
+    entry.topology = topology;
+    entry.columns = [...own, ...partColumns(entry.parts, topology).filter(({ name }) => !taken.has(name))];
+    entry.axes = partAxes(entry.part_axes, topology).filter(({ name }) => !taken.has(name));
+    return true;
+  }
+
+  /** @param {Partial<PanelState>} state Fill the menus of both axes, and note what they do not have. */
+  menus(state) {
+    const { entry } = this;
+    const column = findColumn(entry, state.y ?? "");
+    const columns = entry.columns.filter(({ names }) => !names);
+    fillMenu(this.named("y"), columns, column?.names ? column.instead : column?.name, entry.y);
+    this.missingColumn = column ? undefined : state.y;
+    if (column?.names) this.notes.push(`${column.name} holds names, which have no mean. ${OTHER_METRIC}`);
+    this.axis.fill(state);
+  }
+
+  texts() {
+    return Object.fromEntries([...this.controls].map(([name, { text }]) => [name, text]));
+  }
+
+  /** @returns {Texts} The parameters that are not at their defaults. */
+  values(texts = this.texts()) {
+    const moved = [...this.controls].map(([name, control]) => control.sets(texts[name]));
+    return Object.assign({}, this.entry.fixed, ...moved);
+  }
+
+  /** @returns {Setting} What the controls say, or would say with these texts. */
+  setting(texts = this.texts()) {
+    /** @type {(name: string, least: number) => number} */
+    const whole = (name, least) => {
+      const number = Math.round(Number(this.named(name).value));
+      return Number.isFinite(number) ? Math.max(least, number) : least;
+    };
+    const typed = this.named("seed").value.trim();
+    const seed = /^[1-9]\d{15,}$/.test(typed) ? typed : whole("seed", 0); // more digits than a number holds
+    const { field, xs } = this.axis;
+    const along = this.view === "curve" ? { x: field.name, xs: field.texts ?? xs.map(String) } : {};
+    return { model: this.entry.name, set: this.values(texts), reps: whole("reps", 1), seed, ...along };
+  }
+
+  /** @returns {PanelState} */
+  state() {
+    const [{ reps, seed }, { view, kept, axis }] = [this.setting(), this];
+    const y = this.named("y").value;
+    return { set: this.texts(), x: axis.menu.value, xs: axis.xs, y, view, reps, seed, kept };
+  }
+
+  column() {
+    return /** @type {EntryColumn} */ (findColumn(this.entry, this.named("y").value));
+  }
+
+  numberColumns() {
+    return this.entry.columns.filter(({ repeated, name }) => !repeated && !name.includes("."));
+  }
+
+  /** Empty the view. */
+  leave() {
+    this.charted = undefined;
+    this.stage.close();
+    this.linked.clear();
+    this.place.classList.add("pg-empty");
+    this.other.textContent = this.reading.textContent = "";
+    this.say("");
+  }
+
+  /** @param {string} view */
+  turnTo(view) {
+    if (view !== this.view) this.leave();
+    this.view = this.place.dataset.view = view;
+    Object.assign(this.find(`[name=view][value=${view}]`), { checked: true });
+  }
+
+  /** Something was moved. A subclass goes on to simulate. */
+  changed() {
+    // A column or an axis that a typing error has removed comes back with the correction.
+    const { x, xs, y } = this.state();
+    if (this.updateParts()) this.menus({ x, xs, ...this.axis.missing, y: this.missingColumn ?? y });
+    this.find(".pg-meaning").innerHTML = proseHtml(this.column()?.doc ?? "");
+    this.named("keep").textContent = this.kept ? "Forget the kept curve" : "Keep this curve to compare";
+  }
+
+  /** @param {string} text */
+  say(text, bad = false) {
+    this.status.textContent = text;
+    this.status.classList.toggle("dl-bad", bad);
+    for (const part of [this.picture, this.reading]) part.classList.toggle("dl-old", bad);
+  }
+
+  /** @param {string} remark The view shows the latest setting. */
+  answered(remark) {
+    const { notes, axis, root } = this;
+    if (this.missingColumn) notes.push(`This page has no column ${this.missingColumn}. ${OTHER_METRIC}`);
+    if (axis.missing)
+      notes.push(`This page cannot vary ${axis.missing.x}. The curve shows another parameter.`);
+    this.say([...notes.splice(0), remark].join(" ").trim());
+    this.missingColumn = axis.missing = undefined;
+    this.place.classList.remove("pg-empty");
+    root.dataset.ready = String(Number(root.dataset.ready ?? 0) + 1);
+  }
+
+  /**
+   * The points of a curve, each with what is needed to watch its runs.
+   * @param {"now" | "kept"} curve
+   * @param {Estimate[][]} rows
+   * @param {Texts} texts of the controls
+   * @param {Texts} others those of the other curve
+   */
+  points(curve, rows, texts, others) {
+    const [{ field, xs }, { factor }] = [this.axis, this.column()];
+    const whole = this.setting(texts);
+    const { x = "", xs: along = [], ...sweep } = this.axis.forCore(whole) ?? whole;
+    const differ = [...this.controls].filter(([name]) => name !== field.name && texts[name] !== others[name]);
+    const words = Object.fromEntries(differ.map(([name, one]) => [one.field.label, one.words(texts[name])]));
+    return xs.map((value, point) => {
+      const at = value * field.factor;
+      const settings = { [field.label]: withUnit(shown(at), field.unit), ...words };
+      const setting = { ...sweep, set: { ...sweep.set, [x]: along[point] } };
+      const run = this.entry.scene ? { id: `${curve} ${point}`, settings, setting, curve, point } : undefined;
+      return { x: at, ...rows[point][0], ...scaled(rows[point][0], factor), run };
+    });
+  }
+
+  /**
+   * Draw the curves for these texts of the controls; returns what there is to say.
+   * @type {(rows: PanelRows, texts: Texts, remark: string) => string}
+   */
+  showCurves({ now, kept, own }, texts, remark) {
+    const [y, { field }, { entry }, setting] = [this.column(), this.axis, this, this.setting(texts)];
+    const other = (kept && this.kept) ?? texts;
+    const name = other !== texts ? "now" : entry.exact || texts.method === "exact" ? "computed" : "simulated";
+    const curves = [{ name, points: this.points("now", now, texts, other), rows: now }];
+    if (kept && other !== texts)
+      curves.push({ name: "kept, same seeds", points: this.points("kept", kept, other, texts), rows: kept });
+    const x = { label: field.unit ? `${field.label} (${field.unit})` : field.label, log: field.log };
+    const spec = { x, y, curves, here: this.axis.current() * field.factor };
+    const [before, numbers] = [this.charted, JSON.stringify([y.name, now, own])];
+    if (before && before.setting.x !== setting.x) this.linked.clear();
+    Object.assign(this, { seen: curves, charted: { spec, setting, numbers } });
+    this.reading.innerHTML = own ? readingHtml(y, own[0][0]) : "";
+    this.place.classList.remove("pg-empty");
+    this.draw(spec, own?.[0][0].mean);
+    const left = this.linked.chosen.filter((run) => this.linked.pointer.placeOf(run));
+    if (left.length < this.linked.chosen.length) this.linked.watch(left);
+    const empty = now.filter(([{ mean }]) => Number.isNaN(mean)).length;
+    const gaps = empty ? `The metric has no value at ${empty} of ${now.length} points.` : "";
+    const isMoved = JSON.stringify(before?.setting.set) !== JSON.stringify(setting.set);
+    if (before?.numbers !== numbers || !isMoved) return remark || gaps;
+    const hint = entry.brief ? "" : "The view “Numbers” has the other metrics. ";
+    return `“${bareLabel(y)}” did not change. ${hint}${remark}`;
+  }
+
+  /** @type {(spec: MarkedSpec, value?: number) => void} `value` is that at the setting. */
+  draw(spec, value) {
+    this.linked.draw(markedChart(spec, value, undefined, false));
+  }
+
+  /** @param {string} html Show a table of numbers, scrolled as the one before it. */
+  showTable(html) {
+    const top = this.other.firstElementChild?.scrollTop ?? 0;
+    this.other.innerHTML = html;
+    this.other.firstElementChild?.scrollTo({ top, behavior: "instant" });
+  }
+
+  /** @param {Setting} setting Play its first repetition. */
+  watch(setting) {
+    return this.stage.play({ id: "now", settings: {}, setting, curve: "now", point: 0 }, this.linked.runs);
+  }
+}

@@ -1,0 +1,130 @@
+"""What the controls of an explorer ask for, and the sweeps that answer it."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Collection
+from typing import TYPE_CHECKING, Any, NamedTuple, get_args
+
+from distlab._base import notices
+from distlab._engine.sweep import sweep
+from distlab._inputs.design import Axis
+from distlab._studies.explore import views
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
+    from distlab._core import Token
+    from distlab._inputs.model import Model
+    from distlab._outputs.results import Sweep
+
+SWEEPS_KEPT = 6
+
+
+class Along(NamedTuple):
+    """The axis of a curve: the parameter that it sets, what `dl.sweep` gets for it, and that as code."""
+
+    name: str
+    values: Any
+    code: str
+
+
+class Request(NamedTuple):
+    """What the controls ask for. Without `along`, it is a single setting. `state` is for the panel."""
+
+    model: Model
+    params: dict[str, Any]
+    along: Along | None
+    reps: int
+    seed: int
+    kept: dict[str, Any] | None
+    state: JsonObject
+
+    @property
+    def fixed(self) -> dict[str, Any]:
+        """The parameters that the axis does not set."""
+        return {name: v for name, v in self.params.items() if not self.along or name != self.along.name}
+
+    @property
+    def here(self) -> float | None:
+        """The value that the controls give to the parameter of the axis, if it is a number."""
+        value = self.params.get(self.state["x"])
+        return value if isinstance(value, int | float) else None
+
+    def line(self, mask: bool = False) -> str:
+        """The call that gives the same numbers."""
+        model, given = self.model, views.arguments(self.model, self.fixed)
+        if self.state["view"] == "watch":
+            return views.call("run", model.name, [*given, ("seed", str(self.seed))]) + ".show()"
+        if self.along is None and model.exact:
+            return views.call("run", model.name, given)
+        if self.along is not None:
+            given.insert(0, (self.along.name, self.along.code))
+        if not model.exact:
+            given += [("reps", str(self.reps)), ("seed", str(self.seed))]
+        return views.call("sweep", model.name, [*given, *([("errors", '"mask"')] if mask else [])])
+
+
+class Answer(NamedTuple):
+    """The sweeps of a request: "now", and for a curve also "own" (the setting itself) and "kept"."""
+
+    request: Request
+    sweeps: dict[str, Sweep]
+    remark: str
+
+    @property
+    def line(self) -> str:
+        """The call that gives the same numbers."""
+        return self.request.line(bool(self.sweeps["now"].failures))
+
+
+class Sweeps:
+    """Runs requests, and remembers the last few. `quiet` names the settings that presets have brought."""
+
+    def __init__(self, threads: int | None, quiet: Collection[str] = ()) -> None:
+        self._threads, self._quiet = threads, quiet
+        self._known: deque[tuple[object, Sweep, str]] = deque(maxlen=SWEEPS_KEPT)
+
+    def one(
+        self,
+        request: Request,
+        token: Token | None = None,
+        progress: Callable[[int, int], None] | bool = False,
+    ) -> tuple[Sweep, str]:
+        """The sweep of a request, and what there is to say about it. ValueError if no point can be run."""
+        params, along, axes = request.fixed, request.along, []
+        key = request.line(), request.fixed  # the line leaves out long tables and samples
+        for known in self._known:
+            if known[0] == key:
+                self._known.remove(known)
+                self._known.append(known)
+                return known[1:]
+        if along is not None and isinstance(along.values, Axis):
+            axes.append(along.values)
+        elif along is not None:
+            params[along.name] = along.values
+        params |= {"reps": request.reps, "seed": request.seed, "threads": self._threads}
+        with notices.collected(*get_args(notices.Kind)) as said:
+            made = sweep(request.model, *axes, errors="mask", progress=progress, token=token, **params)
+        if len({failure["point"] for failure in made.failures}) == made.points:
+            raise ValueError(made.failures[0]["text"])
+        self._known.append((key, made, views.remarks(made, said, self._quiet)))
+        return self._known[-1][1:]
+
+    def answer(
+        self, request: Request, token: Token, progress: Callable[[int, int], None], *, with_own: bool
+    ) -> Answer:
+        """All sweeps of a request. Only the first one must succeed."""
+        now, remark = self.one(request, token, progress)
+        found, others = {"now": now}, []
+        if request.along and request.kept is not None:
+            others.append(("kept", "In the kept curve", request._replace(params=request.kept)))
+        if request.along and with_own:
+            others.append(("own", "At this setting", request._replace(along=None)))
+        for name, where, other in others:
+            try:
+                made = self.one(other, token, progress)[0]
+                made.stats(request.state["y"])  # a kept topology may lack the column
+                found[name] = made
+            except (TypeError, ValueError, KeyError) as error:
+                remark = f"{where}: {error}"
+        return Answer(request, found, remark)

@@ -1,0 +1,91 @@
+"""The panel of an explorer as an anywidget; `_live/kernel_panel.js` is the other side."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING
+
+import traitlets
+
+from distlab._base import codes
+from distlab._engine import unused
+from distlab._live import parts
+from distlab._markup import look
+from distlab._pages import twin
+from distlab._stage import page, script
+from distlab._stage.linked import LinkedView
+from distlab._stage.widget import Answering
+from distlab._studies.explore import views
+
+if TYPE_CHECKING:
+    from distlab._base.aliases import JsonObject
+    from distlab._outputs.results import Sweep
+    from distlab._studies.explore.answers import Answer
+    from distlab._studies.explore.explorer import Explorer
+
+
+def _module() -> str:
+    css = (
+        script.style("stage")
+        + look.compact(look.HERE / "look.css")
+        + parts.style("forms", *parts.PANEL_STYLE)
+    )
+    code = script.bundle("kernel_panel", parts.HERE)
+    return f"{page.stage()}\n{code}\nexport default panelWidget({page.embedded(css)});"
+
+
+def _rows(sweep: Sweep, names: list[str]) -> list[list[JsonObject]]:
+    """For each point, the estimates of these columns. Numbers are texts, because JSON has no NaN."""
+    return [
+        [{key: json.dumps(v) if isinstance(v, float) else v for key, v in one.items()} for one in row]
+        for row in zip(*(views.estimates(sweep, name) for name in names), strict=True)
+    ]
+
+
+def _numbers(answer: Answer) -> JsonObject:
+    """An answer as the panel reads it."""
+    now, state = answer.sweeps["now"], answer.request.state
+    names, notes = [state["y"]], []
+    if state["view"] == "numbers":
+        names = [c.name for c in now.model.columns if c.part != "se" and not codes.is_repeated(c)]
+        notes = views.footnotes(now, names)
+    found = {curve: _rows(sweep, names) for curve, sweep in answer.sweeps.items()}
+    idle = unused.never_applying(now.model, now._rows, now._pool)
+    return {"rows": found, "unused": idle, "notes": notes, "remark": answer.remark, "code": answer.line}
+
+
+class PanelWidget(Answering):
+    """The panel sends {turn, changes} or {stop}, and follows `shown`. A request with an id is for a scene."""
+
+    _esm = _module()
+    about = traitlets.Unicode().tag(sync=True)
+    shown = traitlets.Unicode().tag(sync=True)
+    progress = traitlets.Unicode().tag(sync=True)
+
+    def __init__(self, explorer: Explorer) -> None:
+        about = explorer._about() | {"hiding": twin.hiding(explorer._mark)}
+        super().__init__(
+            self._of_run, about=json.dumps(about), shown=json.dumps({"state": explorer._state()})
+        )
+        self._explorer = explorer
+        self._view: tuple[Sweep, LinkedView] | None = None
+
+    def show(self, state: JsonObject, answer: Answer | None, error: str | None) -> None:
+        """Move the panel's controls to this state, and give it the answer or the error."""
+        found = _numbers(answer) if answer and error is None else {"error": error}
+        self.progress, self.shown = "", json.dumps(found | {"state": state})
+
+    def _simulate(self, _widget: object, request: JsonObject, _buffers: object) -> None:
+        if "id" in request:
+            super()._simulate(_widget, request, _buffers)
+        else:
+            self._explorer._follow(request)
+
+    def _of_run(self, request: JsonObject) -> tuple[JsonObject, list[bytes]]:
+        with self._explorer._lock:
+            answer, curve = self._explorer._answer, request["run"]["curve"]
+        if answer is None or curve not in answer.sweeps:
+            raise ValueError("This curve is no longer shown.")
+        if self._view is None or self._view[0] is not answer.sweeps[curve]:
+            self._view = answer.sweeps[curve], LinkedView(answer.sweeps[curve])
+        return self._view[1]._answer(request)
