@@ -123,6 +123,7 @@ def test_rates_add_up_over_replicas_and_a_queue_stands_out():
     assert [name for name, link in links.items() if link["tone"] != "grey"] == ["index"]
 
 
+@pytest.mark.browser
 def test_names_stay_inside_their_cards_in_a_browser(driver, tmp_path):  # noqa: F811
     stills = [opening(name).still(0.3, narrow=narrow).svg for name in MAPS for narrow in (False, True)]
     (tmp_path / "maps.html").write_text(f"<meta charset=utf-8>{''.join(stills)}", encoding="utf-8")
