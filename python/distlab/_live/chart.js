@@ -106,7 +106,9 @@ function ySpan({ x, y, curves, goal, measured }) {
     return { low: y.low ?? floor * 0.8, high: y.high ?? top * Math.max(1.25, (top / floor) ** room), log };
   }
   const fromZero = least >= 0 && (least < 0.6 * top || least === top || x.categories);
-  const low = fromZero ? 0 : least - (marks.length > 0 ? room : 0.08) * (top - least || Math.abs(top));
+  const foot = smallestOf([least, ...all.map((p) => p.low)]);
+  const below = foot - (marks.length > 0 ? room : 0.08) * (top - foot || Math.abs(top));
+  const low = fromZero || (least >= 0 && below < 0) ? 0 : below;
   return { low: y.low ?? low, high: y.high ?? (top > low ? top + room * (top - low) : low + 1), log };
 }
 
@@ -271,7 +273,7 @@ function asBars({ curves, measured }, k, { X, Y, slot, bars, box }) {
     const ink = 'stroke="currentColor" stroke-width="1.5"';
     const dashed = `${ink} stroke-dasharray="6 4"`;
     const fits = LETTER_PX * shown(mean, 3).length < slot / curves.length && measured?.x !== x;
-    const end = high === Infinity ? Math.max(Y(mean) - 14, box.top) : Y(high);
+    const end = high === Infinity ? Math.max(Y(mean) - 14, box.top) : Y(largestOf([high], mean));
     const above = Math.min(end, Y(Math.max(...finiteOnes([mean, theory])))) - 8;
     const head = high === Infinity ? "m-4 5l4 -5l4 5" : "";
     return (
@@ -395,11 +397,11 @@ export function chart(given) {
 export function legend(curves, extreme, bars = false, confidence = 95) {
   const all = withDrawnLimits(curves, extreme, bars).flatMap(({ points }) => points);
   const step = Math.ceil(curves.length / KEYS_MAX);
-  const names = curves.map(({ name }, k) =>
-    name && (k % step === 0 || k === curves.length - 1)
-      ? `<span><i style="border-color:${seriesTone(curves, k)}"></i>${safely(name)}</span>`
-      : "",
-  );
+  const names = curves.map(({ name, points }, k) => {
+    if (!name || (k % step > 0 && k < curves.length - 1)) return "";
+    const lacks = points.length > 0 && points.every((p) => Number.isNaN(p.mean)) ? " (no values)" : "";
+    return `<span><i style="border-color:${seriesTone(curves, k)}"></i>${safely(name)}${lacks}</span>`;
+  });
   /** @type {(p: ChartPoint) => boolean} */
   const varies = ({ low = NaN, high = NaN }) => low < high;
   const merged = extreme && curves.some(({ points }) => points.some(varies));

@@ -40,14 +40,15 @@ const WATCH_HTML = `<div class="dl-chosen"><div role="status"><b class="dl-where
   <p class="dl-which"></p><p class="dl-warning"></p></div><div class="dl-buttons">
   <span role="group" aria-label="Which run"><button type="button" value="median">Typical</button
   ><button type="button" value="highest"></button><button type="button" value="lowest"></button></span>
-  <button type="button" value="second"></button><button type="button" value="close">Close</button>
+  <button type="button" value="second"></button>
+  <button type="button" value="close" aria-label="Close" title="Close">×</button>
   </div></div><div class="dl-scenes"></div>`;
 
 /** @type {(of: Repetitions, rank: string) => number} As `Sweep.show` chooses it. */
 function repetitionAt(of, rank) {
   const known = rankedRuns(of);
   const ran = of.values.findIndex((value) => value !== null);
-  return known.at({ lowest: 0, highest: -1 }[rank] ?? (known.length - 1) >> 1) ?? Math.max(ran, 0);
+  return known.at({ lowest: 0, highest: -1 }[rank] ?? (known.length - 1) >> 1) ?? ran;
 }
 
 /** @template {Watched} Run */
@@ -149,11 +150,14 @@ export class LinkedChart {
     const y = chosen[0]?.y ?? this.pointer.spec?.y;
     this.pointer.mark(chosen);
     if (chosen.length === 0 || !y) return this.stop("");
+    this.stage.pause();
     this.stage.place.ariaBusy = "true";
     this.tell();
     try {
       const each = await Promise.all(chosen.map((run) => this.runs.values(run, y)));
       if (asked !== this.asked) return;
+      const lost = chosen.find((_, k) => each[k].values.every((value) => value === null));
+      if (lost) throw new Error(this.pointer.placeOf(lost)?.point.note ?? "All runs of this point failed.");
       const first = repetitionAt(each[0], rank);
       const opening = each.map(async (of, k) => {
         const isCommon = of.seed === each[0].seed && typeof of.values[first] === "number";

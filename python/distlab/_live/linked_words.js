@@ -65,9 +65,10 @@ export function runSentence(side, rank, y) {
   const value = amountText(y, side.values[side.rep]);
   const which = `Repetition ${side.payload.rep ?? side.rep}`;
   if (known.length === 0) return `${which}. No run here has a value of ${name}.`;
-  if (known.length === 1) return `${which}, with ${name}: ${value}.`;
+  if (known.length === 1) return `${which}. ${metricName(y)}: ${value}.`;
   const isSame = known.every((rep) => side.values[rep] === side.values[side.rep]);
-  return `${which}, ${isSame ? "like all" : `the ${rank} of`} ${known.length} runs in ${name}: ${value}.`;
+  const runs = `${known.length} runs${known.length < side.values.length ? " with a value" : ""}`;
+  return `${which}, ${isSame ? "like all" : `the ${rank} of`} ${runs}. ${metricName(y)}: ${value}.`;
 }
 
 /** @type {(a: Repetitions, b: Repetitions) => string} What all repetitions say, by a two-sided sign test. */

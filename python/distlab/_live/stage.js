@@ -102,6 +102,10 @@ export class StageView {
     });
   }
 
+  pause() {
+    this.player?.transport.seek(this.player.transport.time);
+  }
+
   close() {
     this.asked++;
     this.player?.close();

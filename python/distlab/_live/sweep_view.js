@@ -46,6 +46,7 @@ import { theStage } from "./stage.js";
 /** @typedef {(request: object) => Promise<[SweepReply, Buffers]>} Ask */
 
 const KERNEL_PATIENCE = 120_000; // ms
+const CHART_PX = 340; // its height, also where a scene makes it narrow
 
 /** @param {SentValues} sent */
 const receivedValues = ({ values, seed, worst }) => ({
@@ -175,7 +176,7 @@ export class SweepView {
     linked.chosen = linked.chosen.map((run) =>
       all.some(({ y }) => y.name === run.y?.name) ? run : this.runAt(run.point, all[0], all),
     );
-    linked.draw({ ...data.charts[metric], curves });
+    linked.draw({ ...data.charts[metric], curves, height: this.menu ? CHART_PX : undefined });
     const lacks = data.held && !(data.held.points && (await theStage()).sceneCore());
     const partly = lacks && Object.keys(data.held?.scenes ?? {}).length > 0 ? [data.held?.missing] : [];
     this.remarks.textContent = [...data.remarks, ...partly].join(" ");
@@ -191,7 +192,10 @@ async function mountSweep(host, packed, css, ask) {
   const view = new SweepView((await theStage()).themedRoot(host, css, "dl-sweep"), ask);
   /** @type {SweepData} */
   const data = await unpacked(packed);
-  view.show(data).then(() => Object.assign(host.dataset, { ready: "true" }));
+  view.show(data).then(() => {
+    new IntersectionObserver((all) => all.at(-1)?.isIntersecting || view.linked.stage.pause()).observe(host);
+    host.dataset.ready = "true";
+  });
   return Object.assign(host, { view }).view;
 }
 
@@ -204,7 +208,6 @@ export function mountSweeps(css) {
     const packed = host.querySelector("script")?.textContent;
     new IntersectionObserver((seen) => {
       if (seen.at(-1)?.isIntersecting && packed && !host.shadowRoot) mountSweep(host, packed, css);
-      else if (!host.offsetWidth) Reflect.get(host, "view")?.linked.stage.close();
     }).observe(host);
   }
 }

@@ -29,6 +29,12 @@ def failure_columns(model: Model) -> list[JsonObject]:
     ]
 
 
+def worst_ends(model: Model) -> dict[str, str]:
+    """Whether the "highest" or the "lowest" value is the worst, for the columns of which that is known."""
+    named = {name: end for name in model.columns.names if (end := worse_end(name))}
+    return named | {one.column.name: "lowest" if one.good else "highest" for one in failures.of_model(model)}
+
+
 def _staging(model: Model, design: JsonObject) -> JsonObject:
     plan = model.fields.get("faults")
     return {
@@ -37,7 +43,7 @@ def _staging(model: Model, design: JsonObject) -> JsonObject:
         "names": _design.names_of(model.name),
         "columns": [name for name in _design.named(design, "result") if name in model.columns],
         "failures": failure_columns(model),
-        "worst": {name: end for name in model.columns.names if (end := worse_end(name))},
+        "worst": worst_ends(model),
         "faults": "" if plan and plan.type == "table" else None,
         "rowsMax": ROWS_PAGE,
     }

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import functools
 import math
 import re
 from collections.abc import Sequence
@@ -28,7 +27,7 @@ BAD = (
     "latency|delay|lag|wait|time|downtime|unavailability|outage|makespan|response|staleness|stale|visibility|"
     "visible_after|lost|loss|lookback|offset_mean|lead|rounds|errors?|failed|false|wrong|misse[sd]|miss|"
     "dropped|duplicates|aborts|timeouts?|violations|stuck|undecodable|backlog|queue_length|cost|bytes|"
-    "load_max|active_series|refused"
+    "load_max|active_series|refused|leaderless"
 )
 GOOD = (
     "throughput|goodput|success|availability|nines|hit_ratio|utility|completeness|complete_ratio|recovered|"
@@ -58,7 +57,6 @@ def of_source(source: Source, window: object) -> Scene:
     return Scene(source, None, window)
 
 
-@functools.lru_cache(maxsize=64)
 def worse_end(column: str) -> str | None:
     """Whether the worst value of a column is its "highest" or its "lowest"; None if its name does not tell."""
     ends = (("lowest", SPARE), ("highest", BAD), ("lowest", GOOD))

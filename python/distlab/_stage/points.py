@@ -87,6 +87,7 @@ class Points:
                 f"a linked view has at most {POINTS_MAX:,} points, not {self.count:,}; "
                 "select a part with sweep.sel(...)"
             )
+        self._worst = designs.worst_ends(self.sweeps[0].model)
         self.scene = functools.lru_cache(SCENES_KEPT)(self._scene)
         self._singles = functools.lru_cache(2 * len(sweeps))(_singles)
 
@@ -127,7 +128,7 @@ class Points:
         return {
             "values": [None if bad else v for v, bad in zip(numbers(values), failed, strict=True)],
             "seed": f"{int(sweep._keys[at, 0]):x}",
-            "worst": opening.worse_end(y.rpartition(".")[2]) if y.replace(".", "").isidentifier() else None,
+            "worst": self._worst.get(y.rpartition(".")[2]) if y.replace(".", "").isidentifier() else None,
         }
 
     def stale(self, detail: str = "") -> str:

@@ -67,7 +67,7 @@ def test_clicks_lead_to_the_typical_run_the_worst_and_a_pair(driver, tmp_path):
     assert "from 90/s to 20/s; on the same seed" in said and "lower in B in 7 of 7 repetitions)" in said
     assert f"{1e3 * sweep.replay(0, order[-1]).latency_mean:.4g}\xa0ms in B" in said
     page.part("option[value=throughput]").click()
-    until(lambda: "in throughput" in page.part(".dl-which").text)
+    until(lambda: "Throughput:" in page.part(".dl-which").text)
     assert page.playing()[0] == [2, sweep.array["throughput"][2].argmax()]
 
 
@@ -89,6 +89,14 @@ def test_a_page_notices_a_row_that_no_longer_replays(driver, tmp_path):
     page = Page(driver, dl.show(sweep._like(rows=sweep._rows[::-1].copy())), tmp_path)
     page.click(0)
     assert "no longer replays" in page.part(".dl-warning").text
+
+
+@with_core
+def test_a_point_whose_runs_failed_says_why(driver, tmp_path):
+    sweep = dl.sweep("queueing.station", jobs=[10, 1000], reps=2, budget=200, errors="mask")
+    page = Page(driver, dl.show(sweep), tmp_path)
+    page.click(1)
+    assert sweep.failures[0]["text"] in page.part(".dl-warning").text
 
 
 def test_a_page_without_a_core_plays_its_recordings(driver, tmp_path):
