@@ -53,8 +53,8 @@ void dlab_causal_store_show(const dlab_core *core, const dlab_shown *node)
         const causal_wait *w = causal_wait_at(&t, place);
         if (w->kind != DLAB_CAUSAL_STORE_COPY) continue;
         const dlab_causal_store_message *m = &c->messages[w->value];
-        dlab_scene_put(s, node->time, held, w->value, "held topic=%u label=%s", m->conversation + 1,
-                       name_of(m).text);
+        dlab_scene_put(s, node->time, held, w->value, "held topic=%u label=%s about=%u turn=%u",
+                       m->conversation + 1, name_of(m).text, m->conversation, m->place);
     }
     dlab_scene_prune(s, node->time, held, node->down ? DLAB_ITEM_LOST : DLAB_ITEM_LEFT);
     dlab_scene_value(s, node->time, node->node, "holding", node->down ? 0 : t.v->holding);
@@ -65,7 +65,8 @@ void dlab_causal_store_describe(const dlab_core *core, const dlab_message *m, ch
     const dlab_causal_store *c = core->config;
     if (m->kind != DLAB_CAUSAL_STORE_COPY || c->messages == NULL) return;
     const dlab_causal_store_message *copied = &c->messages[message_value(m)];
-    (void)snprintf(text, size, " topic=%u label=%s", copied->conversation + 1, name_of(copied).text);
+    (void)snprintf(text, size, " topic=%u label=%s about=%u turn=%u", copied->conversation + 1,
+                   name_of(copied).text, copied->conversation, copied->place);
 }
 
 void dlab_causal_store_show_held(const dlab_causal_store_driver *d, const dlab_world *w, uint32_t site,
@@ -82,8 +83,9 @@ void dlab_causal_store_show_held(const dlab_causal_store_driver *d, const dlab_w
             *m = &d->messages[value],
             *needed = &d->messages[causal_sent_of(&origin, causal_number_of(id))->value];
         dlab_scene_event(w->ctx->scene, dlab_world_now(w), site, DLAB_NOBODY,
-                         "waits related=%d label=%s needs=%s", needed->conversation == m->conversation,
-                         name_of(m).text, name_of(needed).text);
+                         "waits related=%d label=%s needs=%s about=%u turn=%u cause=%u",
+                         needed->conversation == m->conversation, name_of(m).text, name_of(needed).text,
+                         m->conversation, m->place, needed->conversation);
     }
 }
 
@@ -98,11 +100,13 @@ void dlab_causal_store_show_applied(const dlab_causal_store_driver *d, const dla
     const bool early = m->place > 0 && dlab_causal_store_version(dlab_world_state(w, site),
                                                                  (key - 1) % keys) < answered->version;
     const dlab_place applied = DLAB_PLACE("applied", site);
-    dlab_scene_put(s, now, applied, column, "message topic=%u stored=%d label=%s", m->conversation + 1,
-                   dlab_causal_store_stores(d->store, key % keys, site), name_of(m).text);
+    dlab_scene_put(s, now, applied, column, "message topic=%u stored=%d label=%s about=%u turn=%u early=%d",
+                   m->conversation + 1, dlab_causal_store_stores(d->store, key % keys, site), name_of(m).text,
+                   m->conversation, m->place, early);
     dlab_scene_remove_range(s, now, applied, 0, column - MESSAGES_SHOWN, DLAB_ITEM_LEFT);
-    dlab_scene_event(s, now, site, DLAB_NOBODY, "%s place=%u early=%d waited=%.9f label=%s answers=%s",
+    dlab_scene_event(s, now, site, DLAB_NOBODY,
+                     "%s place=%u early=%d waited=%.9f label=%s answers=%s about=%u",
                      is_new ? "posts" : "shows", m->place, early, dlab_seconds(d->released), name_of(m).text,
-                     name_of(answered).text);
+                     name_of(answered).text, m->conversation);
     if (early) dlab_scene_sample(s, now, DLAB_NOBODY, "early", 1);
 }

@@ -289,7 +289,7 @@ void dlab_leaderless_quorum_kv_describe(const dlab_core *core, const dlab_messag
 DLAB_SCENE_CALL void dlab_leaderless_quorum_kv_show_quorum(const step_context *t, leaderless_operation *op);
 
 /* A read has returned `got`, although the write of `missed` was acknowledged before it began. */
-DLAB_SCENE_CALL void dlab_leaderless_quorum_kv_show_stale(const dlab_world *w, uint32_t key, uint32_t got,
-                                                          uint32_t missed);
+DLAB_SCENE_CALL void dlab_leaderless_quorum_kv_show_stale(const dlab_world *w, uint32_t client, uint32_t key,
+                                                          uint32_t got, uint32_t missed);
 
 #endif

@@ -172,7 +172,8 @@ typedef struct dlab_leaderless_quorum_kv {
     size_t hints, live, silent, ops; /* where these begin in the state of a server */
     size_t op, context; /* bytes of an operation; offset of what a client keeps after its dlab_client */
     int64_t grace_ns;
-    size_t comparisons; /* where a server tracks its comparisons */
+    size_t comparisons;                                      /* where a server tracks its comparisons */
+    const struct dlab_leaderless_quorum_kv_monitor *monitor; /* only for the scene; NULL in a search */
 } dlab_leaderless_quorum_kv;
 
 extern const dlab_trace_schema dlab_leaderless_quorum_kv_schema;

@@ -195,6 +195,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .kv = &kv, .m = &m->seen, .sample_interval = p->sample_interval, .from = dlab_ns(p->trial.warmup)
     };
     monitor.forgets = !keeps_writes(p, ctx->pool);
+    kv.monitor = &monitor;
     if (dlab_leaderless_quorum_kv_monitor_open(&monitor, dlab_trial_has_crashes(&p->trial, ctx->pool), ctx))
         return ctx->err.code;
     kv.replicas = &monitor.replicas;

@@ -136,6 +136,26 @@ static bool misses(const answer *got, const dlab_leaderless_quorum_kv_write *wri
     return rank(write->value) > rank(got->value);
 }
 
+static bool is_stale(const answer *got, const dlab_leaderless_quorum_kv_write *last)
+{
+    const bool is_gone = last->value == 0 && got->value == 0; /* its tombstone may have expired */
+    return !is_gone && misses(got, last);
+}
+
+static answer answer_of(const dlab_leaderless_quorum_kv *c, const leaderless_cell *cell)
+{
+    return (answer){ .version = (uint64_t)cell->time,
+                     .value = leaderless_visible(cell->value),
+                     .seen = c->width > 0 ? leaderless_seen(cell) : NULL };
+}
+
+bool dlab_leaderless_quorum_kv_is_outdated(const dlab_leaderless_quorum_kv_monitor *x, uint32_t key,
+                                           const leaderless_cell *cell)
+{
+    const answer has = answer_of(x->kv, cell);
+    return is_stale(&has, &x->newest[key]);
+}
+
 static leaderless_chained *chained(const dlab_leaderless_quorum_kv_monitor *x, uint32_t link)
 {
     return &x->chains.rows[link - 1];
@@ -169,8 +189,7 @@ static void count_read(dlab_leaderless_quorum_kv_monitor *x, const dlab_world *w
     const dlab_leaderless_quorum_kv_write *last = &x->least[client];
     const int64_t begun = x->invoked[client];
     if (last->time == 0) return;
-    const bool is_gone = last->value == 0 && got->value == 0; /* its tombstone may have expired */
-    const bool stale = !is_gone && misses(got, last);
+    const bool stale = is_stale(got, last);
     const uint32_t age = age_of(x, begun - last->time);
     if (stale && last->value == 0 && begun - last->time >= x->kv->grace_ns &&
         x->undone[key] != last->version) {
@@ -179,7 +198,7 @@ static void count_read(dlab_leaderless_quorum_kv_monitor *x, const dlab_world *w
     }
     if (x->over) return;
     if (dlab_recording(x->ctx) && stale)
-        dlab_leaderless_quorum_kv_show_stale(w, key, got->value, last->value);
+        dlab_leaderless_quorum_kv_show_stale(w, client, key, got->value, last->value);
     dlab_ratio_add(&x->m->stale_fraction, stale, 1);
     dlab_histogram_record(&x->m->staleness, stale ? begun - outdated_since(x, key, got, begun) : 0);
     x->reads[age]++;
@@ -257,6 +276,9 @@ static int record_reply(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uin
     if (measured && seen != NULL) count_siblings(x, w, reader);
     if (s->kind == DLAB_CLIENT_READ) {
         if (measured) count_read(x, w, s->key, client, &got);
+        if (dlab_recording(x->ctx))
+            dlab_leaderless_quorum_kv_show_reply(x, w, client,
+                                                 is_stale(&got, &x->least[client]) ? "outdated" : "current");
         return DLAB_OK;
     }
     const dlab_leaderless_quorum_kv_write write = { .time = now,
@@ -265,6 +287,7 @@ static int record_reply(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w, uin
     if (seen != NULL || misses(&(answer){ .version = newest->version, .value = newest->value }, &write) ||
         newest->time == 0)
         *newest = write;
+    if (dlab_recording(x->ctx)) dlab_leaderless_quorum_kv_show_reply(x, w, client, "saved");
     if (add_to_chain(x, s->key, &write)) return x->ctx->err.code;
     if (seen != NULL || !misses(&got, &x->least[client])) return remember(x, s->key, &write);
     x->m->lost += measured && !x->over;
@@ -281,9 +304,7 @@ static bool is_kept(const dlab_leaderless_quorum_kv *c, const dlab_world *w, uin
 {
     for (uint32_t i = 0; i < c->servers; i++) {
         const leaderless_cell *cell = leaderless_cell_at(c, w, i, key);
-        const answer has = { .version = (uint64_t)cell->time,
-                             .value = cell->value == LEADERLESS_TOMBSTONE ? 0 : cell->value,
-                             .seen = c->width > 0 ? leaderless_seen(cell) : NULL };
+        const answer has = answer_of(c, cell);
         const bool counts =
             leaderless_slot(c, key, i) < c->p.n || leaderless_hints_at(c, w, i)[key].owed != 0;
         if (counts && cell->value != 0 && !misses(&has, write)) return true;
@@ -330,6 +351,10 @@ int dlab_leaderless_quorum_kv_monitor_output(void *monitor, dlab_world *w, uint3
         break;
     case DLAB_LEADERLESS_QUORUM_KV_NOTE_ANSWERED:
         if (!s->failed) return record_reply(x, w, client, s);
+        if (dlab_recording(x->ctx)) dlab_leaderless_quorum_kv_show_reply(x, w, client, "refused");
+        break;
+    case DLAB_LEADERLESS_QUORUM_KV_NOTE_GAVE_UP:
+        if (dlab_recording(x->ctx)) dlab_leaderless_quorum_kv_show_reply(x, w, client, "timeout");
         break;
     case DLAB_LEADERLESS_QUORUM_KV_NOTE_HINT: x->m->hints += !x->over; break;
     case DLAB_LEADERLESS_QUORUM_KV_NOTE_TAKES:

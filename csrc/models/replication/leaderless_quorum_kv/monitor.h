@@ -75,6 +75,7 @@ typedef struct dlab_leaderless_quorum_kv_monitor {
     uint32_t *last; /* by key: its last row of `acked`, plus one; NULL if no server crashes */
     int64_t ages[DLAB_LEADERLESS_QUORUM_KV_AGES]; /* the lower bound of each age class, in ns */
     uint64_t reads[DLAB_LEADERLESS_QUORUM_KV_AGES], fresh[DLAB_LEADERLESS_QUORUM_KV_AGES];
+    int64_t replies; /* that the scene has listed */
 } dlab_leaderless_quorum_kv_monitor;
 
 int dlab_leaderless_quorum_kv_monitor_open(dlab_leaderless_quorum_kv_monitor *x, bool crashes, dlab_ctx *ctx);
@@ -90,5 +91,14 @@ int dlab_leaderless_quorum_kv_monitor_event(void *monitor, dlab_world *w, const 
 
 /* At the end of the run, count lost writes and divergent keys, and emit the table `visibility`. */
 int dlab_leaderless_quorum_kv_monitor_end(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w);
+
+/* Does this copy lack the newest acknowledged write of its key? */
+struct leaderless_cell;
+bool dlab_leaderless_quorum_kv_is_outdated(const dlab_leaderless_quorum_kv_monitor *x, uint32_t key,
+                                           const struct leaderless_cell *cell);
+
+/* Record how a client's operation has ended (scene.c). */
+void dlab_leaderless_quorum_kv_show_reply(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w,
+                                          uint32_t client, const char *outcome);
 
 #endif

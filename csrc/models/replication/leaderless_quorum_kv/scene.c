@@ -1,14 +1,20 @@
-/* What a scene shows of the leaderless store beyond its trace: each server's copies of the first keys, and
- * the replicas that counted for the last write and the last read of key 0. */
+/* What a scene shows of the leaderless store beyond its trace: each server's copies of the first keys, the
+ * replicas that counted for the last write and the last read of key 0, and what the clients were told. */
 #include "engine/containers/text.h"
 #include "engine/protocol/client_scene.h"
 #include "models/replication/leaderless_quorum_kv/internal.h"
+#include "models/replication/leaderless_quorum_kv/monitor.h"
 
-enum { KEYS_SHOWN = 6, SIBLINGS_SHOWN = 3, FIELDS_MAX = 96 };
+enum { KEYS_SHOWN = 5, SIBLINGS_SHOWN = 3, REPLIES_SHOWN = 8, FIELDS_MAX = 144 };
 
 static dlab_value_name name_of(uint32_t value)
 {
     return value == LEADERLESS_TOMBSTONE ? (dlab_value_name){ "a delete" } : dlab_value_name_of(value);
+}
+
+static dlab_value_name price_of(const dlab_leaderless_quorum_kv *c, uint32_t value)
+{
+    return value == LEADERLESS_TOMBSTONE ? name_of(value) : dlab_value_price_of(value, c->clients.clients);
 }
 
 /* The fields of a cell: a number that gives its value a tone, its number of siblings, and its values. */
@@ -22,23 +28,37 @@ static const char *cell_fields(const dlab_leaderless_quorum_kv *c, const leaderl
     for (uint32_t i = 1; i < named; i++)
         dlab_append(&to, "|%s", name_of(leaderless_sibling_at(c, cell, i)->value).text);
     if (named < count) dlab_append(&to, "|+%u", count - named);
+    if (count > (dlab_prices_have_cents(c->clients.clients) ? 1u : 2u))
+        dlab_append(&to, " price=%u prices", count);
+    else if (count == 2)
+        dlab_append(&to, " price=%s or %s", price_of(c, leaderless_sibling_at(c, cell, 0)->value).text,
+                    price_of(c, leaderless_sibling_at(c, cell, 1)->value).text);
+    else dlab_append(&to, " price=%s", price_of(c, cell->value).text);
     return text;
+}
+
+static void show_copies(const dlab_leaderless_quorum_kv *c, const dlab_shown *node)
+{
+    const step_context t = { .c = c, .state = (unsigned char *)(uintptr_t)node->state };
+    const dlab_place copies = DLAB_PLACE("copies", node->node);
+    char text[FIELDS_MAX];
+    for (uint32_t key = 0; key < c->clients.keys && key < KEYS_SHOWN; key++) {
+        const leaderless_cell *cell = leaderless_cell_of(&t, key);
+        if (cell->value != 0)
+            dlab_scene_put(node->scene, node->time, copies, key, "copy replica=%d %s old=%d",
+                           leaderless_slot(c, key, node->node) < c->p.n, cell_fields(c, cell, text),
+                           c->monitor != NULL &&
+                               dlab_leaderless_quorum_kv_is_outdated(c->monitor, key, cell));
+    }
+    dlab_scene_prune(node->scene, node->time, copies, node->down ? DLAB_ITEM_LOST : DLAB_ITEM_LEFT);
 }
 
 void dlab_leaderless_quorum_kv_show(const dlab_core *core, const dlab_shown *node)
 {
     const dlab_leaderless_quorum_kv *c = core->config;
     const step_context t = { .c = c, .state = (unsigned char *)(uintptr_t)node->state };
-    const dlab_place copies = DLAB_PLACE("copies", node->node);
-    char text[FIELDS_MAX];
     if (node->node >= c->servers) return;
-    for (uint32_t key = 0; key < c->clients.keys && key < KEYS_SHOWN; key++) {
-        const leaderless_cell *cell = leaderless_cell_of(&t, key);
-        if (cell->value != 0)
-            dlab_scene_put(node->scene, node->time, copies, key, "copy replica=%d %s",
-                           leaderless_slot(c, key, node->node) < c->p.n, cell_fields(c, cell, text));
-    }
-    dlab_scene_prune(node->scene, node->time, copies, node->down ? DLAB_ITEM_LOST : DLAB_ITEM_LEFT);
+    show_copies(c, node);
     dlab_scene_value(node->scene, node->time, node->node, "hints",
                      dlab_leaderless_quorum_kv_hint_count(&t, node->down));
     dlab_scene_value(node->scene, node->time, DLAB_NOBODY, "overlap", c->p.r + c->p.w > c->p.n);
@@ -46,15 +66,20 @@ void dlab_leaderless_quorum_kv_show(const dlab_core *core, const dlab_shown *nod
 
 void dlab_leaderless_quorum_kv_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size)
 {
+    const dlab_leaderless_quorum_kv *c = core->config;
     const leaderless_header *header = m->body;
     char fields[FIELDS_MAX];
     if (m->kind == DLAB_LEADERLESS_QUORUM_KV_STORE || m->kind == DLAB_LEADERLESS_QUORUM_KV_FETCHED) {
         const char *why = header->phase == PHASE_HANDOFF ? "handoff" : header->is_repair ? "repair" : "write";
-        (void)snprintf(
-            text, size, " key=%u why=%s stands_in=%u %s", header->key, why, header->stands_in,
-            cell_fields(core->config, (const leaderless_cell *)(const void *)(header + 1), fields));
+        (void)snprintf(text, size, " key=%u why=%s stands_in=%u %s", header->key, why, header->stands_in,
+                       cell_fields(c, (const leaderless_cell *)(const void *)(header + 1), fields));
     } else if (m->kind == DLAB_LEADERLESS_QUORUM_KV_RESULT) {
         (void)snprintf(text, size, " refused=%u", ((const leaderless_result *)m->body)->refused);
+    } else if (m->kind == DLAB_LEADERLESS_QUORUM_KV_WRITE) {
+        (void)snprintf(text, size, " key=%u price=%s", header->key,
+                       price_of(c, leaderless_written(message_value(m))).text);
+    } else if (m->kind == DLAB_LEADERLESS_QUORUM_KV_READ) {
+        (void)snprintf(text, size, " key=%u", header->key);
     }
 }
 
@@ -79,10 +104,41 @@ void dlab_leaderless_quorum_kv_show_quorum(const step_context *t, leaderless_ope
     }
 }
 
-void dlab_leaderless_quorum_kv_show_stale(const dlab_world *w, uint32_t key, uint32_t got, uint32_t missed)
+void dlab_leaderless_quorum_kv_show_stale(const dlab_world *w, uint32_t client, uint32_t key, uint32_t got,
+                                          uint32_t missed)
 {
+    const dlab_leaderless_quorum_kv *c = w->core->config;
     dlab_scene_event(w->ctx->scene, dlab_world_now(w), DLAB_NOBODY, DLAB_NOBODY,
-                     "stale key=%u label=%s missed=%s", key, dlab_value_name_of(got).text,
-                     missed == 0 ? "a delete" : dlab_value_name_of(missed).text);
+                     "stale key=%u label=%s missed=%s client=%u price=%s newer=%s", key, name_of(got).text,
+                     name_of(leaderless_written(missed)).text, client, price_of(c, got).text,
+                     price_of(c, leaderless_written(missed)).text);
     dlab_scene_sample(w->ctx->scene, dlab_world_now(w), DLAB_NOBODY, "stale", 1);
+}
+
+void dlab_leaderless_quorum_kv_show_reply(dlab_leaderless_quorum_kv_monitor *x, dlab_world *w,
+                                          uint32_t client, const char *outcome)
+{
+    const dlab_leaderless_quorum_kv *c = x->kv;
+    const dlab_client *s = dlab_world_state(w, c->servers + client);
+    const dlab_place replies = DLAB_PLACE("replies", DLAB_NOBODY);
+    const bool reads = s->kind == DLAB_CLIENT_READ;
+    const int64_t now = dlab_world_now(w);
+    dlab_scene_remove(w->ctx->scene, now, replies, x->replies - REPLIES_SHOWN, DLAB_ITEM_LEFT);
+    dlab_scene_put(w->ctx->scene, now, replies, x->replies++,
+                   "told client=%u does=%s product=%u outcome=%s prices=%u price=%s", client,
+                   reads           ? "reads"
+                   : s->value == 0 ? "deletes"
+                                   : "sets",
+                   s->key, outcome, reads && c->width > 0 ? leaderless_reader_of(c, s)->siblings : 1,
+                   price_of(c, (uint32_t)(reads ? s->answer : s->value)).text);
+
+    /* An acknowledgement makes the copies that lack the write outdated. */
+    for (uint32_t slot = 0; !reads && s->key < KEYS_SHOWN && slot < c->p.n; slot++) {
+        const uint32_t server = leaderless_replica(c, s->key, slot);
+        if (dlab_scene_covers(w->ctx->scene, now))
+            show_copies(c, &(dlab_shown){ .scene = w->ctx->scene,
+                                          .time = now,
+                                          .node = server,
+                                          .state = dlab_world_state(w, server) });
+    }
 }

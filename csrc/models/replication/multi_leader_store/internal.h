@@ -171,6 +171,12 @@ void dlab_multi_leader_store_site_step(const dlab_multi_leader_store *c, uint32_
 void dlab_multi_leader_store_show(const dlab_core *core, const dlab_shown *node);
 void dlab_multi_leader_store_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size);
 
+/* Make room for the writes that a scene lists. */
+int dlab_multi_leader_store_open_scene(dlab_multi_leader_store *c, dlab_ctx *ctx);
+
+/* A site is about to apply a client's write. */
+DLAB_SCENE_CALL void dlab_multi_leader_store_show_write(const step_context *t, uint32_t key, uint32_t value);
+
 /* A site has just merged a change of this key that conflicts with what it had. */
 DLAB_SCENE_CALL void dlab_multi_leader_store_show_conflict(const step_context *t, uint32_t key);
 

@@ -277,6 +277,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         return ctx->err.code;
     store.clients.popularity = &popularity;
     store.persists = crashes || dlab_wants(ctx, TRACE_TABLE) || dlab_recording(ctx);
+    if (dlab_recording(ctx) && dlab_multi_leader_store_open_scene(&store, ctx)) return ctx->err.code;
     store.written_max = written_max(p, &store.clients);
     dlab_core core = dlab_multi_leader_store_core(&store);
     const double bytes = (double)store.sites * (double)(core.state_bytes + core.durable);

@@ -148,6 +148,7 @@ typedef struct dlab_multi_leader_store {
     size_t cell, head, index, cells, durable, links, slot_keys, peers, site_bytes;
     uint32_t batch; /* keys in a message */
     int64_t step_ns, timeout_ns;
+    struct multi_leader_recent *recent; /* the writes that a scene lists; NULL unless a run is recorded */
 } dlab_multi_leader_store;
 
 extern const dlab_trace_schema dlab_multi_leader_store_schema;

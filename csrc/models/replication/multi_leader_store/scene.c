@@ -1,10 +1,83 @@
 /* What a scene shows of the multi-leader store beyond its trace: each site's values of the first keys, the
- * version vector of key 0, and what becomes of a conflict. */
+ * version vector of key 0, and what becomes of the latest writes of those keys. */
 #include "engine/containers/text.h"
 #include "engine/protocol/client_scene.h"
 #include "models/replication/multi_leader_store/internal.h"
 
-enum { KEYS_SHOWN = 5, SIBLINGS_SHOWN = 3, FIELDS_MAX = 96 };
+enum { KEYS_SHOWN = 3, SIBLINGS_SHOWN = 3, WRITES_SHOWN = 8, FIELDS_MAX = 144 };
+enum { CARDS_MAX = 6 }; /* more sites are drawn as discs, with all users in their centre */
+
+typedef struct recent_write {
+    uint32_t key, value, site, number;
+    uint32_t builds_on;        /* bit k: on the write k places before it in the list; bit 0 is itself */
+    uint32_t known, discarded; /* sets of sites */
+} recent_write;
+
+typedef struct multi_leader_recent {
+    int64_t count;
+    recent_write writes[WRITES_SHOWN]; /* the newest first */
+} multi_leader_recent;
+
+int dlab_multi_leader_store_open_scene(dlab_multi_leader_store *c, dlab_ctx *ctx)
+{
+    c->recent = dlab_alloc(ctx, 1, sizeof *c->recent);
+    return ctx->err.code;
+}
+
+static dlab_value_name price_of(const dlab_multi_leader_store *c, uint32_t value)
+{
+    return dlab_value_price_of(value, c->clients.clients);
+}
+
+/* The places in the list of the writes that a cell's winner builds on, as bits. */
+static uint32_t lineage_of(const multi_leader_recent *recent, uint32_t key, const multi_leader_cell *cell)
+{
+    for (uint32_t k = 0; k < WRITES_SHOWN; k++) {
+        const recent_write *write = &recent->writes[k];
+        if (write->key == key && write->site == cell->site && write->number == cell->number)
+            return write->builds_on << k;
+    }
+    return 0;
+}
+
+void dlab_multi_leader_store_show_write(const step_context *t, uint32_t key, uint32_t value)
+{
+    multi_leader_recent *recent = t->c->recent;
+    if (key >= KEYS_SHOWN) return;
+    dlab_scene_event(t->out->scene, t->out->scene_time, t->node, DLAB_NOBODY, "saves key=%u price=%s", key,
+                     price_of(t->c, value).text);
+    if (recent == NULL) return;
+    const multi_leader_cell *cell = multi_leader_cell_at(t->c, t->state, key);
+    const recent_write write = { .key = key,
+                                 .value = value,
+                                 .site = t->node,
+                                 .number = cell->known[t->node] + 1,
+                                 .builds_on = lineage_of(recent, key, cell) << 1 | 1 };
+    memmove(recent->writes + 1, recent->writes, (WRITES_SHOWN - 1) * sizeof write);
+    recent->writes[0] = write;
+    recent->count++;
+}
+
+/* A site has discarded a write if it knows of it, but keeps a value that does not build on it. */
+static void show_recent(const dlab_multi_leader_store *c, const dlab_shown *node)
+{
+    const dlab_place writes = DLAB_PLACE("writes", DLAB_NOBODY);
+    const uint32_t own = UINT32_C(1) << node->node;
+    for (uint32_t k = 0; k < WRITES_SHOWN && k < c->recent->count; k++) {
+        recent_write *write = &c->recent->writes[k];
+        const multi_leader_cell *cell = multi_leader_cell_at(c, node->state, write->key);
+        const bool knows = cell->known[write->site] >= write->number;
+        const bool keeps = c->p.resolution != DLAB_MULTI_LEADER_STORE_LAST_WRITER ||
+                           (lineage_of(c->recent, write->key, cell) >> k & 1) != 0;
+        write->known = (write->known & ~own) | (knows ? own : 0);
+        write->discarded = (write->discarded & ~own) | (knows && !keeps ? own : 0);
+        dlab_scene_put(node->scene, node->time, writes, c->recent->count - k,
+                       "accepted product=%u at=%u reached=%d discarded=%d price=%s", write->key, write->site,
+                       __builtin_popcount(write->known), write->discarded != 0,
+                       price_of(c, write->value).text);
+    }
+    dlab_scene_prune(node->scene, node->time, writes, DLAB_ITEM_LEFT);
+}
 
 /* The fields of a cell: what a read returns, and from 1 the site that wrote it, or 0 if there are several. */
 static const char *cell_fields(const dlab_multi_leader_store *c, const multi_leader_cell *cell, char *text)
@@ -13,16 +86,22 @@ static const char *cell_fields(const dlab_multi_leader_store *c, const multi_lea
     const uint32_t count = dlab_multi_leader_store_value_count(c, cell),
                    visible = dlab_multi_leader_store_visible(c, cell);
     if (c->p.resolution == DLAB_MULTI_LEADER_STORE_COUNTER) {
-        dlab_append(&to, "by=0 label=%u", visible);
+        dlab_append(&to, "by=0 label=%u price=%u sold", visible, visible);
     } else if (count <= 1) {
-        dlab_append(&to, "by=%u label=%s", (dlab_value_writer(visible) - 1) % c->sites + 1,
-                    dlab_value_name_of(visible).text);
+        dlab_append(&to, "by=%u label=%s price=%s", (dlab_value_writer(visible) - 1) % c->sites + 1,
+                    dlab_value_name_of(visible).text, price_of(c, visible).text);
     } else {
         uint32_t left = cell->live;
         for (uint32_t k = 0; left != 0 && k < SIBLINGS_SHOWN; left &= left - 1, k++)
             dlab_append(&to, "%s%s", k == 0 ? "by=0 label=" : "|",
                         dlab_value_name_of(multi_leader_values(c, cell)[__builtin_ctz(left)]).text);
         if (left != 0) dlab_append(&to, "|+%d", __builtin_popcount(left));
+        if (count > 2 || dlab_prices_have_cents(c->clients.clients))
+            dlab_append(&to, " price=%u prices", count);
+        else
+            dlab_append(&to, " price=%s or %s",
+                        price_of(c, multi_leader_values(c, cell)[__builtin_ctz(cell->live)]).text,
+                        price_of(c, multi_leader_values(c, cell)[31 - __builtin_clz(cell->live)]).text);
     }
     return text;
 }
@@ -33,7 +112,9 @@ void dlab_multi_leader_store_show(const dlab_core *core, const dlab_shown *node)
     dlab_scene *s = node->scene;
     const dlab_place copies = DLAB_PLACE("copies", node->node);
     char text[FIELDS_MAX];
+    if (c->sites <= CARDS_MAX) dlab_scene_value(s, node->time, node->node, "site", node->node % c->sites);
     if (node->node >= c->sites) return;
+    if (c->recent != NULL) show_recent(c, node);
     for (uint32_t key = 0; key < c->clients.keys && key < KEYS_SHOWN; key++) {
         const multi_leader_cell *cell = multi_leader_cell_at(c, node->state, key);
         if (cell->number != 0)
@@ -60,10 +141,14 @@ void dlab_multi_leader_store_describe(const dlab_core *core, const dlab_message 
         dlab_appender to = dlab_appender_of(text, size);
         dlab_append(&to, " refused=%u between_sites=%d", header->refused,
                     m->from < c->sites && m->to < c->sites);
+        if (m->kind == DLAB_MULTI_LEADER_STORE_WRITE)
+            dlab_append(&to, " price=%s", price_of(c, written_value(m)).text);
         if (m->kind != DLAB_MULTI_LEADER_STORE_RESULT || header->refused || result_value(m) == 0) return;
         if (c->p.resolution == DLAB_MULTI_LEADER_STORE_COUNTER)
             dlab_append(&to, " label=%u", result_value(m));
-        else dlab_append(&to, " label=%s", dlab_value_name_of(result_value(m)).text);
+        else
+            dlab_append(&to, " label=%s price=%s", dlab_value_name_of(result_value(m)).text,
+                        price_of(c, result_value(m)).text);
     }
 }
 
@@ -72,9 +157,11 @@ void dlab_multi_leader_store_show_conflict(const step_context *t, uint32_t key)
     const multi_leader_cell *cell = multi_leader_cell_at(t->c, t->state, key);
     const uint32_t *values = multi_leader_values(t->c, cell);
     const uint32_t one = values[__builtin_ctz(cell->live)], other = values[31 - __builtin_clz(cell->live)];
+    const uint32_t winner = dlab_multi_leader_store_visible(t->c, cell);
     if (one != other)
         dlab_scene_event(t->out->scene, t->out->scene_time, t->node, DLAB_NOBODY,
-                         "conflict key=%u one=%s other=%s winner=%s", key, dlab_value_name_of(one).text,
-                         dlab_value_name_of(other).text,
-                         dlab_value_name_of(dlab_multi_leader_store_visible(t->c, cell)).text);
+                         "conflict key=%u one=%s other=%s winner=%s price=%s rival=%s", key,
+                         dlab_value_name_of(one).text, dlab_value_name_of(other).text,
+                         dlab_value_name_of(winner).text, price_of(t->c, winner).text,
+                         price_of(t->c, one == winner ? other : one).text);
 }

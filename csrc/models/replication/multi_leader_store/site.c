@@ -275,6 +275,7 @@ static void execute(const step_context *t, const dlab_message *m, const multi_le
             dlab_multi_leader_store_value_count(t->c, multi_leader_cell_at(t->c, t->state, header->key)));
     } else {
         const uint32_t slot = take_slot(t, header->key);
+        if (t->out->scene != NULL) dlab_multi_leader_store_show_write(t, header->key, written_value(m));
         write_value(t, header->key, slot, written_value(m));
         if (t->c->persists) persist(t, slot);
     }

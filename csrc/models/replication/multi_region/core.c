@@ -178,6 +178,14 @@ typedef struct ghost {
 
 uint32_t dlab_multi_region_lost(const void *g) { return ((const ghost *)g)->lost; }
 
+bool dlab_multi_region_is_lost(const dlab_multi_region *c, const void *ghost_, uint32_t key, uint64_t version)
+{
+    const ghost *g = ghost_;
+    return dlab_multi_region_has_homes(c) && g->taken == 0 &&
+           home_version_epoch(version) < g->epoch[dlab_multi_region_home(c, key)] &&
+           home_version_updates(version) > g->of[key].kept;
+}
+
 const uint32_t *dlab_multi_region_check_due(const void *g) { return &((const ghost *)g)->due; }
 
 static void observe(const dlab_core *core, void *ghost_, uint32_t node, const dlab_output *o)

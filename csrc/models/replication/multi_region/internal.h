@@ -91,8 +91,7 @@ void dlab_multi_region_control_step(const step_context *t); /* control.c */
 void dlab_multi_region_show(const dlab_core *core, const dlab_shown *node);
 void dlab_multi_region_describe(const dlab_core *core, const dlab_message *m, char *text, size_t size);
 
-/* The operation of the user at `node` has ended after `latency` ns. */
-DLAB_SCENE_CALL void dlab_multi_region_show_operation(const dlab_world *w, uint32_t node, int64_t latency,
-                                                      bool failed);
+/* Did the last move of its home leave this version of a key behind? (core.c) */
+bool dlab_multi_region_is_lost(const dlab_multi_region *c, const void *ghost, uint32_t key, uint64_t version);
 
 #endif

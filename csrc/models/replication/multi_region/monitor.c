@@ -83,6 +83,7 @@ int dlab_multi_region_monitor_open(dlab_multi_region_monitor *x, dlab_ctx *ctx)
     x->ctx = ctx;
     x->records = ctx->wanted != 0 || ctx->scene != NULL;
     x->users = dlab_alloc(ctx, x->store->clients.clients + 1, sizeof *x->users);
+    if (dlab_recording(ctx) && dlab_multi_region_open_scene(x)) return ctx->err.code;
     if (x->users == NULL || dlab_open_rows(ctx, DLAB_MULTI_REGION_USERS_TABLE, x->rows, regions))
         return ctx->err.code;
     return dlab_intervals_open(&x->intervals, ctx, DLAB_MULTI_REGION_TIMELINE_TABLE, x->interval, x->now,
@@ -147,7 +148,7 @@ static void record(dlab_multi_region_monitor *x, const dlab_world *w, uint32_t n
     const uint32_t region = dlab_multi_region_place_of(x->store, client);
     const int64_t latency = now - x->users[client].begun;
     const bool reads = s->kind == DLAB_CLIENT_READ;
-    if (dlab_recording(x->ctx)) dlab_multi_region_show_operation(w, node, latency, failed);
+    if (dlab_recording(x->ctx)) dlab_multi_region_show_operation(x, w, node, latency, failed);
     if (dlab_wants(x->ctx, DLAB_MULTI_REGION_TIMELINE_TABLE)) {
         dlab_ratio_add(&x->now[region].success_ratio, !failed, 1);
         x->now[region].served.num += !failed;
@@ -224,15 +225,6 @@ int dlab_multi_region_monitor_event(void *monitor, dlab_world *w, const dlab_eve
     if (x->store->p.pattern == DLAB_MULTI_REGION_ACTIVE_ACTIVE)
         x->m->lost += dlab_multi_region_unsent(x->store, dlab_world_state(w, x->lost));
     return DLAB_OK;
-}
-
-bool dlab_multi_region_monitor_show(void *monitor, dlab_world *w)
-{
-    const dlab_multi_region_monitor *x = monitor;
-    if (dlab_recording(x->ctx))
-        dlab_scene_value(x->ctx->scene, dlab_world_now(w), DLAB_NOBODY, "gone",
-                         dlab_multi_region_lost(w->ghost));
-    return false;
 }
 
 int dlab_multi_region_monitor_end(dlab_multi_region_monitor *x, dlab_world *w)

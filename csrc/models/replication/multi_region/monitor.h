@@ -56,6 +56,7 @@ typedef struct dlab_multi_region_monitor {
     dlab_multi_region_timeline_row now[DLAB_MULTI_REGION_REGIONS_MAX];
     dlab_intervals intervals;
     int64_t failed_failovers;
+    struct multi_region_recent *recent; /* what a scene remembers */
 } dlab_multi_region_monitor;
 
 int dlab_multi_region_monitor_open(dlab_multi_region_monitor *x, dlab_ctx *ctx);
@@ -64,7 +65,12 @@ int dlab_multi_region_monitor_open(dlab_multi_region_monitor *x, dlab_ctx *ctx);
 int dlab_multi_region_monitor_output(void *monitor, dlab_world *w, uint32_t node, const dlab_output *o);
 int dlab_multi_region_monitor_event(void *monitor, dlab_world *w, const dlab_event *e);
 
-/* The hook `after` while a scene is recorded: the writes that failovers have lost so far. */
+/* Prepare a scene, and record in it that a user's operation has ended (scene.c). */
+int dlab_multi_region_open_scene(dlab_multi_region_monitor *x);
+void dlab_multi_region_show_operation(dlab_multi_region_monitor *x, const dlab_world *w, uint32_t node,
+                                      int64_t latency, bool failed);
+
+/* The hook `after` while a scene is recorded: which saved writes are copied, and which are lost. */
 bool dlab_multi_region_monitor_show(void *monitor, dlab_world *w);
 
 /* At the end of the run, compute downtime and lost writes, and emit the tables. */

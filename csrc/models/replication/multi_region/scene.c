@@ -1,10 +1,38 @@
 /* What a scene shows of the regions beyond their trace: their names and duties, their copies of the first
- * keys, the writes that they have not sent yet, and where users enter. */
-#include "engine/containers/ring.h"
+ * keys, where users enter, and what becomes of their latest writes. */
+#include <string.h>
+
 #include "engine/protocol/client_scene.h"
 #include "models/replication/multi_region/internal.h"
+#include "models/replication/multi_region/monitor.h"
 
-enum { KEYS_SHOWN = 6 };
+enum { KEYS_SHOWN = 3, WRITES_SHOWN = 9, NEWEST_KEPT = 3 };
+enum { WRITE_NEW, WRITE_ALONE, WRITE_LOST, WRITE_COPIED, WRITE_REPLACED };
+#define WRITES DLAB_PLACE("writes", DLAB_NOBODY)
+
+typedef struct recent_write {
+    int64_t number;
+    uint64_t version;
+    uint32_t key, value, state;
+} recent_write;
+
+typedef struct multi_region_recent {
+    int64_t count;
+    recent_write writes[WRITES_SHOWN];              /* the oldest first; unused ones have the number 0 */
+    int32_t failing[DLAB_MULTI_REGION_REGIONS_MAX]; /* users whose last operation has failed */
+    bool failed[];                                  /* by user */
+} multi_region_recent;
+
+int dlab_multi_region_open_scene(dlab_multi_region_monitor *x)
+{
+    x->recent = dlab_alloc(x->ctx, 1, sizeof *x->recent + x->store->clients.clients * sizeof(bool));
+    return x->ctx->err.code;
+}
+
+static dlab_value_name price_of(const dlab_multi_region *c, uint32_t value)
+{
+    return dlab_value_price_of(value, c->clients.clients);
+}
 
 static const char *region_name(const dlab_multi_region *c, uint32_t region)
 {
@@ -31,7 +59,8 @@ static void show_duty(const dlab_multi_region *c, const multi_region_region *own
             homes |= 1u << home;
     }
     const char *duty = homes != 0 ? "home" : has_homes ? "copy" : "peer";
-    dlab_scene_state(node->scene, node->time, node->node, "homes=%d duty=%s", __builtin_popcount(homes),
+    dlab_scene_state(node->scene, node->time, node->node, "homes=%d leased=%d duty=%s",
+                     __builtin_popcount(homes), c->bugs.unfenced || node->now < own->lease_until,
                      own->ready ? duty : "catching up");
 }
 
@@ -39,22 +68,15 @@ static void show_region(const dlab_multi_region *c, const dlab_shown *node)
 {
     dlab_scene *s = node->scene;
     const multi_region_region *own = multi_region_region_of(c, node->state);
-    const multi_region_waiting *ring = (const void *)((const unsigned char *)node->state + c->ring);
-    const dlab_place copies = DLAB_PLACE("copies", node->node), unsent = DLAB_PLACE("unsent", node->node);
+    const dlab_place copies = DLAB_PLACE("copies", node->node);
     for (uint32_t key = 0; key < c->clients.keys && key < KEYS_SHOWN; key++) {
         const uint32_t value = multi_region_cell_at(node->state, key)->value;
         if (value != 0)
-            dlab_scene_put(s, node->time, copies, key, "copy by=%u label=%s", origin_of(c, value),
-                           dlab_value_name_of(value).text);
+            dlab_scene_put(s, node->time, copies, key, "copy by=%u label=%s price=%s", origin_of(c, value),
+                           dlab_value_name_of(value).text, price_of(c, value).text);
     }
     dlab_scene_prune(s, node->time, copies, DLAB_ITEM_LOST);
-    if (node->down) return; /* its unsent writes stay in sight: only a failover loses them */
-    for (uint32_t k = 0; k < own->count; k++) {
-        const uint32_t value = ring[dlab_ring_slot(own->first, k, c->ring_size)].change.value;
-        dlab_scene_put(s, node->time, unsent, (int64_t)own->first + k, "unsent by=%u label=%s",
-                       origin_of(c, value), dlab_value_name_of(value).text);
-    }
-    dlab_scene_prune(s, node->time, unsent, DLAB_ITEM_LEFT);
+    if (node->down) return;
     dlab_scene_value(s, node->time, node->node, "unsent", own->count);
     show_duty(c, own, node);
 }
@@ -85,14 +107,63 @@ void dlab_multi_region_describe(const dlab_core *core, const dlab_message *m, ch
     const bool copies = m->kind == DLAB_MULTI_REGION_CHANGE || m->kind == DLAB_MULTI_REGION_PUT;
     if (copies || m->kind == DLAB_MULTI_REGION_WRITE) {
         const uint32_t value = copies ? ((const multi_region_change *)m->body)->value : written_value(m);
-        (void)snprintf(text, size, " by=%u label=%s passed_on=%d", origin_of(c, value),
-                       dlab_value_name_of(value).text, m->from < c->regions);
+        (void)snprintf(text, size, " by=%u label=%s passed_on=%d product=%u price=%s", origin_of(c, value),
+                       dlab_value_name_of(value).text, m->from < c->regions,
+                       copies ? ((const multi_region_change *)m->body)->key : message_key(m),
+                       price_of(c, value).text);
     } else if (m->kind == DLAB_MULTI_REGION_RESULT) {
         (void)snprintf(text, size, " refused=%u", ((const multi_region_operation *)m->body)->refused);
     }
 }
 
-void dlab_multi_region_show_operation(const dlab_world *w, uint32_t node, int64_t latency, bool failed)
+/* Record where a saved write is, if that has changed. Without homes, a later version need not build on it. */
+static void show_write(const dlab_multi_region *c, const dlab_world *w, recent_write *write)
+{
+    static const char *const states[] = { "new", "alone", "lost", "copied", "replaced" };
+    const bool has_homes = dlab_multi_region_has_homes(c);
+    uint32_t same = 0, later = 0, holder = 0;
+    for (uint32_t region = 0; region < c->regions; region++) {
+        const uint64_t version = multi_region_cell_at(dlab_world_state(w, region), write->key)->version;
+        same += version == write->version;
+        later += version > write->version;
+        if (version >= write->version) holder = region;
+    }
+    uint32_t state = same + later < 2 ? WRITE_ALONE : has_homes || same > 1 ? WRITE_COPIED : WRITE_REPLACED;
+    if (write->state >= WRITE_LOST) state = write->state;
+    if (dlab_multi_region_is_lost(c, w->ghost, write->key, write->version)) state = WRITE_LOST;
+    if (state == write->state) return;
+    write->state = state;
+    dlab_scene_put(w->ctx->scene, dlab_world_now(w), WRITES, write->number,
+                   "accepted product=%u now=%s at=%u price=%s", write->key, states[state], holder,
+                   price_of(c, write->value).text);
+}
+
+bool dlab_multi_region_monitor_show(void *monitor, dlab_world *w)
+{
+    const dlab_multi_region_monitor *x = monitor;
+    if (!dlab_recording(x->ctx)) return false;
+    dlab_scene_value(x->ctx->scene, dlab_world_now(w), DLAB_NOBODY, "gone", dlab_multi_region_lost(w->ghost));
+    for (recent_write *write = x->recent->writes; write < x->recent->writes + WRITES_SHOWN; write++)
+        if (write->number != 0) show_write(x->store, w, write);
+    return false;
+}
+
+/* List a saved write. Safe writes make room first, so that lost ones stay in sight. */
+static void list_write(multi_region_recent *recent, const dlab_world *w, const dlab_client *user)
+{
+    recent_write *writes = recent->writes;
+    size_t leaves = 0;
+    for (size_t k = WRITES_SHOWN - NEWEST_KEPT; k-- > 0;)
+        if (writes[k].number == 0 || writes[k].state >= WRITE_COPIED) leaves = k;
+    dlab_scene_remove(w->ctx->scene, dlab_world_now(w), WRITES, writes[leaves].number, DLAB_ITEM_LEFT);
+    memmove(writes + leaves, writes + leaves + 1, (WRITES_SHOWN - 1 - leaves) * sizeof *writes);
+    writes[WRITES_SHOWN - 1] = (recent_write){
+        .number = ++recent->count, .version = user->version, .key = user->key, .value = (uint32_t)user->value
+    };
+}
+
+void dlab_multi_region_show_operation(dlab_multi_region_monitor *x, const dlab_world *w, uint32_t node,
+                                      int64_t latency, bool failed)
 {
     dlab_scene *s = w->ctx->scene;
     const int64_t now = dlab_world_now(w);
@@ -103,8 +174,18 @@ void dlab_multi_region_show_operation(const dlab_world *w, uint32_t node, int64_
                       : reads ? "read"
                               : "write",
                       failed ? 1 : dlab_seconds(latency));
-    if (!failed && !reads)
-        dlab_scene_event(s, now, node, dlab_multi_region_entry(w->core->config, user),
-                         "saved label=%s latency=%.9f", dlab_value_name_of((uint32_t)user->value).text,
-                         dlab_seconds(latency));
+
+    /* The users of a region are drawn as one, with the states of the first. */
+    const dlab_multi_region *c = x->store;
+    const uint32_t client = node - c->first_client, region = dlab_multi_region_place_of(c, client);
+    x->recent->failing[region] += failed - x->recent->failed[client];
+    x->recent->failed[client] = failed;
+    dlab_scene_value(s, now, c->first_client + c->first_user[region], "failing",
+                     (double)x->recent->failing[region] / c->users[region]);
+    if (failed || reads) return;
+    list_write(x->recent, w, user);
+    dlab_scene_event(s, now, node, dlab_multi_region_entry(c, user),
+                     "saved label=%s latency=%.9f product=%u price=%s",
+                     dlab_value_name_of((uint32_t)user->value).text, dlab_seconds(latency), user->key,
+                     price_of(c, (uint32_t)user->value).text);
 }

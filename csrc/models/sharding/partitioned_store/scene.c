@@ -62,7 +62,7 @@ static uint32_t top_position(const store *s, uint32_t piece)
 void dlab_partitioned_store_show_top_key(store *s)
 {
     for (uint32_t piece = 0; piece < pieces_shown(s); piece++)
-        dlab_scene_put(s->ctx->scene, s->scheduler.now, MAP, TOP_KEY(piece), "top key at=%.9f track=0",
+        dlab_scene_put(s->ctx->scene, s->scheduler.now, MAP, TOP_KEY(piece), "top key at=%.9f track=0.7",
                        share_of(s, top_position(s, piece) + 0.5));
 }
 
@@ -102,7 +102,13 @@ void dlab_partitioned_store_show_map(store *s)
                        share_of(s, c[joined - 1].high), c->owner, c->owner + 1, c->moving,
                        c->moving && s->shards[c->owner].move.frozen_until > 0);
     }
+    double owned[DLAB_SCENE_ROLE_MAX] = { 0 };
+    for (size_t i = 0; i < s->chunks.count && arcs <= CHUNKS_SHOWN; i++) {
+        const store_chunk *c = chunk_at(s, i);
+        if (c->owner < DLAB_SCENE_ROLE_MAX) owned[c->owner] += c->high - c->low;
+    }
     for (uint32_t i = 0; i < s->shard_count && i < DLAB_SCENE_ROLE_MAX; i++) {
+        dlab_scene_value(scene, now, i, "owns", arcs <= CHUNKS_SHOWN ? share_of(s, owned[i]) : NAN);
         const store_shard *h = &s->shards[i];
         if (h->sends) put_copy(s, i);
         for (uint32_t k = 0, at = h->move.first; h->sends && k < h->move.dirty; k++, at = s->rows[at].next)

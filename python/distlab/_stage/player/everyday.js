@@ -13,6 +13,10 @@ export const EVERYDAY = {
       "rice salt soap milk cake kite lamp vase sofa bike drum rope",
     "#",
   ),
-  person: namesFrom("Ann Ben Cem Dev Eva Fay Gus Hal Ida Jo Kim Lee Mia Ned Oli Pia", "User\u00a0"),
+  person: namesFrom(
+    "Ann Ben Cem Dev Eva Fay Gus Hal Ida Jo Kim Lee Mia Ned Oli Pia " +
+      "Raj Sam Tom Uma Vic Wes Xia Yan Zoe Abe Bea Cy Dan Eli Flo Gil",
+    "User\u00a0",
+  ),
   price: (version) => `$${10 + version}`,
 };

@@ -1,5 +1,6 @@
 /* Where everything is in a scene's picture, wide or narrow. Nothing is placed by hand. */
 
+import { cardLayout } from "./cards.js";
 import { arrangeCircle } from "./circle.js";
 import { MARGIN } from "./lanes.js";
 import { arrangeLayers } from "./layers.js";
@@ -33,12 +34,14 @@ import { textOf } from "./values.js";
  * @property {Panel[]} panels
  * @property {Routes} routes
  * @property {boolean} [map]
+ * @property {View[]} [sets] the places that are drawn around cards
  */
 
 /** @type {Record<string, "circle" | "layers" | "none">} */
 const ARRANGEMENTS = {
   cluster: "circle",
   log: "circle",
+  replicas: "circle",
   path: "layers",
   store: "layers",
   ring: "none",
@@ -176,6 +179,8 @@ function makeLayout(scene, narrow) {
   const all = viewsOf(scene);
   if (scene.design.map && needsMap(scene, members, pairsOf(members, scene.tables.links), narrow))
     return mapLayout(scene, members, w, narrow);
+  const cards = cardLayout(scene, members, all, narrow, stackPanels);
+  if (cards) return cards;
   const { spots, routes, h, half } = placeDiagram(scene, members, all, narrow);
   const inside = spots.flatMap((spot) =>
     spot.panels.map(({ view }) => `${view.key.split(" ")[0]} ${spot.actors[0].number}`),

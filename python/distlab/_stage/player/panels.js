@@ -6,6 +6,7 @@ import { CELLS, GAUGE, GRID, LOG, PACK } from "./forms_rows.js";
 import { AXIS, RING } from "./forms_shared.js";
 import { HEAD, numberOfOwner } from "./frame.js";
 import { LANES } from "./lanes.js";
+import { LIST } from "./list.js";
 import { actorsTold } from "./subjects.js";
 import { drawName } from "./names.js";
 import { clamp, each, fit, group, text, toneOf, widthOf, wrap } from "./svg.js";
@@ -31,6 +32,7 @@ export const FORMS = {
   cells: CELLS,
   pack: PACK,
   gauge: GAUGE,
+  list: LIST,
   table: TABLE,
   tree: TREE,
   causality: CAUSALITY,

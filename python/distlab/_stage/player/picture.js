@@ -1,6 +1,7 @@
 /* The one renderer: a scene and a time give SVG as text. It has no state, no browser and no model. */
 
 import { drawActor, drawDotNames, drawEvents, drawIslands } from "./actors.js";
+import { drawPatches } from "./cards.js";
 import { AFTERGLOW } from "./frame.js";
 import { drawVeil, gutterOf, MARGIN, spaceTime } from "./lanes.js";
 import { layoutOf } from "./layout.js";
@@ -114,7 +115,7 @@ function layersOfFrame(frame) {
   const many = layout.spots.length > 24;
   const actors = layout.spots.map((spot) => drawActor(frame, spot));
   return [
-    drawIslands(frame) + drawWires(frame),
+    (layout.sets ? drawPatches : drawIslands)(frame) + drawWires(frame),
     drawFlows(frame, stripes, highestFlow(scene.beside, layout.narrow)),
     drawTokens(frame, stripes),
     drawGates(frame) + drawBranches(frame),

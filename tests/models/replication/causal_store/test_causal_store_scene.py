@@ -17,7 +17,7 @@ def test_a_site_holds_back_what_its_lane_in_the_trace_says_and_its_clock_counts_
             drawn = staged.drawn(time)
             for site in (actor["number"] for actor in drawn["actors"] if actor["status"] != "down"):
                 own = [item for item in drawn["items"] if item["owner"] == site]
-                waiting = {item["text"] for item in own if item["place"] == "held"}
+                waiting = {staged.items[item["row"]].label for item in own if item["place"] == "held"}
                 shown = {
                     i.label
                     for i in staged.items

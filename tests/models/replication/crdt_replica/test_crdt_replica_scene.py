@@ -1,11 +1,14 @@
 """The scene of the CRDTs against the run's table `content` and its metrics, and the past of the trace."""
 
+from string import ascii_lowercase
+
 import pytest
 
 import distlab as dl
 from staging import Staged, example, variations, with_rows
 
 NAME = "replication.crdt_replica"
+PRODUCTS = ["tea", "jam", "mug", "pen", "ink"]
 
 
 def last_frame(staged):
@@ -20,12 +23,13 @@ def last_frame(staged):
 def test_the_last_frame_shows_the_content_and_the_entries_of_the_run(kind):
     for staged in variations(NAME, 2, fixed={"type": kind, "keys": 5, "ops": 11, "replicas": 3}):
         run, frame = staged.run(keep=["content"]), last_frame(staged)
-        content = [chr(ord("a") + element) for element in run.tables["content"]["element"]]
+        names = ascii_lowercase if kind == "rga" else PRODUCTS
+        content = [names[element] for element in run.tables["content"]["element"]]
         shown = [text for _, text in sorted(frame.get(("value", 0), {}).items())]
         if kind.endswith("register"):
-            assert [text[0] for _, text in sorted(frame["entries", 0].items())] == content, staged
+            assert [text[:3] for _, text in sorted(frame["entries", 0].items())] == content, staged
         else:
-            assert shown == (content if kind == "rga" else sorted(set(content))), staged
+            assert shown == (content if kind == "rga" else sorted(set(content), key=names.index)), staged
         assert sum(len(frame.get(("entries", k), {})) for k in range(3)) == round(3 * run.entries) > 0, staged
 
 
@@ -69,4 +73,4 @@ def test_a_click_at_the_end_of_the_example_still_has_an_effect():
 def test_a_removal_is_said_to_spare_unseen_tags_only_without_the_bug():
     for bug in ("none", "untagged_remove"):
         (moment,) = Staged(NAME, 2440, example(NAME) | {"bug": bug}).moments("removes")
-        assert ("only the tags that it has seen" in moment.caption) == (bug == "none")
+        assert ("only the entries that it has seen" in moment.caption) == (bug == "none")

@@ -3,6 +3,7 @@
 from staging import Staged, example, variations
 
 NAME = "replication.leaderless_quorum_kv"
+SEED = 374
 FIXED = {"keys": 3, "nodes": 4, "n": 3, "conflict": "lww", "delete_fraction": 0, "sample_interval": 0.173}
 
 
@@ -40,17 +41,40 @@ def test_a_read_is_stale_only_if_its_set_can_miss_the_write_set():
 
 
 def test_the_ending_does_not_deny_a_stale_read_of_the_warm_up():
-    assert Staged(NAME, 40, example(NAME)).moments("stale")[0].time < 5.5
-    ending = Staged(NAME, 40, example(NAME) | {"warmup": 5.5}).scene.moments[-1].caption
+    assert Staged(NAME, SEED, example(NAME)).moments("stale")[0].time < 5.5
+    ending = Staged(NAME, SEED, example(NAME) | {"warmup": 5.5}).scene.moments[-1].caption
     assert ending.startswith("No read was stale in the run after its warm-up")
 
 
 def test_a_stale_read_is_blamed_on_the_quorums_only_if_they_need_not_overlap():
     for more, blamed in (({"r": 1}, True), ({"r": 1, "w": 3, "bug": "hint_counts_as_write"}, False)):
-        moments = Staged(NAME, 40, example(NAME) | more).moments("stale")
+        moments = Staged(NAME, 40, example(NAME) | {"keys": 2, "client_rate": 5} | more).moments("stale")
         assert {"r + w ≤ n" in moment.caption for moment in moments} == {blamed}
 
 
 def test_a_delete_reads_as_a_noun():
-    (moment,) = Staged(NAME, 40, example(NAME) | {"delete_fraction": 0.5}).moments("read")
+    (moment,) = Staged(NAME, SEED, example(NAME) | {"delete_fraction": 0.5}).moments("read")
     assert moment.caption.endswith("finds a delete.")
+
+
+def test_the_example_draws_a_stale_read_as_two_sets_that_do_not_meet():
+    staged = Staged(NAME, SEED, example(NAME))
+    time = staged.moments("stale")[0].time
+    wrote, read = (
+        {key for key, item in staged.held(place, -1, time).items() if item.part != "none"}
+        for place in ("write set", "read set")
+    )
+    old = {item["owner"] for item in staged.drawn(time)["items"] if item["text"].startswith("old")}
+    assert (wrote, read, old) == ({0, 1}, {2}, {2})
+    svg = staged.scene.still(time).svg
+    assert [svg.count(words) for words in (">last write<", ">last read<", "stale!<")] == [2, 1, 1]
+
+
+def test_the_listed_answers_are_those_of_the_history_and_each_value_has_its_own_price():
+    staged = Staged(NAME, 1, example(NAME) | {"clients": 30, "client_rate": 60, "keys": 2})
+    names = {(message.value, message.price) for message in staged.messages if message.kind == "write"}
+    assert len(names) == len(dict(names)) == len({price for _, price in names}) > 50
+    told = [item.outcome for item in staged.items if item.place == "replies"]
+    answered = staged.run(keep=["history"]).tables["history"]["type"] == 1
+    assert sum(outcome not in ("refused", "timeout") for outcome in told) == answered.sum()
+    assert told.count("outdated") == sum(event.kind == "stale" for event in staged.events) > 0

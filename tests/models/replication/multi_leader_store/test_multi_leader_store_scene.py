@@ -15,7 +15,8 @@ def test_the_drawn_values_and_vectors_agree_with_the_table_of_sites():
                 items = staged.drawn(float(row["time"]))["items"]
                 texts = {(item["place"], item["owner"], item["key"]): item["text"] for item in items}
                 values = {texts.get(("copies", site, 0)) for site in range(3)}
-                known = [[int(texts["vector", site, writer]) for site in range(3)] for writer in range(3)]
+                vectors = [staged.held("vector", site, float(row["time"])) for site in range(3)]
+                known = [[vector[writer].writes for vector in vectors] for writer in range(3)]
                 assert (len(values) > 1) == row["divergent"], staged
                 assert sum(max(counts) - count for counts in known for count in counts) == row["waiting"], (
                     staged
@@ -28,7 +29,7 @@ def test_after_a_conflict_the_site_shows_what_the_caption_says():
     conflicts = 0
     for seed in range(1, 5):
         for resolution in ("lww", "siblings", "merge"):
-            staged = Staged(NAME, seed, example(NAME) | {"resolution": resolution})
+            staged = Staged(NAME, seed, example(NAME) | {"resolution": resolution, "keys": 3, "write_rate": 0.6})
             events = [event for event in staged.events if event.kind == "conflict"]
             assert len({event.key for event in events}) == staged.run().conflict_keys, staged
             for event in events:
@@ -40,14 +41,14 @@ def test_after_a_conflict_the_site_shows_what_the_caption_says():
     assert conflicts > 10
 
 
-def test_the_example_tells_of_the_key_whose_vector_it_draws():
-    staged = Staged(NAME, 154, example(NAME))
+def test_the_example_tells_of_the_product_that_it_draws():
+    staged = Staged(NAME, 1484, example(NAME))
     told = [moment.caption for name in ("copy", "unheard", "conflict") for moment in staged.moments(name)]
-    assert len(told) == 4 and all("key 0" in caption for caption in told)
+    assert len(told) == 4 and all("tea" in caption for caption in told)
 
 
 def test_a_tie_is_not_said_to_be_decided_by_timestamps():
-    staged = Staged(NAME, 154, example(NAME) | {"bug": "ties_by_arrival", "timestamp_step": 5})
+    staged = Staged(NAME, 1484, example(NAME) | {"bug": "ties_by_arrival", "timestamp_step": 5})
     assert "timestamp" not in staged.moments("conflict")[0].caption
 
 
@@ -60,3 +61,14 @@ def test_a_reply_is_labelled_with_the_value_that_its_site_shows():
             assert getattr(reply, "label", None) == (shown and shown.label), staged
             replies += 1
     assert replies > 20
+
+
+def test_the_writes_that_are_listed_as_lost_are_those_that_the_run_counts():
+    lost = 0
+    for seed in range(30):
+        staged = Staged(NAME, seed, example(NAME) | {"keys": 1 + seed % 2, "skew": seed % 3})
+        run, listed = staged.run(), staged.held("writes", -1, staged.end).values()
+        if len(listed) == run.writes:
+            assert sum(write.discarded for write in listed) == run.lost, staged
+            lost += run.lost
+    assert lost > 10

@@ -9,6 +9,10 @@ from staging import Staged, example, variations
 NAME = "replication.multi_region"
 
 
+def listed(staged, state, time):
+    return {write.price for write in staged.held("writes", -1, time).values() if write.now == state}
+
+
 def test_the_recorded_latencies_and_losses_are_those_of_the_run():
     compared = 0
     for staged in variations(NAME, 5, fixed={"warmup": 0, "clients": 6, "client_rate": 3}):
@@ -25,11 +29,10 @@ def test_a_failover_loses_the_writes_that_were_drawn_as_not_sent():
     lost = 0
     for seed in range(1, 5):
         staged = Staged(NAME, seed, example(NAME))
-        (crash,) = staged.faults
-        unsent = {
-            item["text"] for item in staged.drawn(crash.time - 1e-6)["items"] if item["place"] == "unsent"
-        }
-        elsewhere = {item.label for item in staged.items if item.place == "copies" and item.owner != 0}
+        time = staged.moments("takes over")[0].time
+        unsent = listed(staged, "lost", time)
+        assert unsent == listed(staged, "alone", time - 1e-6), staged
+        elsewhere = {item.price for item in staged.items if item.place == "copies" and item.owner != 0}
         assert len(unsent) == staged.run().lost and not unsent & elsewhere, staged
         lost += len(unsent)
     assert lost > 0
@@ -43,14 +46,14 @@ def test_users_stand_with_their_region_under_its_name():
 
 def test_unsent_writes_stay_in_sight_and_survive_an_outage_without_a_failover():
     staged = Staged(NAME, 1, example(NAME) | {"outage": "1s"})
-    unsent = staged.held("unsent", 0, 4).values()
+    unsent = listed(staged, "alone", 4)
     assert len(unsent) == 2 and staged.run().lost == 0
-    assert {item.fate for item in unsent} == {"left"}
+    assert unsent <= {item.price for item in staged.items if item.place == "writes" and item.now == "copied"}
 
 
 def test_a_home_that_gets_more_keys_is_said_to_take_over():
     (moment, *_) = Staged(NAME, 1, example(NAME) | {"pattern": "home_per_key"}).moments("takes over")
-    assert moment.caption.startswith("Ireland takes over as the home of more keys.")
+    assert moment.caption.startswith("Ireland takes over as the home of more products.")
 
 
 def test_the_ending_does_not_deny_the_writes_that_conflicts_overwrite():
@@ -71,3 +74,9 @@ def test_a_user_enters_at_another_region_once_the_dns_answer_has_expired():
     moved = next(event for event in staged.events if event.kind == "reroutes")
     entries = [staged.state(moved.actor, "entry", time) for time in (0, moved.time - 1e-6, moved.time)]
     assert entries == ["Virginia", "Virginia", "Ireland"]
+
+
+def test_a_home_that_is_cut_off_is_not_said_to_take_writes_once_another_does():
+    staged = Staged(NAME, 1, example(NAME) | {"outage_kind": "isolated"})
+    for time, home in ((1, "Virginia"), (staged.moments("takes over")[0].time, "Ireland")):
+        assert [a["name"] for a in staged.drawn(time)["actors"] if a["label"] == "takes writes"] == [home]

@@ -1,0 +1,52 @@
+/* A place whose items stand below each other: a price list, or the messages of a chat. */
+
+import { drawCell, itemsOf, numberOfOwner, peakOf } from "./frame.js";
+import { keptInSight } from "./subjects.js";
+import { clamp, each, range, rect, text, widthOf } from "./svg.js";
+import { textOf } from "./values.js";
+
+/** @import {Form, Owner, View} from "./frame.js" */
+/** @import {Scene} from "./scene.js" */
+
+/** @type {(scene: Scene, view: View, owner: Owner) => number[]} those that it has within the window */
+const keysOfList = (scene, view, owner) =>
+  scene.once(`list ${view.key} ${owner?.number}`, () => {
+    const rows = scene.shelf(view.name, numberOfOwner(owner))?.rows ?? [];
+    return [...new Set(rows.map((row) => scene.tables.items.key[row]))].sort((a, b) => a - b);
+  });
+
+/** @type {(scene: Scene, view: View) => [number, number]} its number of lines, and their pitch */
+function shapeOfList(scene, view) {
+  const { head, rows = 6 } = view.design;
+  const counts = head ? view.peers.map((owner) => keysOfList(scene, view, owner).length) : [];
+  const lines = clamp(Math.max(peakOf(scene, view), ...counts), 1, rows);
+  return [lines, !head ? 25 : lines > 2 ? 20 : 36 - 6 * lines];
+}
+
+/** @type {Form} With a `head`, each key has a named line. Without one, the latest items are shown. */
+export const LIST = {
+  owners: "blocks",
+  least: 96,
+  height(scene, view) {
+    const [lines, pitch] = shapeOfList(scene, view);
+    return lines * pitch - 3;
+  },
+  draw(frame, view, { x, y, w }, owner) {
+    const [lines, pitch] = shapeOfList(frame.scene, view);
+    const { head } = view.design;
+    const items = itemsOf(frame, view, owner).filter(({ age }) => age === undefined);
+    const keys = head
+      ? keysOfList(frame.scene, view, owner).slice(0, lines)
+      : keptInSight(frame, view, [...items].reverse(), lines).map(({ key }) => key).reverse();
+    const heads = keys.map((key) => textOf(head, () => key));
+    const left = Math.max(0, ...heads.map((words) => (words ? widthOf(words, 12) + 7 : 0)));
+    return each(range(head ? keys.length || 1 : lines), (k) => {
+      const box = { x: x + left, y: y + k * pitch, w: w - left, h: pitch - 3 };
+      const item = items.find(({ key }) => key === keys[k]);
+      return (
+        text("small", x, box.y + box.h / 2 + 4, heads[k]) +
+        (item ? drawCell(item, box) : rect("slot", box.x, box.y, box.w, box.h, 4))
+      );
+    });
+  },
+};
