@@ -132,7 +132,7 @@ def test_names_stay_inside_their_cards_in_a_browser(driver, tmp_path):  # noqa: 
         const within = (a, b) => a.x >= b.x && a.x + a.width <= b.x + b.width && a.y >= b.y
           && a.y + a.height <= b.y + b.height;
         return [...document.querySelectorAll("text[class=bold]")].map((name) => [name.textContent,
-          [...name.parentNode.querySelectorAll(".box")].some((box) => within(name.getBBox(), box.getBBox()))]);
+          [...name.parentNode.querySelectorAll(".box")].some((b) => within(name.getBBox(), b.getBBox()))]);
     """)
     assert len(names) > 250 and [name for name, inside in names if not inside] == []
 

@@ -186,7 +186,7 @@ function drawCompactTexts(spot, note, style) {
     ? drawName("tiny bold", spot.name, 10, { x, y: y + 12, w: free + 2, h: 0 }) +
         text(`tiny ${style}`, x + after, y + 12, free > after + 20 ? fitNote(note, free - after, 9.5) : "")
     : drawName("small bold", spot.name, 11.5, { x, y: y + (high ? 15 : 22), w: free, h: high ? 19 : 32 }) +
-        text(`tiny ${style}`, x, y + 28, fitNote(note, free, 9.5));
+        drawName(`tiny ${style}`, fitNote(note, free, 8), 10, { x, y: y + 28, w: free + 2, h: 0 });
 }
 
 /** @type {typeof fit} of a label and a harm that do not fit together, only the harm */

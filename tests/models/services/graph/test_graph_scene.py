@@ -69,7 +69,8 @@ def test_narrow_boxes_keep_their_figures_lines_and_workers():
     rows = [f"name=s{k}, calls={'|'.join(f's{c}' for c in calls[k])}" for k in calls]
     topology = "; ".join(rows + [f"name=s{k}" for k in calls[3]])
     scene = dl.run("services.graph", topology=topology, arrival_rate=1e6, service="0.1us", jobs=200).show()
-    svg = scene.still("calm").svg
+    walked = scene._design | {"annotated": True}  # otherwise this would be a service map
+    svg = dl.Scene(scene._source, walked, scene.window).still("calm").svg
     assert ">answers a second<" in svg and "Busy workers" not in svg
     assert re.search(r'scale\(0\.\d+\)"><text class="figure', svg)
 
