@@ -10,7 +10,8 @@ import distlab as dl
 from distlab._stage import design as designs
 
 NOUNS = "saga|job|key|message|record|packet|call|command|entry|slot|offset|item|task|page|trace|set|account"
-NAMED = re.compile(rf"\b(?i:({NOUNS})) (\d[\d,]*\b(?!\.\d| times|\xa0)|[A-Z]\b)|\b([A-Z]\d+)\b")
+LABELS = r"[A-Z]+\d+|tea|jam|mug|pen"  # nodes, transactions, and the first products of the shop
+NAMED = re.compile(rf"\b(?i:({NOUNS})) (\d[\d,]*\b(?!\.\d| times|\xa0)|[A-Z]\b)|\b({LABELS})\b")
 
 
 def missing(scene: dl.Scene, narrow: bool = False) -> list[tuple[str, str]]:
@@ -23,7 +24,7 @@ def missing(scene: dl.Scene, narrow: bool = False) -> list[tuple[str, str]]:
         drawn = html.unescape(" ".join(re.findall(r'<text class="(?!caption|heading)[^>]*>([^<]*)', svg)))
         for noun, number, label in names:
             wanted = label or (int(number) % 100 if noun.lower() == "job" else number)
-            if re.search(rf"\b{noun.lower()} \d", drawn) and noun.lower() == "saga":
+            if noun.lower() == "saga":
                 wanted = f"saga {number}"
             if not re.search(rf"(?<![\d.]){wanted}(?!\d)", drawn):
                 found.append((label or f"{noun} {number}", caption))

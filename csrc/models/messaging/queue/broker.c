@@ -1,4 +1,5 @@
 /* The steps of the broker: accept messages, hand them out, and act on answers and timers. See queue.h. */
+#include "engine/scene/scene.h"
 #include "models/messaging/queue/internal.h"
 
 static subscription *subscription_of(queue_run *q, uint32_t node)
@@ -106,6 +107,7 @@ static void accept_message(queue_run *q, message *m, uint32_t attempt)
                        (p->durable || m->stored_in == q->broker_incarnation);
     if (dlab_queue_crashes(q, q->broker, QUEUE_BEFORE_STORE)) return;
     if (!known && is_full(q, m)) {
+        if (dlab_recording(q->ctx)) dlab_scene_event(q->ctx->scene, now(q), q->broker, DLAB_NOBODY, "full");
         dlab_queue_answer(q, m, attempt, REFUSE);
         return;
     }

@@ -10,6 +10,7 @@
 
 #include "engine/frame/trends.h"
 #include "engine/sim/whens.h"
+#include "engine/scene/scene.h"
 #include "models/services/load_balancer/load_balancer.h"
 
 #define BUGS(X)                                                                                        \
@@ -44,6 +45,19 @@ static const dlab_field param_fields[] = { DLAB_GROUP(params, setup, dlab_load_b
 static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, setup, dlab_load_balancer_metric_fields),
                                             DLAB_END };
 
+/* The load of the busiest server, as far as the parameters tell. */
+static double highest_load(const dlab_load_balancer *p)
+{
+    const int32_t policy = p->balancing.balancer;
+    const double work = p->offered_load * (double)p->servers, all = (double)(p->servers + p->added_servers);
+    const double slowest = p->slow_servers > 0 ? p->slow_factor : 1;
+    if (policy == DLAB_BALANCE_PICK_FIRST) return work * slowest;
+    if (policy == DLAB_BALANCE_RANDOM || policy == DLAB_BALANCE_ROUND_ROBIN || policy == DLAB_BALANCE_RING ||
+        policy == DLAB_BALANCE_MAGLEV)
+        return work / all * slowest;
+    return work / (all - (double)p->slow_servers * (1 - 1 / p->slow_factor));
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -51,6 +65,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_load_balancer applied = p->setup;
     const dlab_load_balancer_bugs planted = { .hash_by_address = p->bug == BUG_HASH_BY_ADDRESS,
                                               .ready_at_start = p->bug == BUG_READY_AT_START };
+    if (dlab_recording(ctx)) dlab_scene_value(ctx->scene, 0, DLAB_NOBODY, "load", highest_load(&applied));
     if (p->bug == BUG_SAME_CHOICE) applied.balancing.balancer_choices = 1;
     if (p->bug == BUG_DEEP_HEALTH_CHECK && applied.health.health_check == DLAB_HEALTH_SHALLOW)
         applied.health.health_check = DLAB_HEALTH_DEEP;
@@ -85,19 +100,6 @@ static const char *too_late(const dlab_load_balancer *p)
         return "dependency_outage has no effect because the run ends before dependency_fails_at; raise "
                "duration";
     return NULL;
-}
-
-/* The load of the busiest server, as far as the parameters tell. */
-static double highest_load(const dlab_load_balancer *p)
-{
-    const int32_t policy = p->balancing.balancer;
-    const double work = p->offered_load * (double)p->servers, all = (double)(p->servers + p->added_servers);
-    const double slowest = p->slow_servers > 0 ? p->slow_factor : 1;
-    if (policy == DLAB_BALANCE_PICK_FIRST) return work * slowest;
-    if (policy == DLAB_BALANCE_RANDOM || policy == DLAB_BALANCE_ROUND_ROBIN || policy == DLAB_BALANCE_RING ||
-        policy == DLAB_BALANCE_MAGLEV)
-        return work / all * slowest;
-    return work / (all - (double)p->slow_servers * (1 - 1 / p->slow_factor));
 }
 
 static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)

@@ -61,9 +61,11 @@ export function subjectRows({ scene, time }, view) {
     const { time: from, end, owner } = scene.tables.items;
     const away = (/** @type {number} */ row) => Math.max(0, from[row] - moment.time, moment.time - end[row]);
     const told = actorsTold(scene, moment).map(({ number }) => number);
+    const isOwnerTold = view.design.apart && told.some((number) => scene.shelf(view.name, number));
     const isOwn = (/** @type {number} */ row) => Number(told.includes(owner[row]));
     return rowsNamed(scene, view.design, moment.named ?? {})
       .filter((row) => view.peers.some((peer) => (peer?.number ?? -1) === owner[row]))
+      .filter((row) => !isOwnerTold || isOwn(row))
       .sort((a, b) => away(a) - away(b) || isOwn(b) - isOwn(a) || from[b] - from[a]);
   });
 }
