@@ -32,9 +32,9 @@ def keys_of(type_name):
 
 def test_the_design_has_only_keys_that_are_read(name):
     design = designs.load(name)
-    own = {"example", "faults", "strip", "question", "topic", "rows", "system"}
+    own = {"example", "faults", "strip", "question", "topic", "rows", "system", "walk"}
     assert set(design) <= keys_of("Design") | own
-    assert design["kind"] in ("cluster", "path", "log", "store", "ring", "lanes")
+    assert design["kind"] in ("cluster", "replicas", "path", "log", "store", "ring", "lanes")
     assert set(design["example"]) <= {"seed", "window", "lasts", "slowed", "set", "controls"}
     for section, type_name in SECTIONS.items():
         parts = design.get(section, [])
