@@ -307,6 +307,8 @@ def exact_text(model: Model, field: Field, row: Array, pool: Sequence[np.ndarray
     if field.type == "table":
         return table_text(field, row, pool)
     text = _core.format(model.name, field.name, row, pool)
+    if field.type == "distribution" and "empirical(" in text:  # which only points to its samples
+        return phrase.written(params.decode(model, field, row, pool))
     if "\n" in text:
         raise ValueError(f"{model.name}: {field.name} is too long for a page: {text[:60]} ...")
     return text

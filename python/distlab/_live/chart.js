@@ -105,7 +105,7 @@ function ySpan({ x, y, curves, goal, measured }) {
     const floor = Math.max(least, most / 1e9);
     return { low: y.low ?? floor * 0.8, high: y.high ?? top * Math.max(1.25, (top / floor) ** room), log };
   }
-  const fromZero = least >= 0 && (least < 0.6 * top || least === top || x.categories);
+  const fromZero = least >= 0 && (least < 0.6 * top || top - least <= 1e-9 * top || x.categories);
   const foot = smallestOf([least, ...all.map((p) => p.low)]);
   const below = foot - (marks.length > 0 ? room : 0.08) * (top - foot || Math.abs(top));
   const low = fromZero || (least >= 0 && below < 0) ? 0 : below;

@@ -16,7 +16,8 @@ const REQUEST_STEPS = 2e9; // of all runs of a request together: about a minute
 /**
  * What worker.js answers. Each kind of request fills only its own members.
  * @typedef {{points: number, values: Float64Array, remark: string, took: number, rows: ArrayBuffer,
- *   count: number, bytes: ArrayBuffer, names: string[] | null, verdict: object, noScatter: boolean[]}} CoreAnswer
+ *   count: number, bytes: ArrayBuffer, names: string[] | null, verdict: object,
+ *   noScatter: boolean[]}} CoreAnswer
  */
 /** @typedef {{mean: number, low: number, high: number, theory: number, agree?: boolean}} Estimate */
 /**

@@ -71,8 +71,8 @@ def models_of(held: JsonObject) -> str:
     return " ".join(name for name in _core.models() if name in every)
 
 
-def charts(curves: Curves, names: Sequence[str], room: int, plays: bool) -> tuple[JsonObject, JsonObject]:
-    """The first chart and as many others as fit into `room` bytes, with their values in each run."""
+def charts(curves: Curves, names: Sequence[str], capacity: int, plays: bool) -> tuple[JsonObject, JsonObject]:
+    """The first chart and as many others as fit into `capacity` bytes, with their values in each run."""
     found: JsonObject = {}
     values: JsonObject = {}
     points = curves.points
@@ -80,8 +80,8 @@ def charts(curves: Curves, names: Sequence[str], room: int, plays: bool) -> tupl
         chart = curves.chart(name)
         shown = dict.fromkeys(curve["y"]["name"] for curve in chart["curves"] if plays)
         own = {y: [points.values(point, y) for point in range(points.count)] for y in shown}
-        room -= len(page.packed([chart, own]))
-        if found and room < 0:
+        capacity -= len(page.packed([chart, own]))
+        if found and capacity < 0:
             break
         found[name] = chart
         values |= own
@@ -118,14 +118,14 @@ def _together(points: Points, chosen: Sequence[int], y: str) -> JsonObject:
         return {}
 
 
-def recordings(points: Points, opens: Sequence[int], y: str, room: int) -> JsonObject:
-    """The runs that play at once, and the typical runs of as many points as fit into `room` bytes."""
+def recordings(points: Points, opens: Sequence[int], y: str, capacity: int) -> JsonObject:
+    """The runs that play at once, and the typical runs of the points that fit into `capacity` bytes."""
     found = _together(points, opens, y) if opens else {}
-    room -= len(page.packed(found))
-    for point in _spread(points.count) if room > 0 else ():
+    capacity -= len(page.packed(found))
+    for point in _spread(points.count) if capacity > 0 else ():
         more = _together(points, [point], y)
-        room -= len(page.packed(more))
-        if room < 0 and found:
+        capacity -= len(page.packed(more))
+        if capacity < 0 and found:
             break
         found = more | found
     return found

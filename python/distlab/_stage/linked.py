@@ -26,7 +26,7 @@ from distlab._stage import designs, held, page
 from distlab._stage.curves import Curves
 from distlab._stage.points import Points, apart
 
-PAGE_DATA, RECORDINGS_PAGE, CHARTS_NOTEBOOK = 820_000, 620_000, 12_000  # bytes; a page stays below 1 MB
+PAGE_DATA, RECORDINGS_PAGE, CHARTS_NOTEBOOK = 780_000, 600_000, 12_000  # bytes; a page stays below 1 MB
 ROWS_NOTEBOOK = 5000  # up to here, an output has what the core of an exported lesson needs
 PAGE_CSS = (
     "body{margin:0;background:var(--page);color:var(--ink);font:15px/1.5 var(--sans)}"

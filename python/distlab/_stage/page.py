@@ -142,7 +142,7 @@ def embedded(value: object) -> str:
 
 
 def _deflated(text: str) -> str:
-    return base64.b64encode(gzip.compress(text.encode(), 7, mtime=0)).decode()
+    return base64.b64encode(gzip.compress(text.encode(), mtime=0)).decode()
 
 
 def packed(value: object) -> str:

@@ -75,7 +75,7 @@ def test_clicks_lead_to_the_typical_run_the_worst_and_a_pair(driver, tmp_path):
 def test_keys_choose_two_independent_runs_on_a_phone(driver, tmp_path):
     from selenium.webdriver import Keys
 
-    sweep = station(crn=False)
+    sweep = station(crn=False, service=dl.empirical([0.002, 0.01 / 3, 0.02]))
     page = Page(driver, dl.show(sweep, y="latency_mean"), tmp_path, 390)
     page.part("[role=application]").send_keys(Keys.RIGHT, Keys.ENTER, Keys.END, Keys.SHIFT, Keys.ENTER)
     assert page.playing() == [[k, sweep.array["latency_mean"][k].argsort()[3]] for k in (1, 2)]
