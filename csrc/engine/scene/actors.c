@@ -227,15 +227,15 @@ void dlab_scene_event(dlab_scene *s, int64_t time, uint32_t actor, uint32_t peer
     char buffer[TEXT_MAX];
     va_list arguments;
     const bool is_within = dlab_scene_within(s, time);
-    const bool listens = s->chooses && s->course.alarm == 0 && s->course.planned.count == 0 && time <= s->course.end;
+    const bool listens =
+        s->chooses && s->course.alarm == 0 && s->course.planned.count == 0 && time <= s->course.end;
     if (!(is_within || listens) || !dlab_scene_has(s, actor) || !dlab_scene_has(s, peer)) return;
     va_start(arguments, format);
     const char *text = dlab_scene_format(buffer, format, arguments);
     va_end(arguments);
     const uint32_t kind = dlab_scene_word(s, text, length_before(text, next_field(text)));
     if (!is_kept(s, kind)) return;
-    if (listens && dlab_scene_asks(s, "alarm", kind))
-        s->course.alarm = (double)time;
+    if (listens && dlab_scene_asks(s, "alarm", kind)) s->course.alarm = (double)time;
     if (!is_within) return;
     const double row[] = { (double)time, actor_cell(actor), actor_cell(peer),
                            dlab_scene_word(s, text, strlen(text)), 1 };

@@ -8,7 +8,7 @@
 enum {
     LEVEL_MAX = 8,
     STREAMS_MAX = 200, /* further streams tell only kinds apart */
-    LIST_LEVEL = 6, /* from here on, a list keeps only its ends */
+    LIST_LEVEL = 6,    /* from here on, a list keeps only its ends */
     LIST_END = 24,
     FIRST_FEW = 3,
     FIRSTS_MAX = 1200, /* rows that stay as the first of their actor; each episode gets a part */
@@ -65,7 +65,7 @@ double dlab_scene_size(const dlab_scene *s, int table, const double *row, seen_t
     return 1 + (double)length / 32;
 }
 
-/* Hashes of a text: all of it; with only its numbers of one digit; with only 0 and 1; up to its first value. */
+/* Hashes of a text: all of it; with no numbers but 0 to 9; with none but 0 and 1; up to its first value. */
 typedef struct likeness {
     uint32_t whole, look, sort, kind;
 } likeness;

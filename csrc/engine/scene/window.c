@@ -9,7 +9,7 @@ enum {
     FAULTS_SHOWN = 12, /* with more, a run has faults all the time, and the first few tell its story */
     FIRST_FAULTS = 3,
     AFTERMATH = 3, /* times the length of a fault */
-    RECOVERY = 8, /* times as long as that, a window may wait for the peak and the recovery */
+    RECOVERY = 8,  /* times as long as that, a window may wait for the peak and the recovery */
     RISE = 4,      /* times the usual value */
     RISE_LEAST = 10
 };
@@ -169,7 +169,8 @@ void dlab_scene_choose(dlab_scene *s)
     const double lead = (fmin(story.end, last) - story.begin) / 6;
     const double unit = dlab_scene_round_below(fmax(lead, (end - begin) / 8) / 2);
     const double from = floor((story.begin - lead) / unit) * unit, to = ceil(story.end / unit) * unit;
-    propose(s, from < lead ? 0 : from, to + lead > last ? last : to);
+    if (is_open && fmin(to, last) - from > 0.7 * last) propose(s, 0, last);
+    else propose(s, from < lead ? 0 : from, to + lead > last ? last : to);
 }
 
 bool dlab_scene_again(const dlab_scene *s, dlab_scene_request *request)

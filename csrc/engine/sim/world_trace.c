@@ -88,7 +88,8 @@ void dlab_world_show(dlab_world *w, uint32_t node)
 static void open_window(dlab_world *w, uint32_t starting)
 {
     int64_t before;
-    if (w->core->show == NULL || !dlab_scene_glances(w->ctx->scene, w->scheduler.now, w->core->nodes, &before) || before < 0)
+    if (w->core->show == NULL ||
+        !dlab_scene_glances(w->ctx->scene, w->scheduler.now, w->core->nodes, &before) || before < 0)
         return;
     for (uint32_t i = 0; i < w->core->nodes; i++)
         show_at(w, i, before, i == starting || w->nodes[i].status == DLAB_NODE_DOWN);

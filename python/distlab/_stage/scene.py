@@ -127,9 +127,7 @@ class Scene:
     def _record_chosen(self, window: Window) -> Take:
         take = self._with_components(self._record(window, ROWS_CHOSEN), ROWS_CHOSEN)
         if take.recording.end < min(window[1], take.recording.last) - 1e-9:  # times are whole nanoseconds
-            warn(
-                f"window: the scene ends at {take.recording.end:.6g} s, because it has too many records"
-            )
+            warn(f"window: the scene ends at {take.recording.end:.6g} s, because it has too many records")
         return take
 
     def _record_page(self, window: Window | None) -> Take:

@@ -301,3 +301,17 @@ def test_clicks_in_a_system_and_in_its_component_make_one_plan(driver, system, t
     shared.click('.tabs [value=""]')
     settle(shared)
     assert shared.has_recording(again._take.recording) and not page.errors()
+
+
+@needs_core
+def test_a_page_chooses_and_thins_a_window_as_python_does_and_a_click_keeps_its_past(driver, tmp_path):
+    scene = dl.show(dl.preset("retry_storm"))
+    page = Page(driver, scene.to_html(tmp_path / "storm.html"))
+    assert page.has_recording(scene._take.recording)
+    chosen = """session.simulate({}, null).then(({ recording: { begin, end, tables } }) =>
+      arguments[0]([begin, end, Array.from(tables.items.weight)]));"""
+    weights = scene._take.recording.tables["items"]["weight"].tolist()
+    assert driver.execute_async_script(PLAYER + chosen) == [*scene.window, weights]
+    page("transport.seek(20)")
+    page.click(".target")
+    assert "earlier events are unchanged" in page("return player.root.textContent")

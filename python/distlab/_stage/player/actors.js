@@ -49,6 +49,7 @@ export function appearanceOf(frame, { actors: [actor], merged }) {
   const get = scene.lookup(actor, time);
   const status = merged ? "up" : scene.status(actor, time);
   const row = design.timer ? scene.stateRow(actor.number, textOf(design.timer, get), time) : undefined;
+  const now = scene.shownAt(textOf(design.timer, get), time);
   const [set, due] =
     row === undefined || status === "down"
       ? [Number.NaN, Number.NaN]
@@ -62,7 +63,7 @@ export function appearanceOf(frame, { actors: [actor], merged }) {
     badge: textOf(design.badge, get),
     tone: toneOf(evaluate(design.tone, get) ?? "grey"),
     look: textOf(design.look, get) || "plain",
-    timer: due - time > 1e-12 * due ? clamp((due - time) / (due - set), 0, 1) : Number.NaN,
+    timer: due - now > 1e-12 * due ? clamp((due - now) / (due - set), 0, 1) : Number.NaN,
   };
   frame.drawn?.actors.push({ number: actor.number, name: actor.name, merged, ...appearance });
   return appearance;

@@ -107,7 +107,8 @@ function marksOf({ unit, zero }, values, most) {
   const power = size * 10 ** Math.floor(Math.log10(least / size));
   const ends = (/** @type {number} */ step) => [Math.floor(low / step + 0.02), Math.ceil(high / step - 0.02)];
   const step =
-    [1, 2, 3, 4, 5, 10, 20].map((k) => k * power).find((one) => ends(one)[1] - ends(one)[0] <= most) ?? high - low;
+    [1, 2, 3, 4, 5, 10, 20].map((k) => k * power).find((one) => ends(one)[1] - ends(one)[0] <= most) ??
+    high - low;
   const [first, last] = ends(step);
   return range(last - first + 1).map((k) => Number(((first + k) * step).toPrecision(12)));
 }
@@ -123,24 +124,37 @@ export function drawCurves(scene, { chart, curves, beside }, { x, y, w, h, margi
     numberOf(chart.level?.at, one.lookup(undefined, one.begin)),
   );
   const values = [...curves, ...beside].flatMap(({ points }) => points.map(([, value]) => value));
-  const marks = marksOf(chart, [...values, level, other].filter(Number.isFinite), Math.floor(h / MARKS_APART) - 1);
+  const marks = marksOf(
+    chart,
+    [...values, level, other].filter(Number.isFinite),
+    Math.floor(h / MARKS_APART) - 1,
+  );
   const [low, high] = [marks[0], marks[marks.length - 1]];
-  const top = (/** @type {number} */ value) => y + h - (h - 14) * clamp((value - low) / (high - low), -0.02, 1.02);
-  const numberText = (/** @type {number} */ value) => (value === 0 ? "0" : formatted(value, chart.unit ?? "g"));
+  const top = (/** @type {number} */ value) =>
+    y + h - (h - 14) * clamp((value - low) / (high - low), -0.02, 1.02);
+  const numberText = (/** @type {number} */ value) =>
+    value === 0 ? "0" : formatted(value, chart.unit ?? "g");
   let scale = each(marks, (value, k) => {
     const number = numberText(value);
     if (value < high && number === numberText(marks[k + 1])) return "";
-    const words = !chart.say || value < high ? number : number === "1" ? `${chart.say}: 1` : `${number} ${chart.say}`;
-    return line("wire grid", margin, top(value), x + w, top(value)) + text("tiny faint backed", margin, top(value) - 3, words);
+    const words =
+      !chart.say || value < high ? number : number === "1" ? `${chart.say}: 1` : `${number} ${chart.say}`;
+    return (
+      line("wire grid", margin, top(value), x + w, top(value)) +
+      text("tiny faint backed", margin, top(value) - 3, words)
+    );
   });
   if (Number.isFinite(level)) {
     const words = textOf(chart.level?.say, scene.lookup(undefined, scene.begin));
     const [wide, at] = [widthOf(words, 10), top(level)];
-    const start = at < y + 26 ? Math.max(x, margin + widthOf(`${numberText(high)} ${chart.say ?? ""}`, 10) + 16) : x + 6;
+    const start =
+      at < y + 26 ? Math.max(x, margin + widthOf(`${numberText(high)} ${chart.say ?? ""}`, 10) + 16) : x + 6;
     const crossings = (/** @type {number} */ from) =>
       crossingsOf(curves, { x: from - 3, y: at - 14, w: wide + 6, h: 13 }, left, top);
     // A cursor that opens at the end would cross words there.
-    const atLeft = start + wide < x + w && (scene.design.opens === scene.end || crossings(start) < crossings(x + w - wide));
+    const atLeft =
+      start + wide < x + w &&
+      (scene.design.opens === scene.end || crossings(start) < crossings(x + w - wide));
     scale +=
       line("tick dashed", x, at, x + w, at) +
       text(`tiny faint backed${atLeft ? "" : " end"}`, atLeft ? start : x + w, at - 4, words);

@@ -136,7 +136,7 @@ function drawMarks(view, get, { x, y, w, h }, left) {
 function drawSlots(frame, view, box, owner, keys, pitch) {
   const { x, y } = box;
   const h = box.h - marksHeight(view);
-  const get = frame.scene.lookup(owner, frame.time);
+  const get = frame.scene.lookup(owner, frame.scene.shownAt(`count.${view.name}`, frame.time));
   const drafts = numberOf(view.design.marks?.find((mark) => mark.drafts)?.at, get);
   const items = itemsOf(frame, view, owner).sort((a, b) => (a.age ?? -1) - (b.age ?? -1));
   const countFrom = (/** @type {number} */ least) =>

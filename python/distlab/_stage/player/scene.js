@@ -130,6 +130,7 @@ export class Scene extends Run {
    * @param {number} time
    */
   captionTime(time) {
+    if (this.design.axis) return "";
     const said = this.momentAt(time)?.time ?? time;
     return this.clock.screen(time) - this.clock.screen(said) > FRESH ? this.timeText(said) : "";
   }

@@ -10,6 +10,7 @@ import { holds, textOf } from "./values.js";
 /** @typedef {{points: Point[], say: string, tone: string, draw: string, area?: boolean}} Curve */
 
 const STEPS = 240;
+const TRIFLE = 5; // amid much traffic, an optional level up to this needs no chart
 const CURVES_MOST = 8;
 
 /**
@@ -25,7 +26,13 @@ const extremesOf = (rows, value, size) =>
 
 /** @type {(scene: Scene, series: Series, actor: Actor | undefined) => Point[]} */
 function pointsOfSamples(scene, { sample, messages, draw = "rate" }, actor) {
-  const { time, value, weight, sum: sums = weight, actor: actors } = messages ? scene.tables.messages : scene.tables.samples;
+  const {
+    time,
+    value,
+    weight,
+    sum: sums = weight,
+    actor: actors,
+  } = messages ? scene.tables.messages : scene.tables.samples;
   const named = messages
     ? scene.messages.rows
     : (scene.samples.get(scene.numbers.get(sample ?? "") ?? -1) ?? []);
@@ -99,7 +106,7 @@ function pointsOfLevels(scene, { state, place, merge = "sum" }, actors) {
 }
 
 /**
- * The time up to which the charts of the whole run are known; 0 if they are not, or if a walk has no use for them.
+ * The time up to which the charts of the whole run are known; 0 if they are not, and in a walk.
  * @param {Scene} scene
  */
 export const observedOf = (scene) =>
@@ -129,6 +136,7 @@ function pointsOf(scene, series, actors, whole) {
 function curvesOf(scene, series, whole) {
   const all = series.of ? scene.actorsOf(series.of) : [undefined];
   const apart = series.of !== undefined && !series.merge;
+  const trifle = scene.thinned && scene.design.flow && series.state ? TRIFLE : 0;
   return (apart ? all.slice(0, CURVES_MOST).map((actor) => [actor]) : [all])
     .map((actors, k) => ({
       points: pointsOf(scene, series, actors, whole),
@@ -137,7 +145,10 @@ function curvesOf(scene, series, whole) {
       tone: toneOf(series.tone ?? k + 1),
       draw: series.draw ?? (series.sample || series.messages ? "rate" : "step"),
     }))
-    .filter(({ points, say }) => say && !(series.optional && points.every(([, value]) => !value)));
+    .filter(
+      ({ points, say }) =>
+        say && !(series.optional && points.every(([, value]) => !(Math.abs(value) > trifle))),
+    );
 }
 
 /** @param {Scene} scene */
@@ -146,15 +157,9 @@ export const chartsOf = (scene, whole = false) =>
     (scene.design.charts ?? [])
       .map((chart, number) => ({ chart, number }))
       .filter(({ chart }) => holds(chart.if, scene.lookup(undefined, scene.begin)))
-      .map((one) => ({ ...one, curves: one.chart.series.flatMap((series) => curvesOf(scene, series, whole)) }))
+      .map((one) => ({
+        ...one,
+        curves: one.chart.series.flatMap((series) => curvesOf(scene, series, whole)),
+      }))
       .filter(({ curves }) => curves.length > 0),
-  );
-
-/**
- * Each curve with its name, and with the `unit` and `say` of its chart.
- * @param {Scene} scene
- */
-export const seriesOf = (scene, whole = true) =>
-  chartsOf(scene, whole).flatMap(({ chart: { unit, say }, curves }) =>
-    curves.map((curve) => ({ ...curve, name: curve.say, unit, say })),
   );

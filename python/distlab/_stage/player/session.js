@@ -63,10 +63,15 @@ export function pastOf(recording, time, other = recording) {
   if ([recording, other].some((one) => notesOf(one, "@interval").length > 0)) {
     const [own, theirs] = [recording, other].map((one) => notesOf(one, "@past"));
     const last = own.findLastIndex(([at]) => at < time && theirs.some(([same]) => same === at));
-    return own.slice(0, last + 1).reduce(
-      ({ count, sum }, [, value]) => ({ count: count + Math.floor(value / 65536), sum: (sum + value) % 65536 }),
-      { count: 0, sum: 0 },
-    );
+    return own
+      .slice(0, last + 1)
+      .reduce(
+        ({ count, sum }, [, value]) => ({
+          count: count + Math.floor(value / 65536),
+          sum: (sum + value) % 65536,
+        }),
+        { count: 0, sum: 0 },
+      );
   }
   const hashes = texts.map((text) => {
     let hash = 7;

@@ -21,7 +21,7 @@ import {
   toneOf,
   widthOf,
 } from "./svg.js";
-import { niceBelow, timeUnit } from "./values.js";
+import { formatted, niceBelow, timeUnit } from "./values.js";
 
 /** @import {Scene} from "./scene.js" */
 /** @import {Picture} from "./types.js" */
@@ -44,7 +44,7 @@ const bandsOf = (scene) =>
   scene.once("bands", () => {
     const actors = [...scene.actors.values()]
       .filter(({ design }) => !design.hidden && !design.merge)
-      .slice(0, 64);
+      .filter((actor, k) => k < 64 || scene.faultsOf.has(actor.node));
     const own = actors
       .filter(({ design }) => design.band)
       .flatMap((actor) =>
@@ -108,7 +108,10 @@ function drawSteps(scene, x, base, w) {
     const middle = clamp(x(time), half + 6, w - half - 6);
     if (middle + half > free) return "";
     free = middle - half - 10;
-    return line("tick", x(time), base + 6, x(time), base + 13) + text("tiny faint middle", middle, base + 25, words);
+    return (
+      line("tick", x(time), base + 6, x(time), base + 13) +
+      text("tiny faint middle", middle, base + 25, words)
+    );
   });
 }
 
@@ -146,7 +149,10 @@ function drawFunnel(scene, far, last, y) {
   const step = niceBelow(last / size / (right < 500 ? 2.5 : 5));
   const sides = [from, from, left, right, to, to];
   return (
-    path("area sheen", sides.map((at, k) => [at, y + [0, 16, FUNNEL, FUNNEL, 16, 0][k]])) +
+    path(
+      "area sheen",
+      sides.map((at, k) => [at, y + [0, 16, FUNNEL, FUNNEL, 16, 0][k]]),
+    ) +
     each(range(Math.floor(last / size / step + 1e-9) + 1), (k) => {
       const [at, words] = [far(k * step * size), `${Number((k * step).toPrecision(6))} ${unit}`];
       const middle = Math.min(at, right + 6 - widthOf(words, 10) / 2);
@@ -168,7 +174,12 @@ function drawMarked(scene, far, y, h) {
     rect("area sheen", far(scene.begin), y, wide(scene.begin, longerOf(scene).end), h) +
     group(
       "red",
-      each(faults, ([from, to]) => rect("wash faded", far(from), y, wide(from, to), h) + rect("fill", far(from), y, wide(from, to), 1.5)),
+      each(
+        faults,
+        ([from, to]) =>
+          rect("wash faded", far(from), y, wide(from, to), h) +
+          rect("fill", far(from), y, wide(from, to), 1.5),
+      ),
     )
   );
 }
@@ -192,7 +203,9 @@ function drawCharts(scene, x, left, width) {
   const veils = all.map(({ chart, number, curves }, k) => {
     const whole = k < wholes.length;
     const isKeyed = number === all[k - 1]?.number && curves.length === all[k - 1].curves.length;
-    const keys = isKeyed ? { drawn: "", h: -4 } : drawKeys(curves, { x: margin, y, w: width + MARKS_WIDTH, h: 0 });
+    const keys = isKeyed
+      ? { drawn: "", h: -4 }
+      : drawKeys(curves, { x: margin, y, w: width + MARKS_WIDTH, h: 0 });
     const h = CHART_HEIGHTS[whole && isShort ? 2 : all.length > 1 ? 1 : 0];
     const box = { x: left, y: y + keys.h, w: width, h, margin };
     const beside = chartsOf(scene.beside ?? scene, whole).find((one) => one.number === number)?.curves ?? [];
@@ -213,6 +226,21 @@ function drawCharts(scene, x, left, width) {
     return { y: box.y + 10, h: h - 7, whole };
   });
   return { y, fixed, above, veils, far, last, neck };
+}
+
+/** @type {(scene: Scene) => string} why lengths along the axis are not what they seem */
+function noteOf(scene) {
+  const { begin, end, design } = scene;
+  const isStretched = range(20).some(
+    (k) => Math.abs(20 * scene.share(begin + ((end - begin) * k) / 20) - k) > 0.2,
+  );
+  const isSampled = design.places?.some(
+    ({ form, name }) => form === "lanes" && scene.snapshots.has(`count.${name}`),
+  );
+  return (
+    (isSampled ? `Bars are sampled every ${formatted(scene.grid, "time")}. ` : "") +
+    (isStretched ? "Time is stretched around the dots." : "")
+  ).trim();
 }
 
 /**
@@ -247,12 +275,12 @@ function drawFixed(scene, w, least) {
     );
   });
   const base = y + BAND * lanes + 9;
-  const isStretched = range(20).some(
-    (k) => Math.abs(longer.share(longer.begin + ((longer.end - longer.begin) * k) / 20) - k / 20) > 0.01,
-  );
-  above += (scene.design.axis ? drawSteps : drawRuler)(longer, x, base, w) + line("rail", left, base, w - MARGIN, base);
-  if (isStretched) above += text("tiny faint end", w - MARGIN, base + 39, "Time is stretched around the dots.");
-  return { ...charts, above, base, left, width, x, h: base + (isStretched ? 43 : 30) };
+  const note = noteOf(longer);
+  above +=
+    (scene.design.axis ? drawSteps : drawRuler)(longer, x, base, w) +
+    line("rail", left, base, w - MARGIN, base);
+  if (note) above += text("tiny faint end", w - MARGIN, base + 39, note);
+  return { ...charts, above, base, left, width, x, h: base + (note ? 43 : 30) };
 }
 
 /** @type {typeof drawFixed} */
