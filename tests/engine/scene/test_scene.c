@@ -117,6 +117,33 @@ static void a_full_window_ends_early_in_whichever_order_rows_come(void **state)
     expect(s, "events", "1 0 -1 'e' | 2 0 -1 'e' | 3 0 -1 'e' | ");
 }
 
+/* A job comes each ms and stays for 2 s, and a fault lasts from 20 s to 21 s. */
+static void a_busy_run_gets_a_window_around_its_fault_or_runs_out_of_memory(void **state)
+{
+    (void)state;
+    const char *names = "@all\n@thin\n@list:queue\n@chart:place:sum::queue\n@warns:place:sum::queue";
+    for (size_t memory_max = 0; memory_max < 1500000; memory_max += 200000) {
+        dlab_scene_request request = { 0, INFINITY, 500, memory_max, names, true };
+        dlab_error err = { 0 };
+        size_t size = 0;
+        for (bool again = true; again;) {
+            dlab_scene *s = dlab_scene_open(&request, NULL);
+            for (int k = 0; k < 40000; k++) {
+                const int64_t now = k * INT64_C(1000000);
+                if (k == 20000) dlab_scene_fault(s, now, 1, 0, DLAB_NOBODY, "pause");
+                if (k == 21000) dlab_scene_heal(s, now, 1);
+                dlab_scene_stay(s, now, now + S(2), DLAB_PLACE("queue", DLAB_NOBODY), k, "job");
+                dlab_scene_value(s, now, DLAB_NOBODY, "arrived", k);
+            }
+            again = dlab_scene_finish(s, &size, &err) != NULL && dlab_scene_again(s, &request);
+            dlab_scene_close(s);
+        }
+        if (memory_max > 0 && err.code == DLAB_ELIMIT) continue;
+        assert_int_equal(err.code, DLAB_OK);
+        assert_true(request.begin > 19 && request.begin < 20 && request.end == 24);
+    }
+}
+
 static void large_systems_are_counted(void **state)
 {
     (void)state;
@@ -148,9 +175,9 @@ static void each_model_records_within_the_same_budget_of_steps(void **state)
             continue;
         dlab_error err = { 0 };
         size_t size;
+        const char *names = "@all\n@thin\n@pack:queue\n@log:log\n@chart:dots:sum::latency";
         const size_t memory_max = (m - dlab_models) % 2 == 0 ? 0 : 120000;
-        dlab_scene *s =
-            dlab_scene_open(&(dlab_scene_request){ 0, INFINITY, 2000, memory_max, NULL, false }, &err);
+        dlab_scene *s = dlab_scene_open(&(dlab_scene_request){ 0, 50, 2000, memory_max, names, false }, &err);
         dlab_study plain = { .model = *m, .seed = 1, .sweep = { .steps_max = 60000 } }, shown = plain;
         shown.sweep.scene = s;
         assert_int_equal(dlab_study_run(&shown), dlab_study_run(&plain));
@@ -170,6 +197,7 @@ int main(void)
         cmocka_unit_test(copies_of_a_message_end_in_order_and_one_that_waits_has_arrived),
         cmocka_unit_test(items_change_and_go_and_pruning_keeps_those_that_were_put),
         cmocka_unit_test(a_full_window_ends_early_in_whichever_order_rows_come),
+        cmocka_unit_test(a_busy_run_gets_a_window_around_its_fault_or_runs_out_of_memory),
         cmocka_unit_test(large_systems_are_counted),
         cmocka_unit_test(a_state_out_of_order_is_an_error),
         cmocka_unit_test(each_model_records_within_the_same_budget_of_steps),

@@ -99,12 +99,12 @@ def test_a_wrong_window_is_refused(window, error, words):
 
 
 def test_a_window_with_too_many_records_is_thinned():
-    recording = dl.run("services.graph", jobs=80_000).show((0, None))._take.recording
+    recording = dl.run("services.graph", jobs=150_000).show((0, None))._take.recording
     assert recording.is_thinned and recording.end == recording.last and recording.rows <= 400_000
 
 
 def test_a_window_with_too_many_faults_is_cut_with_a_warning():
-    run = dl.run("services.graph", jobs=1000, faults="kind=pause, node=0, at=1ms, every=2ms, lasts=0.1ms")
+    run = dl.run("services.graph", jobs=1000, faults="kind=pause, node=0, rate=500, lasts=0.1ms")
     with pytest.warns(dl.DistlabWarning, match="the scene ends at"):
         run.show((0, None))
 

@@ -313,5 +313,5 @@ def test_a_page_chooses_and_thins_a_window_as_python_does_and_a_click_keeps_its_
     weights = scene._take.recording.tables["items"]["weight"].tolist()
     assert driver.execute_async_script(PLAYER + chosen) == [*scene.window, weights]
     page("transport.seek(20)")
-    page.click(".target")
+    page.click(".targets button")
     assert "earlier events are unchanged" in page("return player.root.textContent")
