@@ -155,7 +155,7 @@ static int run_row(job *j, worker *w, size_t row)
         return ctx->err.code;
     ctx->pool = &w->ready.pool;
     ctx->own_tables = w->ready.own;
-    if (dlab_recording(ctx)) dlab_scene_expect(ctx->scene, j->model, w->ready.row);
+    if (dlab_recording(ctx)) dlab_scene_expect(ctx->scene, j->model, w->ready.row, false);
     const int code =
         open_histograms(j, ctx, metrics) ? ctx->err.code : j->model->run(w->ready.row, metrics, ctx);
     if (code != DLAB_OK || ctx->err.code != DLAB_OK) return name_model(ctx, code ? code : DLAB_EBROKEN);

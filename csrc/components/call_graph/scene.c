@@ -124,7 +124,7 @@ static void show_component(graph *g, const service *s)
     const named_nodes own = own_nodes(s->component);
     dlab_pool pool;
     dlab_scene_expect(g->ctx->scene, dlab_setup_model(s->component->setup),
-                      dlab_setup_params(s->component->setup, &pool));
+                      dlab_setup_params(s->component->setup, &pool), s->component->port.demand.has_callees);
     dlab_scene_actor(g->ctx->scene, actor_at(s->number, 0), s->first_node,
                      "component number=%d first=%u nodes=%u model=%s name=%s", s->number, own.first,
                      own.count, dlab_setup_model(s->component->setup)->name,

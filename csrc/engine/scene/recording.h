@@ -33,8 +33,9 @@ bool dlab_scene_within(dlab_scene *s, int64_t time);
  * the charts need it, and at most once in `calls`. */
 bool dlab_scene_glances(dlab_scene *s, int64_t time, size_t calls, int64_t *at);
 
-/* Note the faults whose times are parameters of a model, as its `course` names them. */
-void dlab_scene_expect(dlab_scene *s, const dlab_model *model, const void *params);
+/* Note the faults whose times are parameters of a model, as its `course` names them. The callees of a
+ * component replace its dependency. */
+void dlab_scene_expect(dlab_scene *s, const dlab_model *model, const void *params, bool has_callees);
 
 /* A value of the whole run, such as "param.nodes" or "result.hit_ratio". Without a text it is a number. */
 void dlab_scene_outcome(dlab_scene *s, const char *name, double value, const char *text);

@@ -38,7 +38,7 @@ static double time_named(const dlab_layout *layout, const void *params, const ch
     return INFINITY;
 }
 
-void dlab_scene_expect(dlab_scene *s, const dlab_model *model, const void *params)
+void dlab_scene_expect(dlab_scene *s, const dlab_model *model, const void *params, bool has_callees)
 {
     spans *list = &s->course.planned;
     if (model->course == NULL || s->course.count == 0) return;
@@ -47,6 +47,7 @@ void dlab_scene_expect(dlab_scene *s, const dlab_model *model, const void *param
     (void)dlab_layout_init(layout, model->params, &s->err);
     for (const char *at = model->course; (at = strchr(at, '@')) != NULL;) {
         const double begin = round(time_named(layout, params, ++at));
+        if (has_callees && begins_with(at, "dependency_")) continue;
         at += strcspn(at, "+ ");
         const double length = *at == '+' ? time_named(layout, params, at + 1) : 0;
         if (begin < INFINITY && (*at != '+' || length > 0) && list->count < SPANS_MAX)

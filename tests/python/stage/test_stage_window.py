@@ -152,3 +152,9 @@ def test_a_thinned_election_is_told_as_in_the_complete_recording():
     assert told[0] == told[1] and len(told[0]) >= 4
     assert json.loads(thin._stills.call("drawn", elected.time))["problems"] == []
     assert "Time is stretched" in thin.still(elected).svg
+
+
+def test_the_chart_of_a_system_marks_the_faults_of_its_plan_and_no_others():
+    source = model_run(dl.Model(GRAPH), 1, SYSTEMS["bank"])
+    recording = source.record(Request((8, 9), 3000, designs.names_of(GRAPH))).recording
+    assert np.transpose(notes(recording, "@fault")).tolist() == [[4, 7], [11, 13]]

@@ -21,14 +21,14 @@ import {
   toneOf,
   widthOf,
 } from "./svg.js";
-import { formatted, niceBelow, timeUnit } from "./values.js";
+import { formatted, niceBelow, numberOf, timeUnit } from "./values.js";
 
 /** @import {Scene} from "./scene.js" */
 /** @import {Picture} from "./types.js" */
 /** @typedef {{from: number, to: number, words: string[], tone: string, lane: number}} Band */
 
 const CHART_HEIGHTS = [74, 58, 44]; // of one chart, of each of two, and of an overview
-const MARKS_WIDTH = 40;
+const MARKS_WIDTH = 44;
 const FUNNEL = 30;
 const WINDOW_LEAST = 0.2; // of the run; a shorter window has charts of its own
 const BAND = 19;
@@ -216,7 +216,8 @@ function drawCharts(scene, x, left, width) {
     if (whole && k === 0) {
       const part = last < scene.recording.last ? "the first part of the run" : "the whole run";
       const more = notesOf(scene.recording, "@unmarked").length > 0 ? ", too many faults to mark" : "";
-      if (!chart.level) above += text("tiny faint end", left + width, box.y + 11, part + more);
+      const level = numberOf(chart.level?.at, scene.lookup(undefined, scene.begin)); // its words stand there
+      if (!Number.isFinite(level)) above += text("tiny faint end", left + width, box.y + 11, part + more);
     }
     if (k === wholes.length - 1) {
       neck = y - 8;
