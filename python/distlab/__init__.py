@@ -103,7 +103,7 @@ _GROUPS = {
         "Running": "run sweep plot show explore compare load",
         "Values": "axis table fault faults topology setup",
         "Distributions": "constant uniform exponential lognormal pareto mixture empirical",
-        "Results": "Run Sweep Comparison Scene LinkedView Trace Model DistlabWarning",
+        "Results": "Run Sweep Comparison Scene Trace Model DistlabWarning",
     },
     "Studies": {
         "Questions": "whatif solve sensitivity optimise sample failure_region readiness_gate",
@@ -125,7 +125,7 @@ _GROUPS = {
         "Your model or lesson": "register lesson",
     },
     "Types": {
-        "Returned by the core": "Axis Catalogue Distribution Explorer Hit Hits Preset Table",
+        "Returned by the core": "Axis Catalogue Distribution Explorer Hit Hits LinkedView Preset Table",
         "Returned by studies": "WhatIf Solution Sensitivity Optimum ParetoFront FailureRegion ReadinessGate "
         "Fit ScalabilityFit Estimate MissRatios Measurement Measurements KafkaWhatIf SchemaReport Quorums "
         "QuorumStrategy DrillReport PolicyScore DrillChecklist",

@@ -1,13 +1,14 @@
 /* A core that a page holds in itself is written in base 85, which is a sixteenth shorter than base 64.
- * parts.py writes it, and scripts find it as `distlabCoreBytes`. Scenes that were stored in a notebook's
+ * page.py writes it, and scripts find it as `distlabCoreBytes`. Scenes that were stored in a notebook's
  * outputs by release 0.2.0 look for `distlabCore`, in base 64. Each form is made at its first use. */
 
 /**
- * Five digits make four bytes. The digits begin at "(", and "!" stands for "<".
- * @param {string} text
+ * Five digits make four bytes. The digits begin at "(", "!" stands for "<", and "#" for a backslash.
+ * @param {string} digits
  * @param {number} size in bytes
  */
-function fromBase85(text, size) {
+function fromBase85(digits, size) {
+  const text = digits.trim().replaceAll("!", "<").replaceAll("#", "\\");
   const bytes = new DataView(new ArrayBuffer(size + 3));
   for (let k = 0; 4 * k < size; k++) {
     let word = 0;
@@ -41,7 +42,7 @@ function offer(name, make) {
 
 export function offerCore() {
   const held = document.getElementById("distlab-core");
-  const digits = () => (held?.textContent ?? "").trim().replaceAll("!", "<");
-  offer("distlabCoreBytes", () => fromBase85(digits(), Number(held?.dataset.bytes)));
+  offer("distlabFromBase85", () => fromBase85); // for the scripts of the same page
+  offer("distlabCoreBytes", () => fromBase85(held?.textContent ?? "", Number(held?.dataset.bytes)));
   offer("distlabCore", () => toBase64(Reflect.get(globalThis, "distlabCoreBytes")));
 }

@@ -35,16 +35,16 @@ def scripts(names: tuple[str, ...], start: str, core: str | None = None, setting
     the scripts are compressed to make room for it.
     """
     code = f"{bundle(names, HERE)}\n{start}"
-    element = f'<script type="module">{code}</script>' if core else _page.self_extracting(code)
+    element = f'<script type="module">{code}</script>' if core else _page.self_extracting(code, True)
     return _page.core_elements(settings, core) + element
 
 
-def stage(settings: str, page: str = "") -> str:
+def stage(settings: str, page: str = "", core: str | None = None) -> str:
     """The elements that play any setting of the models which this text names. `page` may have the player."""
     if not any(name in settings and design.load(name) for name in _core.models()):
         return ""
-    player = _page.player_element()
-    return f"<script>{designs.script(settings)}</script>{'' if player in page else player}"
+    player = "" if _page.player_element() in page else _page.player_element(beside_core=core is None)
+    return f"<script>{designs.script(settings)}</script>{player}"
 
 
 def figures(page: str, core: str | None = None) -> str:
@@ -52,5 +52,5 @@ def figures(page: str, core: str | None = None) -> str:
     if not available():
         return ""
     settings = " ".join(spec for _, spec in re.findall(r"""data-spec=(["'])(.*?)\1""", page))
-    staged = stage(settings, page) if re.search("dl-live|distlab-linked", page) else ""
+    staged = stage(settings, page, core) if re.search("dl-live|distlab-linked", page) else ""
     return staged + markup.style(style(*PANEL_STYLE)) + scripts(("live",), "startFigures();", core, settings)

@@ -193,7 +193,8 @@ async function mountSweep(host, packed, css, ask) {
   /** @type {SweepData} */
   const data = await unpacked(packed);
   view.show(data).then(() => {
-    new IntersectionObserver((all) => all.at(-1)?.isIntersecting || view.linked.stage.pause()).observe(host);
+    const { stage } = view.linked;
+    new IntersectionObserver((seen) => seen.at(-1)?.isIntersecting || stage.pause()).observe(host);
     host.dataset.ready = "true";
   });
   return Object.assign(host, { view }).view;

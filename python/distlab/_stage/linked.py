@@ -100,7 +100,8 @@ class LinkedView:
 
     def _block(self, core: JsonObject, missing: str, charts: int, recordings: int | None) -> str:
         """The view without a kernel. charts, recordings: the bytes that further ones may take."""
-        data, points = self._data() | {"id": ""}, self._points
+        data, points = self._data(), self._points
+        data["id"] = ""  # the same view gives the same text
         metrics = {name: title for name, title in data["metrics"] if "." not in name}  # those repeat the runs
         plays = not data["why"]
         data["charts"], values = held.charts(self._curves, list(metrics), charts, plays)

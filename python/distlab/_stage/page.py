@@ -36,7 +36,6 @@ OWN_KEYS = (
     "system",
 )  # of a design; the player does not read them
 EXTRACT = (
-    'const bytes = Uint8Array.from(atob("PACKED"), (c) => c.charCodeAt(0));'
     'const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));'
     "const textContent = await new Response(stream).text();"
     'document.body.append(Object.assign(document.createElement("script"), { type: "module", textContent }));'
@@ -145,15 +144,30 @@ def _deflated(text: str) -> str:
     return base64.b64encode(gzip.compress(text.encode(), mtime=0)).decode()
 
 
+def _base85(data: bytes) -> str:
+    """As embedded.js reads it."""
+    words = np.frombuffer(data + bytes(-len(data) % 4), ">u4").astype(np.int64)
+    digits = words[:, None] // 85 ** np.arange(4, -1, -1) % 85 + ord("(")
+    return str(digits.astype(np.uint8).tobytes().decode().replace("<", "!").replace("\\", "#"))
+
+
 def packed(value: object) -> str:
     """JSON as a short text, for `unpacked` in player/packed.js."""
     return _deflated(json.dumps(value, separators=(",", ":")))
 
 
-@functools.lru_cache(maxsize=4)
-def self_extracting(code: str) -> str:
-    """A script element that holds a module in a third of its size, and runs it."""
-    return f'<script type="module">{EXTRACT.replace("PACKED", _deflated(code))}</script>'
+@functools.lru_cache(maxsize=8)
+def self_extracting(code: str, beside_core: bool = False) -> str:
+    """A script element that holds a module in a third of its size, and runs it.
+
+    beside_core: the page holds a core in itself, so it can read base 85, which is shorter.
+    """
+    if beside_core:
+        data = gzip.compress(code.encode(), mtime=0)
+        read = f'distlabFromBase85("{_base85(data)}", {len(data)})'
+    else:
+        read = f'Uint8Array.from(atob("{_deflated(code)}"), (c) => c.charCodeAt(0))'
+    return f'<script type="module">const bytes = {read};{EXTRACT}</script>'
 
 
 def player_style() -> str:
@@ -167,20 +181,17 @@ def stage() -> str:
     return f"{{{script.bundle('offer')}\nofferStage({player_style()});}}"
 
 
-def player_element() -> str:
+def player_element(beside_core: bool = False) -> str:
     """The script that offers the player, and plays all blocks above it."""
-    return self_extracting(f"{stage()}distlabStage.mountBlocks(distlabStage.css);")
+    return self_extracting(f"{stage()}distlabStage.mountBlocks(distlabStage.css);", beside_core)
 
 
 def _held_core(settings: str) -> str:
     """The elements that hold the `core_for` these settings in a page; embedded.js reads them."""
     data = cores.core_for(settings).read_bytes()
-    words = np.frombuffer(data + bytes(-len(data) % 4), ">u4").astype(np.int64)
-    digits = words[:, None] // 85 ** np.arange(4, -1, -1) % 85 + ord("(")
-    text = digits.astype(np.uint8).tobytes().decode().replace("<", "!")
     code = script.bundle("embedded", cores.HERE)
     return (
-        f'<script type="text/plain" id="distlab-core" data-bytes="{len(data)}">{text}</script>'
+        f'<script type="text/plain" id="distlab-core" data-bytes="{len(data)}">{_base85(data)}</script>'
         f"<script>{{{code}offerCore();}}</script>"
     )
 

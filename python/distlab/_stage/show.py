@@ -23,26 +23,21 @@ if TYPE_CHECKING:
     from distlab._inputs.presets import Preset
     from distlab._stage.linked import LinkedView
 
+Part = tuple[Duration, Duration | None] | None  # of a run
 AXES = ("x", "y", "hue")
 
 
 @overload
 def show(
-    model: str | Model | Preset | Run,
-    /,
-    *,
-    seed: int | None = None,
-    window: tuple[Duration, Duration | None] | None = None,
-    **params: object,
+    model: str | Model | Preset | Run, /, *, seed: int | None = None, window: Part = None, **params: object
 ) -> Scene: ...
 @overload
 def show(
-    model: Sweep | Comparison | Run,
-    other: Sweep | Run | None = None,
-    /,
-    *,
-    window: tuple[Duration, Duration | None] | None = None,
-    **params: object,
+    model: Sweep | Comparison, /, *, seed: None = None, window: Part = None, **params: object
+) -> LinkedView: ...
+@overload
+def show(
+    model: Sweep | Run, other: Sweep | Run, /, *, seed: None = None, window: Part = None, **params: object
 ) -> LinkedView: ...
 def show(
     model: str | Model | Preset | Run | Sweep | Comparison,
@@ -50,7 +45,7 @@ def show(
     /,
     *,
     seed: int | None = None,
-    window: tuple[Duration, Duration | None] | None = None,
+    window: Part = None,
     **params: object,
 ) -> Scene | LinkedView:
     """Show a model at work, or the runs behind your results.
@@ -83,7 +78,7 @@ def show(
     return _example(model, seed, window, params)
 
 
-def _of_results(result: object, other: object, window: Any, given: dict[str, Any]) -> Scene | LinkedView:
+def _of_results(result: object, other: object, window: Part, given: dict[str, Any]) -> Scene | LinkedView:
     from distlab._stage import linked
 
     takes = ("window",) if isinstance(result, Run) and other is None else (*AXES, "window")
@@ -107,7 +102,7 @@ def _of_results(result: object, other: object, window: Any, given: dict[str, Any
     )
 
 
-def _example(model: str | Model | Preset, seed: int | None, window: Any, params: dict[str, Any]) -> Scene:
+def _example(model: str | Model | Preset, seed: int | None, window: Part, params: dict[str, Any]) -> Scene:
     fixed = fixed_by_preset(model, params)
     asked, arguments = model, params
     model, params = find_with(model, params)
