@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from distlab._base import units
 from distlab._stage import page
 from distlab._stage.scene import Scene
-from distlab._stage.walk import Walk, _merged
+from distlab._stage.walk import Walk
 from distlab.lesson import _former_scenes, _held, _page, _panel, _predict, _prose, _tasks
 from distlab.lesson._finding import Evidence, Showable
 from distlab.lesson._tasks import Grader, Options, Task
@@ -51,9 +51,9 @@ def walk(
     for kind, name in (arrows or {}).items():
         messages[kind] = messages.get(kind, {}) | ({"hidden": True} if name is None else {"name": name})
     scene = copy.copy(run) if isinstance(run, Scene) else run.show()
-    design = dict(_former_scenes.design_of(scene))
-    for_walks = design.pop("walk", {})
-    scene._design = _merged(design, for_walks)
+    scene._design = dict(_former_scenes.design_of(scene))
+    if for_walks := scene._design.pop("walk", None):
+        scene = Walk(scene, view, for_walks).scene
     made = Walk(scene, view, {**(look or {}), "messages": messages})
     time = -math.inf
     for cue, sentence in steps:

@@ -23,7 +23,7 @@ extern const dlab_field dlab_leaderless_quorum_kv_metric_fields[];
 enum { DLAB_LEADERLESS_QUORUM_KV_REPLICAS_TABLE = 2, DLAB_LEADERLESS_QUORUM_KV_VISIBILITY_TABLE };
 extern const dlab_table dlab_leaderless_quorum_kv_tables[];
 
-enum { DLAB_LEADERLESS_QUORUM_KV_AGES = 28 };
+enum { DLAB_LEADERLESS_QUORUM_KV_AGES = 28, LEADERLESS_RECENT_KEYS = 3 };
 
 /* A write that was acknowledged. */
 typedef struct dlab_leaderless_quorum_kv_write {
@@ -75,7 +75,8 @@ typedef struct dlab_leaderless_quorum_kv_monitor {
     uint32_t *last; /* by key: its last row of `acked`, plus one; NULL if no server crashes */
     int64_t ages[DLAB_LEADERLESS_QUORUM_KV_AGES]; /* the lower bound of each age class, in ns */
     uint64_t reads[DLAB_LEADERLESS_QUORUM_KV_AGES], fresh[DLAB_LEADERLESS_QUORUM_KV_AGES];
-    int64_t replies; /* that the scene has listed */
+    int64_t replies;                          /* that the scene has listed */
+    uint32_t written[LEADERLESS_RECENT_KEYS]; /* for the scene: the keys of the last writes, plus one */
 } dlab_leaderless_quorum_kv_monitor;
 
 int dlab_leaderless_quorum_kv_monitor_open(dlab_leaderless_quorum_kv_monitor *x, bool crashes, dlab_ctx *ctx);

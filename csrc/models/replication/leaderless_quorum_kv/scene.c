@@ -1,11 +1,14 @@
 /* What a scene shows of the leaderless store beyond its trace: each server's copies of the first keys, the
  * replicas that counted for the last write and the last read of key 0, and what the clients were told. */
+#include <string.h>
+
 #include "engine/containers/text.h"
 #include "engine/protocol/client_scene.h"
 #include "models/replication/leaderless_quorum_kv/internal.h"
 #include "models/replication/leaderless_quorum_kv/monitor.h"
 
 enum { KEYS_SHOWN = 5, SIBLINGS_SHOWN = 3, REPLIES_SHOWN = 8, FIELDS_MAX = 144 };
+enum { FEW_KEYS = 20 }; /* of more, the first are rarely used, so those of the last writes are shown */
 
 static dlab_value_name name_of(uint32_t value)
 {
@@ -42,13 +45,16 @@ static void show_copies(const dlab_leaderless_quorum_kv *c, const dlab_shown *no
     const step_context t = { .c = c, .state = (unsigned char *)(uintptr_t)node->state };
     const dlab_place copies = DLAB_PLACE("copies", node->node);
     char text[FIELDS_MAX];
-    for (uint32_t key = 0; key < c->clients.keys && key < KEYS_SHOWN; key++) {
+    const bool many = c->clients.keys > FEW_KEYS && c->monitor != NULL;
+    for (uint32_t k = 0; k < (many ? (uint32_t)LEADERLESS_RECENT_KEYS : KEYS_SHOWN); k++) {
+        const uint32_t key = many ? c->monitor->written[k] - 1 : k;
+        if (key >= c->clients.keys) continue;
         const leaderless_cell *cell = leaderless_cell_of(&t, key);
-        if (cell->value != 0)
-            dlab_scene_put(node->scene, node->time, copies, key, "copy replica=%d %s old=%d",
-                           leaderless_slot(c, key, node->node) < c->p.n, cell_fields(c, cell, text),
-                           c->monitor != NULL &&
-                               dlab_leaderless_quorum_kv_is_outdated(c->monitor, key, cell));
+        if (cell->value == 0) continue;
+        const bool old = c->monitor != NULL && dlab_leaderless_quorum_kv_is_outdated(c->monitor, key, cell);
+        dlab_scene_put(node->scene, node->time, copies, key, "%s replica=%d %s old=%d",
+                       many ? "recent" : "copy", leaderless_slot(c, key, node->node) < c->p.n,
+                       cell_fields(c, cell, text), old);
     }
     dlab_scene_prune(node->scene, node->time, copies, node->down ? DLAB_ITEM_LOST : DLAB_ITEM_LEFT);
 }
@@ -132,13 +138,14 @@ void dlab_leaderless_quorum_kv_show_reply(dlab_leaderless_quorum_kv_monitor *x, 
                    s->key, outcome, reads && c->width > 0 ? leaderless_reader_of(c, s)->siblings : 1,
                    price_of(c, (uint32_t)(reads ? s->answer : s->value)).text);
 
-    /* An acknowledgement makes the copies that lack the write outdated. */
-    for (uint32_t slot = 0; !reads && s->key < KEYS_SHOWN && slot < c->p.n; slot++) {
-        const uint32_t server = leaderless_replica(c, s->key, slot);
-        if (dlab_scene_covers(w->ctx->scene, now))
-            show_copies(c, &(dlab_shown){ .scene = w->ctx->scene,
-                                          .time = now,
-                                          .node = server,
-                                          .state = dlab_world_state(w, server) });
-    }
+    if (reads) return;
+    memmove(x->written + 1, x->written, sizeof x->written - sizeof *x->written);
+    x->written[0] = s->key + 1;
+
+    /* A write changes which keys are shown, and which copies are outdated. */
+    for (uint32_t server = 0; server < c->servers && dlab_scene_covers(w->ctx->scene, now); server++)
+        show_copies(c, &(dlab_shown){ .scene = w->ctx->scene,
+                                      .time = now,
+                                      .node = server,
+                                      .state = dlab_world_state(w, server) });
 }

@@ -78,3 +78,12 @@ def test_the_listed_answers_are_those_of_the_history_and_each_value_has_its_own_
     answered = staged.run(keep=["history"]).tables["history"]["type"] == 1
     assert sum(outcome not in ("refused", "timeout") for outcome in told) == answered.sum()
     assert told.count("outdated") == sum(event.kind == "stale" for event in staged.events) > 0
+
+
+def test_among_many_keys_a_quorum_of_servers_shows_the_write_that_was_just_saved():
+    staged = Staged(NAME, 1, example(NAME) | {"keys": 1000, "nodes": 5})
+    saved = [item for item in staged.items if item.place == "replies" and item.outcome == "saved"]
+    for write in saved:
+        copies = [staged.held("copies", server, write.time).get(write.product) for server in range(5)]
+        assert sum(copy is not None and copy.price == write.price for copy in copies) >= 2
+    assert len(saved) > 3

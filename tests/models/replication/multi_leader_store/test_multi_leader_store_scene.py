@@ -29,7 +29,9 @@ def test_after_a_conflict_the_site_shows_what_the_caption_says():
     conflicts = 0
     for seed in range(1, 5):
         for resolution in ("lww", "siblings", "merge"):
-            staged = Staged(NAME, seed, example(NAME) | {"resolution": resolution, "keys": 3, "write_rate": 0.6})
+            staged = Staged(
+                NAME, seed, example(NAME) | {"resolution": resolution, "keys": 3, "write_rate": 0.6}
+            )
             events = [event for event in staged.events if event.kind == "conflict"]
             assert len({event.key for event in events}) == staged.run().conflict_keys, staged
             for event in events:
