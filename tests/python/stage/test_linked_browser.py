@@ -34,10 +34,17 @@ class Page:
         until(lambda: self.value('linked.stage.place.ariaBusy !== "true"'))
         return self.value(f"host.shadowRoot.querySelector({selector!r})")
 
-    def click(self, k):
+    def place(self, k):
         box = self.value("scrollTo(0, 0), linked.chart.getBoundingClientRect()")
         place = self.value(f"linked.pointer.places.map(({{ left, top }}) => [left, top])[{k}]")
-        at = {"x": box["x"] + place[0], "y": box["y"] + place[1], "button": "left", "clickCount": 1}
+        return {"x": box["x"] + place[0], "y": box["y"] + place[1]}
+
+    def tap(self, k):
+        for kind, points in (("touchStart", [self.place(k)]), ("touchEnd", [])):
+            self.driver.execute_cdp_cmd("Input.dispatchTouchEvent", {"type": kind, "touchPoints": points})
+
+    def click(self, k):
+        at = self.place(k) | {"button": "left", "clickCount": 1}
         for kind in ("mousePressed", "mouseReleased"):
             self.driver.execute_cdp_cmd("Input.dispatchMouseEvent", at | {"type": kind})
 
@@ -72,7 +79,7 @@ def test_clicks_lead_to_the_typical_run_the_worst_and_a_pair(driver, tmp_path):
 
 
 @with_core
-def test_keys_choose_two_independent_runs_on_a_phone(driver, tmp_path):
+def test_keys_and_taps_choose_two_independent_runs_on_a_phone(driver, tmp_path):
     from selenium.webdriver import Keys
 
     sweep = station(crn=False, service=dl.empirical([0.002, 0.01 / 3, 0.02]))
@@ -80,6 +87,8 @@ def test_keys_choose_two_independent_runs_on_a_phone(driver, tmp_path):
     page.part("[role=application]").send_keys(Keys.RIGHT, Keys.ENTER, Keys.END, Keys.SHIFT, Keys.ENTER)
     assert page.playing() == [[k, sweep.array["latency_mean"][k].argsort()[3]] for k in (1, 2)]
     assert "cannot share a seed" in page.part(".dl-which").text
+    page.tap(0)
+    until(lambda: page.playing()[1][0] == 0)
     assert overhang(driver) == 0 and not serious(driver)
 
 
