@@ -58,7 +58,7 @@ def of_source(source: Source, window: object) -> Scene:
 
 
 def worse_end(column: str) -> str | None:
-    """Whether the worst value of a column is its "highest" or its "lowest"; None if its name does not tell."""
+    """Whether the worst value of a column is its "highest" or its "lowest"; None if that is unknown."""
     ends = (("lowest", SPARE), ("highest", BAD), ("lowest", GOOD))
     return next((which for which, words in ends if re.search(f"(^|_)({words})(_|$)", column)), None)
 
