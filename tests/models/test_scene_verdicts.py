@@ -32,7 +32,10 @@ AT_LOAD: dict[str, Callable[[float], dict[str, object]]] = {
         "sagas": 99,
     },
 }
-SHOP = "name=web, calls=cart|search, workers=60, timeout=3s; name=cart, calls=db, workers=20; name=search; name=db, workers=2"
+SHOP = (
+    "name=web, calls=cart|search, workers=60, timeout=3s; name=cart, calls=db, workers=20; "
+    "name=search; name=db, workers=2"
+)
 
 
 def told(name: str, **params: object) -> str:

@@ -5,7 +5,7 @@ import { drawInside, drawStack } from "./inside.js";
 import { boxPad, boxTitle, lineHeight } from "./layers.js";
 import { drawName, drawWrapped, nameWidth } from "./names.js";
 import { groupRows, upTo } from "./shelf.js";
-import { actorsTold } from "./subjects.js";
+import { actorsTold } from "./mentions.js";
 import {
   arc,
   clamp,

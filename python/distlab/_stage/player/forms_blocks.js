@@ -1,7 +1,7 @@
 /* Places that take a block for each owner: tables, trees and bars. */
 
 import { drawCell, itemsOf, keysOf, numberOfOwner, peakOf, rowsOfView } from "./frame.js";
-import { keptInSight } from "./subjects.js";
+import { keptInSight } from "./mentions.js";
 import {
   clamp,
   each,

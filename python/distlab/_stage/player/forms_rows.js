@@ -1,7 +1,7 @@
 /* Places whose items stand in a row: logs, grids, cells, packs of dots, and gauges. */
 
 import { drawCell, itemsOf, keysOf, numberOfOwner, peakOf, textWidthOf } from "./frame.js";
-import { drawSubjectTag, keptInSight, subjectRows, toldKey } from "./subjects.js";
+import { drawSubjectTag, keptInSight, subjectRows, toldKey } from "./mentions.js";
 import {
   clamp,
   crossData,

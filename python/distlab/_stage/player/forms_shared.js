@@ -1,5 +1,6 @@
 /* Places that all owners share: a ring, and an axis of numbers. */
 
+import { actorsTold } from "./mentions.js";
 import { drawSpots } from "./forms_rows.js";
 import { drawCell, itemsOf, rowsOfView } from "./frame.js";
 import {
@@ -126,9 +127,10 @@ export function byName(a, b) {
 
 /** @type {(scene: Scene, names: string[], most: number) => string[]} those of captions are kept first */
 export function lanesShown(scene, names, most) {
-  const told = scene.moments.flatMap(({ on, say }) =>
-    names.filter((name) => name === on?.name || say.includes(`“${name}”`)),
-  );
+  const told = scene.moments.flatMap((moment) => {
+    const actors = actorsTold(scene, moment).map(({ name }) => name);
+    return names.filter((name) => actors.includes(name) || moment.say.includes(`“${name}”`));
+  });
   const shown = [...new Set([...told, ...names])].slice(0, most);
   return names.filter((name) => shown.includes(name));
 }

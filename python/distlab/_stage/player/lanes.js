@@ -6,7 +6,7 @@ import { byName, laneOf, lanesShown } from "./forms_shared.js";
 import { rowsOfView } from "./frame.js";
 import { drawName } from "./names.js";
 import { groupRows, upTo } from "./shelf.js";
-import { drawSubjectTag, subjectRows } from "./subjects.js";
+import { drawSubjectTag, subjectRows } from "./mentions.js";
 import {
   clamp,
   crossData,

@@ -1,7 +1,7 @@
 /* A place whose items stand below each other: a price list, or the messages of a chat. */
 
 import { drawCell, itemsOf, numberOfOwner, peakOf } from "./frame.js";
-import { keptInSight } from "./subjects.js";
+import { keptInSight } from "./mentions.js";
 import { clamp, each, range, rect, text, widthOf } from "./svg.js";
 import { textOf } from "./values.js";
 

@@ -3,12 +3,12 @@
 import { downstreamOf } from "./causes.js";
 import { countedEpisode, episodeAround, isGrowing } from "./evidence.js";
 import { groupRows } from "./shelf.js";
-import { lacksSubject } from "./subjects.js";
+import { lacksSubject } from "./mentions.js";
 import { evaluate, holds, textOf } from "./values.js";
 
 /** @import {Actor, Fault, Run} from "./run.js" */
 /** @import {Scene} from "./scene.js" */
-/** @import {Named} from "./subjects.js" */
+/** @import {Named} from "./mentions.js" */
 /** @import {Lookup, Plain, Rule} from "./types.js" */
 /**
  * @typedef {object} Trigger

@@ -7,7 +7,7 @@ import { AXIS, RING } from "./forms_shared.js";
 import { HEAD, numberOfOwner } from "./frame.js";
 import { LANES } from "./lanes.js";
 import { LIST } from "./list.js";
-import { actorsTold } from "./subjects.js";
+import { actorsTold } from "./mentions.js";
 import { drawName } from "./names.js";
 import { clamp, each, fit, group, text, toneOf, widthOf, wrap } from "./svg.js";
 import { evaluate, holds, textOf } from "./values.js";
