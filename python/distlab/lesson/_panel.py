@@ -25,20 +25,17 @@ def has_widgets() -> bool:
 
 
 def code(call: str) -> str:
-    """The script of all panels, which ends by giving their styles to a function."""
+    """The script of all panels, which ends by giving their style to a function. It needs the player."""
     colours = script.style("stage").partition(".stage {")[0]
-    styles = (
-        f"{{panel: {page.embedded(colours + script.style('panel', FOLDER))}, player: {page.player_style()}}}"
-    )
-    return f"{script.bundle('panel', FOLDER)}\n{call}({styles});"
+    css = page.embedded(colours + script.style("panel", FOLDER))
+    return f"{script.bundle('panel', FOLDER)}\n{call}({css});"
 
 
 def block(html: str, facts: JsonObject) -> str:
     """A panel that needs no kernel; Facts in panel/panel.js describes the second argument."""
     data = f'<script type="application/json">{page.embedded(facts)}</script>'
-    return (
-        f'<div class="distlab-panel"><div>{html}</div>{data}</div>{page.self_extracting(code("mountPanels"))}'
-    )
+    scripts = page.player_element() + page.self_extracting(code("mountPanels"))
+    return f'<div class="distlab-panel"><div>{html}</div>{data}</div>{scripts}'
 
 
 def show(html: str, facts: JsonObject) -> None:

@@ -9,13 +9,14 @@ import anywidget
 import traitlets
 
 from distlab._base.aliases import JsonObject
+from distlab._stage import page
 from distlab.lesson import _panel
 
 
 class Panel(anywidget.AnyWidget):
     """panel.js sends {id, answer}, and gets {id} with the reply, or {id, error}."""
 
-    _esm = _panel.code("export default panelWidget")
+    _esm = page.stage() + _panel.code("export default panelWidget")
     html = traitlets.Unicode().tag(sync=True)
     facts = traitlets.Unicode().tag(sync=True)
 

@@ -2,10 +2,9 @@
  * page they answer themselves. _panel.py is the other side. */
 
 import { askKernel } from "../../_stage/player/kernel.js";
-import { followTheme } from "../../_stage/player/mount.js";
 import { enliven, setStatus } from "./fields.js";
 import { askGuess, lockGuess, showGuess } from "./guess.js";
-import { askTask, showVerdict, storedGrader } from "./task.js";
+import { askTask, offeredStage, showVerdict, storedGrader } from "./task.js";
 
 /** @import {WidgetModel} from "../../_stage/player/kernel.js" */
 /** @import {Answer} from "./fields.js" */
@@ -19,7 +18,6 @@ import { askTask, showVerdict, storedGrader } from "./task.js";
  * @property {{given?: Shown, times?: number[], verdicts?: string}} [task]
  * @property {Judged} [judged]
  */
-/** @typedef {{panel: string, player: string}} Styles */
 /**
  * The class of the line that records an answer, and what to say if the cell does not show it.
  * @typedef {{mark: string, lost: string}} Receipt
@@ -29,15 +27,12 @@ import { askTask, showVerdict, storedGrader } from "./task.js";
 const KERNEL_PATIENCE = 120_000; // ms
 const DRAWING = 2000; // ms that a notebook may need to draw an output
 
-/** @type {(host: HTMLElement, html: string, facts: Facts, styles: Styles) => HTMLElement} */
-function openPanel(host, html, facts, styles) {
-  const shadow = host.attachShadow({ mode: "open" });
-  shadow.innerHTML = `<style>${styles.panel}</style><div class="theme">${html}</div>`;
-  host.dataset.lmSuppressShortcuts = "true"; // JupyterLab leaves the keys to the form
-  const root = /** @type {HTMLElement} */ (shadow.lastElementChild);
-  followTheme(root);
+/** @type {(host: HTMLElement, html: string, facts: Facts, css: string) => HTMLElement} */
+function openPanel(host, html, facts, css) {
+  const root = /** @type {HTMLElement} */ (offeredStage().themedRoot(host, css, "").parentElement);
+  root.innerHTML = html;
   root.querySelectorAll("form").forEach(enliven);
-  if (facts.judged) showVerdict(root, facts.judged, styles.player);
+  if (facts.judged) showVerdict(root, facts.judged);
   if (facts.result && facts.answer) showGuess(root, facts.result, facts.answer);
   return root;
 }
@@ -75,18 +70,19 @@ function guessOnPage(form, name, show) {
   });
 }
 
-/** @param {Styles} styles */
-export function mountPanels(styles) {
+/** @param {string} css */
+export function mountPanels(css) {
+  if (!offeredStage()) return addEventListener("distlab-stage", () => mountPanels(css), { once: true });
   const hosts = [...document.querySelectorAll("div.distlab-panel")].filter((host) => !host.shadowRoot);
   const panels = hosts.map((host) => {
     /** @type {Facts} */
     const facts = JSON.parse(host.lastElementChild?.textContent ?? "{}");
     const html = host.children[0].innerHTML;
-    return { facts, root: openPanel(/** @type {HTMLElement} */ (host), html, facts, styles) };
+    return { facts, root: openPanel(/** @type {HTMLElement} */ (host), html, facts, css) };
   });
   for (const { root, facts } of panels) {
     const form = root.querySelector("form");
-    if (facts.task) askTask(root, facts.task, storedGrader(facts.task.verdicts), styles.player);
+    if (facts.task) askTask(root, facts.task, storedGrader(facts.task.verdicts));
     if (facts.guess && form)
       guessOnPage(form, facts.guess, (answer) => {
         for (const other of panels) if (other.facts.result) showGuess(other.root, other.facts.result, answer);
@@ -120,16 +116,16 @@ const kernelGrader = (model, host) => async (answer) => {
   return judged;
 };
 
-/** @param {Styles} styles */
-export const panelWidget = (styles) => ({
+/** @param {string} css */
+export const panelWidget = (css) => ({
   /** @param {{model: PanelModel, el: HTMLElement}} view */
   render({ model, el }) {
     const host = el.appendChild(Object.assign(document.createElement("div"), { className: "distlab-panel" }));
     const read = () => /** @type {Facts} */ (JSON.parse(model.get("facts")));
     const facts = read();
-    const root = openPanel(host, model.get("html"), facts, styles);
+    const root = openPanel(host, model.get("html"), facts, css);
     const form = root.querySelector("form");
-    if (facts.task) askTask(root, facts.task, kernelGrader(model, host), styles.player);
+    if (facts.task) askTask(root, facts.task, kernelGrader(model, host));
     const tellOpened = (/** @type {Event} */ { target }) => {
       if (target instanceof Element && target.matches(".worked > details[open]"))
         model.send({ id: "", answer: { "worked solution": ["opened"] } });

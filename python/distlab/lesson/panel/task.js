@@ -1,10 +1,10 @@
 /* A task: its scene, its form, and the verdict on an answer with the run that shows why. */
 
-import { mount } from "../../_stage/player/mount.js";
 import { inflate } from "../../_stage/player/packed.js";
 import { onAnswer, setStatus } from "./fields.js";
 
 /** @import {Answer} from "./fields.js" */
+/** @import {Stage} from "../../_stage/player/offer.js" */
 /** @import {Player} from "../../_stage/player/player.js" */
 /** @import {Payload} from "../../_stage/player/session.js" */
 /** @typedef {{html: string, scene?: Payload, focus?: boolean}} Shown */
@@ -14,24 +14,28 @@ import { onAnswer, setStatus } from "./fields.js";
  * @typedef {{verdicts: Record<string, [string, number]>, evidence: Shown[], solution: string}} Verdicts
  */
 
-/** @type {(place: Element, shown: Shown, css: string) => Promise<Player | undefined>} */
-export async function showEvidence(place, { html, scene, focus }, css) {
+/** @returns {Stage} The player, which a page holds once for all its scripts. */
+export const offeredStage = () => Reflect.get(globalThis, "distlabStage");
+
+/** @type {(place: Element, shown: Shown) => Promise<Player | undefined>} */
+export async function showEvidence(place, { html, scene, focus }) {
   Reflect.get(place.lastElementChild ?? {}, "player")?.close();
   place.innerHTML = html;
   if (!scene) return undefined;
+  const { mount, css } = offeredStage();
   const player = await mount(place.appendChild(document.createElement("div")), scene, css, {});
   const harm = player.session.scene.moments.findLast(({ tone }) => tone === "red");
   if (focus && harm) player.transport.seek(harm.time);
   return player;
 }
 
-/** @type {(root: HTMLElement, judged: Judged, css: string) => Promise<unknown>} */
-export function showVerdict(root, { verdict, evidence, solution }, css) {
+/** @type {(root: HTMLElement, judged: Judged) => Promise<unknown>} */
+export function showVerdict(root, { verdict, evidence, solution }) {
   const [said, why, worked] = root.querySelectorAll(".judged > div");
   said.innerHTML = verdict;
   if (!worked.innerHTML) worked.innerHTML = solution;
   if (said.querySelector(".verdict.right")) worked.querySelector("details")?.setAttribute("open", "");
-  return showEvidence(why, { ...evidence, focus: true }, css);
+  return showEvidence(why, { ...evidence, focus: true });
 }
 
 /** @type {(packed: string | undefined) => (answer: Answer) => Promise<Judged>} */
@@ -47,18 +51,17 @@ export const storedGrader = (packed) => async (answer) => {
  * @param {HTMLElement} root
  * @param {{given?: Shown, times?: number[]}} task `times`: those of the slider that places a fault
  * @param {(answer: Answer) => Promise<Judged>} grader
- * @param {string} css
  */
-export async function askTask(root, { given, times }, grader, css) {
+export async function askTask(root, { given, times }, grader) {
   const [form, place] = [root.querySelector("form"), root.querySelector(".given")];
   if (form)
     onAnswer(form, async (answer) => {
       setStatus(form, "Checking…");
       const judged = await grader(answer);
-      await showVerdict(root, judged, css);
+      await showVerdict(root, judged);
       setStatus(form, "");
     });
-  const player = given?.scene && place ? await showEvidence(place, given, css) : undefined;
+  const player = given?.scene && place ? await showEvidence(place, given) : undefined;
   const when = form?.elements.namedItem("at");
   if (!player || !times || !(when instanceof HTMLInputElement)) return;
   const follow = () => player.transport.seek(times[when.valueAsNumber]);
