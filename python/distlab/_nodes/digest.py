@@ -28,6 +28,7 @@ STORED_AS = {  # modules that nodes may use, under the names that the digests in
     "distlab._inputs.named_distributions": "distlab._inputs.laws",
     "distlab._studies.avro.compatibility": "distlab._studies.schemas",
     "distlab._studies.caches.miss_ratios": "distlab._studies.miss_ratios",
+    "distlab._studies.explore.call": "distlab._studies.explore",
     "distlab._studies.explore.explorer": "distlab._studies.explore",
     "distlab._studies.kafka.study": "distlab._studies.kafka",
     "distlab._studies.search.result": "distlab._studies.schedule_search",

@@ -13,7 +13,7 @@ from distlab._base import front_end, units
 from distlab._base.aliases import Axes
 from distlab._histories import cycle
 from distlab._plots import compared, sequence, special, tradeoff
-from distlab._studies.explore.explorer import explore
+from distlab._studies.explore.call import explore
 from distlab._traces.plot import LEGEND_COLUMNS
 from distlab.lesson import _page, _typed
 from distlab.lesson._play import Play

@@ -19,6 +19,7 @@ from distlab._live.spec import settings
 from distlab._studies.explore.latest import Latest
 
 pytest.importorskip("anywidget", reason="optional: needs anywidget")
+pytest.importorskip("quickjs", reason="optional: needs quickjs")  # its import starts a thread that stays
 probe.register()
 NAMES = [model.name for model in dl.models()]
 FAST = {"jobs": 200, "points": 4, "reps": 2}
