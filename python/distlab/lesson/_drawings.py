@@ -13,7 +13,6 @@ from distlab._base import front_end, units
 from distlab._base.aliases import Axes
 from distlab._histories import cycle
 from distlab._plots import compared, sequence, special, tradeoff
-from distlab._studies.explore.call import explore
 from distlab._traces.plot import LEGEND_COLUMNS
 from distlab.lesson import _page, _typed
 from distlab.lesson._play import Play
@@ -165,9 +164,11 @@ class Drawings:
         `wording={name: "Words (unit)"}` gives the column, the axis and the sliders the lesson's labels and
         units. Its axes are then linear, unless `logx` or `logy` is true.
         """
+        from distlab._studies.explore.call import explore
+
         listed: dict[str, Any] = {k: list(v) for k, v in how.items() if isinstance(v, tuple)}  # not ranges
         figure = cast("Live", explore(model, *axes, only_named=True, **how | listed))
-        text, tools = _page.inline(caption), _page.widgets() if front_end.has_anywidget() else None
+        text, tools = _page.inline(caption), _page.widgets()
         picture = figure.picture()
         png = self.note("live", picture)
         head = f'<p class="dl-head">{text}</p>' if text else ""
@@ -178,7 +179,9 @@ class Drawings:
         self.live_figures.append(figure)
         still = _page.image(png, picture.caption, 700) + head + _typed.sliders(name, *figure.positions())
         self.place_when_open(
-            tools, lambda: (figure.box, tools.HTML(_page.page(head))), lambda: _page.page(still)
+            tools if front_end.has_anywidget() else None,
+            lambda: (figure.box, tools.HTML(_page.page(head))),
+            lambda: _page.page(still),
         )
 
     def play(self, run: Run, goal: str) -> Play:

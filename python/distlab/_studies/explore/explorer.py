@@ -141,7 +141,7 @@ class Explorer:
         return (
             Menu("x", [(units.axis_label(units.in_percent(model.field(n))), n) for n in self._spans], x),
             Menu("y", [(units.column_label(units.in_percent(c)), c.name) for c in drawn], y),
-            Menu("mode", filter(modes.get, modes), "Curve" if x else "Numbers"),
+            Menu("mode", [mode for mode in modes if modes[mode]], "Curve" if x else "Numbers"),
         )
 
     def _about(self) -> JsonObject:
