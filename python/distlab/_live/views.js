@@ -79,7 +79,10 @@ const nameOfCode = (names, { mean, low, high }) =>
 export function numbersHtml(columns, row, remark, notes) {
   const rows = columns.map(({ label, factor, names, extreme }, k) => {
     const { mean, low, high, theory } = scaled(row[k], factor);
-    const interval = names || remark ? "" : intervalText(columns[k], { mean, low, high, theory });
+    // Where all runs agree, only the limits of a share tell something.
+    const agree = row[k].agree && !extreme && columns[k].unit !== "%";
+    const limits = agree ? "all runs agree" : intervalText(columns[k], { mean, low, high, theory });
+    const interval = names || remark ? "" : limits;
     const exact = Number.isNaN(theory) ? "" : shown(theory) + (extreme && interval ? " for one run" : "");
     return [label, names ? nameOfCode(names, row[k]) : shown(mean), interval, exact];
   });
