@@ -155,6 +155,7 @@ def test_the_chart_of_a_page_draws_every_kind():
     points = [(0, 0, 1400), (1, 0.8, 1.3), (2, 1.5, "Infinity")]
     points = [f"{{x: {x}, mean: {m}, low: {low}, high: {high}}}" for x, (m, low, high) in enumerate(points)]
     engine.eval(f"const curves = [{{name: 'simulated', points: [{', '.join(points)}]}}];")
+    engine.eval("curves[0].points[0].agree = true;")
 
     def text(call):
         return json.loads(engine.eval(f"JSON.stringify({call})"))
