@@ -50,7 +50,9 @@ from distlab._real.measurements import Measurements as Measurements
 from distlab._real.records import Measurement as Measurement
 from distlab._samples.scalability import Estimate as Estimate
 from distlab._samples.scalability import ScalabilityFit as ScalabilityFit
+from distlab._stage.linked import LinkedView as LinkedView
 from distlab._stage.scene import Scene as Scene
+from distlab._stage.show import show as show
 from distlab._studies.anomaly_matrix import AnomalyMatrix as AnomalyMatrix
 from distlab._studies.avro.compatibility import SchemaReport as SchemaReport
 from distlab._studies.caches.miss_ratios import MissRatios as MissRatios
@@ -114,15 +116,15 @@ __all__ = [
     "AnomalyMatrix", "Axis", "BrokenInvariantError", "BudgetError", "Cancelled", "Catalogue", "Choices",
     "Cluster", "ClusterRun", "Comparison", "DistlabWarning", "Distribution", "Drill", "DrillChecklist",
     "DrillReport", "Enumeration", "Estimate", "Explorer", "FailureRegion", "Fit", "GuaranteeWarning",
-    "History", "Hit", "Hits", "IsolationVerdict", "KafkaWhatIf", "Measurement", "Measurements", "Message",
-    "MissRatios", "Model", "Node", "NodeError", "Optimum", "ParetoFront", "PolicyScore", "Preset", "Program",
-    "ProgramError", "QuorumStrategy", "Quorums", "ReadinessGate", "Recorder", "Run", "ScalabilityFit",
-    "Scene", "ScheduleSearch", "SchemaReport", "Sensitivity", "SessionVerdict", "SettlingWarning", "Solution",
-    "Sweep", "Table", "Token", "Trace", "UnknownNameError", "Verdict", "WhatIf", "__version__",
-    "anomaly_matrix", "arrivals", "axis", "bimodal", "changes", "check_isolation", "check_linearizable",
-    "check_schemas", "check_sequential", "check_session", "compare", "constant", "distribution",
-    "drill_checklist", "empirical", "enumerate", "erlang", "estimate", "explore", "exponential",
-    "failure_region", "fault", "faults", "find", "fit", "fit_scalability", "formulas", "gamma",
+    "History", "Hit", "Hits", "IsolationVerdict", "KafkaWhatIf", "LinkedView", "Measurement", "Measurements",
+    "Message", "MissRatios", "Model", "Node", "NodeError", "Optimum", "ParetoFront", "PolicyScore", "Preset",
+    "Program", "ProgramError", "QuorumStrategy", "Quorums", "ReadinessGate", "Recorder", "Run",
+    "ScalabilityFit", "Scene", "ScheduleSearch", "SchemaReport", "Sensitivity", "SessionVerdict",
+    "SettlingWarning", "Solution", "Sweep", "Table", "Token", "Trace", "UnknownNameError", "Verdict",
+    "WhatIf", "__version__", "anomaly_matrix", "arrivals", "axis", "bimodal", "changes", "check_isolation",
+    "check_linearizable", "check_schemas", "check_sequential", "check_session", "compare", "constant",
+    "distribution", "drill_checklist", "empirical", "enumerate", "erlang", "estimate", "explore",
+    "exponential", "failure_region", "fault", "faults", "find", "fit", "fit_scalability", "formulas", "gamma",
     "generate_history", "grow", "hyperexponential", "join", "lesson", "load", "lognormal", "measurements",
     "miss_ratios", "mixture", "models", "normal", "optimise", "pareto", "plot", "plots", "preset", "quorums",
     "read_history", "read_requests", "readiness_gate", "register", "run", "run_setup", "sample",
@@ -215,8 +217,8 @@ def check_session(
     token: Token | None = None,
 ) -> SessionVerdict: ...
 def compare(
-    a: Sweep,
-    b: Sweep | None = None,
+    a: Sweep | Run,
+    b: Sweep | Run | None = None,
     /,
     *,
     over: str | None = None,
@@ -262,13 +264,14 @@ def estimate(
 def explore(
     model: str | Model,
     /,
-    *,
+    *axes: Axis,
     x: str | None = None,
     y: str | None = None,
     reps: int | None = None,
     seed: int | None = 1,
     points: int = 17,
     threads: int | None = None,
+    only_named: Any = False,
     **params: Any,
 ) -> Explorer: ...
 def exponential(mean: _Real, *, shift: _Real = 0, unit: str | None = None) -> Distribution: ...
@@ -585,14 +588,6 @@ def sensitivity(
     **params: Any,
 ) -> Any: ...
 def setup(model: str | Model, /, *texts: Any, **values: Any) -> str: ...
-def show(
-    model: str | Model | Preset,
-    /,
-    *,
-    seed: int | None = None,
-    window: tuple[_Real, _Real | None] | None = None,
-    **params: Any,
-) -> Scene: ...
 def solve(
     model: str | Model | Preset,
     /,

@@ -3,11 +3,11 @@
 import re
 
 import pytest
-from test_stage_browser import Page, needs_core
 
 import distlab as dl
 from distlab._stage import page as pages
 from distlab._stage import script
+from test_stage_browser import Page, needs_core
 
 pytestmark = pytest.mark.browser
 GRAPH = "services.graph"
