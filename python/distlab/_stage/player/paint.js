@@ -1,4 +1,4 @@
-/* Changing a page in every frame. Only what differs is parsed and laid out again: most of the cost is there. */
+/* Changes to a page. Only what differs is parsed and laid out again: that is most of the cost. */
 
 import { svg } from "./svg.js";
 

@@ -1,4 +1,4 @@
-/* The buttons, the clock and the keys of a transport. A player has them, and a pair of players has them once. */
+/* The buttons, the clock and the keys of a transport. A pair of players has them once. */
 
 import { replace, setChanged } from "./paint.js";
 import { icon } from "./skeleton.js";

@@ -151,7 +151,8 @@ export class Player {
     const { scene } = this.session;
     const [line, layout] = [this.$(".line"), layoutOf(scene, this.narrow)];
     const [box, left] = [line.getBoundingClientRect(), axisLeft(layout, this.view)];
-    const [x, y] = [event.clientX - box.left, event.clientY - box.top].map((d) => (d * layout.w) / box.width);
+    const scale = layout.w / box.width;
+    const [x, y] = [scale * (event.clientX - box.left), scale * (event.clientY - box.top)];
     if (event.type === "pointerdown") line.setPointerCapture(event.pointerId);
     this.transport.seek(timeAtPoint(scene, layout.w, left, x, y));
   }
