@@ -447,3 +447,18 @@ def test_no_pyplot_and_no_ipywidgets():
         out.stdout.strip()
         == 'this needs ipywidgets, which is not installed: pip install "distlab[notebooks]"'
     )
+
+
+def test_a_control_has_widgets_that_follow_and_move_it(explore):
+    e = explore("queueing.station", **FAST)
+    before = e.value
+    assert all(control.widget is control.widget for control in e.controls.values()) and e.value == before
+    e.controls["servers"].widget.value = 3
+    e.controls["discipline"].widget.value = "ps"
+    assert e.value == before | {"servers": 3, "discipline": "ps"}
+    e.set(servers=2, deadline="37ms")
+    deadline = e.controls["deadline"]
+    assert e.controls["servers"].parts[0].value == 2 and deadline.switch.value
+    for on, value in ((False, None), (True, 0.037)):
+        deadline.switch.value = on
+        assert e.value["deadline"] == value

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
@@ -17,6 +18,7 @@ from distlab._inputs.distribution import Distribution
 from distlab._inputs.literal import literal
 from distlab._inputs.model import accepted
 from distlab._live import catalogue, listing, spec
+from distlab._studies.explore.control_widget import ControlWidget
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -246,6 +248,14 @@ class Control(Slider):
         except (TypeError, ValueError, KeyError):
             value = text
         Input.set(self, value)
+
+    @functools.cached_property
+    def _widgets(self) -> ControlWidget:
+        return ControlWidget(self, _nearest(self.span, None) if isinstance(self.span, Range) else None)
+
+    widget = property(lambda self: self._widgets.widget, doc="This control alone, made of ipywidgets.")
+    parts = property(lambda self: self._widgets.parts, doc="The widgets in it that hold the value.")
+    switch = property(lambda self: self._widgets.switch, doc="The checkbox that turns it off, or None.")
 
     def about(self) -> JsonObject:
         """Its description for the panel: an EntryField of `entry.js`."""

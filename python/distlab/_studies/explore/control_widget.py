@@ -1,0 +1,107 @@
+"""One control as ipywidgets, for programs that place it among their own. The panel does not use these."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+from distlab._base import units
+from distlab._base.checks import need
+
+if TYPE_CHECKING:
+    from ipywidgets import Widget
+
+    from distlab._studies.explore.parameter_controls import Control
+
+
+class ControlWidget:
+    """The `parts` that hold a control's value, the `switch` of an optional one, and all as one `widget`.
+
+    `start` is the value that the switch turns on if the control has never been on.
+    """
+
+    def __init__(self, control: Control, start: Any) -> None:
+        self._tools, self._control = need("ipywidgets", "notebooks"), control
+        self._last, self._is_following = start, False
+        self._readers: list[tuple[Widget, Callable[[], object]]] = []
+        self.parts, self.switch = self._parts(), None
+        if control.field.optional:
+            self.switch = self._linked(
+                self._tools.Checkbox(description="on", indent=False, layout={"width": "46px"}),
+                lambda: control.value is not None,
+                lambda on: control.set(self._last if on else None),
+            )
+        every = [widget for widget, _ in self._readers]
+        self.widget = every[0] if len(every) == 1 else self._tools.HBox(every, layout={"flex_flow": "wrap"})
+        control.observe(self._follow)
+        self._follow()
+
+    def _linked(self, widget: Widget, read: Callable[[], object], write: Callable[[Any], None]) -> Widget:
+        self._readers.append((widget, read))
+        widget.observe(lambda change: None if self._is_following else write(change["new"]), "value")
+        return widget
+
+    def _follow(self, _change: object = None) -> None:
+        value, self._is_following = self._control.value, True
+        self._last = self._last if value is None else value
+        try:
+            for widget, read in self._readers:
+                is_unreadable = isinstance(value, str) and hasattr(widget, "readout")
+                if widget is self.switch or (value is not None and not is_unreadable):
+                    widget.value = read()
+        finally:
+            self._is_following = False
+
+    def _flag(self, name: str) -> Widget:
+        control = self._control
+        return self._linked(
+            self._tools.Checkbox(description=name, indent=False),
+            lambda: name in control.value,
+            lambda _: control.set(control.value ^ {name}),
+        )
+
+    def _parts(self) -> tuple[Widget, ...]:
+        tools, control, field, span = self._tools, self._control, self._control.field, self._control.span
+        about = {"description": units.axis_label(field), "style": {"description_width": "150px"}}
+        if control.offered or field.type == "choice":
+            options = [(units.value_text(v, field), v) for v in control.offered or field.choices]
+            made = tools.Dropdown(options=options, **about)
+        elif field.type == "flags":
+            return tuple(map(self._flag, field.choices))
+        elif field.type == "bool":
+            made = tools.Checkbox(**about)
+        elif span is None or isinstance(span, list):
+            made = tools.Text(continuous_update=False, **about)
+            return (self._linked(made, lambda: control.text, control.take),)
+        else:
+            about["description"] = units.axis_label(units.in_percent(field))
+            return (self._slider(span.low, span.high, span.log, about),)
+        return (self._linked(made, lambda: control.value, control.set),)
+
+    def _slider(self, low: float, high: float, log: bool, about: dict[str, Any]) -> Widget:
+        """The value of a linear slider is in display units, that of a logarithmic one in SI units."""
+        control, field = self._control, self._control.field
+        factor = units.field_factor(units.in_percent(field))
+
+        def write(value: float) -> None:
+            control.set(round(value) if field.type == "int" else min(max(value, low), high))
+
+        if log:
+            steps = {float(f"{low * (high / low) ** (k / 60):.2g}") for k in range(60)} | {low, high}
+            made = self._tools.SelectionSlider(options=[low], **about)
+
+            def read() -> object:
+                values = {round(v) if field.type == "int" else v for v in steps if low <= v <= high}
+                made.options = [(units.number(v * factor), v) for v in sorted(values | {self._last})]
+                return self._last
+
+            made.value = read()
+            return self._linked(made, read, write)
+        ends = {"min": low * factor, "max": high * factor}
+        if field.type == "int" and factor == 1:
+            made = self._tools.IntSlider(**ends, **about)
+        else:
+            made = self._tools.FloatSlider(
+                **ends, step=(high - low) * factor / 100, readout_format=".4g", **about
+            )
+        return self._linked(made, lambda: control.value * factor, lambda shown: write(shown / factor))
