@@ -33,7 +33,7 @@ with tarfile.open(ROOT / "tests/stored/copies.tar.xz") as stored:
     COPIES = {member.name: stored.extractfile(member).read() for member in stored}
 STUDENTS = [name for name in COPIES if name.startswith("0.2.0/student/")]
 OTHERS = [name for name in COPIES if name not in STUDENTS and "/answered/" not in name]
-ARCHIVED = sorted(folder.name for folder in editions.ARCHIVE.iterdir() if folder.is_dir())
+ARCHIVED = sorted({path.parent.name for path in editions.ARCHIVE.glob("*/*.json")})
 # What an old copy may leave out, or refuse, because a result was corrected: {lesson: the start of its words}.
 CORRECTED: dict[str, tuple[str, ...]] = {}
 

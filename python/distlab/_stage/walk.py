@@ -31,12 +31,13 @@ class Event(NamedTuple):
     flight: float | None = None
 
 
-def _merged(base: JsonObject, changes: Mapping[str, object]) -> JsonObject:
+def merged(base: JsonObject, changes: Mapping[str, object]) -> JsonObject:
+    """A design with changes. Tables are merged, and all else is replaced."""
     for key, new in changes.items():
         if isinstance(base.get(key), list) and isinstance(new, dict):
             raise TypeError(f"look: {key} must be a list, as in the model's scene.toml")
     return base | {
-        key: _merged(base[key], new) if isinstance(new, dict) and isinstance(base.get(key), dict) else new
+        key: merged(base[key], new) if isinstance(new, dict) and isinstance(base.get(key), dict) else new
         for key, new in changes.items()
     }
 
@@ -48,7 +49,7 @@ class Walk:
         if scene._open:
             raise ValueError("a walk shows a whole system, whose components the reader can open")
         self.scene, self.view = copy.copy(scene), one_of("view", view, VIEWS)
-        self.scene._design = _merged(scene._design | {"annotated": True}, look or {})
+        self.scene._design = merged(scene._design | {"annotated": True}, look or {})
         if isinstance(scene._source, ModelRun):
             wanted = f"{scene._names}\n{_design.recorded_names(self.scene._design, whole_run=False)}"
             names = set(wanted.split("\n"))
@@ -69,10 +70,16 @@ class Walk:
         return "\n".join(f"{event.time:.6f}  {event.text}" for event in self.events)
 
     def find(self, cue: str, after: float = -math.inf) -> Event:
-        """The first later event with these whole words, in which `*` stands for any text."""
+        """The first later event with these whole words, in which `*` stands for any text.
+
+        If there is none, fields may lie between the words, because models gain fields.
+        """
         words = ".*".join(rf"(?<![\w-]){re.escape(part.strip())}(?![\w-])" for part in cue.split("*"))
         among = [e for e in self.events if e.text.startswith("caption") == cue.startswith("caption")]
         matches = [event for event in among if re.search(words, event.text)]
+        if not any(event.time > after for event in matches):
+            words = re.sub(r"\\ (?=\w+=|(?:to|from|into)\b)", lambda _: r"(?: \w+=[^=]*)* ", words)
+            matches = [event for event in among if re.search(words, event.text)]
         if cue == "caption":  # one without a name comes first, since a name would have been given
             matches.sort(key=lambda event: not event.text.startswith("caption:"))
         if found := next((event for event in matches if event.time > after), None):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 import math
 import sys
 from collections.abc import Callable, Mapping, Sequence
@@ -50,25 +49,36 @@ def walk(
     messages = dict((look or {}).get("messages", {}))
     for kind, name in (arrows or {}).items():
         messages[kind] = messages.get(kind, {}) | ({"hidden": True} if name is None else {"name": name})
-    scene = copy.copy(run) if isinstance(run, Scene) else run.show()
-    scene._design = dict(_former_scenes.design_of(scene))
-    if for_walks := scene._design.pop("walk", None):
-        scene = Walk(scene, view, for_walks).scene
-    made = Walk(scene, view, {**(look or {}), "messages": messages})
+    changes = {**(look or {}), "messages": messages}
+    failures = []
+    for scene in _former_scenes.candidates(run if isinstance(run, Scene) else run.show(), changes):
+        for_walks = scene._design.pop("walk", None)
+        made = Walk(Walk(scene, view, for_walks).scene if for_walks else scene, view, changes)
+        try:
+            _add_steps(made, steps)
+        except ValueError as error:
+            failures.append((made, error))
+        else:
+            return made
+    made, failure = max(failures, key=lambda one: len(one[0].steps))
+    if not made.note or not (_page.person() or _held.is_old()):
+        raise failure
+    made.steps.clear()
+    return made
+
+
+def _add_steps(made: Walk, steps: Sequence[tuple[str, str]]) -> None:
+    """ValueError for a step that does not fit. If its cue is missing, the walk also gets a note."""
     time = -math.inf
     for cue, sentence in steps:
         try:
             event = made.find(cue, time)
         except ValueError:
-            if not _page.person() and not _held.is_old():
-                raise
             made.note = (CORRECTED if _held.is_old() else CHANGED).format(step=len(made.steps) + 1, cue=cue)
-            made.steps.clear()
-            break
+            raise
         time = event.time
         html = _page.inline(_prose.fill(sentence, {**_prose.names(), **event.fields, "time": time}, str))
         made.add(event, _page.plain(html), html)
-    return made
 
 
 def _player(made: Walk) -> Widget:

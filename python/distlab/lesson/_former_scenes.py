@@ -1,29 +1,73 @@
-"""Scenes as they were before a redesign, for the old editions of lessons whose sentences describe them.
+"""Scenes as they were before a redesign, for the walks that were written then.
 
-`former_scenes/MODEL.toml` is the model's former scene.toml, with the digests of those `editions`.
+`_archive/scenes/MODEL.toml` is the model's former scene.toml, with the digests of the `editions` of lessons
+whose sentences describe it. A file without a `kind` holds only what differs.
 """
 
 from __future__ import annotations
 
+import copy
+import math
 import tomllib
-from pathlib import Path
+from collections.abc import Iterator
 
+from distlab._base import editions
 from distlab._base.aliases import JsonObject
 from distlab._stage.scene import Scene
-from distlab._stage.source import ModelRun
+from distlab._stage.source import ModelRun, Request, Window
+from distlab._stage.walk import merged
 from distlab.lesson import _prose
 
-FOLDER = Path(__file__).resolve().parent / "former_scenes"
+FOLDER = editions.ARCHIVE / "scenes"
 UNCHANGED = ("topic", "question", "noun", "harms", "example")  # the keys that these files leave out
+MARK = {"records": "former design"}  # see csrc/engine/scene/former.h
+ROWS = 40_000  # at which a window used to end
 
 
-def design_of(scene: Scene) -> JsonObject:
-    """The design for which the running notebook was written."""
-    edition = getattr(_prose.names().get("lesson"), "_edition", "")
-    if not edition or not isinstance(scene._source, ModelRun):
-        return scene._design
-    path = FOLDER / f"{scene._source.model.name}.toml"
-    former = tomllib.loads(path.read_text(encoding="utf-8")) if path.is_file() else {}
-    if edition not in former.pop("editions", ()):
-        return scene._design
-    return {key: part for key, part in scene._design.items() if key in UNCHANGED} | former
+def _places(design: JsonObject) -> set[str]:
+    """The name of each place, and whether it has owners."""
+    places = [place for place in design.get("places", ()) if isinstance(place, dict)]
+    return {f"{place.get('name')} {'of' in place}" for place in places}
+
+
+def _designs(model: str, current: JsonObject, look: JsonObject) -> list[JsonObject]:
+    path = FOLDER / f"{model}.toml"
+    if not path.is_file():
+        return [current]
+    stored = tomllib.loads(path.read_text(encoding="utf-8"))
+    is_described = getattr(_prose.names().get("lesson"), "_edition", "") in stored.pop("editions", ())
+    kept = {key: part for key, part in current.items() if key in UNCHANGED or "kind" not in stored}
+    former = merged(kept, stored) | MARK
+    is_named = _places(look) & (_places(former) - _places(current))
+    return [former] if is_described or is_named else [current, former]
+
+
+def _window(scene: Scene) -> Window:
+    """The window that a run used to get: from its start, or from shortly before its first fault."""
+    names = "\n".join(name for name in scene._names.split("\n") if name == "@all" or name[0] != "@")
+    rows = scene._design.get("rows", ROWS)
+    made = scene._source.record(Request((0, math.inf), rows, names)).recording
+    faults = made.tables["faults"]["time"]
+    if made.end < made.last and len(faults) and 0.4 * made.end < faults[0] < made.last:
+        begin = float(faults[0]) - made.end / 5
+        made = scene._source.record(Request((begin, math.inf), rows, names)).recording
+    return made.begin, made.end
+
+
+def _dressed(scene: Scene, design: JsonObject) -> Scene:
+    made = copy.copy(scene)
+    made._design = dict(design)
+    return made
+
+
+def candidates(scene: Scene, look: JsonObject) -> Iterator[Scene]:
+    """Copies of a scene with each design and window for which a walk may be written, the likeliest first."""
+    if not isinstance(scene._source, ModelRun):
+        yield _dressed(scene, scene._design)
+        return
+    designs = _designs(scene._source.model.name, scene._design, look)
+    yield from (_dressed(scene, design) for design in designs)
+    if scene._asked is None and (window := _window(scene)) != scene.window and window[0] < window[1]:
+        earlier = copy.copy(scene)
+        earlier.window, earlier._take = window, scene._record_chosen(window)
+        yield from (_dressed(earlier, design) for design in designs)

@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "engine/containers/text.h"
+#include "engine/scene/former.h"
 #include "models/consensus/binary/simulation.h"
 
 enum { STEP_REPORTS, STEP_PROPOSES, STEP_PROPOSALS, STEP_RESULT };
@@ -43,6 +44,15 @@ void dlab_binary_show_round(simulation *g)
                          count[DLAB_SAID_0], count[DLAB_SAID_1]);
 }
 
+/* The former design has a cell for each message that a process counts. */
+static void show_counted(const simulation *g, uint32_t i, unsigned phase, uint32_t from, double at)
+{
+    const uint8_t what = g->s.said[0][phase][from];
+    if (at < BINARY_TIME_MAX && dlab_scene_is_former(g->ctx->scene))
+        dlab_scene_put(g->ctx->scene, dlab_ns(at), DLAB_PLACE(phase_names[phase], i), from, "%s value=%d",
+                       kind_of(phase, what), what == DLAB_SAID_1);
+}
+
 void dlab_binary_show_phase(const simulation *g, uint32_t i, unsigned phase)
 {
     const dlab_binary_process *p = &g->s.process[i];
@@ -52,6 +62,9 @@ void dlab_binary_show_phase(const simulation *g, uint32_t i, unsigned phase)
     const int64_t time = dlab_ns(g->said_at[phase][i]);
     const int value = what == DLAB_SAID_1, round = (int)g->round + 1;
     dlab_scene_state(s, time, i, "state=%s", phase_names[phase]);
+    dlab_scene_clear(s, time, DLAB_PLACE(phase_names[phase], i), DLAB_ITEM_LEFT);
+    if ((dlab_binary_listens(g->c, i, phase) >> i & 1) != 0)
+        show_counted(g, i, phase, i, g->said_at[phase][i]);
     if (phase == DLAB_PROPOSAL) {
         if (g->c->protocol != DLAB_BINARY_LEADER)
             dlab_scene_put(s, time, DLAB_PLACE("steps", i), STEP_PROPOSES, "%s value=%d",
@@ -96,8 +109,13 @@ void dlab_binary_show_heard(simulation *g, uint32_t i, unsigned phase, const arr
                             double at)
 {
     uint32_t heard[4] = { 0 };
-    if (g->s.process[i].decided != 0 || !(at < BINARY_TIME_MAX)) return;
-    for (uint32_t k = 0; k < count; k++) heard[g->s.said[0][phase][in->messages[k].from]]++;
+    if (g->s.process[i].decided != 0) return;
+    for (uint32_t k = 0; k < count; k++) {
+        const delivery *d = &in->messages[k];
+        heard[g->s.said[0][phase][d->from]]++;
+        show_counted(g, i, phase, d->from, step_time(g, i, fmax(d->at, g->said_at[phase][i])));
+    }
+    if (!(at < BINARY_TIME_MAX)) return;
     show_tally(g->ctx->scene, dlab_ns(at), i, phase, heard);
     dlab_scene_event(g->ctx->scene, dlab_ns(at), i, DLAB_NOBODY,
                      "counts %s round=%d zeros=%u ones=%u values=%u", phase_names[phase], (int)g->round,

@@ -3,13 +3,15 @@
 
 #include <stdio.h>
 
+#include "engine/scene/former.h"
+
 enum { SERVICE, BACKLOG, DONE };
-enum { PHASES = 4, ITEM_BITS = 10 };
+enum { CAUSES_SHOWN = 10, PHASES = 4, ITEM_BITS = 10 };
 
 static const double LAST = 4e9; /* s; nothing later is recorded */
 
 typedef struct cause_fields {
-    char text[64];
+    char name[24], text[64];
 } cause_fields;
 
 /* The model's causes differ only in how often they strike. The most frequent ones get familiar names. */
@@ -20,19 +22,53 @@ static cause_fields fields_of(int64_t cause)
         "slow query", "deadlock",   "power cut", "cable cut",  "clock drift"
     };
     cause_fields out;
-    if ((size_t)cause < sizeof names / sizeof *names)
-        snprintf(out.text, sizeof out.text, "cause=%d name=%s", (int)cause, names[cause]);
-    else snprintf(out.text, sizeof out.text, "cause=%d name=cause %d", (int)cause, (int)cause);
+    if ((size_t)cause < sizeof names / sizeof *names) snprintf(out.name, sizeof out.name, "%s", names[cause]);
+    else snprintf(out.name, sizeof out.name, "cause %d", (int)cause);
+    snprintf(out.text, sizeof out.text, "cause=%d name=%s", (int)cause, out.name);
     return out;
 }
 
 void dlab_incident_process_show_open(dlab_scene *s)
 {
+    if (dlab_scene_is_former(s)) return; /* its places belong to nobody */
     dlab_scene_actor(s, SERVICE, DLAB_NOBODY, "service");
     dlab_scene_actor(s, BACKLOG, DLAB_NOBODY, "backlog");
     dlab_scene_actor(s, DONE, DLAB_NOBODY, "done");
     dlab_scene_link(s, 0, SERVICE, BACKLOG, "files");
     dlab_scene_link(s, 0, BACKLOG, DONE, "closes");
+}
+
+static dlab_place actions(dlab_scene *s)
+{
+    return DLAB_PLACE("actions", dlab_scene_is_former(s) ? DLAB_NOBODY : BACKLOG);
+}
+
+void dlab_incident_process_show_cause(dlab_scene *s, double now, int64_t cause, double share, double left)
+{
+    if (cause < CAUSES_SHOWN && now < LAST && dlab_scene_is_former(s))
+        dlab_scene_put(s, dlab_ns(now), DLAB_PLACE("causes", DLAB_NOBODY), cause, "cause value=%.4g fixed=%d",
+                       share * left, left < 1);
+}
+
+static void show_former_phases(dlab_scene *s, int64_t number, const dlab_incident_process_row *row,
+                               const double *parts, double last)
+{
+    static const char *const phases[PHASES] = { "unnoticed", "waiting", "diagnosing", "mitigating" };
+    static const char *const names[PHASES] = { "detect", "acknowledge", "diagnose", "mitigate" };
+    char past[128] = "";
+    double time = row->start;
+    for (int i = 0, used = 0; i <= PHASES && time <= last; i++) {
+        if (i > 0)
+            used += snprintf(past + used, sizeof past - (size_t)used, " %s=%.4g", names[i - 1], parts[i - 1]);
+        dlab_scene_put(s, dlab_ns(time), DLAB_PLACE("incidents", DLAB_NOBODY), number,
+                       "incident phase=%d cause=%lld repeat=%d runbook=%d length=%.4g%s", i,
+                       (long long)row->cause, row->repeat, row->runbook, time - row->start, past);
+        if (i == PHASES) break;
+        dlab_scene_stay(s, dlab_ns(time), dlab_ns(fmin(time + parts[i], last)),
+                        DLAB_PLACE("phases", DLAB_NOBODY), number, "%s cause=%lld", phases[i],
+                        (long long)row->cause);
+        time += parts[i];
+    }
 }
 
 void dlab_incident_process_show_incident(dlab_scene *s, int64_t number, const dlab_incident_process_row *row,
@@ -43,8 +79,10 @@ void dlab_incident_process_show_incident(dlab_scene *s, int64_t number, const dl
     const double last = fmin(duration, LAST);
     double time = row->start;
     if (time > last) return;
-    dlab_scene_event(s, dlab_ns(time), DLAB_NOBODY, DLAB_NOBODY, "strikes number=%lld repeat=%d %s",
-                     (long long)number, row->repeat, cause.text);
+    dlab_scene_event(s, dlab_ns(time), DLAB_NOBODY, DLAB_NOBODY,
+                     "strikes cause=%d number=%lld repeat=%d name=%s", (int)row->cause, (long long)number,
+                     row->repeat, cause.name);
+    if (dlab_scene_is_former(s)) show_former_phases(s, number, row, parts, last);
     dlab_scene_put(s, dlab_ns(time), history, number, "outage %s", cause.text);
     for (int i = 0; i < PHASES; i++) {
         dlab_scene_put(s, dlab_ns(time), phases, number, "incident phase=%d runbook=%d previous=%.4g %s", i,
@@ -59,8 +97,8 @@ void dlab_incident_process_show_incident(dlab_scene *s, int64_t number, const dl
 void dlab_incident_process_show_prevented(dlab_scene *s, double now, int64_t cause, bool fixed)
 {
     if (now < LAST)
-        dlab_scene_event(s, dlab_ns(now), DLAB_NOBODY, DLAB_NOBODY, "prevented fixed=%d %s", fixed,
-                         fields_of(cause).text);
+        dlab_scene_event(s, dlab_ns(now), DLAB_NOBODY, DLAB_NOBODY, "prevented cause=%d fixed=%d name=%s",
+                         (int)cause, fixed, fields_of(cause).name);
 }
 
 void dlab_incident_process_show_filed(dlab_scene *s, double now, int64_t number, int64_t cause, int64_t count)
@@ -69,8 +107,7 @@ void dlab_incident_process_show_filed(dlab_scene *s, double now, int64_t number,
     const cause_fields fields = fields_of(cause);
     dlab_scene_put(s, dlab_ns(now), DLAB_PLACE("history", BACKLOG), number, "unfixed %s", fields.text);
     for (int64_t k = 0; k < count; k++)
-        dlab_scene_put(s, dlab_ns(now), DLAB_PLACE("actions", BACKLOG), number << ITEM_BITS | k, "action %s",
-                       fields.text);
+        dlab_scene_put(s, dlab_ns(now), actions(s), number << ITEM_BITS | k, "action %s", fields.text);
 }
 
 void dlab_incident_process_show_closed(dlab_scene *s, double now, int64_t number, int64_t cause, int64_t left,
@@ -79,11 +116,12 @@ void dlab_incident_process_show_closed(dlab_scene *s, double now, int64_t number
     if (now >= LAST) return;
     const cause_fields fields = fields_of(cause);
     const int64_t time = dlab_ns(now);
-    dlab_scene_remove(s, time, DLAB_PLACE("actions", BACKLOG), number << ITEM_BITS | left, DLAB_ITEM_LEFT);
+    dlab_scene_remove(s, time, actions(s), number << ITEM_BITS | left, DLAB_ITEM_LEFT);
     if (left == 0) dlab_scene_remove(s, time, DLAB_PLACE("history", BACKLOG), number, DLAB_ITEM_LEFT);
     dlab_scene_put(s, time, DLAB_PLACE("causes", DONE), cause, "cause rarer=%.3f %s", 1 - rate_left,
                    fields.text);
-    dlab_scene_event(s, time, DLAB_NOBODY, DLAB_NOBODY, "closed rarer=%.3f %s", 1 - rate_left, fields.text);
+    dlab_scene_event(s, time, DLAB_NOBODY, DLAB_NOBODY, "closed cause=%d left=%.3g rarer=%.3f name=%s",
+                     (int)cause, rate_left, 1 - rate_left, fields.name);
 }
 
 void dlab_incident_process_show_counts(dlab_scene *s, double now, const dlab_incident_process_metrics *m)

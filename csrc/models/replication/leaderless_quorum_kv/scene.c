@@ -4,10 +4,11 @@
 
 #include "engine/containers/text.h"
 #include "engine/protocol/client_scene.h"
+#include "engine/scene/former.h"
 #include "models/replication/leaderless_quorum_kv/internal.h"
 #include "models/replication/leaderless_quorum_kv/monitor.h"
 
-enum { KEYS_SHOWN = 5, SIBLINGS_SHOWN = 3, REPLIES_SHOWN = 8, FIELDS_MAX = 144 };
+enum { KEYS_SHOWN = 5, FORMER_KEYS = 6, SIBLINGS_SHOWN = 3, REPLIES_SHOWN = 8, FIELDS_MAX = 144 };
 enum { FEW_KEYS = 20 }; /* of more, the first are rarely used, so those of the last writes are shown */
 
 static dlab_value_name name_of(uint32_t value)
@@ -45,8 +46,10 @@ static void show_copies(const dlab_leaderless_quorum_kv *c, const dlab_shown *no
     const step_context t = { .c = c, .state = (unsigned char *)(uintptr_t)node->state };
     const dlab_place copies = DLAB_PLACE("copies", node->node);
     char text[FIELDS_MAX];
-    const bool many = c->clients.keys > FEW_KEYS && c->monitor != NULL;
-    for (uint32_t k = 0; k < (many ? (uint32_t)LEADERLESS_RECENT_KEYS : KEYS_SHOWN); k++) {
+    const bool former = dlab_scene_is_former(node->scene);
+    const uint32_t first = former ? FORMER_KEYS : KEYS_SHOWN;
+    const bool many = !former && c->clients.keys > FEW_KEYS && c->monitor != NULL;
+    for (uint32_t k = 0; k < (many ? (uint32_t)LEADERLESS_RECENT_KEYS : first); k++) {
         const uint32_t key = many ? c->monitor->written[k] - 1 : k;
         if (key >= c->clients.keys) continue;
         const leaderless_cell *cell = leaderless_cell_of(&t, key);

@@ -2,9 +2,10 @@
  * version vector of key 0, and what becomes of the latest writes of those keys. */
 #include "engine/containers/text.h"
 #include "engine/protocol/client_scene.h"
+#include "engine/scene/former.h"
 #include "models/replication/multi_leader_store/internal.h"
 
-enum { KEYS_SHOWN = 3, SIBLINGS_SHOWN = 3, WRITES_SHOWN = 8, FIELDS_MAX = 144 };
+enum { KEYS_SHOWN = 3, FORMER_KEYS = 5, SIBLINGS_SHOWN = 3, WRITES_SHOWN = 8, FIELDS_MAX = 144 };
 enum { CARDS_MAX = 6 }; /* more sites are drawn as discs, with all users in their centre */
 
 typedef struct recent_write {
@@ -115,7 +116,8 @@ void dlab_multi_leader_store_show(const dlab_core *core, const dlab_shown *node)
     if (c->sites <= CARDS_MAX) dlab_scene_value(s, node->time, node->node, "site", node->node % c->sites);
     if (node->node >= c->sites) return;
     if (c->recent != NULL) show_recent(c, node);
-    for (uint32_t key = 0; key < c->clients.keys && key < KEYS_SHOWN; key++) {
+    const uint32_t keys = dlab_scene_is_former(s) ? FORMER_KEYS : KEYS_SHOWN;
+    for (uint32_t key = 0; key < c->clients.keys && key < keys; key++) {
         const multi_leader_cell *cell = multi_leader_cell_at(c, node->state, key);
         if (cell->number != 0)
             dlab_scene_put(s, node->time, copies, key, "copy %s", cell_fields(c, cell, text));

@@ -2,11 +2,13 @@
  * keys, where users enter, and what becomes of their latest writes. */
 #include <string.h>
 
+#include "engine/containers/ring.h"
 #include "engine/protocol/client_scene.h"
+#include "engine/scene/former.h"
 #include "models/replication/multi_region/internal.h"
 #include "models/replication/multi_region/monitor.h"
 
-enum { KEYS_SHOWN = 3, WRITES_SHOWN = 9, NEWEST_KEPT = 3 };
+enum { KEYS_SHOWN = 3, FORMER_KEYS = 6, WRITES_SHOWN = 9, NEWEST_KEPT = 3 };
 enum { WRITE_NEW, WRITE_ALONE, WRITE_LOST, WRITE_COPIED, WRITE_REPLACED };
 #define WRITES DLAB_PLACE("writes", DLAB_NOBODY)
 
@@ -64,12 +66,26 @@ static void show_duty(const dlab_multi_region *c, const multi_region_region *own
                      own->ready ? duty : "catching up");
 }
 
+static void show_unsent(const dlab_multi_region *c, const multi_region_region *own, const dlab_shown *node)
+{
+    dlab_scene *s = node->scene;
+    const multi_region_waiting *ring = (const void *)((const unsigned char *)node->state + c->ring);
+    const dlab_place unsent = DLAB_PLACE("unsent", node->node);
+    for (uint32_t k = 0; k < own->count; k++) {
+        const uint32_t value = ring[dlab_ring_slot(own->first, k, c->ring_size)].change.value;
+        dlab_scene_put(s, node->time, unsent, (int64_t)own->first + k, "unsent by=%u label=%s",
+                       origin_of(c, value), dlab_value_name_of(value).text);
+    }
+    dlab_scene_prune(s, node->time, unsent, DLAB_ITEM_LEFT);
+}
+
 static void show_region(const dlab_multi_region *c, const dlab_shown *node)
 {
     dlab_scene *s = node->scene;
     const multi_region_region *own = multi_region_region_of(c, node->state);
     const dlab_place copies = DLAB_PLACE("copies", node->node);
-    for (uint32_t key = 0; key < c->clients.keys && key < KEYS_SHOWN; key++) {
+    const uint32_t keys = dlab_scene_is_former(s) ? FORMER_KEYS : KEYS_SHOWN;
+    for (uint32_t key = 0; key < c->clients.keys && key < keys; key++) {
         const uint32_t value = multi_region_cell_at(node->state, key)->value;
         if (value != 0)
             dlab_scene_put(s, node->time, copies, key, "copy by=%u label=%s price=%s", origin_of(c, value),
@@ -77,6 +93,7 @@ static void show_region(const dlab_multi_region *c, const dlab_shown *node)
     }
     dlab_scene_prune(s, node->time, copies, DLAB_ITEM_LOST);
     if (node->down) return;
+    if (dlab_scene_is_former(s)) show_unsent(c, own, node);
     dlab_scene_value(s, node->time, node->node, "unsent", own->count);
     show_duty(c, own, node);
 }
