@@ -124,6 +124,22 @@ def test_it_plays_by_itself_in_dark_colours_and_fits_a_phone(driver, raft, tmp_p
         driver.execute_cdp_cmd("Emulation.clearDeviceMetricsOverride", {})
 
 
+@pytest.mark.parametrize("name", ["consensus.raft", "services.graph"])
+def test_a_patched_picture_equals_one_that_is_drawn_anew(driver, name, tmp_path):
+    page = Page(driver, dl.show(name).to_html(tmp_path / "a.html", live=False))
+    differing = """
+    const { clock } = session.scene, parts = () => [player.$(".picture"), player.$(".line")];
+    return Array.from({ length: 40 }, (_, k) => (clock.length * (k * 7 % 40)) / 40).filter((screen) => {
+      for (const later of [0, 0.02, 0.2]) transport.seek(clock.time(screen + later));
+      const patched = parts();
+      for (const part of patched) part.replaceWith(part.cloneNode());
+      player.show();
+      return parts().some((part, k) => !part.firstChild.isEqualNode(patched[k].firstChild));
+    });
+    """
+    assert page(differing) == []
+
+
 def test_time_is_elastic(driver, raft, tmp_path):
     page = Page(driver, raft.to_html(tmp_path / "a.html", live=False))
     times = {moment.name: moment.time for moment in raft.moments}

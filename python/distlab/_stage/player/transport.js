@@ -5,7 +5,9 @@
 
 export const READING = 1.9; // seconds for which play rests at a moment of average length
 
-export const prefersStill = () => matchMedia("(prefers-reduced-motion: reduce)").matches;
+const reducedMotion = globalThis.matchMedia?.("(prefers-reduced-motion: reduce)");
+
+export const prefersStill = () => reducedMotion.matches;
 
 export class Transport {
   time = 0;
