@@ -60,9 +60,9 @@ void dlab_scene_observe(dlab_scene *s, char of, uint32_t name, uint32_t actor, i
 {
     for (uint32_t k = 0; k < s->course.count && time <= s->course.end; k++) {
         const series *one = &s->course.series[k];
-        if (!draws(one, of, name)) continue;
+        if (!draws(one, of, name) || (one->warns && !s->chooses)) continue;
         const bool by_actor = is_level(one) || one->merge == EACH;
-        const entry *e = dlab_scene_find(s, (entry_key){ .type = ACTOR, .owner = actor });
+        const entry *e = by_actor ? dlab_scene_find(s, (entry_key){ .type = ACTOR, .owner = actor }) : NULL;
         if (by_actor && one->role != (e != NULL ? e->text : NO_TEXT)) continue;
         if (one->merge == EACH && e != NULL && e->value >= CURVES_MAX) continue;
         const uint32_t key[] = { k, by_actor ? actor : DLAB_NOBODY };
@@ -70,6 +70,7 @@ void dlab_scene_observe(dlab_scene *s, char of, uint32_t name, uint32_t actor, i
         if (t == NULL) return;
         t->series = k;
         t->actor = key[1];
+        if (one->warns) dlab_scene_climb(&t->peak, one, (double)time, value);
         join(bin_at(t, (double)time), (bin){ 1, value, value, value });
     }
 }

@@ -6,6 +6,14 @@
 
 enum { BINS = 256, SERIES_MAX = 16, SPANS_MAX = 40 };
 
+/* The highest observation so far, and how it came about. Bins are too coarse for that in a long run. */
+typedef struct peak {
+    double level, sum, count, calm; /* `calm`: the last time at which the level was well below its mean */
+    double height, foot, top;       /* it built up from the time `foot` to the time `top` */
+    double halved;                  /* the last time before it had fallen to a half */
+    bool is_over;
+} peak;
+
 /* Observations in bins of time, whose width doubles whenever they are too few. */
 typedef struct bin {
     double count, sum, last, most;
@@ -13,6 +21,7 @@ typedef struct bin {
 typedef struct track {
     double width; /* ns */
     uint32_t series, actor;
+    peak peak; /* of a series that warns */
     bin bins[BINS];
 } track;
 
@@ -56,6 +65,7 @@ typedef struct course {
     spans planned, own;      /* faults at given times, and those that a model draws itself */
     double alarm, recovered; /* ns: the first harmful event, and when the series are back to normal; or 0 */
     span rise;               /* the first steep rise; zeros if there is none */
+    bool failures_rise;
 } course;
 
 /* course.c. A line "@chart:DRAW:MERGE:ROLE:NAME" of the request; "@warns:..." is a series that warns. */
@@ -80,6 +90,9 @@ void dlab_scene_end_spans(dlab_scene *s);
 
 /* Look for a rise and for a recovery in the values of a series, which are `step` ns apart. */
 void dlab_scene_examine(dlab_scene *s, const series *of, const double *values, size_t count, double step);
+
+/* Follow the peak of a series that warns. The value is that of dlab_scene_observe. */
+void dlab_scene_climb(peak *p, const series *of, double time, double value);
 
 /* Set s->better if another window would show more. */
 void dlab_scene_choose(dlab_scene *s);

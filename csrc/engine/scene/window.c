@@ -1,5 +1,6 @@
 /* The choice of a window: a little calm, the faults, and their aftermath. Without faults, a steep rise of
- * failures, queues or latencies takes their place, or else the first harmful event. See course.h. */
+ * failures, queues or latencies takes their place, or else the first harmful event, or else the build-up
+ * to a peak. See course.h. */
 #include <string.h>
 
 #include "engine/containers/sort.h"
@@ -11,7 +12,10 @@ enum {
     AFTERMATH = 3, /* times the length of a fault */
     RECOVERY = 8,  /* times as long as that, a window may wait for the peak and the recovery */
     RISE = 4,      /* times the usual value */
-    RISE_LEAST = 10
+    RISE_LEAST = 10,
+    QUEUE_PEAK = 3,        /* times the mean; half as much after a long build-up */
+    LATENCY_PEAK = 20,     /* times the mean, which exponential times do not reach by chance */
+    BUILD_UP_ROWS = 100000 /* of a longer build-up, only a part is shown */
 };
 
 bool dlab_scene_span(spans *list, uint64_t id, int64_t time, bool begins)
@@ -101,20 +105,67 @@ void dlab_scene_examine(dlab_scene *s, const series *of, const double *values, s
     const double calm = c->planned.count > 0 ? c->planned.at[0].begin / step : INFINITY;
     if (count < 2 * few) return;
     const double usual = mean_of(values, 1 + (size_t)fmin(calm, (double)count / 10));
-    double peak = 0;
-    for (size_t k = 0; k + few <= count; k++) peak = fmax(peak, mean_of(values + k, few));
+    double most = 0;
+    for (size_t k = 0; k + few <= count; k++) most = fmax(most, mean_of(values + k, few));
     const double least = of->draw == AS_MEAN ? 0 : RISE_LEAST * (of->draw == AS_RATE ? 1e9 / step : 1);
-    if (peak <= RISE * usual || peak < least) return;
+    if (most <= RISE * usual || most < least) return;
 
-    const double raised = usual + (peak - usual) / 10;
+    const double raised = usual + (most - usual) / 10;
     size_t high = 0;
-    while (!(values[high] >= 0.75 * peak)) high++;
+    while (!(values[high] >= 0.75 * most)) high++;
     size_t from = high, to = high;
     while (from > 0 && !(values[from] <= raised)) from--;
     while (to < count && !(values[to] <= raised)) to++;
     if (c->rise.end == 0 || (double)from * step < c->rise.begin)
         c->rise = (span){ (double)from * step, (double)high * step, 0 };
+    c->failures_rise |= of->draw == AS_RATE;
     if (10 * to < 9 * count) c->recovered = fmax(c->recovered, (double)to * step); /* later: the run drains */
+}
+
+void dlab_scene_climb(peak *p, const series *of, double time, double value)
+{
+    if (of->draw == AS_RATE || !isfinite(value)) return;
+    p->level = of->draw == OF_PLACE ? p->level + value : value;
+    p->sum += p->level;
+    if (4 * p->level * ++p->count <= p->sum || p->count == 1) p->calm = time;
+    p->is_over = p->level <= p->height && (p->is_over || 2 * p->level < p->height);
+    if (!p->is_over) p->halved = time;
+    if (p->level <= p->height) return;
+    p->height = p->level;
+    p->foot = fmax(0, fmin(p->calm, of->draw == AS_MEAN ? time - 1e9 * value : time));
+    p->top = time;
+}
+
+/* The longest queue that stands out from its own past, or else such a latency; NULL if there is none. */
+static const peak *highest_peak(const course *c, double fits)
+{
+    const peak *queue = NULL, *latency = NULL;
+    for (size_t k = 0; k < c->tracks.rows.count; k++) {
+        const track *t = DLAB_ROWS_OF(const track, c->tracks.rows) + k;
+        const peak *p = &t->peak;
+        const bool is_latency = c->series[t->series].draw == AS_MEAN;
+        const double usual = is_latency ? LATENCY_PEAK : QUEUE_PEAK;
+        const bool is_long = p->top - p->foot > fits && (!is_latency || p->height * 1e9 > fits);
+        const double times = is_long ? QUEUE_PEAK / 2.0 : usual;
+        if (p->height * p->count <= times * p->sum || (!is_latency && p->height < RISE_LEAST)) continue;
+        const peak **best = is_latency ? &latency : &queue;
+        if (*best == NULL || p->height > (*best)->height) *best = p;
+    }
+    return queue != NULL ? queue : latency;
+}
+
+/* The build-up to the highest peak, and some of the way down; zeros if there is none. Of a long build-up it is
+ * the end, but of an overload the beginning. */
+static span build_up_of(const dlab_scene *s, double fits)
+{
+    const peak *p = highest_peak(&s->course, fits);
+    if (p == NULL) return (span){ 0, 0, 0 };
+    const double most = fits * fmax(1, BUILD_UP_ROWS / (double)s->rows_max);
+    const double whole = p->top - p->foot, length = fmin(whole, most);
+    const bool is_overload = whole > fmin(p->top * 0.9, (double)s->last / 3);
+    if (length < whole && is_overload) return (span){ p->foot, p->foot + length, 0 };
+    const double after = fmin(p->halved - p->top, fmin(3 * length, most / 2));
+    return (span){ p->top - length, p->top + fmax(after, fits / 3), 0 };
 }
 
 double dlab_scene_round_below(double value)
@@ -126,10 +177,10 @@ double dlab_scene_round_below(double value)
 
 /* From the first trouble to the end of the last one's aftermath; zeros if there is none. `fits` is the length
  * of a window that needs no thinning. */
-static span story_of(const course *c, double last, double fits)
+static span trouble_of(const course *c, double last, double fits)
 {
     const spans *faults = &c->planned;
-    const bool has_onset = 3 * c->rise.begin > c->rise.end; /* a steady overload shows from the start */
+    const bool has_onset = 3 * c->rise.begin > c->rise.end; /* a steady overload has none */
     if (faults->count == 0 && !has_onset)
         return (span){ c->alarm, c->alarm > 0 ? c->alarm + fits / 2 : 0, 0 };
     span story = { faults->count > 0 ? faults->at[0].begin : c->rise.begin, 0, 0 };
@@ -145,6 +196,18 @@ static span story_of(const course *c, double last, double fits)
         if (over < most) story.end = fmax(story.end, over + (over - story.begin) / 4);
     }
     return story;
+}
+
+/* Without faults, a peak takes the place of a rise that misses it. It never hides harm. */
+static span story_of(const dlab_scene *s, double fits)
+{
+    const course *c = &s->course;
+    const span trouble = trouble_of(c, (double)s->last, fits), climb = build_up_of(s, fits);
+    if (c->planned.count > 0 || climb.end == 0) return trouble;
+    const bool harms = trouble.end > 0 && (c->failures_rise || c->alarm > 0);
+    if (!harms) return climb;
+    if (trouble.begin > climb.end || trouble.end < climb.begin) return trouble;
+    return (span){ fmin(trouble.begin, climb.begin), fmax(trouble.end, climb.end), 0 };
 }
 
 static void propose(dlab_scene *s, double begin, double end)
@@ -164,7 +227,7 @@ void dlab_scene_choose(dlab_scene *s)
             propose(s, begin, last);
         return;
     }
-    span story = story_of(&s->course, last, end - begin);
+    span story = story_of(s, end - begin);
     if (!is_cut || story.end <= end) return;
     if (!is_open) story.end = story.begin + 0.75 * (end - begin); /* even thinned, no more than this fits */
     const double lead = (fmin(story.end, last) - story.begin) / 6;

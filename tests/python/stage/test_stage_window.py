@@ -122,6 +122,32 @@ def test_the_window_has_the_faults_and_their_aftermath_in_a_small_page(model, pa
     assert len(pack(scene._take.recording)) < PACKED_MAX
 
 
+@pytest.mark.parametrize("seed", [2, 3, 4])
+def test_a_run_without_faults_opens_on_the_build_up_to_its_longest_queue(seed):
+    run = quietly("queueing.station", arrival_rate=85, jobs=4000, seed=seed)
+    scene, full = run.show(), run.show((0, 100))._take.recording
+    states = full.tables["states"]
+    times, lengths = (states[c][states["name"] == full.texts.index("waiting")] for c in ("time", "value"))
+    (begin, end), top = scene.window, times[lengths.argmax()]
+    assert begin < top < end < begin + full.last / 3
+    assert lengths[(begin <= times) & (times < top)].min() <= 2
+    (told,) = [moment for moment in scene.moments if moment.name == "peak"]
+    assert told.time == top and f" {lengths.max():.0f} jobs" in told.caption
+
+
+def test_an_overload_is_shown_until_its_growth_is_plain():
+    scene = quietly("queueing.station", arrival_rate=120, jobs=10_000).show()
+    assert scene.window[0] == 0 and snapshot(scene._take.recording, scene.window[1])[0].total() > 300
+
+
+@pytest.mark.parametrize(
+    ("model", "params"), [(RAFT, {"duration": 30}), ("queueing.station", {"arrival_rate": 30, "jobs": 2000})]
+)
+def test_a_run_with_nothing_special_opens_at_its_start(model, params):
+    recording = quietly(model, **params).show()._take.recording
+    assert recording.begin == 0 and recording.end < recording.last / 2
+
+
 def test_the_chart_of_a_storm_spans_the_run_and_agrees_with_its_table():
     run = quietly(dl.preset("retry_storm"), keep=["load"], interval=1)
     scene = run.show()

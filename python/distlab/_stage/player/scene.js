@@ -99,6 +99,10 @@ export class Scene extends Run {
 
   /** @type {Run["shared"]} */
   shared(name, time) {
+    if (name.startsWith("most."))
+      return this.once(name, () =>
+        this.history(-1, name.slice(5)).reduce((most, row) => Math.max(most, Number(this.stateOf(row))), 0),
+      );
     return MEASURED.test(name) ? measured(this, name, time) : super.shared(name, time);
   }
 

@@ -95,6 +95,6 @@ def test_a_slow_server_is_not_taken_for_sharing():
     assert not Staged(NAME, 272, example(NAME) | slow).moments("victim")
 
 
-def test_a_long_run_opens_with_so_few_jobs_that_each_can_be_followed():
-    begin, end = dl.run(NAME).show().window
-    assert 30 < 80 * (end - begin) < 150
+def test_a_long_calm_run_opens_with_so_few_jobs_that_each_can_be_followed():
+    begin, end = dl.run(NAME, arrival_rate=20).show().window
+    assert 30 < 20 * (end - begin) < 150
