@@ -35,7 +35,7 @@ typedef struct component {
     bool has_served, graph_failed;
     int64_t next;   /* the time of its next event */
     service caller; /* where the jobs are that make its calls */
-    int64_t crashes_shown;
+    int64_t crashes_shown, backlog_shown, leader_shown;
 } component;
 
 typedef struct user {
@@ -55,6 +55,7 @@ typedef struct sink {
     bool coalesced;                    /* or else a later one of its key */
     DLAB_TYPED_ROWS(uint16_t) effects; /* of each write */
     uint32_t *newest;                  /* for each key, the highest value that has taken effect */
+    int64_t repeated_shown, late_shown;
 } sink;
 
 typedef struct composition {

@@ -7,6 +7,7 @@
 
 #include "components/call_graph/composition.h"
 #include "components/call_graph/port_scene.h"
+#include "engine/containers/text.h"
 #include "engine/scene/recording.h"
 #include "engine/sim/faults_plan.h"
 
@@ -41,7 +42,8 @@ typedef struct write_field {
 static write_field name_write(const graph *g, const job *j)
 {
     write_field field = { "" };
-    if (write_of(g, j) > 0) (void)snprintf(field.text, sizeof field.text, " write=%u", write_of(g, j));
+    dlab_appender to = dlab_appender_of(field.text, sizeof field.text);
+    if (write_of(g, j) > 0) dlab_append(&to, " write=%u", write_of(g, j));
     return field;
 }
 
@@ -365,21 +367,30 @@ static uint32_t leader_of(const component *c)
 
 static int node_field(uint32_t node) { return node == DLAB_NO_NODE ? -1 : (int)node; }
 
+/* These states are looked at after every event, and seldom change. */
+static void show_changed(graph *g, int64_t time, int number, const char *name, int64_t value, int64_t *shown)
+{
+    if (time > 0 && value == *shown) return;
+    *shown = value;
+    dlab_scene_value(g->ctx->scene, time, actor_at(number, 0), name, (double)value);
+}
+
 void dlab_graph_show_system(graph *g, int64_t time)
 {
-    dlab_scene *scene = g->ctx->scene;
-    const composition *y = g->system;
-    for (const component *c = y->components; c < y->components + y->count; c++) {
-        const uint32_t actor = actor_at((int)c->row, 0);
+    composition *y = g->system;
+    (void)dlab_scene_covers(g->ctx->scene, time);
+    for (component *c = y->components; c < y->components + y->count; c++) {
         if (c->server.backlog != NULL)
-            dlab_scene_value(scene, time, actor, "backlog", (double)c->server.backlog(c->server.self));
-        if (has_leaders(c)) dlab_scene_value(scene, time, actor, "leader", node_field(leader_of(c)));
+            show_changed(g, time, (int)c->row, "backlog", (int64_t)c->server.backlog(c->server.self),
+                         &c->backlog_shown);
+        if (has_leaders(c))
+            show_changed(g, time, (int)c->row, "leader", node_field(leader_of(c)), &c->leader_shown);
     }
     for (const service *s = g->services; s < g->services + g->what.count; s++) {
-        if (y->sinks[s->number].ways == 0) continue;
-        dlab_scene_value(scene, time, actor_at(s->number, 0), "repeated",
-                         (double)s->total->effects_duplicated);
-        dlab_scene_value(scene, time, actor_at(s->number, 0), "late", (double)s->total->effects_out_of_order);
+        sink *own = &y->sinks[s->number];
+        if (own->ways == 0) continue;
+        show_changed(g, time, s->number, "repeated", s->total->effects_duplicated, &own->repeated_shown);
+        show_changed(g, time, s->number, "late", s->total->effects_out_of_order, &own->late_shown);
     }
 }
 

@@ -5,6 +5,8 @@
 
 #include <distlab/clients.h>
 
+#include "engine/containers/text.h"
+
 typedef struct dlab_value_name {
     char text[28];
 } dlab_value_name;
@@ -16,7 +18,9 @@ static inline dlab_value_name dlab_value_name_of(uint32_t value)
     char initials[5] = "", *first = initials + 4;
     for (uint32_t k = dlab_value_writer(value); k > 0; k = (k - 1) / 26)
         *--first = (char)('A' + (k - 1) % 26);
-    if (value != 0) (void)snprintf(name.text, sizeof name.text, "%s%u", first, dlab_value_number(value));
+    if (value == 0) return name;
+    dlab_appender to = dlab_appender_of(name.text, sizeof name.text);
+    dlab_append(&to, "%s%u", first, dlab_value_number(value));
     return name;
 }
 
@@ -30,9 +34,9 @@ static inline dlab_value_name dlab_value_price_of(uint32_t value, uint32_t clien
     const long long writer = dlab_value_writer(value), number = dlab_value_number(value);
     const long long step = writer == 0 ? number : (number - 1) * clients + writer;
     if (value == 0) return name;
-    if (dlab_prices_have_cents(clients))
-        (void)snprintf(name.text, sizeof name.text, "$%lld.%02lld", 10 + step / 100, step % 100);
-    else (void)snprintf(name.text, sizeof name.text, "$%lld", 10 + step);
+    dlab_appender to = dlab_appender_of(name.text, sizeof name.text);
+    if (dlab_prices_have_cents(clients)) dlab_append(&to, "$%lld.%02lld", 10 + step / 100, step % 100);
+    else dlab_append(&to, "$%lld", 10 + step);
     return name;
 }
 

@@ -222,20 +222,31 @@ void dlab_scene_parameter(dlab_scene *scene, const dlab_field *f, const void *ro
     }
 }
 
+static bool is_alarm(dlab_scene *s, uint32_t kind)
+{
+    return dlab_scene_find(s, (entry_key){ .type = ALARM, .name = kind }) != NULL;
+}
+
+/* Most formats begin with their whole kind, so a harmless event need not be printed. */
+static bool may_alarm(dlab_scene *s, const char *format)
+{
+    const size_t length = length_before(format, next_field(format));
+    return memchr(format, '%', length) != NULL || is_alarm(s, dlab_scene_word(s, format, length));
+}
+
 void dlab_scene_event(dlab_scene *s, int64_t time, uint32_t actor, uint32_t peer, const char *format, ...)
 {
     char buffer[TEXT_MAX];
     va_list arguments;
     const bool is_within = dlab_scene_within(s, time);
-    const bool listens =
-        s->chooses && s->course.alarm == 0 && s->course.planned.count == 0 && time <= s->course.end;
+    const bool listens = dlab_scene_listens(s, time) && may_alarm(s, format);
     if (!(is_within || listens) || !dlab_scene_has(s, actor) || !dlab_scene_has(s, peer)) return;
     va_start(arguments, format);
     const char *text = dlab_scene_format(buffer, format, arguments);
     va_end(arguments);
     const uint32_t kind = dlab_scene_word(s, text, length_before(text, next_field(text)));
     if (!is_kept(s, kind)) return;
-    if (listens && dlab_scene_asks(s, "alarm", kind)) s->course.alarm = (double)time;
+    if (listens && is_alarm(s, kind)) s->course.alarm = (double)time;
     if (!is_within) return;
     const double row[] = { (double)time, actor_cell(actor), actor_cell(peer),
                            dlab_scene_word(s, text, strlen(text)), 1 };

@@ -1,8 +1,8 @@
 /* The index of what lasts in a recording, and its texts. See internal.h. */
-#include <stdio.h>
 #include <string.h>
 
 #include "engine/containers/index.h"
+#include "engine/containers/text.h"
 #include "engine/scene/internal.h"
 
 enum { SLOTS_FIRST = 1024 };
@@ -76,7 +76,13 @@ void dlab_scene_join(dlab_scene *s, entry_key head, entry *e)
 uint32_t dlab_scene_word(dlab_scene *s, const char *text, size_t length)
 {
     uint32_t id = 0;
+    recent_word *recent = &s->recent_words[((uintptr_t)text + length) % RECENT];
+    if (length > 0 && recent->length == length && memcmp(recent->text, text, length) == 0) return recent->id;
     if (s->err.code == DLAB_OK) (void)dlab_texts_intern(&s->texts, text, length, &id, &s->memory, &s->err);
+    if (length > sizeof recent->text) return id;
+    recent->id = id;
+    recent->length = (uint32_t)length;
+    memcpy(recent->text, text, length);
     return id;
 }
 
@@ -84,7 +90,8 @@ const char *dlab_scene_format(char *buffer, const char *format, va_list argument
 {
     if (strchr(format, '%') == NULL) return format;
     if (strcmp(format, "%s") == 0) return va_arg(arguments, const char *);
-    (void)vsnprintf(buffer, TEXT_MAX, format, arguments);
+    dlab_appender to = dlab_appender_of(buffer, TEXT_MAX);
+    dlab_append_v(&to, format, arguments);
     return buffer;
 }
 
@@ -97,7 +104,11 @@ uint32_t dlab_scene_text(dlab_scene *s, const char *format, va_list arguments)
 
 bool dlab_scene_has(dlab_scene *s, uint32_t actor)
 {
-    return actor == DLAB_NOBODY || dlab_scene_find(s, (entry_key){ .type = ACTOR, .owner = actor }) != NULL;
+    uint32_t *recent = &s->recent_actors[actor % RECENT];
+    if (actor == DLAB_NOBODY || *recent == actor + 1) return true;
+    if (dlab_scene_find(s, (entry_key){ .type = ACTOR, .owner = actor }) == NULL) return false;
+    *recent = actor + 1;
+    return true;
 }
 
 bool dlab_scene_in_order(dlab_scene *s, const entry *e, int64_t time)

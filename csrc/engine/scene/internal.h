@@ -45,7 +45,19 @@ enum { TEXT_MAX = 256, OWN_FAULTS_MAX = 1000 };
 #define MIDWAY 0.55 /* of its flight, where the player tells of a message */
 #define ENDLESS INT64_MAX
 
-typedef enum entry_type { FREE, ACTOR, ROLE, LINK, STATE, MESSAGE, PLACE, ITEM, FAULT, CUT } entry_type;
+typedef enum entry_type {
+    FREE,
+    ACTOR,
+    ROLE,
+    LINK,
+    STATE,
+    MESSAGE,
+    PLACE,
+    ITEM,
+    FAULT,
+    CUT,
+    ALARM
+} entry_type;
 
 typedef struct entry_key {
     entry_type type;
@@ -62,6 +74,13 @@ typedef struct entry {
     bool marked;             /* item: put since the last pruning; state: has a row; message: has a row */
 } entry;
 
+/* Most calls name a few words and actors again and again, so these are cached. */
+enum { RECENT = 251 };
+typedef struct recent_word {
+    uint32_t id, length;
+    char text[24];
+} recent_word;
+
 struct dlab_scene {
     int64_t begin, end, last, asked_end;
     size_t rows_max, rows, batch; /* the limit is applied whenever `rows` new ones make a batch */
@@ -75,6 +94,8 @@ struct dlab_scene {
     DLAB_POOL(entry) entries;
     uint32_t *slots; /* the number of an entry plus one */
     size_t slot_count, used;
+    recent_word recent_words[RECENT];
+    uint32_t recent_actors[RECENT]; /* each plus one */
     thinning thinning;
     course course;
     span better; /* a window to record instead; zeros if there is none */

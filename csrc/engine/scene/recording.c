@@ -25,10 +25,17 @@ static int64_t bounded_ns(double seconds)
     return seconds < dlab_seconds(DLAB_TIME_MAX) ? dlab_ns(seconds) : DLAB_TIME_MAX;
 }
 
+static void add_alarm(dlab_scene *s, const char *kind)
+{
+    const entry_key key = { .type = ALARM, .name = dlab_scene_word(s, kind, strcspn(kind, "\n")) };
+    if (dlab_scene_find(s, key) == NULL) (void)dlab_scene_add(s, key);
+}
+
 static void read_line(dlab_scene *s, const char *line, size_t length)
 {
     (void)dlab_scene_word(s, line, length);
     if (begins_with(line, "@all")) s->filters = false;
+    if (begins_with(line, "@alarm:")) add_alarm(s, line + strlen("@alarm:"));
     if (begins_with(line, "@thin")) s->thinning.is_on = true;
     if (begins_with(line, "@flow")) s->thinning.by_link = true;
     if (begins_with(line, "@chart:") || begins_with(line, "@warns:")) dlab_scene_add_series(s, line, length);
@@ -41,6 +48,13 @@ bool dlab_scene_asks(dlab_scene *s, const char *what, uint32_t name)
     char line[TEXT_MAX];
     (void)snprintf(line, sizeof line, "@%s:%s", what, dlab_texts_at(&s->texts, name, NULL));
     return dlab_scene_word(s, line, strlen(line)) < s->names;
+}
+
+bool dlab_scene_is_after(const dlab_scene *s, int64_t time) { return time > s->end; }
+
+bool dlab_scene_listens(const dlab_scene *s, int64_t time)
+{
+    return s->chooses && s->course.alarm == 0 && s->course.planned.count == 0 && time <= s->course.end;
 }
 
 dlab_scene *dlab_scene_open(const dlab_scene_request *r, dlab_error *err)

@@ -29,6 +29,12 @@ void dlab_scene_close(dlab_scene *s);
 /* Is this time within the window? dlab_scene_covers also holds outside it, for charts of the whole run. */
 bool dlab_scene_within(dlab_scene *s, int64_t time);
 
+/* Is this time after the window? Then nobody reads the text of a message. */
+bool dlab_scene_is_after(const dlab_scene *s, int64_t time);
+
+/* Do events outside the window matter at this time? The first harmful one may decide the window. */
+bool dlab_scene_listens(const dlab_scene *s, int64_t time);
+
 /* For a state that takes long to record: dlab_scene_opens, but also true now and then outside the window, as
  * the charts need it, and at most once in `calls`. */
 bool dlab_scene_glances(dlab_scene *s, int64_t time, size_t calls, int64_t *at);

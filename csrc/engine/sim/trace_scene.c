@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "engine/containers/text.h"
+#include "engine/scene/recording.h"
 #include "engine/sim/faults_plan.h"
 #include "engine/sim/trace_scene.h"
 
@@ -60,7 +61,7 @@ static void record_timer(dlab_scene *s, const dlab_trace_schema *schema, const d
     dlab_appender to = dlab_appender_of(text, sizeof text);
     const char *name = label_of(schema->timers, r->label)->name;
     if (r->type == DLAB_TRACE_FIRE) dlab_scene_event(s, r->time, r->node, DLAB_NOBODY, "timer %s", name);
-    if (r->id != 0) return;
+    if (r->id != 0 || (!dlab_scene_within(s, r->time) && dlab_scene_is_after(s, r->time))) return;
     append_name(&to, "timer_", name);
     dlab_scene_value(s, r->time, r->node, text, r->type == DLAB_TRACE_SET ? (double)r->b / 1e9 : NAN);
 }
@@ -68,7 +69,7 @@ static void record_timer(dlab_scene *s, const dlab_trace_schema *schema, const d
 static void record_event(dlab_scene *s, const char *prefix, const dlab_label *labels, const dlab_record *r)
 {
     char text[TEXT_MAX];
-    if (dlab_scene_covers(s, r->time))
+    if (dlab_scene_within(s, r->time) || dlab_scene_listens(s, r->time))
         dlab_scene_event(s, r->time, r->node == DLAB_NO_NODE ? DLAB_NOBODY : r->node, DLAB_NOBODY, "%s",
                          describe(text, prefix, labels, r));
 }
@@ -104,8 +105,8 @@ void dlab_scene_of_record(dlab_scene *s, const dlab_trace_schema *schema, const 
         break;
     case DLAB_TRACE_SEND:
     case DLAB_TRACE_DUPLICATE:
-        dlab_scene_send(s, time, r->id, r->node, r->peer, "%s%s", describe(text, "", schema->messages, r),
-                        more);
+        dlab_scene_send(s, time, r->id, r->node, r->peer, "%s%s",
+                        dlab_scene_is_after(s, time) ? "" : describe(text, "", schema->messages, r), more);
         break;
     case DLAB_TRACE_DELIVER: dlab_scene_receive(s, time, r->id, DLAB_ARRIVED); break;
     case DLAB_TRACE_DROP:

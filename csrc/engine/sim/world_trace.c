@@ -101,7 +101,8 @@ static void show_record(dlab_world *w, dlab_record *r)
     if (w->core->relabel != NULL && !w->core->relabel(w->core, r)) return;
     if (w->core->relabel != NULL && r->type == DLAB_TRACE_SEND) declare_node(w, r->peer);
     open_window(w, r->type == DLAB_TRACE_RESTART ? r->node : DLAB_NO_NODE);
-    if ((r->type == DLAB_TRACE_SEND || r->type == DLAB_TRACE_DUPLICATE) && w->core->describe != NULL)
+    if ((r->type == DLAB_TRACE_SEND || r->type == DLAB_TRACE_DUPLICATE) && w->core->describe != NULL &&
+        !dlab_scene_is_after(w->ctx->scene, r->time))
         w->core->describe(w->core, w->sending, more, sizeof more);
     if (r->type != DLAB_TRACE_START) dlab_scene_of_record(w->ctx->scene, w->core->schema, r, more);
 }

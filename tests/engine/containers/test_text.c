@@ -1,4 +1,5 @@
 /* Appended pieces against one call of snprintf, for every size of the array. */
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,10 +29,27 @@ static void pieces_are_cut_as_snprintf_cuts(void **state)
     }
 }
 
+#define MIXED \
+    "%d %u%s %ld %lld %d|%03d %s %lu %%", INT_MIN, UINT_MAX, "5%d", LONG_MAX, LLONG_MIN, 0, 7, "a", ULONG_MAX
+
+static void whole_numbers_and_words_are_those_of_snprintf(void **state)
+{
+    (void)state;
+    for (size_t size = 1; size < 120; size++) {
+        char expected[120], *text = malloc(size);
+        dlab_appender to = dlab_appender_of(text, size);
+        dlab_append(&to, MIXED);
+        assert_int_equal(to.length, snprintf(expected, size, MIXED));
+        assert_string_equal(text, expected);
+        free(text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pieces_are_cut_as_snprintf_cuts),
+        cmocka_unit_test(whole_numbers_and_words_are_those_of_snprintf),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
