@@ -139,3 +139,9 @@ def test_the_only_column_of_a_table_wraps_on_a_phone():
     first = next(k for k, text in enumerate(texts) if text.startswith('"level"'))
     assert texts[first] != words
     assert "".join(texts[first : first + 2]).replace(" ", "") == words.replace(" ", "")
+
+
+def test_a_chain_of_seven_boxes_fits_a_screen() -> None:
+    svg = dl.show("queueing.flow_control_pipeline", stages=6).still("done").svg
+    height = ET.fromstring(svg).attrib["viewBox"].split()[-1]
+    assert "Stage 6" in svg and float(height) < 600

@@ -15,7 +15,8 @@ import { textOf } from "./values.js";
 /** @import {Panel} from "./panels.js" */
 /** @import {Scene} from "./scene.js" */
 
-const ACROSS_MOST = 6; // with more layers, they go downwards
+const ROOMY_MOST = 6; // with more layers, the boxes of any scene are small
+const ACROSS_MOST = 8; // with more, the layers go downwards
 const FULL_MOST = 4; // with more boxes in a layer, they are compact
 const COMPACT_MOST = 12; // with more, they are tiles
 const STRIPS_MOST = 24; // or thin strips, up to this many, where layers go from left to right
@@ -84,7 +85,8 @@ const hasComponents = (layers) => layers.flat().some(({ actors }) => actors[0].h
 const savesSpace = ({ design }) => Boolean(design.map) && !design.annotated;
 
 /** @type {(scene: Scene, layers: Member[][]) => boolean} */
-const isLong = (scene, layers) => layers.length >= LONG_LEAST && (hasComponents(layers) || savesSpace(scene));
+const isLong = (scene, layers) =>
+  layers.length > ROOMY_MOST || (layers.length >= LONG_LEAST && (hasComponents(layers) || savesSpace(scene)));
 
 /** @type {(views: View[], member: Member) => View[]} */
 const viewsInside = (views, { actors }) =>
@@ -233,7 +235,8 @@ function barsInside(scene, views, x = 3, w = TILE - 10, middle = 9.5) {
 function sized(scene, views, layer, width, size, narrow) {
   const owners = layer.map(({ actors }) => actors[0]);
   const tight = savesSpace(scene) && (narrow || layer.length > 1);
-  const tallest = !tight ? Infinity : layer.length > 2 ? 40 : layer.length > 1 ? 62 : 78;
+  const roomy = views.some(({ small }) => small) && !scene.design.map ? (width < 150 ? 78 : 46) : Infinity;
+  const tallest = !tight ? roomy : layer.length > 2 ? 40 : layer.length > 1 ? 62 : 78;
   const spots = layer.map((member) => {
     const spot = discAt(
       member,
@@ -251,7 +254,8 @@ function sized(scene, views, layer, width, size, narrow) {
     const h = layer.length > COMPACT_MOST ? 17 : 36;
     if (size === "compact")
       return { ...spot, r: 0, w: width, h, size, panels: lineInside(scene, own, width, h) };
-    const split = own.some(({ small }) => small) && width >= TEXT_WIDTH + 110 ? TEXT_WIDTH : undefined;
+    const textWidth = scene.design.map ? TEXT_WIDTH : clamp(linesWidth(scene, member) + 28, 116, TEXT_WIDTH);
+    const split = own.some(({ small }) => small) && width >= TEXT_WIDTH + 110 ? textWidth : undefined;
     const { more } = boxTitle(member, width);
     const top = textHeight(member, split ?? width) + more;
     const panels = stackInside(
@@ -357,12 +361,13 @@ function across(scene, views, layers, width) {
 
 /** @type {(scene: Scene, views: View[], layers: Member[][], width: number, narrow: boolean) => Spot[]} */
 function downwards(scene, views, layers, width, narrow) {
+  const widest = narrow ? Infinity : layers.length > ROOMY_MOST ? 560 : 300;
   let y = 0;
   return layers.flatMap((layer, k) => {
     const size = layer.length > Math.floor(width / 54) * (narrow ? 2 : 1) ? "tile" : "full";
     const most = Math.floor(width / (size === "tile" ? TILE : 54));
     const side = Math.ceil(layer.length / Math.ceil(layer.length / most));
-    const pitch = size === "tile" ? TILE : Math.min((width + 8) / side, narrow ? Infinity : 300);
+    const pitch = size === "tile" ? TILE : Math.min((width + 8) / side, widest);
     const between = 8 + (pitch >= 100 ? framesNeed(layer) : 0);
     const spots = sized(scene, views, layer, pitch - between, size, narrow);
     const h = Math.max(...spots.map((spot) => spot.h));
