@@ -53,6 +53,15 @@ def test_the_pointer_and_the_keys_show_the_state_of_nodes_and_messages(driver, t
     assert not page.errors()
 
 
+def test_a_lane_shows_the_state_of_its_owner(driver, tmp_path):
+    scene = dl.show("clocks.logical")
+    page = Page(driver, scene.to_html(tmp_path / "a.html", live=False))
+    for moment in [moment for moment in scene.moments if moment.name == "merge"]:
+        process, clock = re.fullmatch(r"P(\d) .* (\S+)\.", moment.caption).groups()
+        page("transport.seek(arguments[0])", moment.time)
+        assert hover(page, process) == f"P{process} {clock}"
+
+
 @needs_core
 def test_the_last_caption_compares_the_run_with_and_without_the_click(driver, tmp_path):
     settings = {"arrival_rate": 40, "jobs": 400, "warmup_fraction": 0, "error_probability": 0.5}

@@ -110,6 +110,11 @@ export const CAUSALITY = {
   owners: "shared",
   least: 300,
   height: (scene, view) => Math.min(84 * view.owners.length, 220 + 14 * processesOf(scene, view).length),
+  lanes: (scene, view, box) =>
+    processesOf(scene, view).map((owner, k, { length }) => ({
+      owner,
+      box: { ...box, y: box.y + (k * box.h) / length, h: box.h / length },
+    })),
   draw(frame, view, box) {
     const { scene, time } = frame;
     const [stamps, lanes] = [stampsOf(scene, view), processesOf(scene, view)];

@@ -1,9 +1,11 @@
 /* The state of a node or a message in words, for a tooltip. No browser here. */
 
+import { itemsOf } from "./frame.js";
 import { viewsOf } from "./panels.js";
 import { rateText } from "./rates.js";
 import { formatted, grouped, textOf } from "./values.js";
 
+/** @import {Frame, View} from "./frame.js" */
 /** @import {Member} from "./layout.js" */
 /** @import {Actor} from "./run.js" */
 /** @import {Scene} from "./scene.js" */
@@ -11,6 +13,7 @@ import { formatted, grouped, textOf } from "./values.js";
 /** @typedef {{title: string, about: string, harm: string, rows: string[][]}} Details */
 /** @typedef {ReturnType<typeof import("./rates.js").linksAt>[0]} RatedLink */
 
+const CONTENTS_MOST = 3;
 const FATES = ["", "lost on the way", "its receiver cannot take it"];
 
 /** @type {(details: Record<string, Value> | undefined, get: Lookup) => string[][]} those with a value */
@@ -33,19 +36,34 @@ const stateNamesOf = (scene, { number }) =>
       .map(([row]) => scene.recording.texts[scene.tables.states.name[row]]),
   );
 
+/** @type {(scene: Scene, view: View, actor: Actor, time: number) => string} the first items of a place */
+function firstItemsOf(scene, view, actor, time) {
+  const words = itemsOf(/** @type {Frame} */ ({ scene, time, since: time }), view, actor)
+    .filter(({ age, text }) => age === undefined && text)
+    .map(({ text, get }) => `${textOf(view.design.head, get)} ${text}`.trim());
+  return words.slice(0, CONTENTS_MOST).join(", ") + (words.length > CONTENTS_MOST ? ", …" : "");
+}
+
 /** @type {(scene: Scene, actors: Actor[], time: number) => string[][]} what their places hold */
 const fillingsOf = (scene, actors, time) =>
   scene
     .once("views", () => viewsOf(scene))
     .filter(({ owners }) => owners.includes(actors[0]))
-    .flatMap(({ name, design }) => {
+    .flatMap((view) => {
+      const { name, design } = view;
+      const { form, inside, say } = design;
       const total = (/** @type {(actor: Actor) => number} */ of) => actors.reduce((n, one) => n + of(one), 0);
       const capacity = total((actor) => Number(textOf(design.capacity, scene.lookup(actor, time))));
       const count = grouped(total((actor) => scene.count(name, actor.number, time)));
       const get = scene.lookup(actors[0], time);
-      if (design.form === "pack" || design.form === "cells")
-        return [[name.replaceAll("_", " "), capacity > 0 ? `${count} of ${grouped(capacity)}` : count]];
-      return design.form === "gauge" && actors.length === 1 ? [[textOf(design.say, get), ""]] : [];
+      const title = name.replaceAll("_", " ");
+      if (form === "pack" || (form === "cells" && (say || (inside && capacity > 0))))
+        return [[title, capacity > 0 ? `${count} of ${grouped(capacity)}` : count]];
+      if (actors.length > 1) return [];
+      if (form === "gauge") return [[textOf(say, get), ""]];
+      const isListed = form === "cells" || form === "lanes" || (form === "grid" && inside);
+      const contents = isListed && firstItemsOf(scene, view, actors[0], time);
+      return contents ? [[title, contents]] : [];
     });
 
 /** @type {(scene: Scene, actors: Actor[], links: RatedLink[]) => string[][]} its callers, then its callees */
@@ -71,8 +89,12 @@ export function detailsOfMember(scene, { actors, name: title, group }, time, lin
   const isUp = scene.status(actor, time) === "up";
   const [label, timer] = [textOf(design.label, get), textOf(design.timer, get)];
   const said = [design.badge, ...(design.lines ?? []), ...actor.counters.map(({ say }) => say)];
-  const lines = said.map((line, k) => [textOf(line, get), k === 1 ? textOf(design.figure, get) : ""]);
-  const own = [...shared, ...listedDetails(design.details, get)];
+  const figure = textOf(design.figure, get);
+  const lines = said.map((line, k) => [textOf(line, get), k === 1 ? figure : ""]);
+  if (said.length === 1) lines.push([figure, ""]);
+  const own = [...listedDetails(design.details, get), ...shared].filter(
+    ([name], k, all) => all.findIndex(([other]) => other === name) === k,
+  );
   const names = stateNamesOf(scene, actor).filter((name) => name !== "status" && name !== "state");
   const states = plainDetails(scene, names, get);
   const left = Number(get(timer)) - time;
@@ -91,6 +113,7 @@ export function detailsOfMessage(scene, row, time) {
   const { kind, fields } = scene.description(text[row]);
   const get = scene.lookupRow("messages", row, time);
   const name = textOf(scene.design.messages?.[kind]?.name, get) || kind;
+  const flight = end[row] - sent[row];
   const words = scene.style("messages", row, time).text;
   return {
     title: words.length > 1 && !name.includes(words) ? `${name}: ${words}` : name,
@@ -100,7 +123,7 @@ export function detailsOfMessage(scene, row, time) {
       ...listedDetails(scene.design.messages?.[kind]?.details, get),
       ...plainDetails(scene, Object.keys(fields), get),
       ["sent at", scene.timeText(sent[row])],
-      ...(fate[row] === 1 ? [] : [["takes", formatted(end[row] - sent[row], "time")]]),
+      ...(fate[row] === 1 || flight === 0 ? [] : [["takes", formatted(flight, "time")]]),
     ],
   };
 }

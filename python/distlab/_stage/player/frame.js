@@ -34,6 +34,7 @@ import { numberOf } from "./values.js";
  * @property {(scene: Scene, view: View, width: number) => number} height
  * @property {(frame: Frame, view: View, box: Box, owner: Owner) => string} draw
  * @property {(frame: Frame, view: View, box: Box) => string} [head] stands above the first row
+ * @property {(scene: Scene, view: View, box: Box) => {owner: Owner, box: Box}[]} [lanes] of a shared form
  */
 
 const REPEATED_MOST = 1000; // more than a pack draws

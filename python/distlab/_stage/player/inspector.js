@@ -5,6 +5,7 @@ import { detailsOfLink, detailsOfMember, detailsOfMessage } from "./details.js";
 import { spaceTime } from "./lanes.js";
 import { layoutOf } from "./layout.js";
 import { replace } from "./paint.js";
+import { FORMS } from "./panels.js";
 import { tokensAt } from "./picture.js";
 import { linksAt } from "./rates.js";
 import { clamp, each, range, safe } from "./svg.js";
@@ -50,7 +51,7 @@ function inspectablesOfScene(shown, layout) {
       ...(spot.actors.length > 1 ? (spot.pips ?? []) : []).map((pip) => member(aloneOf(pip.actor), pip)),
     ]),
     ...layout.panels
-      .flatMap(({ parts }) => parts)
+      .flatMap(({ view, parts }) => FORMS[view.design.form].lanes?.(scene, view, parts[0].box) ?? parts)
       .flatMap(({ owner, box: { x, y, w, h } }) =>
         owner ? member(aloneOf(owner), { x: x + w / 2, y: y + h / 2, w, h }) : [],
       ),

@@ -237,6 +237,15 @@ export const LANES = {
     const { lanes, more } = lanesOf(scene, view);
     return lanes.reduce((sum, lane) => sum + laneHeight(lane, levelHeight(lanes)), more > 0 ? 14 : 0);
   },
+  lanes(scene, view, box) {
+    const { lanes } = lanesOf(scene, view);
+    let y = box.y;
+    return lanes.map((lane) => {
+      const h = laneHeight(lane, levelHeight(lanes));
+      y += h;
+      return { owner: view.owners.find((one) => one?.name === lane.name), box: { ...box, y: y - h, h } };
+    });
+  },
   draw: (frame, view, box) =>
     frame.scene.once(`bars ${view.key} ${box.w}`, () => drawLanes(frame.scene, view, box)) +
     drawToldBar(frame, view, box),
