@@ -9,6 +9,7 @@ import pytest
 import distlab as dl
 
 GRAPH = "services.graph"
+OUTBOX = "messaging.outbox_relay"
 UNLIMITED = {"workers": 1, "queue": None, "jobs": 1200}
 # The settings at which the offered load is a given multiple of the capacity.
 AT_LOAD: dict[str, Callable[[float], dict[str, object]]] = {
@@ -85,6 +86,28 @@ def test_each_of_two_faults_has_its_cause_its_victims_and_its_recovery() -> None
     failed = spans["end"][(spans["attempt"] == 0) & (spans["status"] != 0)]
     for moment, until in zip([m for m in moments if m.name == "recovered"], (13, 20), strict=True):
         assert ("no request fails" in moment.caption) != ((failed > moment.time) & (failed < until)).any()
+
+
+@pytest.mark.parametrize("bottleneck", [{"batch": 1}, {"sink_time": 0.01, "poll_interval": 0.05}])
+def test_an_outbox_grows_behind_a_slow_relay_or_sink(bottleneck: dict[str, float]) -> None:
+    assert "without end" in told(OUTBOX, event_rate=300, crash_rate=0, **bottleneck)
+    assert "without end" not in told(OUTBOX, event_rate=50, events=300, crash_rate=0, **bottleneck)
+
+
+def test_an_outbox_that_fills_between_polls_does_not_grow() -> None:
+    scene = dl.run(OUTBOX, poll_interval=30, events=4000, crash_rate=0).show(window=(0, 10))
+    assert "grows" not in [moment.name for moment in scene.moments]
+
+
+def test_payments_pile_up_only_if_they_keep_retrying() -> None:
+    contended = {"aggregates": 1, "command_rate": 600, "commands": 150}
+    assert "pile up" in told("messaging.event_store", retries=1000, **contended)
+    assert "pile up" not in told("messaging.event_store", retries=0, **contended)
+
+
+def test_a_freeze_of_all_servers_is_told_once() -> None:
+    captions = told("queueing.quantile_pipeline", stall=1, jobs=400)
+    assert "All servers freeze" in captions and "at the same time" not in captions
 
 
 def test_a_few_requests_support_no_verdict() -> None:

@@ -35,12 +35,20 @@ static void show_date(const dlab_capacity_plan *c, double time, const char *name
         dlab_scene_event(s, dlab_ns(time), DLAB_NOBODY, DLAB_NOBODY, "%s", name);
 }
 
+static void show_forecasts(const dlab_capacity_plan *c, double time, dlab_scene *s)
+{
+    const double z = dlab_normal_quantile(c->plan_quantile);
+    dlab_scene_value(s, dlab_ns(time), DLAB_NOBODY, "median", dlab_capacity_plan_load(c, time, 0));
+    dlab_scene_value(s, dlab_ns(time), DLAB_NOBODY, "planned", dlab_capacity_plan_load(c, time, z));
+}
+
 void dlab_capacity_plan_show(const dlab_capacity_plan *c, int64_t servers, double limit, const metrics *m,
                              dlab_scene *s)
 {
     const dlab_place fleet = DLAB_PLACE("fleet", DLAB_NOBODY);
     const long long left = dlab_capacity_plan_survivors(c, servers);
-    const double z = dlab_normal_quantile(c->plan_quantile);
+    const double crossings[] = { fmin(m->runway_early, m->runway_median),
+                                 fmax(m->runway_early, m->runway_median) };
     dlab_scene_put(s, 0, fleet, 0, "usable at=0 upto=%.6g", limit);
     dlab_scene_put(s, 0, fleet, 1, "queueing at=%.6g upto=%lld", limit, left);
     if (left < servers)
@@ -52,8 +60,10 @@ void dlab_capacity_plan_show(const dlab_capacity_plan *c, int64_t servers, doubl
                      fmax((double)servers, 1.6 * fmax(limit, dlab_capacity_plan_load(c, 0, 0))));
     for (int step = 0; step <= SHOWN_STEPS; step++) {
         const double time = time_of_step(c, step);
-        dlab_scene_value(s, dlab_ns(time), DLAB_NOBODY, "median", dlab_capacity_plan_load(c, time, 0));
-        dlab_scene_value(s, dlab_ns(time), DLAB_NOBODY, "planned", dlab_capacity_plan_load(c, time, z));
+        for (int k = 0; k < 2 && step > 0; k++)
+            if (crossings[k] > time_of_step(c, step - 1) && crossings[k] < time)
+                show_forecasts(c, crossings[k], s);
+        show_forecasts(c, time, s);
     }
     show_date(c, m->order_within, "order", s);
     show_date(c, m->runway_early, "early", s);

@@ -418,6 +418,7 @@ export function momentsOf(run) {
     }
   }
   for (const moment of moments.filter(({ name }) => name === "harm")) {
+    if (own[moment.rule]?.state && !moment.on) continue; // a shared state speaks for all actors
     const begun = run.faults.filter(({ time }) => time === moment.time);
     const told = begun.map(({ fields, kind, node }, k) => ("member" in fields ? `${kind} ${node}` : k));
     const more = new Set(told).size - 1;

@@ -46,9 +46,8 @@ const FORMATS = {
   dollars: (amount) => `${amount < 0 ? "−" : ""}$${grouped(Math.abs(amount))}`,
   "%": (share) => {
     const digits = share > 0.99 && share < 1 ? 1 - Math.floor(Math.log10(100 - 100 * share)) : 0;
-    const percent =
-      share > 0 && share < 0.01 ? Number((100 * share).toPrecision(2)) : (100 * share).toFixed(digits);
-    return `${percent}\u00a0%`;
+    const percent = share > 0 && share < 0.01 ? (100 * share).toPrecision(2) : (100 * share).toFixed(digits);
+    return `${Number(percent)}\u00a0%`;
   },
   bytes: (bytes) => {
     const step = Math.max(0, Math.min(4, Math.floor(Math.log10(bytes) / 3)));

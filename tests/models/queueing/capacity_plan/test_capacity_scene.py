@@ -31,6 +31,8 @@ def test_an_order_on_the_last_day_arrives_as_the_forecast_reaches_the_limit():
     assert early.time - order.time == pytest.approx(42 * 86400)
     before, after = (staged.state(NOBODY, "planned", early.time + days * 86400) for days in (-1, 4))
     assert before < staged.state(NOBODY, "limit", 0) < after
+    for moment, forecast in ((early, "planned"), (*staged.moments("likely"), "median")):
+        assert staged.state(NOBODY, forecast, moment.time) == pytest.approx(staged.state(NOBODY, "limit", 0))
 
 
 def test_a_pool_that_is_too_small_from_the_start_says_so():
