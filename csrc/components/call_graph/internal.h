@@ -230,6 +230,7 @@ typedef struct service {
     bool detailed;  /* work is more than a service time, or single replicas are tracked */
     bool reached;   /* an attempt has been sent to it */
     bool watched;   /* it is in the heap of timeouts, or has no timeout */
+    bool pooled;    /* a scene shows its replicas as one actor */
 
     list_link timers; /* awaited attempts; all have the same timeout, so the oldest expires first */
     replica *replicas;
@@ -254,7 +255,6 @@ typedef struct service {
     double operator_rejects;    /* share of new calls that an intervention rejects */
     double flagged_off;         /* share of calls that a feature flag leaves out */
     dlab_rng admit_rng;
-
     usage at_start, at_interval;
     dlab_service_total *total;
     dlab_service_interval *load;
@@ -475,7 +475,7 @@ DLAB_SCENE_CALL void dlab_call_graph_show_crash(graph *g, const service *s, cons
 DLAB_SCENE_CALL void dlab_call_graph_show_reply(graph *g, const job *j, int64_t delay);
 DLAB_SCENE_CALL void dlab_call_graph_show_ended(graph *g, const job *j, int status);
 DLAB_SCENE_CALL void dlab_call_graph_show_change(graph *g, const dlab_graph_change *change);
-DLAB_SCENE_CALL void dlab_call_graph_show_flag(graph *g, const service *s);
+DLAB_SCENE_CALL void dlab_call_graph_show_setting(graph *g, const service *s, const dlab_intervention *row);
 /* The job goes on without this callee. */
 DLAB_SCENE_CALL void dlab_call_graph_show_omitted(graph *g, const job *j, const service *callee,
                                                   const char *reason);

@@ -141,11 +141,9 @@ int dlab_call_graph_intervene(graph *g, service *s, size_t number)
         break;
     case DLAB_SET_QUEUE: limit_queues(s, (int64_t)row->value); break;
     case DLAB_SET_REPLICAS: dlab_call_graph_resize(g, s, (int32_t)row->value); break;
-    case DLAB_SET_FEATURE_FLAG:
-        s->flagged_off = 1 - row->value;
-        if (dlab_recording(g->ctx)) dlab_call_graph_show_flag(g, s);
-        break;
+    case DLAB_SET_FEATURE_FLAG: s->flagged_off = 1 - row->value; break;
     default: s->settings->has.health.ejection_share = row->value; restore_outliers(g, s);
     }
+    if (dlab_recording(g->ctx)) dlab_call_graph_show_setting(g, s, row);
     return dlab_step(g->ctx, (uint64_t)s->capacity / 16);
 }

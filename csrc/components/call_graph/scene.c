@@ -1,7 +1,8 @@
 /* What a scene shows of a graph: an actor for the users and for each replica, attempts and replies as
  * messages, and the jobs in queues and at workers. Of a component it shows the faults of its nodes, its
  * leader and its backlog. In a system, a write has its number on its messages, and the first writes are
- * listed wherever they are acknowledged or take effect. */
+ * listed wherever they are acknowledged or take effect. With many replicas, those of a service are pooled
+ * into one actor, so that the size of a recording does not depend on their number. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,6 +13,7 @@
 #include "engine/sim/faults_plan.h"
 
 enum { USERS = 0, REPLICA_BITS = 16, WRITES_LISTED = 32, OUTCOMES_LISTED = 20, COPIES_LISTED = 8 };
+enum { REPLICAS_APART_MAX = 64, LINKS_APART_MAX = 200, SERIAL_BITS = 38 };
 
 static uint32_t actor_at(int service_number, int32_t replica_number)
 {
@@ -22,8 +24,18 @@ static uint32_t actor_at(int service_number, int32_t replica_number)
 /* A rate limit rejects a call before it has a replica; the first one stands for the service. */
 static uint32_t actor_of(const job *j)
 {
-    return actor_at(j->service->number, j->replica != NULL ? j->replica->number : 0);
+    return actor_at(j->service->number, j->replica != NULL && !j->service->pooled ? j->replica->number : 0);
 }
+
+static int32_t actor_count(const service *s) { return s->pooled ? 1 : s->capacity; }
+
+/* In a pool, each replica has its own range of keys, which its crash clears. */
+static int64_t first_key(const service *s, const replica *r)
+{
+    return s->pooled && r != NULL ? (int64_t)r->number << SERIAL_BITS : 0;
+}
+
+static int64_t key_of(const job *j) { return first_key(j->service, j->replica) + (int64_t)j->serial; }
 
 static const char *attempt_kind(const job *j) { return j->traits & REPEATED ? "retry" : "first"; }
 
@@ -82,18 +94,28 @@ void dlab_graph_show_effect(graph *g, const service *s, uint32_t write, uint32_t
 
 void dlab_call_graph_show_size(graph *g, const service *s)
 {
-    for (int32_t k = 0; k < s->capacity; k++)
-        dlab_scene_state(g->ctx->scene, now_of(g), actor_at(s->number, k), "status=%s",
-                         k < s->ready ? "up" : "absent");
+    dlab_scene *scene = g->ctx->scene;
+    const double size = s->pooled ? s->ready : 1;
+    const int64_t room = s->replicas->shedder.room; /* an intervention can change it */
+    for (int32_t k = 0; k < actor_count(s); k++) {
+        const uint32_t actor = actor_at(s->number, k);
+        dlab_scene_value(scene, now_of(g), actor, "workers", size * (double)s->workers);
+        if (room < INT64_MAX) dlab_scene_value(scene, now_of(g), actor, "queue", size * (double)room);
+        dlab_scene_state(scene, now_of(g), actor, "status=%s", k < s->ready ? "up" : "absent");
+    }
+    if (!s->pooled) return;
+    int ejected = 0;
+    for (int32_t k = 0; k < s->ready; k++) ejected += !s->replicas[k].available;
+    dlab_scene_state(scene, now_of(g), actor_at(s->number, 0), "replicas=%d ejected=%d", s->ready, ejected);
 }
 
 /* Describe the links from all replicas of a caller to one replica of a service, or to all of them. */
 static void show_links(graph *g, int caller, const service *s, int32_t number, const char *text)
 {
-    const int32_t callers = caller == OUTSIDE ? 1 : g->services[caller].capacity;
+    const int32_t callers = caller == OUTSIDE ? 1 : actor_count(&g->services[caller]);
     for (int32_t from = 0; from < callers && from < DLAB_SCENE_ROLE_MAX; from++)
-        for (int32_t to = 0; to < s->capacity && to < DLAB_SCENE_ROLE_MAX; to++)
-            if (number < 0 || number == to)
+        for (int32_t to = 0; to < actor_count(s) && to < DLAB_SCENE_ROLE_MAX; to++)
+            if (number < 0 || (number == to && !s->pooled))
                 dlab_scene_link(g->ctx->scene, now_of(g), actor_at(caller, from), actor_at(s->number, to),
                                 "%s", text);
 }
@@ -133,21 +155,35 @@ static void show_component(graph *g, const service *s)
                      g->what.services[s->number].name.text);
 }
 
+static bool has_many_replicas(const graph *g)
+{
+    int64_t replicas = 0, links = 0;
+    for (const service *s = g->services; s < g->services + g->what.count; s++) replicas += s->capacity;
+    for (const edge *e = g->edges; e < g->edges + g->edge_count; e++)
+        if (e->caller != OUTSIDE) links += (int64_t)g->services[e->caller].capacity * e->callee->capacity;
+    return replicas > REPLICAS_APART_MAX || links > LINKS_APART_MAX;
+}
+
 void dlab_call_graph_show_open(graph *g)
 {
     dlab_scene *scene = g->ctx->scene;
+    const bool pools = dlab_scene_is_map(scene) && has_many_replicas(g);
     dlab_scene_actor(scene, USERS, DLAB_NOBODY, "users");
-    for (const service *s = g->services; s < g->services + g->what.count; s++) {
+    for (service *s = g->services; s < g->services + g->what.count; s++) {
+        const uint32_t own = s->has->fault_scope == DLAB_PER_REPLICA;
         const char *name = g->what.services[s->number].name.text;
         if (s->component != NULL) show_component(g, s);
-        for (int32_t k = 0; k < s->capacity; k++) {
-            const uint32_t actor = actor_at(s->number, k), own = s->has->fault_scope == DLAB_PER_REPLICA;
+        s->pooled = pools && s->capacity > 1;
+        if (s->pooled)
+            dlab_scene_actor(scene, actor_at(s->number, 0), s->first_node,
+                             "service number=%d replicated=0 pooled=1 nodes=%d name=%s", s->number,
+                             own ? (int)s->has->replicas : 0, name);
+        for (int32_t k = 0; k < s->capacity && !s->pooled; k++) {
+            const uint32_t actor = actor_at(s->number, k);
             const bool fails = !own || k < s->has->replicas;
             dlab_scene_actor(scene, actor, fails ? s->first_node + own * (uint32_t)k : DLAB_NOBODY,
                              "service number=%d replica=%d replicated=%d name=%s", s->number, k,
                              s->capacity > 1, name);
-            dlab_scene_value(scene, 0, actor, "workers", (double)s->workers);
-            if (s->is->queue > 0) dlab_scene_value(scene, 0, actor, "queue", (double)s->is->queue);
         }
         dlab_call_graph_show_size(g, s);
     }
@@ -159,7 +195,7 @@ void dlab_call_graph_show_open(graph *g)
 static void show_waiting(graph *g, const job *caller, const service *callee)
 {
     if (caller->call == NULL || !caller->is.has_worker || !caller->is.awaited) return;
-    if (caller->service->link_count < 2) return;
+    if (caller->service->link_count < 2 || caller->service->pooled) return;
     dlab_scene_put(g->ctx->scene, now_of(g), DLAB_PLACE("workers", actor_of(caller)), (int64_t)caller->serial,
                    "%s%s%s callee=%d", attempt_kind(caller), priority_field(caller),
                    name_allowed(caller).text, callee->number);
@@ -177,7 +213,7 @@ static bool lists_outcomes(const service *s)
         if (e->circuit_count < s->capacity) return false;
         breakers++;
     }
-    return breakers == 1;
+    return breakers == 1 && !s->pooled;
 }
 
 void dlab_call_graph_show_outcome(graph *g, const job *j, int32_t k, bool success)
@@ -215,27 +251,26 @@ void dlab_call_graph_show_job(graph *g, const job *j)
     dlab_scene *s = g->ctx->scene;
     const char *place = j->is.state == JOB_WAITING ? "queue" : j->is.has_worker ? "workers" : NULL;
     if (place == NULL) return;
-    dlab_scene_put(s, now_of(g), DLAB_PLACE(place, actor_of(j)), (int64_t)j->serial, "%s%s%s",
+    dlab_scene_put(s, now_of(g), DLAB_PLACE(place, actor_of(j)), key_of(j), "%s%s%s",
                    j->is.awaited ? attempt_kind(j) : "abandoned", priority_field(j), name_allowed(j).text);
 }
 
 void dlab_call_graph_show_left(graph *g, const job *j, const char *place)
 {
-    dlab_scene_remove(g->ctx->scene, now_of(g), DLAB_PLACE(place, actor_of(j)), (int64_t)j->serial,
-                      DLAB_ITEM_LEFT);
+    dlab_scene_remove(g->ctx->scene, now_of(g), DLAB_PLACE(place, actor_of(j)), key_of(j), DLAB_ITEM_LEFT);
 }
 
 void dlab_call_graph_show_leak(graph *g, const job *j)
 {
-    dlab_scene_put(g->ctx->scene, now_of(g), DLAB_PLACE("workers", actor_of(j)), (int64_t)j->serial,
-                   "leaked");
+    dlab_scene_put(g->ctx->scene, now_of(g), DLAB_PLACE("workers", actor_of(j)), key_of(j), "leaked");
 }
 
 void dlab_call_graph_show_crash(graph *g, const service *s, const replica *r)
 {
-    const uint32_t actor = actor_at(s->number, r->number);
-    dlab_scene_clear(g->ctx->scene, now_of(g), DLAB_PLACE("queue", actor), DLAB_ITEM_LOST);
-    dlab_scene_clear(g->ctx->scene, now_of(g), DLAB_PLACE("workers", actor), DLAB_ITEM_LOST);
+    const uint32_t actor = actor_at(s->number, s->pooled ? 0 : r->number);
+    const int64_t from = first_key(s, r), to = from + (INT64_C(1) << SERIAL_BITS) - 1;
+    dlab_scene_remove_range(g->ctx->scene, now_of(g), DLAB_PLACE("queue", actor), from, to, DLAB_ITEM_LOST);
+    dlab_scene_remove_range(g->ctx->scene, now_of(g), DLAB_PLACE("workers", actor), from, to, DLAB_ITEM_LOST);
 }
 
 void dlab_call_graph_show_reply(graph *g, const job *j, int64_t delay)
@@ -252,8 +287,8 @@ void dlab_call_graph_show_reply(graph *g, const job *j, int64_t delay)
         if (status == DLAB_CALL_OK) dlab_scene_event(s, now_of(g), from, to, "wasted");
         return;
     }
-    const bool full = j->replica != NULL && j->service->is->queue > 0 &&
-                      j->replica->waiting >= j->service->is->queue && j->is.state != JOB_WAITING;
+    const bool full =
+        j->replica != NULL && j->replica->waiting >= j->replica->shedder.room && j->is.state != JOB_WAITING;
     const char *rejection = full ? "error reason=full" : "error reason=rejected";
     const bool degraded = status == DLAB_CALL_OK && j->is.degraded;
     if (degraded) dlab_scene_event(s, now_of(g), from, to, "degrades");
@@ -294,21 +329,25 @@ void dlab_call_graph_show_change(graph *g, const dlab_graph_change *change)
     const service *s = &g->services[change->service];
     const int32_t number = (int32_t)change->replica;
     const int caller = (int)change->caller;
-    const uint32_t actor = actor_at(s->number, number < 0 ? 0 : number);
+    const uint32_t actor = actor_at(s->number, number < 0 || s->pooled ? 0 : number);
+    const char *whose = number >= 0 && s->pooled ? " single=1" : "";
     if (change->event == DLAB_GRAPH_BREAKER_OPENS) show_links(g, caller, s, number, "calls gate=open");
     if (change->event == DLAB_GRAPH_BREAKER_HALF_OPENS)
         show_links(g, caller, s, number, "calls gate=half open");
     if (change->event == DLAB_GRAPH_BREAKER_CLOSES) show_links(g, caller, s, number, "calls gate=closed");
     if (change->event == DLAB_GRAPH_BREAKER_OPENS || change->event == DLAB_GRAPH_BREAKER_CLOSES)
-        dlab_scene_event(g->ctx->scene, now_of(g), actor_at(caller, 0), actor, "breaker %s",
-                         change->event == DLAB_GRAPH_BREAKER_OPENS ? "opens" : "closes");
+        dlab_scene_event(g->ctx->scene, now_of(g), actor_at(caller, 0), actor, "breaker %s%s",
+                         change->event == DLAB_GRAPH_BREAKER_OPENS ? "opens" : "closes", whose);
     if (change->event == DLAB_GRAPH_BREAKER_HALF_OPENS)
         dlab_scene_event(g->ctx->scene, now_of(g), actor_at(caller, 0), actor, "breaker tries");
     if ((change->event == DLAB_GRAPH_BREAKER_HALF_OPENS || change->event == DLAB_GRAPH_BREAKER_CLOSES) &&
         lists_outcomes(s))
         dlab_scene_clear(g->ctx->scene, now_of(g), DLAB_PLACE("window", actor), DLAB_ITEM_LEFT);
-    if (change->event == DLAB_GRAPH_EJECTED || change->event == DLAB_GRAPH_RESTORED)
-        dlab_scene_state(g->ctx->scene, now_of(g), actor, "ejected=%d", change->event == DLAB_GRAPH_EJECTED);
+    if (change->event == DLAB_GRAPH_EJECTED || change->event == DLAB_GRAPH_RESTORED) {
+        const bool ejected = change->event == DLAB_GRAPH_EJECTED;
+        if (s->pooled) dlab_call_graph_show_size(g, s);
+        else dlab_scene_state(g->ctx->scene, now_of(g), actor, "ejected=%d", ejected);
+    }
     if (change->event == DLAB_GRAPH_CROWD)
         dlab_scene_event(g->ctx->scene, now_of(g), USERS, DLAB_NOBODY, "crowd size=%lld",
                          (long long)change->value);
@@ -316,8 +355,15 @@ void dlab_call_graph_show_change(graph *g, const dlab_graph_change *change)
 
 /* --- Degradation ---------------------------------------------------------------------------------------- */
 
-void dlab_call_graph_show_flag(graph *g, const service *s)
+void dlab_call_graph_show_setting(graph *g, const service *s, const dlab_intervention *row)
 {
+#define X(code, name) [code] = name,
+    static const char *const names[] = { DLAB_GRAPH_SETTINGS(X) };
+#undef X
+    dlab_scene_event(g->ctx->scene, now_of(g), actor_at(s->number, 0), DLAB_NOBODY,
+                     "intervention setting=%s value=%g", names[row->setting], row->value);
+    dlab_call_graph_show_size(g, s);
+    if (row->setting != DLAB_SET_FEATURE_FLAG) return;
     const char *flag = s->flagged_off == 0 ? "on" : s->flagged_off == 1 ? "off" : "partly";
     for (int32_t k = 0; k < s->capacity; k++)
         dlab_scene_state(g->ctx->scene, now_of(g), actor_at(s->number, k), "flag=%s", flag);

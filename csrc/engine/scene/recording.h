@@ -13,6 +13,7 @@ typedef struct dlab_scene_request {
      *   @all                  keep all names
      *   @thin                 thin the rows (thinning.h) instead of ending early
      *   @flow                 keep the counts of messages and events exact for each pair of actors
+     *   @map                  the scene can be drawn as a service map
      *   @pack:NAME @log:NAME  the form of a place
      *   @list:NAME            a place of which only one end is in sight
      *   @chart:... @warns:... a series over the whole run (course.h)
@@ -34,6 +35,9 @@ bool dlab_scene_is_after(const dlab_scene *s, int64_t time);
 
 /* Do events outside the window matter at this time? The first harmful one may decide the window. */
 bool dlab_scene_listens(const dlab_scene *s, int64_t time);
+
+/* Has the request the line "@map"? A model may then record many replicas as one actor. */
+bool dlab_scene_is_map(const dlab_scene *s);
 
 /* For a state that takes long to record: dlab_scene_opens, but also true now and then outside the window, as
  * the charts need it, and at most once in `calls`. */

@@ -96,6 +96,25 @@ static void add_instant(dlab_scene *s, double time, uint32_t rank)
     DLAB_INSERT_SORTED(t->instants, t->instant_count++, added, other, other.time > time);
 }
 
+static void add_edges(dlab_scene *s, double time)
+{
+    thinning *t = &s->thinning;
+    const int64_t least = (int64_t)fmax(1e9, t->interval / 100), interval = (int64_t)t->interval;
+    if (!t->is_map || interval <= least) return;
+    for (int64_t after = 0; after < interval && t->edge_count < EDGES_MAX; after += after ? after : least) {
+        const double edge = time + (double)after;
+        DLAB_INSERT_SORTED(t->edges, t->edge_count++, edge, other, other > edge);
+        if (after > 0) add_instant(s, edge, 1);
+    }
+}
+
+static size_t edges_before(const thinning *t, double time)
+{
+    size_t count = 0;
+    while (count < t->edge_count && t->edges[count] < time) count++;
+    return count;
+}
+
 void dlab_scene_episode(dlab_scene *s, int64_t time)
 {
     thinning *t = &s->thinning;
@@ -105,6 +124,7 @@ void dlab_scene_episode(dlab_scene *s, int64_t time)
     t->episode++;
     t->rank = t->firsts = 0;
     add_instant(s, (double)time, t->episode / 32);
+    add_edges(s, (double)time);
 }
 
 /* How often a key has been counted before. */
@@ -194,7 +214,8 @@ static uint64_t group_of(const dlab_scene *s, int table, double *row, const stre
     uint64_t key = mixed(0, row[columns[table].tag]);
     if (t->by_link || columns[table].peer == 0)
         key = mixed(mixed(key, row[columns[table].actor]), cell_at(row, columns[table].peer));
-    if (!has_snapshots(table)) return mixed(key, fmax(0, ceil((row[0] - begin) / t->interval)));
+    if (!has_snapshots(table))
+        return mixed(key, fmax(0, ceil((row[0] - begin) / t->interval)) + (double)edges_before(t, row[0]));
     row[0] = snapped(s, row[0]);
     if (table == TABLE_STATES) return mixed(key, row[0]);
     row[ITEM_END] = snapped(s, row[ITEM_END]);
@@ -310,6 +331,7 @@ void dlab_scene_end_thinning(dlab_scene *s)
     dlab_scene_note(s, "@interval", 0, t->interval / 1e9);
     dlab_scene_note(s, "@grid", 0, grid_step(t) / 1e9);
     for (size_t k = 0; k < t->instant_count; k++) dlab_scene_note(s, "@instant", t->instants[k].time, 0);
+    for (size_t k = 0; k < t->edge_count; k++) dlab_scene_note(s, "@edge", t->edges[k], 0);
     for (size_t k = 0; k < t->streams.rows.count; k++) {
         const stream *own = DLAB_ROWS_OF(const stream, t->streams.rows) + k;
         if (own->name != 0 && share_of(s, own) < 1)

@@ -3,6 +3,8 @@
  * Rows of one sort form a stream, and only the busiest streams are thinned.
  *  - Of messages, events and samples, a random sample stays. The others add their weight to a row of the same
  *    interval, so the count of each interval is exact. The first few after each fault always stay.
+ *    A fault can be far shorter than an interval. So on a map, long intervals are split at further edges:
+ *    where a fault begins or ends, and at doubling distances after that.
  *  - States and places become snapshots: each change moves to the next instant of a set, and what comes and
  *    goes between two instants is dropped. The set has a grid, the faults, and those first few rows.
  *  - In a queue, items that look alike and lie in the same snapshots become one row with a weight.
@@ -14,7 +16,7 @@
 #include "engine/base/texts.h"
 #include "engine/scene/recording.h"
 
-enum { INSTANTS_MAX = 1024 };
+enum { INSTANTS_MAX = 1024, EDGES_MAX = 200 };
 
 /* Rows of one size under keys of bytes. */
 typedef struct keyed_rows {
@@ -28,13 +30,14 @@ typedef struct instant {
 } instant;
 
 typedef struct thinning {
-    bool is_on, by_link;
+    bool is_on, by_link, is_map;
     int level;                      /* 0: nothing is thinned yet */
     double interval, settled;       /* ns; changes up to `settled` may have been moved */
     uint32_t episode, rank, firsts; /* changes of faults so far; instants and first rows since the last */
     keyed_rows streams, counters;
     instant instants[INSTANTS_MAX]; /* in order of time */
-    size_t instant_count;
+    double edges[EDGES_MAX];        /* likewise */
+    size_t instant_count, edge_count;
 } thinning;
 
 /* The row under a key, which begins as zeros; NULL after an error. */

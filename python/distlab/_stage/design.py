@@ -85,6 +85,8 @@ def _course_lines(design: JsonObject) -> Iterator[str]:
 
 def _thinning_lines(design: JsonObject) -> Iterator[str]:
     yield from ("@thin", "@flow") if design.get("flow") else ("@thin",)
+    if "map" in design:
+        yield "@map"
     places = design.get("places", [])
     for name in {place.get("name") for place in places}:
         forms = {place["form"] for place in places if place.get("name") == name}

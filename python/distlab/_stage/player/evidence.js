@@ -1,5 +1,6 @@
 /* What the observations of a run support: rates with the digits that are known, and lasting growth. */
 
+import { countsDiffer } from "./run.js";
 import { upTo } from "./shelf.js";
 import { range } from "./svg.js";
 import { niceBelow } from "./values.js";
@@ -53,13 +54,13 @@ function sumBetween(scene, name, from, to) {
  */
 function steadySince(scene, names, time) {
   const [begin] = countedEpisode(scene, time);
-  let from = scene.counted(time - scene.interval);
+  let from = scene.before(time);
   while (from > begin) {
     const earlier = Math.max(begin, scene.counted(2 * from - time));
     const share = (time - from) / (time - earlier);
     const differs = names.some((name) => {
       const [recent, all] = [from, earlier].map((at) => sumBetween(scene, name, at, time));
-      return (recent - share * all) ** 2 > 8 * all * share * (1 - share);
+      return countsDiffer(recent, all, share);
     });
     if (differs) break;
     from = earlier;
@@ -77,7 +78,7 @@ const knownDigits = (value, error) => value && niceBelow(error) * Math.round(val
 export function measured(scene, name, time) {
   const [scope, ...names] = name.split(".");
   const [begin, end] = countedEpisode(scene, time);
-  const now = scene.counted(Math.max(time, scene.begin + scene.interval));
+  const now = scene.ratedUntil(time);
   let [from, to] =
     scope === "past" ? [begin, time] : scope === "rest" ? [time, end] : [steadySince(scene, names, now), now];
   const sums = () => names.map((one) => sumBetween(scene, one, from, to));
@@ -90,7 +91,7 @@ export function measured(scene, name, time) {
   )
     to = Math.min(end, to + scene.interval);
   while (scope === "ratio" && from > begin && sums()[1] < OBSERVED_LEAST)
-    from = Math.max(begin, from - scene.interval);
+    from = Math.max(begin, scene.before(from));
   while (scope === "ratio" && to < end && sums()[1] < OBSERVED_LEAST) to = Math.min(end, to + scene.interval);
   const [count, of] = sums();
   if (scope === "rate") return knownDigits(count / (to - from), Math.sqrt(count) / (to - from));

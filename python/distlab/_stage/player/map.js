@@ -45,7 +45,8 @@ export function withReplicasJoined(scene, members) {
 export function needsMap({ design }, members, links, narrow) {
   const isChain = [0, 1].every((end) => new Set(links.map((link) => link[end])).size === members.length - 1);
   const most = isChain && links.length < members.length ? (narrow ? 4 : 6) : narrow ? 3 : 4;
-  return Boolean(design.map) && !design.annotated && members.length > most;
+  const isPooled = members.some(({ actors }) => actors[0].fields.pooled);
+  return Boolean(design.map) && !design.annotated && (isPooled || members.length > most);
 }
 
 /**
@@ -112,7 +113,13 @@ function contentsOf({ name, actors }, w, narrow) {
   const pitch = clamp((free - 4) / actors.length, 5, PIP);
   const across = Math.floor((free - 4) / pitch + 1e-9);
   const below = 4 + NAME_LEADING * title.size * title.lines.length;
-  const more = actors[0].holds ? 13 : actors.length > 1 ? 2 + pitch * Math.ceil(actors.length / across) : 0;
+  const more = actors[0].holds
+    ? 13
+    : actors[0].fields.pooled
+      ? 10
+      : actors.length > 1
+        ? 2 + pitch * Math.ceil(actors.length / across)
+        : 0;
   const h = below + more + (narrow ? 5 : actors[0].holds ? 25 : 20);
   return { title, pitch, across, below, h, cramped: wordWidth(name, 10) > free };
 }

@@ -148,6 +148,14 @@ function drawServiceCard(frame, spot, queued, all) {
     rect("box", x, y, w, h, 6) +
     (tone && rect(`tint outlined ${tone}`, x, y, w, h, 6)) +
     replicas +
+    (actor.fields.pooled
+      ? text(
+          "tiny soft",
+          left,
+          below + 9.5,
+          textOf("{replicas:replica|replicas}", frame.scene.lookup(actor, frame.time)),
+        )
+      : "") +
     (actor.holds && nodes <= free ? drawNodes(frame, actor, after, below + 7.5, nodes) : "") +
     (harm && group("red", SHAPES.dot(x + w - nameWidth(harm, 11.5) / 2 - 3, y - 1.5, 6.5, harm)))
   );

@@ -213,12 +213,9 @@ function triggersOf(run, kinds, rule) {
   const name = rule.message ? "messages" : rule.event ? "events" : rule.state ? "states" : "items";
   const wanted = rule.message ?? rule.event ?? rule.state ?? rule.item ?? rule.gone;
   if (!wanted) {
-    const ticks = Math.ceil((run.end - run.begin) / run.interval - 1e-9) - 1;
     const times =
       rule.when === "tick"
-        ? Array.from({ length: ticks }, (_, k) => run.counted(run.begin + (k + 1) * run.interval)).filter(
-            (time) => !run.changes.includes(time),
-          )
+        ? run.ticks().filter((time) => !run.changes.includes(time))
         : [rule.when === "end" ? run.end : run.begin];
     const actors = rule.of ? run.actorsOf(rule.of) : [undefined];
     const all = rule.when
@@ -355,7 +352,7 @@ function applyRules(run, own) {
   const starts = [run.begin, ...run.changes.filter((time) => time > run.begin && time < run.end)];
   const episodes = starts
     .map((time) => episodeAround(run, time))
-    .filter(([from, to]) => to - from >= run.interval)
+    .filter(([from, to]) => to - from >= run.interval || run.edges.includes(from))
     .filter((_, k, { length }) => k < MOST_FAULTS || k === length - 1);
   /** @type {Moment[]} */
   const all = [];

@@ -11,8 +11,14 @@ const REQUESTS_LEAST = 40; // a rate of fewer is mostly noise
 const INTERVALS_MOST = 16;
 
 /** @type {(scene: Scene) => [number, string, string]} the seconds of the unit of rates, and its names */
-export const rateUnit = ({ interval }) =>
-  interval >= 600 ? [3600, "h", "an hour"] : interval >= 10 ? [60, "min", "a minute"] : [1, "s", "a second"];
+export const rateUnit = (scene) =>
+  scene.once("rate unit", () => {
+    const { from, weight } = scene.tables.messages;
+    const sent = Array.from(weight).reduce((sum, one, row) => sum + (from[row] === 0 ? one : 0), 0);
+    const isBusy = scene.design.map && sent >= scene.end - scene.begin;
+    if (isBusy || scene.interval < 10) return [1, "s", "a second"];
+    return scene.interval < 600 ? [60, "min", "a minute"] : [3600, "h", "an hour"];
+  });
 
 /** @param {number} count in at most four characters */
 export const fewDigits = (count) =>
@@ -27,8 +33,9 @@ export const rateText = (scene, rate) => `${fewDigits(rateUnit(scene)[0] * rate)
  * Numbers that change with each frame cannot be read, so a moving picture shows those of a little earlier.
  * @param {import("./frame.js").Frame} frame
  */
-export function readableTime({ scene: { begin, interval }, time, moving }) {
-  return moving ? begin + (Math.floor((2 * (time - begin)) / interval) * interval) / 2 : time;
+export function readableTime({ scene: { begin, interval, edges }, time, moving }) {
+  const step = begin + (Math.floor((2 * (time - begin)) / interval) * interval) / 2;
+  return moving ? Math.max(step, ...edges.filter((edge) => edge <= time)) : time;
 }
 
 /**
@@ -70,21 +77,26 @@ const talliesOf = (scene, { routes: { wires, numbers }, w }) =>
  */
 export function linksAt(scene, layout, time) {
   const { routes } = layout;
-  const until = scene.counted(Math.max(time, scene.begin + scene.interval));
+  const until = scene.ratedUntil(time);
   /** @type {(list: number[][], at: number) => number} */
   const countAt = (list, at) => list[upTo(list.length, (k) => list[k][0], at) - 1]?.[1] ?? 0;
   const tallies = scene.design.map ? talliesOf(scene, layout) : [];
   const [requests = [], , answered = []] = tallies[routes.wires.findIndex(([from]) => from === 0)] ?? [];
   const earliest = Math.max(scene.begin, scene.changes[scene.episode(time) - 1] ?? 0);
-  const most = Math.min(INTERVALS_MOST, (until - earliest) / scene.interval + 1e-6);
-  const lately = (/** @type {number[][]} */ list, /** @type {number} */ intervals) =>
-    countAt(list, until) - countAt(list, until - intervals * scene.interval);
-  let span = 1;
-  for (; span + 1 <= most && lately(requests, span) < REQUESTS_LEAST; span++) {
-    const [now, all] = [lately(answered, span), lately(answered, span + 1)];
-    if (Math.abs(all - now - now / span) > 3 * Math.sqrt(all / span)) break; // more than chance explains
+  const lately = (/** @type {number[][]} */ list, /** @type {number} */ from) =>
+    countAt(list, until) - countAt(list, from);
+  let since = scene.before(until);
+  for (let k = 1; k < INTERVALS_MOST && lately(requests, since) < REQUESTS_LEAST; k++) {
+    const earlier = scene.before(since);
+    if (since <= earliest || earlier < earliest - 1e-6 * scene.interval) break;
+    const [now, all, more] = [
+      lately(answered, since),
+      lately(answered, earlier),
+      (since - earlier) / (until - since),
+    ];
+    if (Math.abs(all - now - now * more) > 3 * Math.sqrt(all * more)) break; // more than chance explains
+    since = earlier;
   }
-  const since = scene.counted(until - span * scene.interval);
   return tallies.map((lists, k) => {
     const [calls, retries, answers, failures] = lists.map(
       (list) => (countAt(list, until) - countAt(list, since)) / (until - since),

@@ -26,6 +26,11 @@ import { niceTime, textOf } from "./values.js";
 
 const INTERVALS = 48; // a rate is counted over about this part of the window
 const ACTORS = 2 ** 32; // a text and an actor make one key
+const DOUBLINGS = 3;
+
+/** @type {(recent: number, all: number, share: number) => boolean} by more than Poisson counts do */
+export const countsDiffer = (recent, all, share) =>
+  (recent - share * all) ** 2 > 8 * all * share * (1 - share);
 
 /**
  * The parameters or the columns that the recording of a component holds.
@@ -54,7 +59,7 @@ export class Run {
    * @param {Outcome} outcome
    */
   constructor(design, recording, { params, result, nodes = [0, Infinity] }) {
-    const { states, items, messages, links, cuts, faults, samples, course } = recording.tables;
+    const { states, items, messages, links, cuts, samples, course } = recording.tables;
     this.design = design;
     this.recording = recording;
     this.tables = recording.tables;
@@ -73,6 +78,8 @@ export class Run {
       Array.from(course.name, (name, row) => (course.value[row] ? "count." : "") + recording.texts[name]),
     );
     this.interval = interval ?? niceTime((1.5 * (this.end - this.begin)) / INTERVALS);
+    /** Where the intervals are split around faults. */
+    this.edges = notesOf(recording, "@edge").map(([time]) => time);
     this.numbers = new Map(recording.texts.map((text, k) => [text, k]));
     this.states = groupRows(states.time.length, (row) => states.name[row] * ACTORS + states.actor[row] + 1);
     this.samples = groupRows(samples.time.length, (row) => samples.name[row]);
@@ -87,14 +94,7 @@ export class Run {
       cuts,
       Array.from(cuts.time, (_, row) => row),
     );
-    /** @type {Fault[]} */
-    this.faults = Array.from(faults.time, (time, row) => ({
-      ...this.description(faults.text[row]),
-      time,
-      end: faults.end[row],
-      node: faults.node[row],
-      peer: faults.peer[row],
-    })).filter(({ time }) => time <= this.end);
+    this.faults = this.readFaults().filter(({ time }) => time <= this.end);
     this.changes = [...new Set(this.faults.flatMap(({ time, end }) => [time, end]))].sort((a, b) => a - b);
     /** From this time on, a run takes no faults and only checks that the system recovers. */
     this.healing = states.time[this.history(-1, "healing")[0]] ?? Infinity;
@@ -102,6 +102,23 @@ export class Run {
     /** @type {Map<number, Actor>} */
     this.actors = new Map();
     for (let row = 0; row < this.tables.actors.actor.length; row++) this.addActor(row);
+  }
+
+  /** @returns {Fault[]} that of a pooled replica is one of a member of its service, as in a component */
+  readFaults() {
+    const { faults, actors } = this.tables;
+    const pools = Array.from(actors.node, (first, row) => ({
+      first,
+      ...this.description(actors.text[row]),
+    })).filter(({ fields }) => fields.pooled);
+    return Array.from(faults.time, (time, row) => {
+      const [{ kind, fields }, node] = [this.description(faults.text[row]), faults.node[row]];
+      const fault = { kind, fields, time, end: faults.end[row], node, peer: faults.peer[row] };
+      const pool = pools.find(
+        ({ first, fields: { nodes } }) => node >= first && node < first + Number(nodes),
+      );
+      return pool ? { ...fault, node: pool.first, fields: { ...fields, member: node - pool.first } } : fault;
+    });
   }
 
   /** @param {number} row */
@@ -236,23 +253,52 @@ export class Run {
   counted(time) {
     if (!this.thinned || time >= this.end) return time;
     const edge = this.begin + Math.floor((time - this.begin) / this.interval + 1e-7) * this.interval;
-    return Math.round(edge * 1e9) / 1e9;
+    return Math.max(Math.round(edge * 1e9) / 1e9, ...this.edges.filter((at) => at <= time));
+  }
+
+  /** The ends of the intervals and of their parts, within the window. */
+  ticks() {
+    const length = Math.ceil((this.end - this.begin) / this.interval - 1e-9) - 1;
+    const whole = Array.from({ length }, (_, k) => this.counted(this.begin + (k + 1) * this.interval));
+    return [...new Set([...whole, ...this.edges.filter((at) => at < this.end)])].sort((a, b) => a - b);
+  }
+
+  /** @param {number} until the end of an interval or of a part of one, whose beginning this is */
+  before(until) {
+    return this.counted(until - (this.edges.length > 0 ? 1e-6 : 1) * this.interval);
+  }
+
+  /** @param {number} time at which a rate is shown; it is counted up to the result */
+  ratedUntil(time) {
+    return this.counted(Math.max(time, Math.min(this.begin + this.interval, ...this.edges)));
   }
 
   /**
-   * How many of some messages or events there are in a second, in the interval before a time.
+   * How many of some messages or events there are in a second, in the interval before a time. In a thinned
+   * graph, a steady rate is counted over more intervals, so that it agrees with the users' figure.
    * @param {"messages" | "events"} table
    * @param {number[]} rows in order of time
    * @param {number} time
    */
   rateOf(table, rows, time) {
     const { time: times, weight } = this.tables[table];
-    const until = this.counted(Math.max(time, this.begin + this.interval));
-    const from = this.counted(until - this.interval);
-    const [first, last] = [from, until].map((at) => upTo(rows.length, (k) => times[rows[k]], at));
-    let sum = 0;
-    for (let k = first; k < last; k++) sum += weight[rows[k]];
-    return sum / (this.thinned ? until - from : this.interval);
+    const until = this.ratedUntil(time);
+    const countFrom = (/** @type {number} */ start) => {
+      const [first, last] = [start, until].map((at) => upTo(rows.length, (k) => times[rows[k]], at));
+      return rows.slice(first, last).reduce((sum, row) => sum + weight[row], 0);
+    };
+    const earliest = Math.max(this.begin, this.changes[this.episode(time) - 1] ?? 0);
+    let from = this.before(until);
+    for (let k = 0; k < DOUBLINGS && this.thinned && this.design.map; k++) {
+      const earlier = this.counted(2 * from - until);
+      if (
+        earlier < earliest ||
+        countsDiffer(countFrom(from), countFrom(earlier), (until - from) / (until - earlier))
+      )
+        break;
+      from = earlier;
+    }
+    return countFrom(from) / (this.thinned ? until - from : this.interval);
   }
 
   /**

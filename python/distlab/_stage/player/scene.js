@@ -251,7 +251,8 @@ export class Scene extends Run {
     const words = faults
       .filter((fault) => !inside.includes(fault))
       .map(({ kind, fields }) => textOf(HARMS[kind], (name) => fields[name]));
-    return words.findLast(Boolean) ?? harmInside(inside, Number(actor.fields.nodes));
+    const replicas = Number(this.stateOf(this.stateRow(actor.number, "replicas", time)) ?? 0);
+    return words.findLast(Boolean) ?? harmInside(inside, Math.max(Number(actor.fields.nodes), replicas));
   }
 
   /**

@@ -1,6 +1,7 @@
 /* What the charts show: samples, states and the sizes of places, over the window or over the whole run. */
 
 import { notesOf } from "./recording.js";
+import { upTo } from "./shelf.js";
 import { range, toneOf } from "./svg.js";
 import { holds, textOf } from "./values.js";
 
@@ -12,6 +13,7 @@ import { holds, textOf } from "./values.js";
 const STEPS = 240;
 const TRIFLE = 5; // amid much traffic, an optional level up to this needs no chart
 const CURVES_MOST = 8;
+const BIN_LEAST = 0.9; // seconds; a shorter part of an interval joins the next
 
 /**
  * The rows with the least and the greatest value in each run of `size` rows, so that a line keeps its spikes.
@@ -56,9 +58,13 @@ function pointsOfSamples(scene, { sample, messages, draw = "rate" }, actor) {
     return [[begin, 0], ...steps, [end, sum]];
   }
   const step = draw === "total" && !scene.thinned ? (end - begin) / STEPS : scene.interval;
-  const bins = range(Math.floor((end - begin) / step + 1e-9)).map(() => [0, 0]);
+  const ends =
+    scene.edges.length > 0
+      ? [...scene.ticks(), end].filter((at, k, all) => at - (all[k - 1] ?? begin) > BIN_LEAST)
+      : range(Math.floor((end - begin) / step + 1e-9)).map((k) => begin + (k + 1) * step);
+  const bins = ends.map(() => [0, 0]);
   for (const row of rows) {
-    const bin = bins[Math.max(0, Math.ceil((time[row] - begin) / step - 1e-9) - 1)] ?? [0, 0];
+    const bin = bins[upTo(ends.length, (k) => ends[k], time[row] - 1e-9 * step)] ?? [0, 0];
     bin[0] += sums[row];
     bin[1] += weight[row];
   }
@@ -66,7 +72,8 @@ function pointsOfSamples(scene, { sample, messages, draw = "rate" }, actor) {
   /** @type {Point[]} */
   const points = bins.map(([sum, count], k) => {
     total += sum;
-    return [begin + (k + 1) * step, draw === "total" ? total : draw === "mean" ? sum / count : sum / step];
+    const long = scene.edges.length > 0 ? ends[k] - (ends[k - 1] ?? begin) : step;
+    return [ends[k], draw === "total" ? total : sum / (draw === "mean" ? count : long)];
   });
   return [[begin, draw === "total" ? 0 : points[0]?.[1]], ...points];
 }

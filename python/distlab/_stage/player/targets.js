@@ -113,7 +113,7 @@ export function clickOn(scene, numbers, harm, time) {
       words: `${cut ? "repair" : "cut"} the link between ${actor.name} and ${other.name} now`,
     };
   }
-  const faults = scene.faultsOn(actor, time);
+  const faults = scene.faultsOn(actor, time).filter(({ fields }) => !actor.fields.pooled || !fields.member);
   const crashed = new Set(faults.filter(({ kind }) => kind === "crash").map(({ fields }) => fields.member));
   const down = crashed.size === actor.fields.nodes;
   const kinds = faults // a component that has lost a node by itself can still be harmed as a whole
@@ -122,11 +122,12 @@ export function clickOn(scene, numbers, harm, time) {
   const repairs =
     harm === "repair" ||
     (harm !== "cut" && kinds.some((kind) => kind === "crash" || UNDONE[harm]?.includes(kind)));
+  const whom = actor.fields.pooled && actor.fields.nodes ? `${actor.name}.0` : actor.name;
   const words = repairs
-    ? `repair ${actor.name} now`
+    ? `repair ${whom} now`
     : harm === "cut"
       ? `cut a link of ${actor.name}`
-      : `${HARM_WORDS[harm]} ${actor.name} now`;
+      : `${HARM_WORDS[harm]} ${whom} now`;
   return {
     click: { harm: repairs ? "repair" : harm, node: actor.node },
     words,

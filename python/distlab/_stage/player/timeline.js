@@ -50,13 +50,17 @@ const bandsOf = (scene) =>
       .flatMap((actor) =>
         scene.spans(actor, actor.design.band).map((span) => ({ ...span, words: [span.say, actor.name] })),
       );
-    const harms = actors.flatMap((actor) =>
-      scene.harms(actor).map((span) => ({
+    const harms = actors.flatMap((actor) => {
+      const alike = actors.filter(
+        ({ node, fields }) => fields.replicated && node >= 0 && node === actor.node,
+      );
+      const name = alike.length > 1 ? String(actor.fields.name) : actor.name; // replicas that fail as one
+      return (alike.indexOf(actor) > 0 ? [] : scene.harms(actor)).map((span) => ({
         ...span,
         tone: "red",
-        words: [`${actor.name}${/^\d/.test(span.say) ? ":" : ""} ${span.say}`, actor.name],
-      })),
-    );
+        words: [`${name}${/^\d/.test(span.say) ? ":" : ""} ${span.say}`, name, span.say],
+      }));
+    });
     const splits = scene.faults
       .filter(({ kind, fields }) => SPLITS.includes(kind) && fields.member === undefined)
       .map(({ time, end }) => ({
@@ -208,7 +212,10 @@ function drawCharts(scene, x, left, width) {
       : drawKeys(curves, { x: margin, y, w: width + MARKS_WIDTH, h: 0 });
     const h = CHART_HEIGHTS[whole && isShort ? 2 : all.length > 1 ? 1 : 0];
     const box = { x: left, y: y + keys.h, w: width, h, margin };
-    const beside = chartsOf(scene.beside ?? scene, whole).find((one) => one.number === number)?.curves ?? [];
+    const beside =
+      chartsOf(scene.beside ?? scene, whole).find(
+        (one) => JSON.stringify(one.chart) === JSON.stringify(chart),
+      )?.curves ?? [];
     const { drawn, scale } = drawCurves(scene, { chart, curves, beside }, box, whole ? far : x);
     fixed += keys.drawn + (whole ? drawMarked(scene, far, box.y + 14, h - 14) : "") + drawn;
     above += scale;
@@ -263,7 +270,7 @@ function drawFixed(scene, w, least) {
     const after = (next ? x(next.from) : left + width) - from - long;
     const fitting = band.words.flatMap((words) => {
       const needed = widthOf(words, scene.design.monitored ? 11.3 : 10.3) + 9;
-      return needed < long
+      return needed < long + Math.min(long, after)
         ? [{ words, at: from + 6 }]
         : needed < after
           ? [{ words, at: from + long + 4 }]
