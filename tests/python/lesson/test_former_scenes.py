@@ -57,8 +57,9 @@ def test_a_look_can_name_a_former_place():
 
 
 def test_a_cue_is_also_sought_at_the_start_of_a_run():
-    run = dl.run("queueing.station", seed=1)
+    run = dl.run("queueing.station", seed=1, arrival_rate=95, capacity=40)
     first = walk(run.show((0, 0.1))).find("puts * key=1")
+    assert run.show().window[0] > first.time
     assert walk(run, (first.text, "")).steps[0]["time"] == first.time
 
 
