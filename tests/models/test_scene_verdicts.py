@@ -100,7 +100,7 @@ def test_an_outbox_that_fills_between_polls_does_not_grow() -> None:
 
 
 def test_payments_pile_up_only_if_they_keep_retrying() -> None:
-    contended = {"aggregates": 1, "command_rate": 600, "commands": 150}
+    contended = {"aggregates": 1, "command_rate": 600, "commands": 400}
     assert "pile up" in told("messaging.event_store", retries=1000, **contended)
     assert "pile up" not in told("messaging.event_store", retries=0, **contended)
 
