@@ -1,5 +1,7 @@
 /* A model as catalogue.py and listing.py describe it. */
 
+import { labelParts } from "./numbers.js";
+
 /** @import {Cell, Part, PartColumn} from "./topology.js" */
 /**
  * A parameter. Only numbers with a typical range have `low` and `high`.
@@ -77,7 +79,8 @@
 export function entryOfFigure({ model, exact, set, scene, call, x, y, sliders }) {
   const fields = sliders.map((one, k) => ({ name: String(k), ...one, kind: "steps", text: `${one.start}` }));
   const texts = x.points.map(({ text }) => text);
-  const axes = [{ name: x.param, label: x.label, unit: "", factor: 1, log: x.log, texts }];
+  const [label, unit] = labelParts(x.label);
+  const axes = [{ name: x.param, label, unit, factor: 1, log: x.log, texts }];
   const curve = { axes, columns: [y], x: x.param, xs: x.points.map(({ at }) => at), y: y.name };
   const controls = { fields, essentials: fields.map(({ name }) => name), set: {}, fixed: set };
   /** @type {object} A brief panel reads no descriptions. */

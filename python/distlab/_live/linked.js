@@ -1,9 +1,17 @@
 /* The linked view: hover a point to read it, click it to watch one of its runs, choose two to compare them.
  * It is given curves, and `Runs` that come from the page's core, from the kernel or from recordings. */
 
-import { differingTitles, pairSentence, rankedRuns, runSentence, settingLines } from "./linked_words.js";
+import {
+  differingTitles,
+  evidenceOf,
+  pairSentence,
+  rankedRuns,
+  runSentence,
+  settingLines,
+  shareSeed,
+} from "./linked_words.js";
 import { ChartPointer } from "./pointer.js";
-import { StageView } from "./stage.js";
+import { StageView, theStage } from "./stage.js";
 
 /** @import {Opening} from "../_stage/player/mount.js" */
 /** @import {Simulator} from "../_stage/player/session.js" */
@@ -36,6 +44,7 @@ import { StageView } from "./stage.js";
 
 const FOLLOW_AFTER = 200; // ms without a new curve, after which the scene follows its point
 const INVITATION = "Click a point to watch one of its runs. You can then compare it with a second point.";
+const BY_HAND = "The scene now has your changes by hand. The curve and this number do not.";
 const WATCH_HTML = `<div class="dl-chosen"><div role="status"><b class="dl-where"></b>
   <p class="dl-which"></p><p class="dl-warning"></p></div><div class="dl-buttons">
   <span role="group" aria-label="Which run"><button type="button" value="median">Typical</button
@@ -80,8 +89,11 @@ export class LinkedChart {
       this.choose(/** @type {Run} */ (run), second),
     );
     this.chart = this.pointer.chart;
-    this.find(".dl-buttons").onclick = ({ target }) =>
-      this.press(/** @type {HTMLButtonElement} */ (target).value);
+    this.find(".dl-buttons").onclick = ({ target, detail }) => {
+      if (detail < 2) this.press(/** @type {HTMLButtonElement} */ (target).value);
+    };
+    // A double click on a point ends here if the chart has made way, and would select the text.
+    this.root.onmousedown = (event) => event.detail < 2 || this.shown.length > 0;
     this.tell();
   }
 
@@ -120,10 +132,12 @@ export class LinkedChart {
   async choose(run, second) {
     const [a, b] = this.chosen;
     if (this.why || (this.wantsSecond && run.id === a.id)) return;
-    await this.watch(a && run.id !== a.id && (second || b || this.wantsSecond) ? [a, run] : [run]);
-    const isBelow = this.stage.place.getBoundingClientRect().top > innerHeight - 160;
-    if (isBelow && !this.chart.matches(":focus-visible"))
-      this.find(".dl-chosen").scrollIntoView({ block: "center" });
+    const isPair = second || this.wantsSecond || (b && this.shown.length > 0);
+    await this.watch(a && run.id !== a.id && isPair ? [a, run] : [run]);
+    const { place, player } = this.stage;
+    const lowest = Math.max(innerHeight / 2, Number.parseFloat(getComputedStyle(place).scrollMarginTop));
+    if (player && place.getBoundingClientRect().top > lowest)
+      place.scrollIntoView({ behavior: (await theStage()).prefersStill() ? "instant" : "smooth" });
   }
 
   /** @param {string} [button] */
@@ -179,21 +193,30 @@ export class LinkedChart {
       if (!b) return stage.mount(host, a.payload, stage.css, { simulate: a.simulate, compact: true });
       const titles = differingTitles(a.run, b.run).slice(0, 3);
       const sides = [a, b].map((side) => ({ ...side, label: settingLines(side.run, titles).join(" · ") }));
-      return stage.mountPair(host, sides, stage.css, { differs: pairSentence(a, b, y) });
+      const { pointer } = this;
+      const points = pointer.spec?.y.extreme ? [] : [a, b].map(({ run }) => pointer.placeOf(run)?.point);
+      const words = { differs: pairSentence(a, b, y), evidence: evidenceOf(a, b, y, points) };
+      return stage.mountPair(host, sides, stage.css, words);
     });
   }
 
   /** @param {string} warning */
   stop(warning) {
     this.stage.close();
+    this.find(".dl-linked").classList.remove("dl-two");
     this.settle([], warning);
   }
 
   /** @type {(shown: Shown[], warning: string) => void} */
   settle(shown, warning) {
+    const { player, place } = this.stage;
+    const warn = (byHand = false) => {
+      this.find(".dl-warning").textContent = warning || (byHand ? BY_HAND : "");
+    };
+    if (player && "session" in player) player.onChange = () => warn(player.session.changes.clicks.length > 0);
     this.shown = shown;
-    this.stage.place.ariaBusy = "false";
-    this.find(".dl-warning").textContent = warning;
+    place.ariaBusy = "false";
+    warn();
     this.tell();
   }
 
@@ -208,10 +231,9 @@ export class LinkedChart {
     if (!a || !y) return "";
     if (!b) return runSentence(a, rank, y);
     const cause = a.seed === b.seed ? "B lacks this repetition" : "the points have independent seeds";
-    const second =
-      a.seed === b.seed && a.rep === b.rep
-        ? "The same repetition, so the same seed."
-        : `${runSentence(b, rank, y)} They cannot share a seed, because ${cause}.`;
+    const second = shareSeed(a, b)
+      ? "The same repetition, so the same seed."
+      : `${runSentence(b, rank, y)} They cannot share a seed, because ${cause}.`;
     return `A: ${runSentence(a, rank, y)}\nB: ${second}`;
   }
 

@@ -1,16 +1,16 @@
 /* What the linked view says of a point, of a run, and of the difference between two runs. */
 
-import { limitsText, safely, shown, withUnit } from "./numbers.js";
+import { labelParts, limitsText, safely, shown, withUnit } from "./numbers.js";
 
-/** @import {ChartPlace} from "./chart.js" */
+/** @import {ChartPlace, ChartPoint} from "./chart.js" */
 /** @import {LinkedSpec, Metric, Repetitions, Shown, Watched} from "./linked.js" */
 
 const DIFFERENCES_MAX = 4;
 const SETTING_LETTERS = 90;
 const CHANCE = 0.05;
 
-/** @type {(y: Metric) => string} */
-const metricName = ({ label }) => label.replace(/ \([^()]*\)$/, "");
+/** @type {(y: Metric) => string} That of a service reads as its settings do: "Utilisation (db)". */
+const metricName = ({ label }) => labelParts(label)[0].replace(/^(\S+): ([A-Z].*)/, "$2 ($1)");
 
 /** @type {(title: string) => string} */
 const midSentence = (title) => title.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
@@ -20,7 +20,7 @@ const settingText = (text = "not set") =>
   text.length > SETTING_LETTERS ? `${text.slice(0, SETTING_LETTERS)}…` : text;
 
 /** @type {(y: {label?: string, unit?: string, factor: number}, value: number | null) => string} In SI. */
-function amountText({ label = "", unit = /\(([^()]*)\)$/.exec(label)?.[1] ?? "", factor }, value) {
+function amountText({ label = "", unit = labelParts(label)[1], factor }, value) {
   const number = (value ?? NaN) * factor;
   const nines = unit === "%" && number > 99.9 && number < 100 - 1e-9 ? -Math.log10(100 - number) : 1;
   if (Number.isNaN(number)) return "no value";
@@ -40,8 +40,9 @@ export function pointHtml({ x, y, confidence = 95 }, { point }) {
   const { mean, low = NaN, high = NaN, theory = NaN, run, note, agree } = point;
   const [limits, drawn] = [limitsText({ mean, low, high }), { ...y, factor: 1 }];
   const where = run ? settingLines(run) : [`${x.label}: ${x.categories?.[point.x] ?? shown(point.x)}`];
+  const interval = /\d$/.test(limits) ? withUnit(limits, y.unit ?? labelParts(y.label)[1]) : limits;
   const remarks = [
-    y.extreme ? `The ${y.extreme} value seen` : limits && `${confidence} % interval: ${limits}`,
+    y.extreme ? `The ${y.extreme} value seen` : limits && `${confidence} % interval: ${interval}`,
     agree && "All runs agree",
     !Number.isNaN(theory) && `Closed form: ${amountText(drawn, theory)}`,
     note,
@@ -71,21 +72,29 @@ export function runSentence(side, rank, y) {
   return `${which}, ${isSame ? "like all" : `the ${rank} of`} ${runs}. ${metricName(y)}: ${value}.`;
 }
 
-/** @type {(a: Repetitions, b: Repetitions) => string} What all repetitions say, by a two-sided sign test. */
-function evidenceOf(a, b) {
+/**
+ * What all repetitions say. A two-sided sign test needs six, so the intervals of the points count too.
+ * @type {(a: Repetitions, b: Repetitions, y: Metric, points?: (ChartPoint | undefined)[]) => string}
+ */
+export function evidenceOf(a, b, y, [one, other] = []) {
   const gaps = a.values.map((value, rep) => (b.values[rep] ?? NaN) - (value ?? NaN));
   const [up, down, same] = [1, -1, 0].map((sign) => gaps.filter((gap) => Math.sign(gap) === sign).length);
   const count = up + down + same;
-  if (count < 2) return up + down ? " (one pair of runs cannot tell an effect from chance)" : "";
-  if (same === count) return ` (equal in all ${count} repetitions)`;
+  if (count < 2) return up + down ? "One pair of runs cannot tell an effect from chance." : "";
+  if (same === count) return `${metricName(y)}: equal in all ${count} repetitions.`;
   let [logTerm, tail] = [-(up + down) * Math.LN2, 0];
   for (let k = 0; k <= Math.min(up, down); k++) {
     tail += Math.exp(logTerm);
     logTerm += Math.log((up + down - k) / (k + 1));
   }
-  const doubt = 2 * tail > CHANCE ? ", which may be chance" : "";
-  return ` (${up > down ? "higher" : "lower"} in B in ${Math.max(up, down)} of ${count} repetitions${doubt})`;
+  const [way, lower, upper] = up > down ? ["higher", one, other] : ["lower", other, one];
+  const isClear = 2 * tail <= CHANCE || (up !== down && Number(lower?.high) < Number(upper?.low));
+  const doubt = isClear ? "" : ", which may be chance";
+  return `${metricName(y)}: ${way} in B in ${Math.max(up, down)} of ${count} repetitions${doubt}.`;
 }
+
+/** @type {(a: Shown, b: Shown) => boolean} */
+export const shareSeed = (a, b) => a.seed === b.seed && a.rep === b.rep;
 
 /** @type {(a: Shown, b: Shown, y: Metric) => string} The settings that differ, and how these runs end. */
 export function pairSentence(a, b, y) {
@@ -95,9 +104,12 @@ export function pairSentence(a, b, y) {
     return midSentence(title) + (from === to ? "" : ` from ${from} to ${to}`);
   });
   if (titles.length > DIFFERENCES_MAX) changes.push(`${titles.length - DIFFERENCES_MAX} more`);
+  if (!shareSeed(a, b) && !titles.includes("Seed")) changes.unshift("the seed");
   /** @type {(title: string, texts: string[]) => string} */
-  const both = (title, [one, other]) =>
-    `${midSentence(title)} at ${one === other ? `${one} in both` : `${one} in A and ${other} in B`}`;
+  const both = (title, [from, to]) =>
+    from === to
+      ? `leaves ${midSentence(title)} at ${to}`
+      : `takes ${midSentence(title)} from ${from} to ${to}`;
   const main = [a, b].map((side) => amountText(y, side.values[side.rep]));
   const harms = a.failures.flatMap((one) => {
     const other = b.failures.find(({ name }) => name === one.name && name !== y.name);
@@ -105,8 +117,7 @@ export function pairSentence(a, b, y) {
     const said = one.name === "recovered" ? `only ${one.value ? "A" : "B"} recovers` : both(one.title, texts);
     return texts[0] === texts[1] || texts.includes("no value") ? [] : [`, and ${said}`];
   });
-  const seeds = a.seed === b.seed && a.rep === b.rep ? "the same seed" : "different seeds";
-  const lead = changes.length ? `B changes ${new Intl.ListFormat("en").format(changes)}; on` : "On";
-  const outcome = both(metricName(y), main) + evidenceOf(a, b) + (harms[0] ?? "");
-  return `${lead} ${seeds}, these two runs have ${outcome}.`;
+  const cause = changes.length ? `changing ${new Intl.ListFormat("en").format(changes)}` : "running it again";
+  const lead = shareSeed(a, b) ? "On the same seed" : "In these two runs";
+  return `${lead}, ${cause} ${both(metricName(y), main)}${harms[0] ?? ""}.`;
 }

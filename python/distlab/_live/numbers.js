@@ -65,9 +65,12 @@ export function limitsText({ mean, low, high }, digits = 4) {
   return low === -Infinity || (low === 0 && mean === 0) ? `at most ${to}` : `${from} to ${to}`;
 }
 
+/** @type {(label: string) => string[]} Its words, and the unit in its brackets. */
+export const labelParts = (label) => /^(.*) \(([^()]*)\)$/.exec(label)?.slice(1) ?? [label, ""];
+
 /** @type {(text: string, unit: string) => string} */
 export const withUnit = (text, unit) =>
-  unit.startsWith("1/") ? text + unit.slice(1) : unit ? `${text} ${unit}` : text;
+  unit.startsWith("1/") ? text + unit.slice(1) : unit && unit !== "count" ? `${text} ${unit}` : text;
 
 /** @type {(rough: number) => number} The smallest of 1, 2, 5, 10, 20 ... that is at least this. */
 function roundStep(rough) {

@@ -244,7 +244,8 @@ export class Panel {
   say(text, bad = false) {
     this.status.textContent = text;
     this.status.classList.toggle("dl-bad", bad);
-    for (const part of [this.picture, this.reading]) part.classList.toggle("dl-old", bad);
+    for (const part of [this.picture, this.reading, this.linked.stage.place])
+      part.classList.toggle("dl-old", bad);
   }
 
   /** @param {string} remark The view shows the latest setting. */

@@ -37,7 +37,8 @@ export class ChartPointer {
     chart.onpointermove = (event) => event.pointerType !== "touch" && this.read(this.nearest(event));
     chart.onpointerleave = (event) => event.pointerType !== "touch" && this.read();
     chart.onclick = (event) => {
-      this.read(this.nearest(event));
+      if (event.detail > 1) return; // the first click may have moved the chart
+      this.read(this.nearest(event, 1));
       this.choose(event);
     };
     chart.onfocus = () => chart.matches(":focus-visible") && this.read(this.at ?? this.start());
@@ -65,8 +66,11 @@ export class ChartPointer {
     return this.placeOf(this.chosen.at(-1)) ?? this.places[0];
   }
 
-  /** @param {MouseEvent} event */
-  nearest({ clientX, clientY }) {
+  /**
+   * Among points that cover each other, it is the chosen one, or the one `onward` places after it.
+   * @param {MouseEvent} event
+   */
+  nearest({ clientX, clientY }, onward = 0) {
     const box = this.chart.getBoundingClientRect();
     const [x, y] = [clientX - box.left, clientY - box.top];
     let [best, least] = [-1, REACH_PX];
@@ -74,7 +78,9 @@ export class ChartPointer {
       const distance = Math.hypot(left - x, Math.max(top - y, y - foot, 0));
       if (distance < least) [best, least] = [k, distance];
     }
-    return this.places[best];
+    const [near, last] = [this.places[best], this.placeOf(this.chosen.at(-1))];
+    const pile = this.places.filter(({ left, top }) => Math.hypot(left - near?.left, top - near?.top) < 1);
+    return last && pile.includes(last) ? pile[(pile.indexOf(last) + onward) % pile.length] : near;
   }
 
   /** @param {KeyboardEvent} event */
@@ -106,6 +112,7 @@ export class ChartPointer {
     event.stopPropagation();
     this.read(moves[event.key] ?? at);
     if (event.key === "Enter" || event.key === " ") this.choose(event);
+    else this.chart.scrollIntoView({ block: "nearest" });
   }
 
   /** @param {ChartPlace} [at] */

@@ -1,5 +1,7 @@
 /* Results in display units, and the calls that make the same numbers outside of a page. */
 
+import { asPython } from "./literal.js";
+
 /** @import {Estimate, Setting} from "./core.js" */
 
 /** @type {(estimate: Estimate, factor: number) => Estimate} */
@@ -10,15 +12,6 @@ export const scaled = ({ mean, low, high, theory, agree }, factor) => ({
   high: high * factor,
   theory: theory * factor,
 });
-
-/**
- * A value as Python code: 5, True, "exponential(5ms)". As a text, "none" is also right where it is a name.
- * @param {string} text
- */
-function asPython(text) {
-  if (/^-?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) return text;
-  return text === "true" ? "True" : text === "false" ? "False" : JSON.stringify(text);
-}
 
 /** @type {(setting: Setting, asScene?: boolean) => string} The call that makes the same numbers, or scene. */
 export function pythonLine({ model, set, x, xs = [], reps, seed }, asScene = false) {

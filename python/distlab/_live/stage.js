@@ -98,7 +98,7 @@ export class StageView {
   play(run, runs) {
     return this.put(async (stage, host) => {
       const { payload, simulate } = await runs.open(run, 0);
-      return stage.mount(host, payload, stage.css, { simulate });
+      return stage.mount(host, payload, stage.css, { simulate, compact: true });
     });
   }
 

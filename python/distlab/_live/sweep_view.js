@@ -35,6 +35,7 @@ import { theStage } from "./stage.js";
  * @property {string} id
  * @property {Record<string, SweepChart>} charts by metric; the first one shown is ""
  * @property {[name: string, title: string][]} metrics
+ * @property {string[]} panels the titles of the axes that have menus
  * @property {Record<string, string>[]} settings of each point
  * @property {number[]} opens the points that play at once
  * @property {boolean} bare whether the chart is left out while they play
@@ -96,9 +97,9 @@ function heldRuns({ values, scenes, missing, stale, sweeps = [], points, window 
 
 /** @type {(label: string, options: string[][]) => string} */
 const menuHtml = (label, options) =>
-  `<select aria-label="${label}">${options
+  `<label>${safely(label)} <select>${options
     .map(([value, text = value]) => `<option value="${safely(value)}">${safely(text)}</option>`)
-    .join("")}</select>`;
+    .join("")}</select></label>`;
 
 export class SweepView {
   /** @type {SweepData | undefined} */
@@ -107,16 +108,14 @@ export class SweepView {
   /**
    * @param {HTMLElement} place
    * @param {Ask} [ask] the kernel; without it, the data hold all that there is
-   * @param {{below?: HTMLElement, menu?: boolean}} options `menu`: whether the reader chooses the metric here
    */
-  constructor(place, ask, { below, menu = true } = {}) {
+  constructor(place, ask) {
     place.innerHTML = '<div class="dl-menus"></div><div></div><p class="dl-remarks" role="status"></p>';
     const [menus, middle, remarks] = /** @type {HTMLElement[]} */ ([...place.children]);
     this.menus = menus;
     this.remarks = remarks;
-    this.menu = menu;
     this.ask = ask ?? (() => Promise.reject(new Error("This needs a running kernel.")));
-    this.linked = new LinkedChart(middle, kernelRuns(this.ask), { below });
+    this.linked = new LinkedChart(middle, kernelRuns(this.ask));
     menus.onchange = () => this.draw().catch(({ message }) => remarks.replaceChildren(message));
   }
 
@@ -128,10 +127,11 @@ export class SweepView {
     const runs = data.held ? heldRuns(data.held) : kernelRuns(this.ask);
     linked.runs = data.why ? { ...runs, prepare: async () => data.why } : runs;
     linked.why = undefined;
-    const panels = curves[0].panel.map((_, k) => [...new Set(curves.map(({ panel }) => panel[k]))]);
-    this.menus.innerHTML =
-      `<label${this.menu ? "" : " hidden"}>Metric ${menuHtml("Metric", data.metrics)}</label>` +
-      panels.map((names, k) => menuHtml(`Axis ${k + 3}`, names.map((name) => [name]))).join("");
+    const panels = data.panels.map((_, k) => [...new Set(curves.flatMap(({ panel }) => panel[k] ?? []))]);
+    const axes = data.panels.map((title, k) =>
+      menuHtml(title, panels[k].map((name) => [name, name.replace(`${title}: `, "")])),
+    );
+    this.menus.innerHTML = menuHtml("Metric", data.metrics) + axes.join("");
     const holding = data.opens.map((point) => curves.find((one) => one.point.includes(point)) ?? curves[0]);
     for (const [k, name] of holding[0]?.panel.entries() ?? []) this.selects()[k + 1].value = name;
     await this.draw();
@@ -176,7 +176,7 @@ export class SweepView {
     linked.chosen = linked.chosen.map((run) =>
       all.some(({ y }) => y.name === run.y?.name) ? run : this.runAt(run.point, all[0], all),
     );
-    linked.draw({ ...data.charts[metric], curves, height: this.menu ? CHART_PX : undefined });
+    linked.draw({ ...data.charts[metric], curves, height: CHART_PX });
     const lacks = data.held && !(data.held.points && (await theStage()).sceneCore());
     const partly = lacks && Object.keys(data.held?.scenes ?? {}).length > 0 ? [data.held?.missing] : [];
     this.remarks.textContent = [...data.remarks, ...partly].join(" ");

@@ -398,11 +398,14 @@ def _are_equal(one: np.ndarray, other: np.ndarray) -> bool:
     return np.array_equal(one, other, equal_nan=one.dtype.kind == other.dtype.kind == "f")
 
 
+def have_same_grid(a: Sweep, b: Sweep) -> bool:
+    return a.dims == b.dims and all(_are_equal(a.coords[d], b.coords[d]) for d in a.dims)
+
+
 def _two(a, b, confidence, paired):
     if a.model.name != b.model.name:
         raise ValueError(f"compare: the sweeps have different models, {a.model.name} and {b.model.name}")
-    same = a.dims == b.dims and all(_are_equal(a.coords[d], b.coords[d]) for d in a.dims)
-    if not same:
+    if not have_same_grid(a, b):
         raise ValueError(f"compare: the grids differ ({a!r} and {b!r}); use sel() to select a common part")
     matched = a.reps == b.reps and np.array_equal(a._keys, b._keys)
     labels = np.array(["second"])

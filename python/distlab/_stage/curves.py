@@ -14,6 +14,7 @@ from distlab._base.descriptors import Column
 from distlab._outputs import limits, omitted, varied
 from distlab._plots import sampled
 from distlab._plots.content import TIME, Content, Source
+from distlab._plots.plan import dim_field
 from distlab._plots.request import Columns, Request
 from distlab._plots.scales import Scale
 from distlab._plots.series import Series
@@ -117,6 +118,12 @@ class Curves:
             "numbers": {"x": numbers(at)}
             | {key: numbers(part * _factor(content.y)) for key, part in parts.items() if part is not None},
         }
+
+    def panels(self) -> list[str]:
+        """The titles of the axes that are neither x nor the hue."""
+        sources = zip(self.points.sweeps, self.first.sources, strict=True)
+        sweep, source = max(sources, key=lambda pair: len(pair[1].plan.panels))
+        return [units.field_title(dim_field(sweep, dim) | {"name": dim}) for dim in source.plan.panels]
 
     def title(self) -> str:
         """Such as "Goodput against arrival rate"."""

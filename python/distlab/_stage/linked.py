@@ -15,7 +15,7 @@ from distlab._base.checks import boolean, check_window, short
 from distlab._inputs.params import decode
 from distlab._markup import look, markup
 from distlab._outputs import failures, leading, limits
-from distlab._outputs.compare import Comparison, compare
+from distlab._outputs.compare import Comparison, compare, have_same_grid
 from distlab._outputs.main_columns import main_columns
 from distlab._outputs.one_run import OneRun
 from distlab._outputs.results import Sweep
@@ -31,7 +31,7 @@ ROWS_NOTEBOOK = 5000  # up to here, an output has what the core of an exported l
 PAGE_CSS = (
     "body{margin:0;background:var(--page);color:var(--ink);font:15px/1.5 var(--sans)}"
     "main{max-width:1400px;margin:auto;padding:16px clamp(8px,2.5vw,28px) 40px}"
-    "h1{margin:4px 0;font:700 clamp(22px,3vw,29px)/1.15 var(--serif);overflow-wrap:anywhere}"
+    "h1{margin:4px 0;font:700 clamp(21px,2vw,26px)/1.15 var(--serif);overflow-wrap:anywhere}"
     "main>p{margin:0;font-size:13.5px;color:var(--soft)}"
 )
 
@@ -62,7 +62,7 @@ class LinkedView:
         sweeps, first = self._points.sweeps, self._curves.first
         model, drawn = sweeps[0].model, {one.column.get("formula", one.column.name) for one in first.series}
         harms = [one.column.name for one in failures.of_model(model)]
-        found = {"": first.y_title}
+        found = {"": units.column_title(first.column) if len(drawn) == 1 else first.y_title}
         for column in map(model.column, [*harms, *main_columns(model, None), *model.columns.names]):
             name, title = column.name, units.column_title(column)
             if name in found or column.choices or drawn == {name}:
@@ -80,6 +80,7 @@ class LinkedView:
             "id": self._id,
             "charts": {"": self._curves.chart()},
             "metrics": list(self._metrics().items()),
+            "panels": self._curves.panels(),
             "settings": self._points.settings(),
             "opens": self._opens,
             "bare": self._is_of_runs,
@@ -230,13 +231,25 @@ def of_comparison(
 def of_two(
     a: Sweep | Run, b: Sweep | Run, x: str | None, y: Columns | None, hue: str | None, window: object
 ) -> LinkedView:
-    """Two sweeps or two runs. Runs may be of different models, and a component stands for its system."""
+    """Two sweeps or two runs, of any models and grids. A component stands for its system."""
     one, other = (OneRun(getattr(r, "_whole", r)) if isinstance(r, Run) else r for r in (a, b))
-    if one.model.name == other.model.name or one.dims or other.dims:
+    if one.model.name != other.model.name:
+        y = y or _common_column(one, other)
+    elif have_same_grid(one, other):
         return of_comparison(compare(one, other), x, y, hue, window)
-    y = y or next((name for name in main_columns(one.model, None) if name in other.model.columns), None)
-    if y is None:
-        raise ValueError(f"{one.model.name} and {other.model.name} have no result in common to compare")
+    if set(one.dims) != set(other.dims):
+        raise ValueError(
+            f"dl.show: two sweeps need the same axes, not {one.dims} and {other.dims}; see sel()"
+        )
     view = LinkedView(_named(one, other), x, y, hue, window)
-    view._opens = [0, 1]
+    view._opens = [] if one.dims else [0, 1]
     return view
+
+
+def _common_column(a: Sweep, b: Sweep) -> str:
+    """The first column that both have measured, in the same unit."""
+    for name in (*main_columns(a.model, None), *a.model.columns.names):
+        is_shared = name in b.model.columns and a.column(name).unit == b.column(name).unit
+        if is_shared and not a.column(name).choices and a._has_values(name) and b._has_values(name):
+            return name
+    raise ValueError(f"{a.model.name} and {b.model.name} have no result in common to compare")

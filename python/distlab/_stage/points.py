@@ -17,6 +17,7 @@ from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import DistlabWarning, short
 from distlab._inputs.written import NO_CODE
 from distlab._outputs import bits, differing, varied
+from distlab._outputs.compare import have_same_grid
 from distlab._outputs.one_run import OneRun
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
@@ -38,8 +39,8 @@ def numbers(values: Array) -> list[float | str]:
     return [float(f"{v:.{DIGITS}g}") if math.isfinite(v) else names[str(v)] for v in values.tolist()]
 
 
-def _axes(sweep: Sweep) -> list[dict[str, str]]:
-    """What varies, at each point: {"Servers": "2"}."""
+def _axes(sweep: Sweep, first: Sweep) -> list[dict[str, str]]:
+    """What varies, at each point: {"Servers": "2"}. An axis has the title that it has in `first`."""
     every, found = np.arange(sweep.points), {}
     for name in varied.names(sweep):
         field = dim_field(sweep, name) | {"name": name}
@@ -48,7 +49,8 @@ def _axes(sweep: Sweep) -> list[dict[str, str]]:
             values = captions.coordinates(sweep, name, field)
         else:
             values = varied.of_aux(sweep, name).tolist()
-        texts, title = [captions.value_name(value, field) for value in values], sides.heading(field)
+        texts = [captions.value_name(value, field) for value in values]
+        title = sides.heading(dim_field(first, name) | {"name": name} if name in first.dims else field)
         places = np.unravel_index(every, sweep.shape)[sweep.dims.index(dim)]
         found[name if title in found else title] = [texts[k] for k in places]
     return [{title: texts[k] for title, texts in found.items()} for k in every]
@@ -67,7 +69,8 @@ def apart(a: Sweep, b: Sweep) -> list[dict[str, str]]:
     """What tells two sweeps apart, for each of them."""
     if a.model.name != b.model.name:
         return [{"Model": one.model.name} for one in (a, b)]
-    found = differing.settings(a, b)
+    axes = () if have_same_grid(a, b) else (*a.dims, *a._varying, *b._varying)
+    found = [one for one in differing.settings(a, b) if one[0].name not in axes]
     own = [_of_cluster(a), _of_cluster(b)]
     return [
         {title: text for title, text in own[k].items() if own[1 - k].get(title) != text}
@@ -102,7 +105,8 @@ class Points:
         if not any(own):
             kind = "Run" if isinstance(self.sweeps[0], OneRun) else "Sweep"
             own = [{kind: name} if name else {} for name in self.named]
-        return [whole | at for whole, sweep in zip(own, self.sweeps, strict=True) for at in _axes(sweep)]
+        each = zip(own, self.sweeps, strict=True)
+        return [whole | at for whole, sweep in each for at in _axes(sweep, self.sweeps[0])]
 
     def why_still(self) -> str:
         """Why no run can be shown; empty if they can."""

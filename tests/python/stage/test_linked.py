@@ -97,6 +97,21 @@ def test_two_runs_can_be_compared():
     assert dl.show(a).window == a.show().window
 
 
+def test_two_results_may_differ_in_their_grids_or_models():
+    data = dl.show(station(arrival_rate=[10, 50]), station(arrival_rate=[20, 90, 150], servers=2))._data()
+    curves = {curve["name"]: curve["numbers"]["x"] for curve in data["charts"][""]["curves"]}
+    assert curves == {"Servers: 1": [10, 50], "Servers: 2": [20, 90, 150]}
+    assert data["settings"][-1] == {"Servers": "2", "Arrival rate": "150/s"}
+    runs = dl.run(STATION, jobs=100), dl.run("caching.tier")
+    name = dl.show(*runs)._data()["charts"][""]["y"]["name"]
+    assert np.isfinite([run[name] for run in runs]).all()
+
+
+def test_further_axes_have_menus_with_their_names():
+    sweep = station(arrival_rate=[10, 50], servers=[1, 2], service={"fast": "1ms", "slow": "5ms"})
+    assert dl.show(sweep, x="arrival_rate", hue="servers")._data()["panels"] == ["Service time"]
+
+
 def test_nodes_in_python_play_from_the_kernel(tmp_path):
     slow, fast = (dl.Cluster([Ticker] * 3, interval=interval, duration=1) for interval in (0.2, 0.1))
     sweep = slow.sweep(interval=[0.2, 0.1], reps=2, executor="threads", progress=False)
@@ -127,6 +142,7 @@ def test_it_says_what_does_not_play():
         (lambda s: dl.show(s, seed=2), "not seed"),
         (lambda s: dl.show(s, "latency"), "two runs or two sweeps"),
         (lambda s: dl.show(s.replay(), y="latency"), "takes window, not y"),
+        (lambda s: dl.show(s, s.sel(servers=1)), "the same axes"),
         (lambda s: dl.show(s, x="time"), "no points"),
         (lambda s: dl.show(s, x="server"), "did you mean"),
         (lambda s: dl.show(s).to_html("view.png"), "cannot write"),
@@ -163,6 +179,22 @@ def test_charts_mark_bounds_and_far_limits_as_plots_do(bars):
 @pytest.mark.parametrize(("up", "down"), [(5, 0), (6, 0), (2, 8), (1, 9), (1040, 960), (1050, 950)])
 def test_a_difference_may_be_chance_unless_the_sign_test_rejects_that(up, down):
     chance = pytest.importorskip("scipy.stats").binomtest(up, up + down).pvalue
-    sides = [{"values": [0] * (up + down)}, {"values": [1] * up + [-1] * down}]
+    sides = [{"values": [0] * (up + down)}, {"values": [1] * up + [-1] * down}, {"label": "Loss"}]
     said = evaluated("linked_words", f"evidenceOf(...{json.dumps(sides)})")
     assert ("may be chance" in said) == (chance > 0.05) and f"{max(up, down)} of {up + down}" in said
+
+
+@pytest.mark.parametrize(("low", "doubts"), [(90, False), (25, True), (0, True)])
+def test_few_repetitions_are_enough_if_the_intervals_are_apart(low, doubts):
+    points = [{"low": 23, "high": 27}, {"low": low, "high": low + 8}]
+    given = [{"values": [24, 25, 26]}, {"values": [93, 94, 95]}, {"label": "Loss"}, points]
+    assert ("may be chance" in evaluated("linked_words", f"evidenceOf(...{json.dumps(given)})")) == doubts
+
+
+@pytest.mark.parametrize(
+    ("label", "said"),
+    [("Conflicts (count)", "Conflicts: 7."), ("db: Mean latency (ms)", "Mean latency (db): 7\xa0ms.")],
+)
+def test_labels_of_axes_become_words(label, said):
+    given = [{"values": [7], "rep": 0, "payload": {}}, "median", {"label": label, "factor": 1}]
+    assert evaluated("linked_words", f"runSentence(...{json.dumps(given)})").endswith(said)

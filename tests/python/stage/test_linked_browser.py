@@ -43,8 +43,8 @@ class Page:
         for kind, points in (("touchStart", [self.place(k)]), ("touchEnd", [])):
             self.driver.execute_cdp_cmd("Input.dispatchTouchEvent", {"type": kind, "touchPoints": points})
 
-    def click(self, k):
-        at = self.place(k) | {"button": "left", "clickCount": 1}
+    def click(self, k, count=1):
+        at = self.place(k) | {"button": "left", "clickCount": count}
         for kind in ("mousePressed", "mouseReleased"):
             self.driver.execute_cdp_cmd("Input.dispatchMouseEvent", at | {"type": kind})
 
@@ -71,8 +71,9 @@ def test_clicks_lead_to_the_typical_run_the_worst_and_a_pair(driver, tmp_path):
     page.click(0)
     assert page.playing() == [[2, order[-1]], [0, order[-1]]]
     said = page.value("linked.stage.player.root.querySelector('.differs').textContent")
-    assert "from 90/s to 20/s; on the same seed" in said and "lower in B in 7 of 7 repetitions)" in said
-    assert f"{1e3 * sweep.replay(0, order[-1]).latency_mean:.4g}\xa0ms in B" in said
+    assert "same seed, changing arrival rate from 90/s to 20/s" in said
+    assert "Mean latency: lower in B in 7 of 7 repetitions." in said
+    assert f"to {1e3 * sweep.replay(0, order[-1]).latency_mean:.4g}\xa0ms" in said
     page.part("option[value=throughput]").click()
     until(lambda: "Throughput:" in page.part(".dl-which").text)
     assert page.playing()[0] == [2, sweep.array["throughput"][2].argmax()]
@@ -106,6 +107,40 @@ def test_a_point_whose_runs_failed_says_why(driver, tmp_path):
     page = Page(driver, dl.show(sweep), tmp_path)
     page.click(1)
     assert sweep.failures[0]["text"] in page.part(".dl-warning").text
+    page.part("[value=second]").click()
+    page.click(0)
+    assert page.part(".dl-warning").text
+    page.click(0)
+    assert [point for point, _ in page.playing()] == [0]
+
+
+@with_core
+def test_clicks_reach_covered_points_and_a_double_click_is_one(driver, tmp_path):
+    page = Page(driver, dl.show(station(capacity=[500, 600]), y="latency_mean"), tmp_path)
+    for count, point in [(1, 0), (2, 0), (1, 1), (1, 0)]:
+        page.click(0, count)
+        assert page.playing()[0][0] == point
+
+
+@with_core
+@pytest.mark.parametrize("width", [390, 880, 1280])
+def test_a_chosen_pair_is_in_sight_and_level(driver, tmp_path, width):
+    page = Page(driver, dl.show(station()), tmp_path, width)
+    page.click(0)
+    page.part("[value=second]").click()
+    page.click(2)
+    assert len(page.playing()) == 2
+    assert page.value("linked.stage.place.getBoundingClientRect().top <= innerHeight / 2")
+    a, b = page.value("linked.stage.player.players.map(({ root }) => root.getBoundingClientRect())")
+    assert a["top"] == b["top"] and a["right"] < b["left"] < width
+
+
+@with_core
+def test_a_fault_by_hand_is_in_the_line_of_python_and_not_in_the_curve(driver, tmp_path):
+    page = Page(driver, dl.show(dl.sweep("consensus.raft", duration=1, reps=3)), tmp_path)
+    page.value("linked.stage.player.click([0])")
+    assert "by hand" in page.part(".dl-warning").text
+    assert "crash" in page.value("linked.stage.player.session.python()")
 
 
 def test_a_page_without_a_core_plays_its_recordings(driver, tmp_path):
@@ -124,5 +159,7 @@ def test_a_page_stages_a_setting_as_python_does(driver, tmp_path, name):
     scene = sweep.replay(*page.playing()[0]).show()
     said = page.value("linked.stage.player.session.scene.moments.map(({ say }) => say)")
     assert said == [moment.caption for moment in scene.moments]
+    again = eval(page.value("linked.stage.player.session.python()").partition(".show(")[0])
+    assert again.show()._payload()["recording"] == scene._payload()["recording"]
     harms = page.value("linked.stage.player.session.harms()")
     assert harms == ([] if scene._payload()["faults"] is None else list(scene._payload()["design"]["harms"]))

@@ -61,7 +61,8 @@ export async function openSession(opening, simulate) {
     packed || !simulate
       ? { recording: await unpackRecording(packed), result: outcome.result }
       : await simulate({}, window);
-  if (!(recording.end > recording.begin)) throw new Error("This run records nothing to show.");
+  if (!(recording.end > recording.begin))
+    throw new Error(window?.[0] ? "This run ends before the window begins." : "This run records nothing.");
   /** @type {Payload} */
   const payload = {
     ...opening,

@@ -11,6 +11,7 @@ import { Transport } from "./transport.js";
 /** @import {Session, Simulator} from "./session.js" */
 /** @import {Timing} from "./transport.js" */
 /** @typedef {{payload: Opening, simulate?: Simulator, label: string}} Side */
+/** @typedef {{differs: string, evidence?: string}} Difference what these runs say, and what all do */
 
 export class Pair {
   /** @type {Player[]} */
@@ -20,14 +21,14 @@ export class Pair {
    * @param {HTMLElement} root
    * @param {Session[]} sessions
    * @param {string[]} labels
-   * @param {string} differs
+   * @param {Difference} difference
    */
-  constructor(root, sessions, labels, differs) {
+  constructor(root, sessions, labels, { differs, evidence = "" }) {
     const side = (/** @type {string} */ label, /** @type {number} */ k) =>
       `<div class="side" role="group" aria-label="${"AB"[k]}: ${safe(label)}">
       <p class="label"><b>${"AB"[k]}</b>${safe(label)}</p><div class="player compact"></div></div>`;
-    root.innerHTML = `<p class="differs">${safe(differs)}</p><div class="sides">${each(labels, side)}</div>
-      <div class="transport"></div>`;
+    root.innerHTML = `<p class="differs">${safe(differs)} <span>${safe(evidence)}</span></p>
+      <div class="transport"></div><div class="sides">${each(labels, side)}</div>`;
     this.root = root;
     this.sessions = sessions;
     this.timing = this.align();
@@ -35,11 +36,11 @@ export class Pair {
       () => this.timing,
       () => this.show(),
     );
-    this.playback = new Playback(root.children[2], this.transport);
+    this.playback = new Playback(root.children[1], this.transport);
     const places = /** @type {NodeListOf<HTMLElement>} */ (root.querySelectorAll(".player"));
     this.players = sessions.map((session, k) => new Player(places[k], session, "", this.transport));
     for (const player of this.players) player.onChange = () => this.follow(player);
-    root.children[2].addEventListener("keydown", (event) =>
+    root.children[1].addEventListener("keydown", (event) =>
       this.players[0].press(/** @type {KeyboardEvent} */ (event)),
     );
   }
@@ -111,13 +112,12 @@ async function openTogether(sides) {
  * @param {HTMLElement} host
  * @param {Side[]} sides two
  * @param {string} css
- * @param {{differs: string | (() => string)}} options a function is called once both runs are simulated
+ * @param {Difference} difference
  */
-export async function mountPair(host, sides, css, { differs }) {
+export async function mountPair(host, sides, css, difference) {
   const sessions = await openTogether(sides);
   const labels = sides.map(({ label }) => label);
-  const sentence = typeof differs === "string" ? differs : differs();
-  const pair = new Pair(themedRoot(host, css, "pair"), sessions, labels, sentence);
+  const pair = new Pair(themedRoot(host, css, "pair"), sessions, labels, difference);
   pair.transport.seek(0);
   return Object.assign(host, { pair }).pair;
 }

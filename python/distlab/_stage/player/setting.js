@@ -1,6 +1,7 @@
 /* The scene of any setting in a page without Python, as `run.show()` makes it. */
 
 import { runRequest } from "../../_live/core.js";
+import { asPython } from "../../_live/literal.js";
 import { unpacked } from "./packed.js";
 import { describe } from "./recording.js";
 import { pageSimulator, sceneCore } from "./simulator.js";
@@ -65,6 +66,15 @@ async function withTakenHarms(design, setting, plan, within) {
   return { ...design, harms: Object.fromEntries((await Promise.all(taken)).flat()) };
 }
 
+/** @type {(setting: RunSetting, rep: number) => Partial<Opening>} As `ModelRun.about` writes it. */
+function inPython({ model, set, seed }, rep) {
+  const first = `("${model}", seed=${seed}`;
+  return {
+    call: rep ? [`dl.sweep${first}`, `, reps=${rep + 1}).replay(0, ${rep})`] : [`dl.run${first}`, ")"],
+    literals: Object.fromEntries(Object.entries(set).map(([name, text]) => [name, asPython(text)])),
+  };
+}
+
 /**
  * Simulate one repetition of a setting for the player.
  * @param {RunSetting} setting
@@ -81,6 +91,7 @@ export async function openSetting(setting, rep, { key, columns = [], window = nu
   /** @type {Opening} */
   const payload = {
     ...staging,
+    ...(key ? {} : inPython(setting, rep)),
     ...{ title: model, topic: model, question: `A run of ${model}`, seed: String(seed), rep, faults, window },
     ...{ lasts: null, slowed: [], controls: [], components: [], remark: "", open: "" },
     outcome: { params: {}, result: {} },
