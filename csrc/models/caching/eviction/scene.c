@@ -195,6 +195,8 @@ void dlab_eviction_show_request(dlab_eviction_view *v, bool hit, bool down)
                                   { down ? USERS : CACHE, ORIGIN, v->now, v->now, DLAB_ARRIVED } };
         for (int k = 0; k < 2 - hit; k++) dlab_scene_message(v->scene, hops[k], "get " KEY, KEY_OF(v, key));
         dlab_scene_sample(v->scene, v->now, CACHE, hit ? "hits" : "misses", 1);
+        if (v->request > 0 && is_scanned(v, key) && !is_scanned(v, v->demand->key[v->request - 1]))
+            dlab_scene_event(v->scene, v->now, DLAB_NOBODY, DLAB_NOBODY, "scan");
     }
     v->request++;
     reach_request(v);

@@ -2,6 +2,7 @@
 
 import pytest
 
+import distlab as dl
 from staging import Staged, example, variations
 
 NAME, CACHE = "caching.eviction", 1
@@ -82,3 +83,9 @@ def test_users_ask_the_origin_themselves_while_the_cache_is_down():
     staged = Staged(NAME, 1, example(NAME) | {"faults": "kind=crash, node=0, at=5s, lasts=5s"})
     ways = {(m.source, m.target, m.fate) for m in staged.messages if 5 <= m.time < 10}
     assert ways == {(0, CACHE, "discarded"), (0, 2, "arrived")}
+
+
+def test_a_long_run_opens_at_its_first_scan() -> None:
+    scene = dl.run(NAME, scan_fraction=0.2, request_count=50_000).show()
+    (scan,) = [moment for moment in scene.moments if moment.name == "scan"]
+    assert scan.time == pytest.approx(8)  # 8,000 requests come before the 2,000 of a scan
