@@ -418,7 +418,7 @@ export class Player {
       !seed ? "" : faults === null ? "It takes no faults by hand." : lacking,
     ];
     const moves = [earlier ? "earlier" : "", later ? "later" : ""].filter((where) => where && simulate);
-    const buttons = each(this.paired ? [] : moves, (where) => ` <button value="${where}">Show ${where}</button>`);
+    const buttons = each(this.paired ? [] : moves, (to) => ` <button value="${to}">Show ${to}</button>`);
     const keys = KEYS + (this.session.changes.open ? " <kbd>Esc</kbd> goes back to the whole system." : "");
     return `${safe(sentences.filter(Boolean).join(" "))}${buttons}<span class="keys">${keys}</span>`;
   }
