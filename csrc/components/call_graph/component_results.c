@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "components/call_graph/composition.h"
+#include "engine/scene/recording.h"
 
 static dlab_ratio metric_as_ratio(const dlab_field *f, const void *metrics)
 {
@@ -44,13 +45,34 @@ static int emit_bytes(graph *g, dlab_component_bytes row, const void *bytes, siz
     return error_of(g);
 }
 
+/* The scene of a component gets its parameters and columns. */
+static DLAB_SCENE_CALL void show_outcome(graph *g, const component *c, const dlab_setup_result *result)
+{
+    dlab_ctx *ctx = g->ctx;
+    dlab_scene *scene = c->port.scene;
+    const dlab_layout *metrics = dlab_setup_metrics(c->setup);
+    dlab_layout *params = dlab_alloc(ctx, 1, sizeof *params);
+    dlab_column *columns = dlab_alloc(ctx, DLAB_COLUMNS_MAX, sizeof *columns);
+    if (error_of(g) || dlab_layout_init(params, dlab_setup_model(c->setup)->params, &ctx->err)) return;
+    dlab_pool pool;
+    const void *row = dlab_setup_params(c->setup, &pool);
+    for (int k = 0; k < params->count; k++) dlab_scene_parameter(scene, &params->fields[k], row, &pool);
+    for (int k = 0, count = dlab_columns(metrics, columns, &ctx->err); k < count; k++) {
+        char name[sizeof "result." + sizeof columns->name];
+        (void)snprintf(name, sizeof name, "result.%s", columns[k].name);
+        dlab_scene_outcome(scene, name,
+                           dlab_column_value(metrics, &columns[k], result->metrics, result->buckets), NULL);
+    }
+    (void)dlab_scene_covers(scene, c->port.end); /* its recording lasts as long as the run */
+}
+
 int dlab_graph_report_component(graph *g, const component *c, const dlab_setup_result *result)
 {
     const dlab_layout *metrics = dlab_setup_metrics(c->setup);
     for (const dlab_field *f = metrics->fields; f < metrics->fields + metrics->count; f++)
         if (strcmp(f->name, "violations") == 0)
             check_invariant(g, metric_as_ratio(f, result->metrics).num == 0, DLAB_GRAPH_COMPONENTS_INTACT);
-    if (c->port.scene != NULL) dlab_graph_show_outcome(g, c, result);
+    if (c->port.scene != NULL) show_outcome(g, c, result);
     if (dlab_wants(g->ctx, DLAB_COMPONENTS_OUTPUT) && emit_component_metrics(g, c, result))
         return error_of(g);
     for (int t = 0; t < DLAB_TABLES_MAX && error_of(g) == DLAB_OK; t++) {

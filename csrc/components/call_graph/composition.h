@@ -141,12 +141,11 @@ int dlab_graph_on_fault(dlab_port *port, int64_t now, uint32_t row, uint32_t nod
 /* component_results.c: copy the metrics and tables of a component's run to the graph's tables. */
 int dlab_graph_report_component(graph *g, const component *c, const dlab_setup_result *result);
 
-/* scene.c. The first three record in the graph's scene, the last one in that of the component. */
+/* scene.c. These record in the graph's scene. */
 DLAB_SCENE_CALL void dlab_graph_show_system(graph *g, int64_t time);
 DLAB_SCENE_CALL void dlab_graph_show_fault(const component *c, int64_t now, uint32_t row, uint32_t node);
 DLAB_SCENE_CALL void dlab_graph_show_effect(graph *g, const service *s, uint32_t write, uint32_t times,
                                             bool undone);
-DLAB_SCENE_CALL void dlab_graph_show_outcome(graph *g, const component *c, const dlab_setup_result *result);
 
 /* users.c: what a request asks, and the history. */
 int dlab_graph_open_users(graph *g);

@@ -482,23 +482,3 @@ void dlab_port_show_crash(dlab_port *port, int64_t now, const char *process)
     dlab_scene_event(c->g->ctx->scene, now, actor, DLAB_NOBODY, "crashes process=%s", process);
     dlab_scene_value(c->g->ctx->scene, now, actor, "crashes", (double)++c->crashes_shown);
 }
-
-void dlab_graph_show_outcome(graph *g, const component *c, const dlab_setup_result *result)
-{
-    dlab_ctx *ctx = g->ctx;
-    dlab_scene *scene = c->port.scene;
-    const dlab_layout *metrics = dlab_setup_metrics(c->setup);
-    dlab_layout *params = dlab_alloc(ctx, 1, sizeof *params);
-    dlab_column *columns = dlab_alloc(ctx, DLAB_COLUMNS_MAX, sizeof *columns);
-    if (error_of(g) || dlab_layout_init(params, dlab_setup_model(c->setup)->params, &ctx->err)) return;
-    dlab_pool pool;
-    const void *row = dlab_setup_params(c->setup, &pool);
-    for (int k = 0; k < params->count; k++) dlab_scene_parameter(scene, &params->fields[k], row, &pool);
-    for (int k = 0, count = dlab_columns(metrics, columns, &ctx->err); k < count; k++) {
-        char name[sizeof "result." + sizeof columns->name];
-        (void)snprintf(name, sizeof name, "result.%s", columns[k].name);
-        dlab_scene_outcome(scene, name,
-                           dlab_column_value(metrics, &columns[k], result->metrics, result->buckets), NULL);
-    }
-    (void)dlab_scene_covers(scene, c->port.end); /* its recording lasts as long as the run */
-}
