@@ -57,7 +57,10 @@ function pointsOfSamples(scene, { sample, messages, draw = "rate" }, actor) {
     });
     return [[begin, 0], ...steps, [end, sum]];
   }
-  const step = draw === "total" && !scene.thinned ? (end - begin) / STEPS : scene.interval;
+  const coarse = [scene, scene.beside].map((one) => (one?.thinned ? one.interval : 0));
+  const common = Math.max(...coarse); // a pair shares its bins, if thinning allows
+  const interval = Number.isInteger(common / (coarse[0] || common)) ? common : scene.interval;
+  const step = draw === "total" && !scene.thinned ? (end - begin) / STEPS : interval;
   const ends =
     scene.edges.length > 0
       ? [...scene.ticks(), end].filter((at, k, all) => at - (all[k - 1] ?? begin) > BIN_LEAST)
