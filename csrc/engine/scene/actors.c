@@ -115,7 +115,10 @@ void dlab_scene_state_row(dlab_scene *s, entry *e)
     e->marked = true;
 }
 
-static bool is_over(dlab_scene *s, int64_t time) { return !dlab_scene_covers(s, time) && time > s->end; }
+static bool is_over(dlab_scene *s, int64_t time)
+{
+    return !(dlab_scene_covers(s, time) && s->course.has_states) && time > s->end;
+}
 
 void dlab_scene_link(dlab_scene *s, int64_t time, uint32_t from, uint32_t to, const char *format, ...)
 {

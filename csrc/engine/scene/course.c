@@ -19,6 +19,7 @@ void dlab_scene_add_series(dlab_scene *s, const char *line, size_t length)
     added->role = *word[3] == ':' ? NO_TEXT : dlab_scene_word(s, word[3], (size_t)(word[4] - word[3] - 1));
     added->merge = *word[2] == 'e' ? EACH : *word[2] == 's' ? SUM : word[2][1] == 'a' ? MAX : MIN;
     added->draw = *word[1];
+    s->course.has_states |= added->draw == OF_STATE;
     added->warns = line[1] == 'w';
     s->course.end = DLAB_TIME_MAX - 1;
 }

@@ -56,6 +56,7 @@ typedef struct spans {
 typedef struct course {
     series series[SERIES_MAX];
     uint32_t count;
+    bool has_states; /* some series draws a state */
     int64_t end;     /* the series are observed up to this time; -1 without any */
     size_t calls;    /* after the window */
     int64_t glanced; /* see dlab_scene_glances */

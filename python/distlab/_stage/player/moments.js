@@ -249,10 +249,11 @@ function triggersOf(run, kinds, rule) {
             }
           : {};
     const actor = run.actors.get((table.actor ?? table.from ?? table.owner)[row]);
+    const own = { kind, text: run.recording.texts[table.text[row]] };
     const peer = run.actors.get((table.peer ?? table.to)?.[row]);
     return {
       time: timeOf(row),
-      fields: { kind, text: run.recording.texts[table.text[row]], ...more, ...fields },
+      fields: Object.assign(own, more, fields),
       actor,
       peer,
       flight,

@@ -44,12 +44,15 @@ export async function askAboutRun(kind, setting, rep, lines, columns) {
 }
 
 /**
- * Let the browser compile a model before the first click, with the beginning of a run.
+ * Let the browser compile a model and its recording before the first click, with the beginning of a run.
  * @param {RunSetting} setting
  */
 export async function warmUp(setting) {
-  const lines = [`steps ${WARM_STEPS}`, "scene 0 1e9 1000"];
-  if (await stagingOf(setting.model)) await askAboutRun("scene", setting, 0, lines).catch(() => undefined);
+  const staging = await stagingOf(setting.model);
+  if (!staging) return;
+  const names = staging.names.split("\n").map((name) => `name ${name}`);
+  const lines = [`steps ${WARM_STEPS}`, `scene auto ${staging.rowsMax}`, ...names];
+  await askAboutRun("scene", setting, 0, lines).catch(() => undefined);
 }
 
 /**
