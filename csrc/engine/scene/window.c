@@ -154,8 +154,8 @@ static const peak *highest_peak(const course *c, double fits)
     return queue != NULL ? queue : latency;
 }
 
-/* The build-up to the highest peak, and some of the way down; zeros if there is none. Of a long build-up it is
- * the end, but of an overload the beginning. */
+/* The build-up to the highest peak, and some of the way down; zeros if there is none. Of a long build-up it
+ * is the end, but of an overload the beginning. */
 static span build_up_of(const dlab_scene *s, double fits)
 {
     const peak *p = highest_peak(&s->course, fits);
