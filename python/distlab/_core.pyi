@@ -67,7 +67,7 @@ def format(model: str, field: str, params: NDArray[Any], pool: Pool = (), /) -> 
 
 def drill_scene(
     calls: tuple[tuple[str, float, int, str, int, str, float], ...],
-    scene: tuple[float, float, int, str | None],
+    scene: _SceneRequest,
     /,
 ) -> dict[str, bytes]:
     """{"scene": bytes}: the recording of calls (call, time, actor, text, other, name, value)."""
@@ -166,7 +166,7 @@ def sweep(
     record: bool = False,
     ask: Callable[[list[str]], int | None] | None = None,
     host: Host | None = None,
-    scene: tuple[float, float, int, str | None] | None = None,
+    scene: _SceneRequest | None = None,
     trace_window: tuple[float, float] | None = None,
 ) -> dict[str, Any]:
     """Run keys.size rows; row i takes params[i // reps] with reps = keys.size // params.size.
@@ -296,7 +296,7 @@ def trace_schema(model: str, /) -> dict[str, Any] | None:
     """
 
 def trace_scene(
-    rows: NDArray[Any], schema: dict[str, Any], scene: tuple[float, float, int, str | None], /
+    rows: NDArray[Any], schema: dict[str, Any], scene: _SceneRequest, /
 ) -> dict[str, bytes]:
     """{"scene": bytes}: the recording of a trace for scene=(begin, end, rows_max, names)."""
 
