@@ -8,10 +8,12 @@ MemoryError, BudgetError, Cancelled, BrokenInvariantError; texts name value, ran
 """
 
 from collections.abc import Callable, Sequence
-from typing import Any, final
+from typing import Any, TypeAlias, final
 
 import numpy as np
 from numpy.typing import NDArray
+
+_SceneRequest: TypeAlias = tuple[float, float, int, str | None] | tuple[float, float, int, str | None, bool]
 
 VERSION: str
 SETTLING_RUNS: int  # the fewest runs whose settling is tested
