@@ -5,6 +5,7 @@ import { briefly } from "./values.js";
 
 /** @import {Layout} from "./layout.js" */
 /** @import {Scene} from "./scene.js" */
+/** @typedef {{times: number[], counts: number[]}} Tally the counts before and after each time */
 
 const TALLIES = /** @type {const} */ (["calls", "retries", "answers", "failures"]);
 const REQUESTS_LEAST = 40; // a rate of fewer is mostly noise
@@ -14,7 +15,8 @@ const INTERVALS_MOST = 16;
 export const rateUnit = (scene) =>
   scene.once("rate unit", () => {
     const { from, weight } = scene.tables.messages;
-    const sent = Array.from(weight).reduce((sum, one, row) => sum + (from[row] === 0 ? one : 0), 0);
+    let sent = 0;
+    for (let row = 0; row < from.length; row++) if (from[row] === 0) sent += weight[row];
     const isBusy = scene.design.map && sent >= scene.end - scene.begin;
     if (isBusy || scene.interval < 10) return [1, "s", "a second"];
     return scene.interval < 600 ? [60, "min", "a minute"] : [3600, "h", "an hour"];
@@ -39,33 +41,43 @@ export function readableTime({ scene: { begin, interval, edges }, time, moving }
 }
 
 /**
- * For each wire and tally, the times of its messages and events, each with the count until then.
- * @type {(scene: Scene, layout: Layout) => number[][][][]}
+ * For each wire, the tallies of the messages or the events.
+ * @type {(scene: Scene, layout: Layout, name: string) => Tally[][]}
  */
-const talliesOf = (scene, { routes: { wires, numbers }, w }) =>
-  scene.once(`tallies ${w}`, () => {
-    const found = wires.map(() => TALLIES.map(() => /** @type {number[][]} */ ([])));
-    const byEnds = new Map(
-      wires.flatMap(([a, b], k) => [a * 4096 + b, b * 4096 + a].map((key) => [key, found[k]])),
-    );
-    for (const table of [scene.tables.messages, scene.tables.events]) {
-      const [from, to] = [table.from ?? table.actor, table.to ?? table.peer];
-      for (let row = 0; row < from.length; row++) {
-        const { kind } = scene.description(table.text[row]);
-        byEnds
-          .get(Number(numbers.get(from[row])) * 4096 + Number(numbers.get(to[row])))
-          ?.forEach((list, k) => {
-            if (scene.design.map?.[TALLIES[k]].includes(kind))
-              list.push([table.time[row], table.weight[row]]);
-          });
-      }
+function talliesIn(scene, { routes: { wires, numbers } }, name) {
+  const { time, text, weight, actor, peer, from = actor, to = peer } = scene.tables[name];
+  /** @type {Tally[][]} */
+  const found = wires.map(() => TALLIES.map(() => ({ times: [], counts: [0] })));
+  const byEnds = new Map(
+    wires.flatMap(([a, b], k) => [a * 4096 + b, b * 4096 + a].map((key) => [key, found[k]])),
+  );
+  const countedIn = (/** @type {string} */ kind) =>
+    TALLIES.flatMap((tally, k) => (scene.design.map?.[tally].includes(kind) ? [k] : []));
+  /** @type {number[][]} */
+  const byText = [];
+  for (let row = 0; row < time.length; row++) {
+    const tallies = byEnds.get(Number(numbers.get(from[row])) * 4096 + Number(numbers.get(to[row])));
+    if (!tallies) continue;
+    byText[text[row]] ??= countedIn(scene.description(text[row]).kind);
+    for (const k of byText[text[row]]) {
+      const { times, counts } = tallies[k];
+      times.push(time[row]);
+      counts.push(counts[times.length - 1] + weight[row]);
     }
-    for (const list of found.flat()) {
-      list.sort((a, b) => a[0] - b[0]);
-      for (let k = 1; k < list.length; k++) list[k][1] += list[k - 1][1];
-    }
-    return found;
+  }
+  return found;
+}
+
+/** @type {(scene: Scene, layout: Layout) => Tally[][][]} for each wire and tally, those of both tables */
+const talliesOf = (scene, layout) =>
+  scene.once(`tallies ${layout.w}`, () => {
+    const [messages, events] = ["messages", "events"].map((name) => talliesIn(scene, layout, name));
+    return messages.map((tallies, wire) => tallies.map((tally, k) => [tally, events[wire][k]]));
   });
+
+/** @type {(tallies: Tally[], at: number) => number} */
+const countAt = (tallies, at) =>
+  tallies.reduce((sum, { times, counts }) => sum + counts[upTo(times.length, (k) => times[k], at)], 0);
 
 /**
  * The links, in the order of the layout's wires, with their rates a second just before a time. All are
@@ -78,12 +90,10 @@ const talliesOf = (scene, { routes: { wires, numbers }, w }) =>
 export function linksAt(scene, layout, time) {
   const { routes } = layout;
   const until = scene.ratedUntil(time);
-  /** @type {(list: number[][], at: number) => number} */
-  const countAt = (list, at) => list[upTo(list.length, (k) => list[k][0], at) - 1]?.[1] ?? 0;
   const tallies = scene.design.map ? talliesOf(scene, layout) : [];
   const [requests = [], , answered = []] = tallies[routes.wires.findIndex(([from]) => from === 0)] ?? [];
   const earliest = Math.max(scene.begin, scene.changes[scene.episode(time) - 1] ?? 0);
-  const lately = (/** @type {number[][]} */ list, /** @type {number} */ from) =>
+  const lately = (/** @type {Tally[]} */ list, /** @type {number} */ from) =>
     countAt(list, until) - countAt(list, from);
   let since = scene.before(until);
   for (let k = 1; k < INTERVALS_MOST && lately(requests, since) < REQUESTS_LEAST; k++) {

@@ -96,9 +96,12 @@ export async function unpackRecording(text) {
  */
 export function notesOf({ tables: { course }, texts }, name, actor = -1) {
   const number = texts.indexOf(name);
-  return Array.from(course.time).flatMap((time, row) =>
-    course.name[row] === number && course.actor[row] === actor ? [[time, course.value[row]]] : [],
-  );
+  /** @type {Point[]} */
+  const notes = [];
+  for (let row = 0; row < course.time.length; row++)
+    if (course.name[row] === number && course.actor[row] === actor)
+      notes.push([course.time[row], course.value[row]]);
+  return notes;
 }
 
 /**

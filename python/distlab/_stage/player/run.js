@@ -82,18 +82,13 @@ export class Run {
     this.edges = notesOf(recording, "@edge").map(([time]) => time);
     this.numbers = new Map(recording.texts.map((text, k) => [text, k]));
     this.states = groupRows(states.time.length, (row) => states.name[row] * ACTORS + states.actor[row] + 1);
+    this.stateNames = new Set([...this.states.values()].map(([row]) => recording.texts[states.name[row]]));
     this.samples = groupRows(samples.time.length, (row) => samples.name[row]);
     this.links = groupRows(links.time.length, (row) => `${links.from[row]} ${links.to[row]}`);
     const places = groupRows(items.time.length, (row) => items.place[row] * ACTORS + items.owner[row] + 1);
     this.places = new Map([...places].map(([key, rows]) => [key, new Shelf(items, rows)]));
-    this.messages = new Shelf(
-      messages,
-      Array.from(messages.time, (_, row) => row),
-    );
-    this.cuts = new Shelf(
-      cuts,
-      Array.from(cuts.time, (_, row) => row),
-    );
+    this.messages = new Shelf(messages);
+    this.cuts = new Shelf(cuts);
     this.faults = this.readFaults().filter(({ time }) => time <= this.end);
     this.changes = [...new Set(this.faults.flatMap(({ time, end }) => [time, end]))].sort((a, b) => a - b);
     /** From this time on, a run takes no faults and only checks that the system recovers. */
@@ -165,6 +160,7 @@ export class Run {
    * @returns {number | undefined}
    */
   stateRow(actor, name, time, before = false) {
+    if (!this.stateNames.has(name)) return undefined;
     const rows = this.history(actor, name);
     const times = this.tables.states.time;
     let count = upTo(rows.length, (k) => times[rows[k]], time);
@@ -285,7 +281,9 @@ export class Run {
     const until = this.ratedUntil(time);
     const countFrom = (/** @type {number} */ start) => {
       const [first, last] = [start, until].map((at) => upTo(rows.length, (k) => times[rows[k]], at));
-      return rows.slice(first, last).reduce((sum, row) => sum + weight[row], 0);
+      let count = 0;
+      for (let k = first; k < last; k++) count += weight[rows[k]];
+      return count;
     };
     const earliest = Math.max(this.begin, this.changes[this.episode(time) - 1] ?? 0);
     let from = this.before(until);

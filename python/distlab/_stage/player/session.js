@@ -80,10 +80,11 @@ export function pastOf(recording, time, other = recording) {
   });
   let [count, sum] = [0, 0];
   for (const table of [tables.states, tables.events, tables.messages, tables.items]) {
-    const actors = table.actor ?? table.from ?? table.owner;
-    for (let row = 0; row < table.time.length && table.time[row] < time; row++) {
-      if (table.end?.[row] === table.time[row] && !table.from) continue;
-      const word = (Math.round(table.time[row] * 1e9) % 2147483647) ^ (hashes[table.text[row]] ?? 0);
+    const { time: times, text, end, from } = table;
+    const actors = table.actor ?? from ?? table.owner;
+    for (let row = 0; row < times.length && times[row] < time; row++) {
+      if (!from && end?.[row] === times[row]) continue;
+      const word = Math.round(times[row] * 1e9) ^ (hashes[text[row]] ?? 0);
       sum = (sum + Math.imul(word, 2 * actors[row] + 3)) | 0;
       count++;
     }

@@ -26,9 +26,12 @@ export function upTo(count, key, value) {
 export function groupRows(count, key) {
   /** @type {Map<K, number[]>} */
   const groups = new Map();
+  let last;
+  let rows;
   for (let row = 0; row < count; row++) {
     const name = key(row);
-    const rows = groups.get(name);
+    if (!rows || name !== last) rows = groups.get(name);
+    last = name;
     if (rows) rows.push(row);
     else groups.set(name, [row]);
   }
@@ -43,7 +46,7 @@ export class Shelf {
    * @param {Record<string, ArrayLike<number>>} table
    * @param {number[]} rows in order of time
    */
-  constructor({ time, end, weight }, rows) {
+  constructor({ time, end, weight }, rows = new Array(time.length).fill(0).map((_, row) => row)) {
     this.weight = weight;
     this.time = time;
     this.end = end;
