@@ -113,3 +113,28 @@ def test_a_freeze_of_all_servers_is_told_once() -> None:
 def test_a_few_requests_support_no_verdict() -> None:
     faults = "kind=crash, node=0, at=5s, lasts=3s"
     assert "fault is over" not in told(GRAPH, arrival_rate=1, jobs=15, faults=faults)
+
+
+def test_growth_in_the_window_is_not_told_if_the_whole_run_refutes_it() -> None:
+    faults = "kind=crash, node=1, at=2s, lasts=1s; kind=crash, node=2, at=4s, lasts=1s"
+    for workers, grows in ((10, False), (1, True)):
+        with warnings.catch_warnings(action="ignore"):
+            run = dl.run("caching.tier", seed=1, shards=3, workers=workers, faults=faults)
+        for end in (9.5, 25):
+            assert any(m.name == "grows" and m.time > 5 for m in run.show(window=(0, end)).moments) == grows
+
+
+def test_the_share_of_retries_does_not_depend_on_the_fan_out() -> None:
+    leaves = [f"s{k}" for k in range(6)]
+    rows = [f"name={leaf}, service=2ms, hedge_after=1ms" for leaf in leaves]  # each call is sent twice
+    topology = "; ".join([f"name=api, calls={'|'.join(leaves)}, service=1ms", *rows])
+    captions = told(GRAPH, topology=topology, workers=99, arrival_rate=100, jobs=600)
+    [share] = re.findall(r"cause ([\d.]+)\s% of all calls", captions)
+    assert float(share) == pytest.approx(100 * 6 / 13, abs=3)
+
+
+def test_a_stale_read_of_a_thinned_scene_is_in_its_row() -> None:
+    load = {"write_rate": 1000, "duration": 40, "delay": "exponential(2ms)", "think_time": "40ms"}
+    run = dl.run("replication.leader_follower_store", seed=1, read_routing="follower", **load)
+    still = run.show(window=(2, 40)).still("stale").svg
+    assert "is stale" in still and ">stale!<" in still

@@ -7,4 +7,7 @@
  * the fault plan. Nothing happens if the port is NULL, or if the graph records no scene. */
 void dlab_port_show_crash(dlab_port *port, int64_t now, const char *process);
 
+/* Likewise, an autoscaler has changed the number of consumers. */
+void dlab_port_show_scaling(dlab_port *port, int64_t now, uint32_t before, uint32_t after);
+
 #endif

@@ -482,3 +482,12 @@ void dlab_port_show_crash(dlab_port *port, int64_t now, const char *process)
     dlab_scene_event(c->g->ctx->scene, now, actor, DLAB_NOBODY, "crashes process=%s", process);
     dlab_scene_value(c->g->ctx->scene, now, actor, "crashes", (double)++c->crashes_shown);
 }
+
+void dlab_port_show_scaling(dlab_port *port, int64_t now, uint32_t before, uint32_t after)
+{
+    if (port == NULL || after == before) return;
+    const component *c = OWNER(component, port, port);
+    if (dlab_recording(c->g->ctx))
+        dlab_scene_event(c->g->ctx->scene, now, actor_at((int)c->row, 0), DLAB_NOBODY,
+                         "scales before=%u after=%u", before, after);
+}

@@ -79,6 +79,9 @@ def _course_lines(design: JsonObject) -> Iterator[str]:
     for rule in design.get("moments", []):
         if rule.get("tone") == "red" and "if" not in rule:
             yield from (f"@alarm:{kind}" for kind in _texts(rule.get("event")))
+        for count, name in re.findall(r"\bgrows\.(count\.)?(\w+)", " ".join(rule.get("if", ()))):
+            for role in ("", *_texts(rule.get("of"))):  # for stopsLater in player/evidence.js
+                yield f"@chart:{'place' if count else 'state'}:max:{role}:{name}"
     if "rows" in design:
         yield f"@rows:{design['rows']}"
 

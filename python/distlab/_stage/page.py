@@ -106,7 +106,7 @@ def payload(source: Source, design: JsonObject, example: JsonObject, window: Win
     about: JsonObject = {
         "design": for_player(offering(design, source)),
         "title": source.title,
-        "topic": design.get("topic", source.title),
+        "topic": design.get("topic", source.title) if example or "heading" in design else source.title,
         "question": design["question"] if as_staged else design.get("heading", f"A run of {source.title}"),
         "window": window,
         "lasts": example.get("lasts"),

@@ -1,6 +1,7 @@
 /* What the observations of a run support: rates with the digits that are known, and lasting growth. */
 
 import { countsDiffer } from "./run.js";
+import { observedOf } from "./series.js";
 import { upTo } from "./shelf.js";
 import { range } from "./svg.js";
 import { niceBelow } from "./values.js";
@@ -103,6 +104,62 @@ export function measured(scene, name, time) {
 }
 
 /**
+ * The share of one kind of message among those of some kinds, all sent in the latest interval.
+ * @type {(scene: Scene, kinds: string[], time: number) => number | undefined}
+ */
+export function shareSent(scene, kinds, time) {
+  const { time: sent, text, weight } = scene.tables.messages;
+  const from = scene.before(time);
+  let [own, all] = [0, 0];
+  for (const row of scene.messages.rows) {
+    const k = sent[row] > from && sent[row] <= time ? kinds.indexOf(scene.description(text[row]).kind) : -1;
+    if (k === 0) own += weight[row];
+    if (k >= 0) all += weight[row];
+  }
+  return all ? own / all : undefined;
+}
+
+/** @type {(levels: number[], top: number) => boolean} whether they fall evenly from the top to the last */
+function drainsFrom(levels, top) {
+  const fall = levels[top] - levels[LEVEL_PARTS];
+  const onLine = (/** @type {number} */ k) => levels[top] - (fall * (k - top)) / (LEVEL_PARTS - top);
+  return levels.every((one, k) => k <= top || Math.abs(one - onLine(k)) < 0.3 * fall);
+}
+
+/**
+ * An overload keeps its pace up to the last arrival, while a recovery has a round top: its last quarter
+ * gains less than half its share, by more than a standard error.
+ * @type {(level: (time: number) => number, from: number, peak: number) => boolean}
+ */
+function isRounded(level, from, peak) {
+  const rise = level(peak) - level(from);
+  return level(peak) - level((from + 3 * peak) / 4) < rise / 8 - Math.sqrt(rise / 4);
+}
+
+/**
+ * Whether the highest level among an actor's fellows stops growing later in the run, other than by the drain
+ * with which a run ends.
+ * @type {(scene: Scene, actor: Actor | undefined, name: string, from: number) => boolean}
+ */
+function stopsLater(scene, actor, name, from) {
+  const series = name.startsWith("count.") ? { place: name.slice(6) } : { state: name };
+  const course = [actor?.role, ""]
+    .map((of) => scene.course({ ...series, of, merge: "max" }))
+    .find((points) => points.length > 0);
+  if (!course || observedOf(scene) <= scene.end) return false;
+  const until = course.findLast(([, value]) => value > 0)?.[0] ?? 0; // a run may go on after its drain
+  if (until <= from) return false;
+  const level = (/** @type {number} */ time) => course.findLast(([at]) => at <= time)?.[1] || 0;
+  const [peak] = course.reduce((a, b) => (b[0] > from && b[1] > a[1] ? b : a), [from, 0]);
+  if (isRounded(level, from, peak)) return true;
+  const levels = range(LEVEL_PARTS + 1).map((k) => level(until - (until - from) * (1 - k / LEVEL_PARTS)));
+  const top = levels.indexOf(Math.max(...levels));
+  const relapses = levels.some((one, k) => k < top && one < Math.max(...levels.slice(0, k)) / 2);
+  const idles = levels.slice(top).filter((one) => one < levels[top] / 50).length > LEVEL_PARTS / 8;
+  return relapses || idles || (top < 0.9 * LEVEL_PARTS && !drainsFrom(levels, top));
+}
+
+/**
  * The times between which a level is known to grow within an episode. It rises for much of the episode, by
  * more than chance explains, and does not level off. It may drain at the end, after the last arrival.
  * @type {(level: (time: number) => number, begin: number, end: number) => number[]}
@@ -114,9 +171,7 @@ function growthOf(level, begin, end) {
   const foot = levels.lastIndexOf(Math.min(...levels.slice(0, top + 1)), top);
   const rise = levels[top] - levels[foot];
   if (rise < GROWTH_LEAST || foot > top / 2) return [];
-  const fall = levels[top] - levels[LEVEL_PARTS];
-  const onLine = (/** @type {number} */ k) => levels[top] - (fall * (k - top)) / (LEVEL_PARTS - top);
-  const drains = levels.every((one, k) => k <= top || Math.abs(one - onLine(k)) < 0.3 * fall);
+  const drains = drainsFrom(levels, top) && !isRounded(level, timeOf(foot), timeOf(top));
   if (top < 0.9 * LEVEL_PARTS && !drains) return [];
   const edge = (/** @type {number} */ k) => timeOf(foot + ((top - foot) * k) / GROWTH_BATCHES);
   const steps = range(GROWTH_BATCHES).map((k) => level(edge(k + 1)) - level(edge(k)));
@@ -128,8 +183,11 @@ function growthOf(level, begin, end) {
 
 /** @type {(scene: Scene, actor: Actor | undefined, name: string, time: number) => boolean} */
 export function isGrowing(scene, actor, name, time) {
-  const [from, to] = scene.once(`growth ${actor?.number} ${name} ${scene.episode(time)}`, () =>
-    growthOf((at) => Number(scene.lookup(actor, at)(name)) || 0, ...episodeAround(scene, time)),
-  );
+  const [from, to] = scene.once(`growth ${actor?.number} ${name} ${scene.episode(time)}`, () => {
+    const [begin, end] = episodeAround(scene, time);
+    const span = growthOf((at) => Number(scene.lookup(actor, at)(name)) || 0, begin, end);
+    const lasts = end === scene.end || !scene.shared("faults", time);
+    return span.length > 0 && lasts && stopsLater(scene, actor, name, span[0]) ? [] : span;
+  });
   return from <= time && time <= to;
 }

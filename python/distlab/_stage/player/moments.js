@@ -1,7 +1,7 @@
 /* The moments of a run: the rules of a design turn recorded rows into captions. */
 
 import { downstreamOf } from "./causes.js";
-import { countedEpisode, episodeAround, isGrowing } from "./evidence.js";
+import { countedEpisode, episodeAround, isGrowing, shareSent } from "./evidence.js";
 import { groupRows } from "./shelf.js";
 import { lacksSubject } from "./mentions.js";
 import { evaluate, holds, textOf } from "./values.js";
@@ -244,6 +244,7 @@ function triggersOf(run, kinds, rule) {
           ? {
               key: table.key[row],
               place: run.recording.texts[table.place[row]],
+              drawn: table.end[row] > table.time[row],
               lost: rule.gone && table.fate[row] === 2,
               took: timeOf(row) - table.since[row],
             }
@@ -277,13 +278,16 @@ function contextOf(run, trigger, earlier) {
     if (run.thinned) trigger.unsure ||= run.shownAt(name.replace(/^(actor|peer|was)\./, ""), read) < read;
     if (name === "peer") return peer?.name;
     if (name === "lasted") return time - countedEpisode(run, time)[0];
+    if (name === "thinned") return Boolean(run.thinned);
     if (name === "harm") return actor && run.harmAt(actor, time);
     const [scope, rest] = [name.slice(0, Math.max(0, name.indexOf("."))), name.slice(name.indexOf(".") + 1)];
     if (scope === "actor") return actor && run.lookup(actor, time)(rest);
     if (scope === "peer") return peer && run.lookup(peer, time)(rest);
     if (scope === "was") return run.stateOf(run.stateRow(actor?.number ?? -1, rest, time, true));
     if (scope === "grows") return isGrowing(run, actor, rest, time);
+    if (scope === "sent") return shareSent(run, rest.split("."), time);
     if (scope === "downstream") return actor && downstreamOf(run, actor, rest, time);
+    if (scope === "ever") return earlier.some((one) => one.name === rest);
     if (scope === "told") {
       const onset = run.changes.findLast((at, k) => at <= time && !run.shared("faults", run.changes[k - 1]));
       const isAlike = (/** @type {Moment} */ one) => one.name === rest && one.on === actor;

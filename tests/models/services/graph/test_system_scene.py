@@ -113,7 +113,7 @@ def test_repeated_writes_are_those_of_the_metrics():
     assert staged.state(actor, "late", math.inf) == run.effects_out_of_order
     first = min(row.time for row in staged.states if row.name == "repeated" and row.value)
     assert [moment.time for moment in staged.moments("repeated")] == [first]
-    assert f">repeated: {run.effects_duplicated:.0f}<" in staged.scene.still(staged.end).svg
+    assert f">{run.effects_duplicated:.0f} double write" in staged.scene.still(staged.end).svg
 
 
 def test_the_backlog_is_what_was_acknowledged_and_has_not_arrived():
@@ -228,3 +228,9 @@ def test_a_crash_of_the_fault_plan_is_not_told_twice(node):
     plan = {"faults": f"kind=crash, node={node}, at=1s, lasts=1s"}
     staged = Staged(GRAPH, 1, SYSTEMS["order_pipeline"] | calm | plan)
     assert staged.faults and not [row for row in staged.events if row.kind == "crashes"]
+
+
+def test_the_consumers_that_swamp_a_store_are_named():
+    staged = Staged(GRAPH, 1, SYSTEMS["scaling_consumers"] | {"jobs": 2500})
+    assert "from 1 to" in staged.moments("scales")[0].caption
+    assert staged.moments("scales")[0].time < staged.moments("swamped")[0].time

@@ -1,5 +1,6 @@
 /* An autoscaler for a consumer group. Its signal is the consumer lag, and its rules are those of scaler.h. A
  * new consumer joins the group when it has started. One that is removed finishes its batch and leaves. */
+#include "components/call_graph/port_scene.h"
 #include "models/messaging/partitioned_log/group/internal.h"
 
 dlab_scaler dlab_consumers_scaler(const dlab_consumers_params *p, int64_t partitions)
@@ -57,6 +58,7 @@ void dlab_consumers_autoscale(group_run *w)
     const int64_t now = dlab_log_now(w->log);
     const uint32_t before = (uint32_t)s->ready;
     dlab_scaling_wake(s, &(dlab_scaler_totals){ .arrived = w->log->record_count, .waiting = (double)w->lag });
+    dlab_port_show_scaling(w->log->ctx->port, now, before, (uint32_t)s->ready);
     for (uint32_t c = before; c < s->ready; c++) {
         w->consumers[c].retired = w->group.members[c].closing = false; /* it may not have left yet */
         after(w, 0, START, c, 0);
