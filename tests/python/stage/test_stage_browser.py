@@ -173,9 +173,11 @@ def test_clicks_break_and_repair_and_the_link_and_the_python_repeat_them(driver,
         assert words in page.one(".words").text
     line = page.one(".code code").get_attribute("textContent")
     again = eval(line, {"dl": dl})
-    assert line.count("by_hand=true") == 6 and page.has_recording(again._take.recording)
+    again._names = raft._names  # an example records no chart of the whole run
+    wanted = again._record_chosen(again._asked).recording
+    assert line.count("by_hand=true") == 6 and page.has_recording(wanted)
     shared = Page(driver, path, "#" + driver.current_url.partition("#")[2])
-    assert shared.has_recording(again._take.recording)
+    assert shared.has_recording(wanted)
     shared.click(".note button")
     assert "#" not in driver.current_url and shared.has_recording(raft._take.recording) and not page.errors()
 
