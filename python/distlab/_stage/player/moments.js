@@ -4,7 +4,7 @@ import { downstreamOf } from "./causes.js";
 import { countedEpisode, episodeAround, isGrowing, shareSent } from "./evidence.js";
 import { groupRows } from "./shelf.js";
 import { lacksSubject } from "./mentions.js";
-import { evaluate, holds, textOf } from "./values.js";
+import { evaluate, holds, namesIn, textOf } from "./values.js";
 
 /** @import {Actor, Fault, Run} from "./run.js" */
 /** @import {Scene} from "./scene.js" */
@@ -14,6 +14,7 @@ import { evaluate, holds, textOf } from "./values.js";
  * @typedef {object} Trigger
  * @property {number} time
  * @property {Record<string, Plain>} fields
+ * @property {Record<string, Plain>} [more] of its row, where the fields lack a name
  * @property {Actor} [actor]
  * @property {Actor} [peer]
  * @property {number} [flight] seconds that its message takes
@@ -203,11 +204,13 @@ function faultTriggers(run, rule) {
 }
 
 /**
- * The times of what a rule looks at, and a function that gives more of one of them.
+ * The times of what a rule looks at, and a function that gives more of one of them. Rows are
+ * alike if they have the same text and actor.
  * @param {Run} run
  * @param {Kinds} kinds
  * @param {Rule} rule
- * @returns {{count: number, time: (k: number) => number, trigger: (k: number) => Trigger}}
+ * @returns {{count: number, time: (k: number) => number, trigger: (k: number) => Trigger,
+ *   likeness?: (k: number) => number}}
  */
 function triggersOf(run, kinds, rule) {
   const name = rule.message ? "messages" : rule.event ? "events" : rule.state ? "states" : "items";
@@ -225,11 +228,13 @@ function triggersOf(run, kinds, rule) {
   }
   const table = run.tables[name];
   const share = rule.gone || rule.at === "ended" ? 1 : rule.message && rule.at !== "sent" ? MIDWAY : 0;
+  const { time: begins, end: ends, text: texts } = table;
   const timeOf = (/** @type {number} */ row) =>
-    share === 1 ? table.end[row] : table.time[row] + (share && share * (table.end[row] - table.time[row]));
+    share === 1 ? ends[row] : begins[row] + (share && share * (ends[row] - begins[row]));
   let rows = kinds.rows(name, wanted);
   if (rule.gone) rows = rows.filter((row) => table.fate[row] !== 0);
   if (share === 1) rows = [...rows].sort((a, b) => table.end[a] - table.end[b] || a - b);
+  const [actors, peers] = [table.actor ?? table.from ?? table.owner, table.peer ?? table.to];
   const trigger = (/** @type {number} */ k) => {
     const row = rows[k];
     const { kind, fields } =
@@ -237,30 +242,30 @@ function triggersOf(run, kinds, rule) {
         ? { kind: "", fields: { [run.recording.texts[table.name[row]]]: run.stateOf(row) } }
         : run.description(table.text[row]);
     const flight = name === "messages" ? table.end[row] - table.time[row] : undefined;
+    const [time, text] = [timeOf(row), run.recording.texts[table.text[row]]];
     const more =
       name === "messages"
-        ? { lost: table.fate[row] !== 0, took: flight }
+        ? { kind, text, lost: table.fate[row] !== 0, took: flight }
         : name === "items"
           ? {
+              kind,
+              text,
               key: table.key[row],
               place: run.recording.texts[table.place[row]],
-              drawn: table.end[row] > table.time[row],
               lost: rule.gone && table.fate[row] === 2,
-              took: timeOf(row) - table.since[row],
+              drawn: table.end[row] > table.time[row],
+              took: time - table.since[row],
             }
-          : {};
-    const actor = run.actors.get((table.actor ?? table.from ?? table.owner)[row]);
-    const own = { kind, text: run.recording.texts[table.text[row]] };
-    const peer = run.actors.get((table.peer ?? table.to)?.[row]);
-    return {
-      time: timeOf(row),
-      fields: Object.assign(own, more, fields),
-      actor,
-      peer,
-      flight,
-    };
+          : { kind, text };
+    const [actor, peer] = [run.actors.get(actors[row]), run.actors.get(peers?.[row])];
+    return { time, fields, more, actor, peer, flight };
   };
-  return { count: rows.length, time: (k) => timeOf(rows[k]), trigger };
+  const { length } = run.recording.texts;
+  const repeat = !rule.state && rows.length > length;
+  const likeness = repeat
+    ? (/** @type {number} */ k) => actors[rows[k]] * length + texts[rows[k]]
+    : undefined;
+  return { count: rows.length, time: (k) => timeOf(rows[k]), trigger, likeness };
 }
 
 /**
@@ -270,24 +275,27 @@ function triggersOf(run, kinds, rule) {
  * @returns {Lookup}
  */
 function contextOf(run, trigger, earlier) {
-  const { time, fields, actor, peer } = trigger;
+  const { time, fields, more, actor, peer } = trigger;
   return (name) => {
-    if (name === "took") trigger.unsure ||= run.snapshots.has(`count.${fields.place}`);
+    if (name === "took") trigger.unsure ||= run.snapshots.has(`count.${fields.place ?? more?.place}`);
     if (Object.hasOwn(fields, name)) return fields[name];
+    if (more && Object.hasOwn(more, name)) return more[name];
     const read = name.startsWith("was.") ? time - 1e-9 : time;
     if (run.thinned) trigger.unsure ||= run.shownAt(name.replace(/^(actor|peer|was)\./, ""), read) < read;
     if (name === "peer") return peer?.name;
-    if (name === "lasted") return time - countedEpisode(run, time)[0];
     if (name === "thinned") return Boolean(run.thinned);
+    if (name === "lasted") return time - countedEpisode(run, time)[0];
     if (name === "harm") return actor && run.harmAt(actor, time);
-    const [scope, rest] = [name.slice(0, Math.max(0, name.indexOf("."))), name.slice(name.indexOf(".") + 1)];
+    const dot = name.indexOf(".");
+    if (dot < 0) return run.lookup(actor, time)(name);
+    const [scope, rest] = [name.slice(0, dot), name.slice(dot + 1)];
     if (scope === "actor") return actor && run.lookup(actor, time)(rest);
     if (scope === "peer") return peer && run.lookup(peer, time)(rest);
+    if (scope === "sent") return shareSent(run, rest.split("."), time);
+    if (scope === "ever") return earlier.some((one) => one.name === rest);
     if (scope === "was") return run.stateOf(run.stateRow(actor?.number ?? -1, rest, time, true));
     if (scope === "grows") return isGrowing(run, actor, rest, time);
-    if (scope === "sent") return shareSent(run, rest.split("."), time);
     if (scope === "downstream") return actor && downstreamOf(run, actor, rest, time);
-    if (scope === "ever") return earlier.some((one) => one.name === rest);
     if (scope === "told") {
       const onset = run.changes.findLast((at, k) => at <= time && !run.shared("faults", run.changes[k - 1]));
       const isAlike = (/** @type {Moment} */ one) => one.name === rest && one.on === actor;
@@ -300,6 +308,29 @@ function contextOf(run, trigger, earlier) {
 }
 
 /**
+ * Whether a rule has nothing to say of all like rows of an episode: a condition fails, or it has spoken of
+ * them. Only fields, the actor's name, what the faults decide, and names without a value may show this.
+ * @type {(run: Scene, rule: Rule, trigger: Trigger, get: Lookup, seen: Set<unknown>) => boolean}
+ */
+function failsAlike(run, rule, { fields }, get, seen) {
+  const steady = run.once("steady names", () => {
+    const rows = [...run.actors.keys()].flatMap((k) =>
+      ["status", "replicas"].flatMap((name) => run.history(k, name)),
+    );
+    const changes = rows.some((row) => run.tables.states.time[row] > run.begin);
+    return ["actor", "name", "faults", ...(changes ? [] : ["status", "harm", "downstream.faulty"])];
+  });
+  const isSteady = (/** @type {string} */ name) =>
+    Object.hasOwn(fields, name) ||
+    (!run.stateNames.has(name) &&
+      (steady.includes(name) || (!/\.|^peer$/.test(name) && get(name) === undefined)));
+  if (namesIn(rule.once).every(isSteady) && seen.has(textOf(rule.once, get))) return true;
+  return Object.entries(rule.if ?? {}).some(
+    ([name, wanted]) => [name, ...namesIn(wanted)].every(isSteady) && !holds({ [name]: wanted }, get),
+  );
+}
+
+/**
  * Append the moments of one rule between two times. It passes over items that are not in the picture, but
  * tells harm to one if it finds no other. A caption that lacks a value is left out, and named in `problems`.
  * @param {Scene} run
@@ -309,7 +340,7 @@ function contextOf(run, trigger, earlier) {
  * @param {Moment[]} moments
  */
 function applyRule(run, kinds, rule, number, moments, [begin, end] = [run.begin, Infinity]) {
-  const { count, time: timeOf, trigger: triggerOf } = triggersOf(run, kinds, rule);
+  const { count, time: timeOf, trigger: triggerOf, likeness } = triggersOf(run, kinds, rule);
   const ofFaults = rule.fault ?? rule.heal;
   const once = rule.once ?? (ofFaults ? "each" : "episode");
   const most = once === "run" ? 1 : (rule.most ?? (ofFaults ? MOST_FAULTS : MOST));
@@ -318,17 +349,21 @@ function applyRule(run, kinds, rule, number, moments, [begin, end] = [run.begin,
   const name = rule.name ?? (rule.fault ? "harm" : undefined);
   const tone = rule.tone ?? (rule.fault ? "red" : undefined);
   const seen = new Set();
+  const hopeless = new Map();
   /** @type {Moment | undefined} */
   let unseen;
   for (let k = 0; k < count && seen.size < most; k++) {
     const time = timeOf(k);
     if (time < from || time >= end || time > run.end || (rule.state && time === 0)) continue;
-    if (once === "episode" && seen.has(run.episode(time))) continue;
+    const episode = run.episode(time);
+    const alike = likeness && likeness(k) * (run.changes.length + 1) + episode;
+    if (hopeless.get(alike) || (once === "episode" && seen.has(episode))) continue;
     if (rule.when === "tick" && moments.some((other) => other.time === time)) continue;
     const trigger = triggerOf(k);
     const get = contextOf(run, trigger, moments);
+    if (likeness && !hopeless.has(alike)) hopeless.set(alike, failsAlike(run, rule, trigger, get, seen));
     if (!holds(rule.if, get)) continue;
-    const key = once === "episode" ? run.episode(time) : once === "each" ? k : textOf(once, get);
+    const key = once === "episode" ? episode : once === "each" ? k : textOf(once, get);
     if (seen.has(key)) continue;
     /** @type {Named} */
     const named = {};
@@ -341,6 +376,7 @@ function applyRule(run, kinds, rule, number, moments, [begin, end] = [run.begin,
     if (lacksSubject(run, named)) unseen ??= moment;
     else {
       seen.add(key);
+      hopeless.clear();
       moments.push(moment);
     }
   }
