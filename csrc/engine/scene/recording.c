@@ -41,7 +41,7 @@ static void read_line(dlab_scene *s, const char *line, size_t length)
     if (begins_with(line, "@map")) s->thinning.is_map = true;
     if (begins_with(line, "@chart:") || begins_with(line, "@warns:")) dlab_scene_add_series(s, line, length);
     if (begins_with(line, "@rows:") && s->chooses && s->end == DLAB_TIME_MAX)
-        s->rows_max = strtoul(line + strlen("@rows:"), NULL, 10);
+        s->rows_max = (size_t)strtoull(line + strlen("@rows:"), NULL, 10);
 }
 
 bool dlab_scene_is_map(const dlab_scene *s) { return s->thinning.is_map; }

@@ -90,11 +90,11 @@ def test_a_system_that_does_not_collapse_opens_at_its_start():
 def test_six_layers_have_space_for_their_words():
     scene = dl.show(dl.preset("order_pipeline"))
     wide, narrow = (scene.still("repeated", narrow=narrow).svg for narrow in (False, True))
-    for svg in (wide, narrow):
-        assert "…" not in svg and svg.count(">workers: ") == 2 and len(re.findall(r">\d+/s<", svg)) == 10
+    assert "…" not in wide + narrow and wide.count(">workers: ") == 2 and ">1 double write<" in narrow
+    assert [len(re.findall(r">\d+/s<", svg)) for svg in (wide, narrow)] == [10, 5]  # a map has the calls only
     baselines = re.findall(r' y="([\d.]+)"[^>]*>(?:workers|in use): ', wide)
     assert len(baselines) == 5 and len(set(baselines)) == 1
-    assert float(re.search(r'height="([\d.]+)"', narrow)[1]) < 1150
+    assert float(re.search(r'height="([\d.]+)"', narrow)[1]) < 700
 
 
 def test_a_run_of_a_sweep_has_a_scene():
