@@ -11,7 +11,7 @@ import pytest
 import distlab as dl
 from distlab.cli import main
 
-pytest.importorskip("fastavro")
+fastavro = pytest.importorskip("fastavro")
 ROOT = Path(__file__).resolve().parents[3]
 EXAMPLES = ROOT / "examples/schemas"
 
@@ -104,9 +104,18 @@ def test_a_changed_default_changes_old_records():
     assert (problem.writer, problem.reader, problem.read) == (1, 3, {"currency": "USD"})
 
 
-def test_where_fastavro_departs_from_a_registry_is_reported():
+def test_where_fastavro_departs_from_a_registry_is_reported(monkeypatch):
+    """Before 1.15, it took the first branch with the same unqualified name."""
     twins = [record("one.A", x="int"), record("two.A", y="int")]
-    problems = dl.check_schemas([record(f=twins), record(f=twins, g=field("int", default=0))]).problems
+    versions = [record(f=twins), record(f=twins, g=field("int", default=0))]
+
+    def refuse(*_):
+        raise fastavro.read.SchemaResolutionError("no such branch")
+
+    if fastavro.__version_info__ >= (1, 15):
+        assert not dl.check_schemas(versions).problems
+        monkeypatch.setattr(fastavro, "schemaless_reader", refuse)
+    problems = dl.check_schemas(versions).problems
     assert {p.outcome for p in problems} == {"depends"} and all(p.error for p in problems)
 
 

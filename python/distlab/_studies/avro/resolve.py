@@ -153,12 +153,12 @@ class Pair:
         return bool(first["type"] == r["type"] != w["type"])
 
     def _remark(self, w: Node, r: Node, field: str) -> None:
-        """Java keeps the written type in such a union. fastavro does so only between equal schemas."""
+        """Java keeps the written type here. Before 1.15, fastavro did so only between equal schemas."""
         harms = w["type"] == "bytes" or (w["type"], r["type"]) in ROUNDED
         if harms and self.writer.root != self.reader.root:
             self.remarks.append(
-                f"{field}: Java keeps the {w['type']} of this union, but fastavro can take it for the "
-                f"earlier {r['type']}: put {w['type']} first"
+                f"{field}: Java keeps the {w['type']} of this union, but fastavro before 1.15 can take it "
+                f"for the earlier {r['type']}: put {w['type']} first"
             )
 
     def _walk(
@@ -253,7 +253,7 @@ class Pair:
 
     def _scalar(self, w: Node, r: Node, steps: Steps, field: str, has_same: bool) -> None:
         types, written, read = (w["type"], r["type"]), w.get("logical", ""), r.get("logical", "")
-        java = "; Java takes the branch of the same type" if has_same else ""
+        java = "; Java and fastavro 1.15 take the branch of the same type" if has_same else ""
         if types in ROUNDED:
             self.report(
                 WRONG, field, f"a large {types[0]} is rounded to a {types[1]}{java}", steps, ROUNDED[types]
