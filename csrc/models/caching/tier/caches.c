@@ -228,6 +228,15 @@ static void preload(tier *t)
     t->m->evictions = 0;
 }
 
+/* Whether some level is too small for all its entries. Only the innermost one has shards and replicas. */
+static bool evicts(const dlab_tier_params *p)
+{
+    if (p->capacity == 0) return false;
+    if (p->levels > 1) return p->capacity < p->keys * p->variants;
+    const int64_t replicated = p->hot_keys > 0 && p->hot_keys < p->keys ? p->hot_keys : p->keys;
+    return p->capacity * p->shards < (p->keys + replicated * (p->replicas - 1)) * p->variants;
+}
+
 static int open_placements(tier *t)
 {
     const dlab_tier_params *p = t->p;
@@ -278,8 +287,7 @@ int dlab_tier_open_caches(tier *t)
     if (dlab_recording(t->ctx)) dlab_tier_show_open(t);
     if (p->initial_cache == TIER_COLD || t->ctx->err.code) return t->ctx->err.code;
     /* The most popular keys are not what a policy keeps in the long run. */
-    const bool evicts = p->levels == 1 && p->capacity > 0 && p->capacity * p->shards < p->keys * p->variants;
-    if (p->initial_cache == TIER_WARM && (t->port != NULL || evicts)) dlab_tier_warm_up(t);
+    if (p->initial_cache == TIER_WARM && (t->port != NULL || evicts(p))) dlab_tier_warm_up(t);
     else preload(t);
     return t->ctx->err.code;
 }

@@ -59,8 +59,21 @@ int dlab_tier_check(const dlab_tier_params *p, const dlab_pool *pool, dlab_error
     return dlab_faults_check_plan(p->faults, (uint32_t)nodes, pool, err);
 }
 
+/* If only the levels together have space for all entries, they divide them up one rare miss after the other.
+ * That takes far longer than the past that steady_state.c replays, unless expiry undoes it. */
+static bool levels_settle_slowly(const dlab_tier_params *p)
+{
+    const int64_t entries = p->keys * p->variants;
+    const int64_t inner = p->capacity * p->shards / (p->hot_keys > 0 ? 1 : p->replicas);
+    const bool expires = p->ttl > 0 && p->ttl <= p->duration;
+    return !expires && inner <= entries && inner + (p->levels - 1) * p->capacity > entries;
+}
+
 void dlab_tier_warn(const dlab_tier_params *p, dlab_warnings *to)
 {
+    if (p->initial_cache == TIER_WARM && levels_settle_slowly(p))
+        dlab_warn(to, "the levels have space for all keys only together, so misses can keep falling for a "
+                      "long time; compare with a much longer warmup");
     if (p->pattern == TIER_REFRESH_AHEAD && p->ttl == 0)
         dlab_warn(to, "refreshing ahead has no effect unless ttl is set");
     if (p->change != 0 && p->change_at >= p->duration)

@@ -111,8 +111,8 @@ const dlab_field dlab_tier_fields[] = {
     DLAB_FIELD(fields_params, initial_cache, .choices = DLAB_NAMES(DLAB_TIER_STARTS),
                .label = "Initial cache state",
                .doc = "The innermost level at the start. warm: entries of all ages, as after a long run; "
-                      "cold: empty; loaded: all keys were just stored. Other levels start empty, except in "
-                      "a warm component of a graph."),
+                      "cold: empty; loaded: all keys were just stored. Other levels start empty, unless a "
+                      "warm tier evicts or is a component of a graph."),
     DLAB_FIELD(fields_params, delay, DLAB_TIME, .text = "0.25ms", .low = 1e-4, .high = 0.05,
                .label = "Network delay", .doc = "One-way delay of a message."),
     DLAB_FIELD(fields_params, cache_service, DLAB_TIME, .optional = true, .low = 1e-5, .high = 1e-3,

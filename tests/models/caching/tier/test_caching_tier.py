@@ -327,9 +327,17 @@ def test_timeouts_behind_a_growing_queue_show_when_they_happen():
     assert success == pytest.approx(hits, abs=0.02) and success < 0.6
 
 
-def test_a_warm_cache_that_evicts_begins_as_it_goes_on():
-    full = {"keys": 2000, "zipf": 1, "capacity": 1500, "read_rate": 1000, "write_rate": 0, "ttl": None}
+@pytest.mark.parametrize(
+    "tier", [{}, {"shards": 2, "replicas": 2}, {"levels": 2, "edges": 2, "capacity": 800}]
+)
+def test_a_warm_cache_that_evicts_begins_as_it_goes_on(tier):
+    full = {"keys": 2000, "zipf": 1, "capacity": 1500, "read_rate": 1000, "write_rate": 0, "ttl": None} | tier
     with warnings.catch_warnings(action="ignore"):
         early = dl.sweep(MODEL, **full, warmup=0, duration=4, reps=30, seed=1).mean("origin_rate")
         late = dl.sweep(MODEL, **full, initial_cache="cold", warmup=60, duration=80, reps=6, seed=1)
     assert early == pytest.approx(late.mean("origin_rate"), rel=0.07)
+
+
+def test_levels_that_hold_all_keys_only_together_warn():
+    with pytest.warns(dl.DistlabWarning, match="all keys only together"):
+        dl.run(MODEL, keys=400, capacity=300, levels=2, ttl=None, read_rate=100)
