@@ -19,6 +19,7 @@ from lesson_text import attach, to_notebook, to_text  # isort: split
 
 import nbformat
 
+from distlab._base import curriculum
 from lesson_minutes import core_of, minutes_of, sizes_of, store
 
 HOME = Path(__file__).resolve().parents[2] / "notebooks"
@@ -29,24 +30,20 @@ def notebooks_in(source: Path) -> list[Path]:
     return [path for path in found if ".ipynb_checkpoints" not in path.parts]
 
 
-def is_lesson(path: Path) -> bool:
-    return not path.name.startswith(("extra_", "lab_", "project_"))
-
-
 def count(source: Path) -> None:
     for path in notebooks_in(source):
         notebook = nbformat.read(path, 4)
         whole, core = minutes_of(notebook), minutes_of(core_of(notebook))
         sizes = ", ".join(f"{number} {what}" for what, number in sizes_of(notebook).items())
         print(f"{path.stem:<40} {whole:>3} min, core {core:>2} min: {sizes}")
-        if is_lesson(path):
+        if curriculum.kind(path) == "lesson":
             store(path, whole, core)
 
 
 def numbers(source: Path) -> None:
     from lesson_numbers import rewrite
 
-    paths = [path for path in notebooks_in(source) if is_lesson(path) or path.name.startswith("lab_")]
+    paths = [path for path in notebooks_in(source) if curriculum.kind(path) in ("lesson", "lab")]
     if not paths:
         sys.exit(f"no lesson in {source}")
     for path in paths:

@@ -47,7 +47,7 @@ def execute(notebook, folder, written):
     from nbclient import NotebookClient
     from traitlets.config import Config
 
-    from distlab._base import curriculum
+    from distlab._base import syllabus
     from distlab.lesson import page as to_page
     from distlab.lesson._course_page import CoursePage
 
@@ -59,7 +59,7 @@ def execute(notebook, folder, written):
         config = Config({"KernelManager": {"transport": "ipc", "ip": f"{sockets}/kernel"}})
         resources = {"metadata": {"path": str(notebook.parent)}}
         NotebookClient(node, timeout=300, kernel_name="python3", resources=resources, config=config).execute()
-    course = curriculum.lessons() | curriculum.extras() | curriculum.assignments()
+    course = syllabus.notebooks()
     if entry := next((one for one in course.values() if notebook.match(one["path"])), None):
         CoursePage(entry, course).complete(node, folder, neighbours=True)
         if folder.resolve() != notebook.parent:

@@ -14,6 +14,7 @@ from distlab._base.aliases import JsonObject
 
 PACKAGE = Path(__file__).resolve().parent.parent
 INSTALLED = (PACKAGE / "_notebooks", PACKAGE.parent.parent / "notebooks")
+ASSIGNMENTS = ("lab", "project")
 FACTS = ("title", "question", "size", "minutes", "decide", "terms", "misconceptions", "models", "mutant")
 
 
@@ -63,6 +64,17 @@ def _own(home: Path) -> dict[str, JsonObject]:
     return found
 
 
+def kind(path: str | Path) -> str:
+    """Whether a notebook is a "lesson", an "extra", a "lab" or a stage of the "project", by its file name."""
+    prefix = Path(path).name.partition("_")[0]
+    return prefix if prefix in ("extra", *ASSIGNMENTS) else "lesson"
+
+
+def is_assignment(entry: JsonObject) -> bool:
+    """Is it a laboratory or a stage of the project?"""
+    return kind(entry["path"]) in ASSIGNMENTS
+
+
 def lessons(home: Path | None = None) -> dict[str, JsonObject]:
     """All lessons in their order, by id."""
     return {name: dict(entry) for name, entry in _lessons(home or folder()).items()}
@@ -97,7 +109,7 @@ def extras(home: Path | None = None) -> dict[str, JsonObject]:
 def assignments(home: Path | None = None) -> dict[str, JsonObject]:
     """The laboratories and the stages of the project, by id. Their `kind` is "lab" or "project"."""
     return {
-        own["assignment"]["id"]: own["assignment"] | {"path": path, "kind": Path(path).name.partition("_")[0]}
+        own["assignment"]["id"]: own["assignment"] | {"path": path, "kind": kind(path)}
         for path, own in _own(home or folder()).items()
         if "assignment" in own
     }
@@ -121,6 +133,11 @@ def answer_key(path: str | Path, home: Path | None = None) -> JsonObject:
 def topics(home: Path) -> dict[str, str]:
     """The title of each topic that lessons carry, by its tag."""
     return _read(home / "topics.toml") if (home / "topics.toml").is_file() else {}
+
+
+def syllabus(home: Path) -> dict[str, JsonObject]:
+    """The tour and the weeks as they are written, by name."""
+    return _read(home / "syllabus.toml") if (home / "syllabus.toml").is_file() else {}
 
 
 def all_settings(home: Path) -> list[JsonObject]:

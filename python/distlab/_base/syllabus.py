@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import tomllib
 from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
@@ -44,10 +43,8 @@ class Unit(NamedTuple):
 
 def units(home: Path) -> dict[str, Unit]:
     """The tour and then the weeks, by name. Somebody's own folder of lessons may have none."""
-    file = home / "syllabus.toml"
-    written = tomllib.loads(file.read_text(encoding="utf-8")) if file.is_file() else {}
     found = {}
-    for name, unit in written.items():
+    for name, unit in curriculum.syllabus(home).items():
         readings = [Reading(**reading) for reading in unit.get("readings", ())]
         found[name] = Unit(name, unit["title"], unit["about"], unit["steps"], readings)
     return found
@@ -60,9 +57,10 @@ def notebooks(home: Path | None = None) -> dict[str, JsonObject]:
 
 def label(entry: JsonObject) -> str:
     """What stands before a title in a list: a lesson's id, or else the kind of notebook."""
-    if "kind" in entry:
-        return "Laboratory:" if entry["kind"] == "lab" else f"Project, stage {entry['id'].partition('-')[2]}:"
-    return "Extra:" if entry["id"].startswith("X") else str(entry["id"])
+    kind = curriculum.kind(entry["path"])
+    if kind == "project":
+        return f"Project, stage {entry['id'].partition('-')[2]}:"
+    return {"lab": "Laboratory:", "extra": "Extra:"}.get(kind, str(entry["id"]))
 
 
 def duration(minutes: int) -> str:

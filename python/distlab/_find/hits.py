@@ -10,7 +10,7 @@ import textwrap
 from collections.abc import Callable, Iterator, Sequence
 from typing import overload
 
-from distlab._base import editions
+from distlab._base import curriculum, editions
 from distlab._base.checks import short
 from distlab._find import copies, switches
 from distlab._find.index import Entry
@@ -58,7 +58,7 @@ class Hit:
         if self.kind == "term":
             return f'dl.find({_literal(self.name)}, kind="lesson")'
         if self.kind == "lesson":
-            known = not self.name.startswith("X")
+            known = curriculum.kind(self._place) != "extra"
             return _start(self.name, self._place) if known else f"dl.find({_literal(self.text)})"
         if self.kind == "policy":
             return f"help(dl.policies.{self.name})"

@@ -146,7 +146,7 @@ def _course(home: Path) -> Iterator[tuple[Entry, Texts]]:
         texts = [(NAME, lesson["title"]), (PROSE, lesson["question"]), (PROSE, lesson.get("decide", ""))]
         texts += [(PROSE, text) for text in lesson.get("misconceptions", ())]
         texts += [(RELATED, topics.get(tag, "")) for tag in lesson.get("topics", ())]
-        if "kind" in lesson:
+        if curriculum.is_assignment(lesson):
             texts += [(ALIAS, text) for text in (name, *ASSIGNMENTS[lesson["kind"]])]
             texts += [(PROSE, lessons[need]["title"]) for need in lesson["needs"] if need in lessons]
         parents = {tag.rpartition(".")[0] for tag in lesson.get("topics", ()) if tag[-1].isalpha()}

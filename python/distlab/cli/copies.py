@@ -127,7 +127,7 @@ def _chosen(every: Entries, units: Mapping[str, syllabus.Unit], words: Sequence[
         if not found and units and plain.startswith("week"):
             raise ValueError(f"expected a week from week1 to {list(units)[-1]}, got {short(word)}")
         if not found:
-            known = {name if "kind" in one else _names(one)[2] for name, one in every.items()}
+            known = {name if curriculum.is_assignment(one) else _names(one)[2] for name, one in every.items()}
             raise ValueError(
                 f"{short(word)} is no week, such as week3, no chapter, such as 6, and no lesson, such as "
                 f"L06.03{suggestion(word, sorted({*known, *units}))}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from distlab._base import syllabus
+from distlab._base import curriculum, syllabus
 from distlab._base.aliases import JsonObject
 from distlab._base.syllabus import Reading, Unit
 
@@ -32,7 +32,7 @@ python -m distlab notebooks . {name}{option}
 
 
 def _link(entry: JsonObject) -> str:
-    kind = f"{syllabus.label(entry)} " if "kind" in entry else ""
+    kind = f"{syllabus.label(entry)} " if curriculum.is_assignment(entry) else ""
     return f"[{kind}{entry['title']}]({entry['path']})"
 
 
@@ -110,7 +110,7 @@ def notebook(
         "Ways through the course": "\n\n".join(_ways(course.get("ways", {}), every, here)),
     }
     texts += [f"## {heading}\n\n{body}" for heading, body in sections.items() if body]
-    if lessons := [one for one in rest if "kind" not in one]:
+    if lessons := [one for one in rest if not curriculum.is_assignment(one)]:
         texts += ["## Lessons", *_chapters(course["chapter"], lessons)]
     if absent := [name for name in every if name not in here]:
         texts.append(MORE.format(name=absent[0], option=option))

@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from distlab._base import editions, style, syllabus
+from distlab._base import curriculum, editions, style, syllabus
 from distlab._markup.markup import escape
 from distlab.lesson import _figure, _page, _sources
 from distlab.lesson._export import HIDDEN, PNG
@@ -46,7 +46,7 @@ class CoursePage:
         if start is None:
             cells.insert(1, _cell("download", self._download()))
             return
-        if "kind" not in self.entry:  # the first cell of a laboratory shows the learner's numbers
+        if not curriculum.is_assignment(self.entry):  # a laboratory's first cell shows the learner's numbers
             _postpone(start, cells)
         cells[0].source = HOW_TO_RUN.sub("", cells[0].source)
         cells[1:1] = [_cell("download", self._download()), _cell("facts", self._facts())]
