@@ -81,7 +81,7 @@ static double steps(const void *params_, const dlab_pool *pool)
     const double copies = (double)(p->edges * p->replicas * p->variants);
     (void)pool;
     const double entries = fmin((double)p->keys, (double)p->capacity * (double)p->shards) * copies;
-    return p->duration * (4 * p->read_rate + (4 + 4 * copies) * p->write_rate) + 30 * entries +
+    return p->duration * (4 * p->read_rate + (4 + 4 * copies) * p->write_rate) + 60 * entries +
            (double)p->keys * (p->initial_cache == TIER_COLD ? 1 : 3 * copies);
 }
 

@@ -16,12 +16,12 @@
 #include "models/caching/tier/internal.h"
 
 enum {
-    BAND_WIDTH = 32,   /* a band of keys spans at most 1/32 of its first rank */
-    BANDS_MAX = 512,   /* enough for 10^7 keys */
-    CYCLES_DRAWN = 4,  /* of an entry; earlier ones only shift its phase */
-    TURNOVERS = 4,     /* characteristic times that a policy sees */
-    REQUESTS_KEPT = 6, /* of an entry in each of them, on average */
-    TRIES_MAX = 16     /* of draws that are repeated until they fit */
+    BAND_WIDTH = 32,    /* a band of keys spans at most 1/32 of its first rank */
+    BANDS_MAX = 512,    /* enough for 10^7 keys */
+    CYCLES_DRAWN = 4,   /* of an entry; earlier ones only shift its phase */
+    TURNOVERS = 4,      /* characteristic times that a policy sees */
+    REQUESTS_KEPT = 16, /* of an entry in each of them, on average; with few, lru evicts popular keys */
+    TRIES_MAX = 16      /* of draws that are repeated until they fit */
 };
 static const double SHORTEST_TURNOVER = 1e-7, LONGEST_TURNOVER = 1e7, LONG_AGO = 1e9, ENDLESS = 1e30; /* s */
 

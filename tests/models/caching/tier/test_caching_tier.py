@@ -335,7 +335,7 @@ def test_a_warm_cache_that_evicts_begins_as_it_goes_on(tier):
     with warnings.catch_warnings(action="ignore"):
         early = dl.sweep(MODEL, **full, warmup=0, duration=4, reps=30, seed=1).mean("origin_rate")
         late = dl.sweep(MODEL, **full, initial_cache="cold", warmup=60, duration=80, reps=6, seed=1)
-    assert early == pytest.approx(late.mean("origin_rate"), rel=0.07)
+    assert early == pytest.approx(late.mean("origin_rate"), rel=0.04)
 
 
 def test_levels_that_hold_all_keys_only_together_warn():
