@@ -13,15 +13,13 @@ from test_notebooks import lesson_of
 from test_open_lessons import every_lesson, faults_of
 
 SHORT = {"duration": 90}
-TURNS = 3  # samples in which each lesson is edited once
 
 
-@pytest.mark.sampled(TURNS)
 @every_lesson
 def test_edits(nursery: Nursery, path: Path, tmp_path: Path, pytestconfig: pytest.Config) -> None:
-    sample = pytestconfig.getoption("sample")
-    turn = None if sample is None else sample // TURNS
-    call = f"edits.faults({str(path)!r}, {turn}, {lesson_of(path).get('fast', {})})"
+    call = (
+        f"edits.faults({str(path)!r}, {pytestconfig.getoption('sample')}, {lesson_of(path).get('fast', {})})"
+    )
     if found := faults_of(nursery, tmp_path, call):
         pytest.fail(found, pytrace=False)
 
