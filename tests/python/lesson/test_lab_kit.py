@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 
 from distlab.lesson._lab_tasks import check_design, check_threshold
+from distlab.lesson.labs._lab import name_key
 from distlab.lesson.labs.slack_2022 import Slack2022
 
 LAB = Slack2022("Zoë Ann Lee")
@@ -16,6 +17,11 @@ def test_the_spelling_of_a_name_makes_no_difference(monkeypatch):
     assert Slack2022("李明").system != Slack2022("李娜").system
     monkeypatch.setenv("DISTLAB_LEARNER", LAB.name)
     assert Slack2022().system == LAB.system
+
+
+def test_a_name_keeps_the_key_of_its_numbers():
+    keys = {"Seán O'Brien": "brien o sean", "ann@uni.example": "ann example uni", "ゴトウ": "コトウ"}
+    assert {name: name_key(name) for name in keys} == keys
 
 
 def test_a_name_stays_text():

@@ -79,7 +79,10 @@ class Design(_page.Box):
 
 @functools.lru_cache(maxsize=4096)
 def name_key(name: str) -> str:
-    """A name without its case, accents, punctuation and order of words."""
+    """A name without its case, accents, punctuation and order of words.
+
+    A learner's numbers follow from it, so it must not change with the rules that match files to people.
+    """
     letters = (char for char in unicodedata.normalize("NFKD", name) if not unicodedata.combining(char))
     return " ".join(sorted("".join(char if char.isalnum() else " " for char in letters).casefold().split()))
 
