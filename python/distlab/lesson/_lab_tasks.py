@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Mapping, Sequence
-from functools import partial
+from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
 from distlab._base import late, notices, units
@@ -143,6 +143,7 @@ class ThresholdTask(_tasks.Task):
     ) -> None:
         super().__init__(lesson, name, text, check_threshold, hints, None)
         self.lab = lab
+        self._lab_of = cache(lab)  # a laboratory keeps its tipping point
 
     def _check(self, answer: Any) -> None:
         _expected(answer, Estimate, self.lab, "lab.threshold(value)")
@@ -152,7 +153,7 @@ class ThresholdTask(_tasks.Task):
         return {"name": answer.lab.name, "value": answer.value}, f"{value}, {_whose(answer.lab)}"
 
     def restored(self, recorded: Any) -> Estimate:
-        return self.lab(recorded["name"]).threshold(recorded["value"])
+        return self._lab_of(recorded["name"]).threshold(recorded["value"])
 
 
 class SystemTask(_tasks.RuleTask):
