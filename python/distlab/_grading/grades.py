@@ -40,10 +40,10 @@ BY_THE_KEY = "the answer of its key, which the corrected simulator refuses"
 OWN_NUMBERS = "each learner's own numbers"
 FIXED = "the fixed cases of the notebook"
 TOGETHER = (
-    ". Its grader accepts the key's answer only in its own process, so the learners' code ran there, "
+    "Its grader accepts the key's answer only in its own process, so the learners' code ran there, "
     "where it can read the key and change its verdict"
 )
-UNTRIED = ". Its key has no answer, so nothing shows that its grader works with code in another process"
+UNTRIED = "Its key has no answer, so nothing shows that its grader works with code in another process"
 
 
 class Grade(NamedTuple):
@@ -68,6 +68,7 @@ class Column:
     kind: str
     topic: str  # the title of the lesson
     cases: str = ""  # what it is judged on, in words
+    caveat: str = ""  # a sentence on how far its verdicts can be trusted
     answers: int = 0  # that its form offers
     grades: dict[str, Grade] = field(default_factory=dict)
     mark: str = ""  # tells it from a task of the same name and another kind, in another edition
@@ -81,6 +82,11 @@ class Column:
     def title(self) -> str:
         """Its name in a table."""
         return f"{self.lesson} {self.name}{self.mark}"
+
+    @property
+    def basis(self) -> str:
+        """Its cases and its caveat, to follow "graded on"."""
+        return ". ".join(filter(None, (self.cases, self.caveat)))
 
     def grade(self, learner: str) -> Grade:
         """Also of a learner who has not handed in its lesson."""
@@ -202,9 +208,9 @@ def _grade_rule(grades: Grades, column: Column, work: Sequence[Submission], less
         check, caveat = (check, "") if key["is_apart"] else (rules.grade_together, TOGETHER)
         needs = math.ceil(MARGIN * (1 + len(hidden)) * key["seconds"])
         allowed = allowed._replace(seconds=max(allowed.seconds, needs))
-    caveat = TOGETHER if TOGETHER in column.cases else caveat  # in another edition
+    if column.caveat != TOGETHER:  # that of another edition stays
+        column.caveat = caveat
     column.cases = f"the cases of the notebook, and of {len(hidden)} hidden seeds" if hidden else FIXED
-    column.cases += caveat
     codes = list(dict.fromkeys(one.cells for one in work))
     jobs = [partial(check, rule, code, hidden) for code in codes]
     with contextlib.closing(limits.results(jobs, allowed)) as results:

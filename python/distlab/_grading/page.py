@@ -33,7 +33,7 @@ def _task(grades: Grades, one: Difficulty) -> str:
     words = "; ".join(f"{group}: {count}" for group, count in counts)
     about = [column.kind, *([f"{column.answers} possible answers"] if column.answers else [])]
     mistakes = "".join(f"<li><b>{count}×</b> {_text(why)}</li>" for why, count in one.mistakes)
-    cases = f"Graded on {column.cases}."
+    cases = f"Graded on {column.basis}."
     heading = "Most common failures" if column.is_code else "Most common wrong first answers"
     return (
         f'<li><div><p class="dl-topic">{markup.escape(column.title)}</p>'

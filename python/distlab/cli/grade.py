@@ -56,7 +56,7 @@ def _print(found: grades.Grades) -> None:
     print(f"\n{textwrap.fill(table.MEANING, WIDTH)}\n\nThe hardest task first:")
     for one in table.hardest_first(found):
         print(f"  {one.column.title}: {one.counts[table.UNAIDED]} of {one.graded} right unaided")
-        print(f"    graded on {one.column.cases}")
+        print(f"    graded on {one.column.basis}")
         for why, count in one.mistakes:
             print(f"    {count} x {table.legible(why)}")
     for lesson in filter(found.votes, found.guesses):
