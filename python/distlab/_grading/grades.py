@@ -189,16 +189,30 @@ def _replayed(made: _drill.LessonDrill, recorded: JsonObject) -> Grade:
     return Grade(RIGHT if grades.place_right else WRONG, why, f"score {grades.score:.0f} of 100")
 
 
+def _candidates(grades: Grades, column: Column) -> list[int]:
+    """The seeds that can be a task's hidden ones."""
+    return [_grade.secret(str(grades.seed), column.title, str(k)) for k in range(CANDIDATES)]
+
+
+def _grade_code(
+    column: Column, work: Sequence[Submission], check: Callable[[Sequence[str]], JsonObject], allowed: Limits
+) -> None:
+    """Check the cells of each notebook in a process of its own. Equal ones are checked once."""
+    codes = list(dict.fromkeys(one.cells for one in work))
+    with contextlib.closing(limits.results([partial(check, code) for code in codes], allowed)) as results:
+        for k, found in results:
+            for one in (one for one in work if one.cells == codes[k]):
+                column.grades[one.learner] = _combined(one.records.get(column.name), _checked(found))
+
+
 def _grade_rule(grades: Grades, column: Column, work: Sequence[Submission], lesson: installed.Quiet) -> None:
     task = lesson.tasks[column.name]
     assert isinstance(task, _tasks.RuleTask)
     rule, hidden, allowed = lesson.rule(task), [], grades.limits
     check, caveat = rules.grade_code, UNTRIED if type(task) is _tasks.RuleTask else ""
-    candidates = [_grade.secret(str(grades.seed), column.title, str(k)) for k in range(CANDIDATES)]
-    if isinstance(task, _lab_tasks.SystemTask):
-        hidden = candidates[: rules.HIDDEN]
-    elif "answer" in task.key:
-        job = partial(rules.calibrate, rule, lesson.as_cell(task, task.key["answer"]), candidates)
+    if "answer" in task.key:
+        answer = lesson.as_cell(task, task.key["answer"])
+        job = partial(rules.calibrate, rule, answer, _candidates(grades, column))
         ((_, key),) = limits.results([job], allowed._replace(seconds=KEY_SECONDS))
         if key["result"] != RIGHT:
             why = f"Even the key's answer fails here. {key['why']}"
@@ -211,12 +225,7 @@ def _grade_rule(grades: Grades, column: Column, work: Sequence[Submission], less
     if column.caveat != TOGETHER:  # that of another edition stays
         column.caveat = caveat
     column.cases = f"the cases of the notebook, and of {len(hidden)} hidden seeds" if hidden else FIXED
-    codes = list(dict.fromkeys(one.cells for one in work))
-    jobs = [partial(check, rule, code, hidden) for code in codes]
-    with contextlib.closing(limits.results(jobs, allowed)) as results:
-        for k, found in results:
-            for one in (one for one in work if one.cells == codes[k]):
-                column.grades[one.learner] = _combined(one.records.get(column.name), _checked(found))
+    _grade_code(column, work, partial(check, rule, hidden=hidden), allowed)
 
 
 def _threshold(task: _lab_tasks.ThresholdTask, recorded: object) -> Grade:
@@ -230,11 +239,12 @@ def _grade_lab(grades: Grades, column: Column, work: Sequence[Submission], lesso
     assert isinstance(task, labs.LabTask)
     counted = [labs.counted(task, one) for one in work]
     if isinstance(task, _lab_tasks.SystemTask):
-        _grade_rule(grades, column, counted, lesson)
-        column.cases = f"{OWN_NUMBERS}, in the notebook's trials and those of {rules.HIDDEN} hidden seeds"
+        rule, hidden = lesson.rule(task), _candidates(grades, column)[: rules.HIDDEN]
+        column.cases = f"{OWN_NUMBERS}, in the notebook's trials and those of {len(hidden)} hidden seeds"
+        _grade_code(column, counted, partial(rules.grade_code, rule, hidden=hidden), grades.limits)
     else:
-        _grade_recorded(column, counted, partial(_threshold, task))
         column.cases = OWN_NUMBERS
+        _grade_recorded(column, counted, partial(_threshold, task))
     names = {one.learner: labs.name_in(task, one) for one in grades.submissions if one.lesson == lesson.id}
     for one in (one for one in work if column.grade(one.learner).result != UNANSWERED):
         learner, renamed = one.learner, labs.renamed(task, one)
