@@ -17,7 +17,6 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from distlab import _core
-from distlab._base import curriculum
 from distlab._base.aliases import JsonObject
 from distlab._drills.drill import Drill
 from distlab._grading import handed_in, installed, labs, limits, rules
@@ -324,7 +323,7 @@ def _grade_edition(grades: Grades, name: str, work: Sequence[Submission], begun:
     guesses = {
         one.learner: _guess(one.records[_record.GUESS], one.match.has_guess and right) for one in guessed
     }
-    if guesses or name not in curriculum.assignments():  # laboratories and the project ask for no guess
+    if guesses or lesson.has_guess:
         grades.guesses.setdefault(name, {}).update(guesses)
     for one in work:
         versions = {one.version, *(entry["version"] for entry in one.records.values())} - {"", _core.VERSION}

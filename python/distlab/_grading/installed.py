@@ -43,6 +43,11 @@ class Quiet(_activities.Activities):
             for one in cells.needed(self._statements, goals, ["lesson"]):
                 exec(one.code, self.names)  # noqa: S102
 
+    @property
+    def has_guess(self) -> bool:
+        """Does its notebook ask for a guess?"""
+        return any(cells.calls(one.node, "lesson", ("guess", "predict")) for one in self._statements)
+
     def text(self, markdown: str, names: object = None) -> str:
         """Nothing: a text may name results that have not been computed."""
         return ""
