@@ -10,7 +10,7 @@ import contextlib
 import contextvars
 import json
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -194,13 +194,16 @@ def _candidates(grades: Grades, column: Column) -> list[int]:
 
 
 def _grade_code(
-    column: Column, work: Sequence[Submission], check: Callable[[Sequence[str]], JsonObject], allowed: Limits
+    column: Column,
+    work: Sequence[tuple[Submission, tuple[Hashable, ...]]],
+    check: Callable[..., JsonObject],
+    allowed: Limits,
 ) -> None:
-    """Check the cells of each notebook in a process of its own. Equal ones are checked once."""
-    codes = list(dict.fromkeys(one.cells for one in work))
-    with contextlib.closing(limits.results([partial(check, code) for code in codes], allowed)) as results:
+    """Call `check` with each hand-in's arguments, in a process of its own. Equal calls are made once."""
+    calls = list(dict.fromkeys(arguments for _, arguments in work))
+    with contextlib.closing(limits.results([partial(check, *call) for call in calls], allowed)) as results:
         for k, found in results:
-            for one in (one for one in work if one.cells == codes[k]):
+            for one in (one for one, arguments in work if arguments == calls[k]):
                 column.grades[one.learner] = _combined(one.records.get(column.name), _checked(found))
 
 
@@ -224,7 +227,7 @@ def _grade_rule(grades: Grades, column: Column, work: Sequence[Submission], less
     if column.caveat != TOGETHER:  # that of another edition stays
         column.caveat = caveat
     column.cases = f"the cases of the notebook, and of {len(hidden)} hidden seeds" if hidden else FIXED
-    _grade_code(column, work, partial(check, rule, hidden=hidden), allowed)
+    _grade_code(column, [(one, (one.cells,)) for one in work], partial(check, rule, hidden=hidden), allowed)
 
 
 def _threshold(task: _lab_tasks.ThresholdTask, recorded: object) -> Grade:
@@ -236,23 +239,21 @@ def _threshold(task: _lab_tasks.ThresholdTask, recorded: object) -> Grade:
 def _grade_lab(grades: Grades, column: Column, work: Sequence[Submission], lesson: installed.Quiet) -> None:
     task = lesson.tasks[column.name]
     assert isinstance(task, labs.LabTask)
+    names = {one.learner: labs.name_in(task, one) for one in grades.submissions if one.lesson == lesson.id}
     counted = [labs.counted(task, one) for one in work]
     if isinstance(task, _lab_tasks.SystemTask):
         rule, hidden = lesson.rule(task), _candidates(grades, column)[: rules.HIDDEN]
         column.cases = f"{OWN_NUMBERS}, in the notebook's trials and those of {len(hidden)} hidden seeds"
-        _grade_code(column, counted, partial(rules.grade_code, rule, hidden=hidden), grades.limits)
+        named = [(one, (one.cells, names[one.learner])) for one in counted]
+        _grade_code(column, named, partial(labs.grade_design, rule, hidden=hidden), grades.limits)
     else:
         column.cases = OWN_NUMBERS
         _grade_recorded(column, counted, partial(_threshold, task))
-    names = {one.learner: labs.name_in(task, one) for one in grades.submissions if one.lesson == lesson.id}
-    for one in (one for one in work if column.grade(one.learner).result != UNANSWERED):
-        learner, renamed = one.learner, labs.renamed(task, one)
+    for learner in (one.learner for one in work if column.grade(one.learner).result != UNANSWERED):
         if why := labs.refusal(learner, names, grades.ids):
-            numbers = "those of its code" if renamed else "those"
-            column.grades[learner] = Grade(UNGRADED, why, f"with {numbers}: {column.grade(learner).result}")
-        for note in filter(None, (labs.doubt(learner, names), renamed)):
-            if (learner, f"{lesson.id}: {note}") not in grades.notes:
-                grades.notes.append((learner, f"{lesson.id}: {note}"))
+            column.grades[learner] = Grade(UNGRADED, why, f"with those: {column.grade(learner).result}")
+        if (note := labs.doubt(learner, names)) and (learner, f"{lesson.id}: {note}") not in grades.notes:
+            grades.notes.append((learner, f"{lesson.id}: {note}"))
 
 
 def _grade_exercise(grades: Grades, column: Column, work: Sequence[Submission], exercise: Exercise) -> None:

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 
+from distlab._base.aliases import JsonObject
 from distlab._base.checks import short
-from distlab._grading import cells
+from distlab._grading import cells, limits, rules
 from distlab._grading.handed_in import Submission
+from distlab._grading.link import Broken
 from distlab.lesson._lab_tasks import SystemTask, ThresholdTask
-from distlab.lesson.labs._lab import name_key
+from distlab.lesson.labs._lab import impose_name, name_key
 
 LabTask = ThresholdTask | SystemTask
 EXAMPLE = "It has the example's numbers, because no name was given"
@@ -59,14 +61,17 @@ def name_in(task: LabTask, one: Submission) -> str:
     return written[-1] if written else ""
 
 
-def renamed(task: LabTask, one: Submission) -> str:
-    """A note if a design is graded by its code, and that no longer has the recorded name."""
-    if "code" not in _last(task, one):
-        return ""
-    recorded, written = name_in(task, one), list(filter(name_key, _written(task, one)))
-    if not written or name_key(recorded) in map(name_key, written):
-        return ""
-    return f"the design was recorded for {short(recorded)}, but its code runs for {short(written[-1])}"
+def grade_design(rule: rules.Rule, sources: Sequence[str], name: str, hidden: Sequence[int]) -> JsonObject:
+    """As `rules.grade_code`, with the numbers of this name, whichever the code gives.
+
+    The learner's process needs them too, because a design is often computed from the laboratory's inputs.
+    """
+    impose_name(name)
+    try:
+        limits.learner.link.run(impose_name, name)
+    except Broken:
+        return limits.learner.lost()
+    return rules.grade_code(rule, sources, hidden)
 
 
 def _likeness(name: str, learner: str) -> int:

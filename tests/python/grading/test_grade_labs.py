@@ -1,7 +1,11 @@
 """A laboratory is graded with each learner's own numbers."""
 
-from distlab._grading import labs
+import pytest
+
+from distlab._grading import grades, labs
+from distlab._grading.limits import Limits
 from distlab.lesson.labs.slack_2022 import Slack2022
+from distlab.lesson.labs.wikipedia_2009 import Wikipedia2009
 from handing_in import Copy, graded
 
 LAB = "lab-slack-2022"
@@ -47,16 +51,19 @@ def test_a_copy_is_found_without_its_original(tmp_path):
     assert "unlike their name" in rows["unlisted"]["notes"]
 
 
-def test_code_with_another_name_than_its_record_gets_a_note(tmp_path):
+@pytest.mark.parametrize("written", ["Ann", ""])
+def test_code_is_graded_for_the_recorded_name(tmp_path, written):
+    design = "lab.design({'app.workers': 2 * lab.workers, 'app.shed': lambda: True})"
     for learner in ("Ann", "Bo"):
-        Copy(LAB).record("design", {"name": learner, "code": "design"}).save(tmp_path / "in" / learner)
+        Copy("lab-wikipedia-2009").record("design", {"name": learner, "code": ""}).save(tmp_path / learner)
     for path in tmp_path.rglob("*.ipynb"):
-        text = path.read_text(encoding="utf-8").replace(r"name=\"\"", "name='Ann'")
-        text = text.replace(".answer(design)", ".answer(lab.design({'by_user.workers': 10}))")
-        path.write_text(text, encoding="utf-8")
-    rows = graded(tmp_path / "in")
-    assert "recorded for 'Bo', but its code runs for 'Ann'" in rows["Bo"]["notes"]
-    assert not rows["Ann"]["notes"]
+        text = path.read_text(encoding="utf-8").replace(r"name=\"\"", f"name={written!r}")
+        path.write_text(text.replace(".answer(design)", f".answer({design})"), encoding="utf-8")
+    found = grades.prepared(tmp_path, 1, Limits(60, 2**30))
+    grades.grade(found)
+    assert len({Wikipedia2009(name).workers for name in ("Ann", "Bo", "")}) == 3
+    for lab in map(Wikipedia2009, ("Ann", "Bo")):
+        assert found.columns[-1].grade(lab.name).detail == f"{2 * lab.workers}, goal: at most {lab.budget()}"
 
 
 def test_a_name_counts_for_whom_it_fits_word_for_word():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import functools
 import math
 import random
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
 NAME_MAX = 200
 UNSIGNED = "These are the example's numbers. Put your name into the call above to get your own."
 SEEDS = (101, 102, 103, 104, 105)  # most of these decide whether the system tips at a value
+_graded_name = contextvars.ContextVar[str]("graded_name")
 
 
 class Input(NamedTuple):
@@ -87,6 +89,11 @@ def name_key(name: str) -> str:
     return " ".join(sorted("".join(char if char.isalnum() else " " for char in letters).casefold().split()))
 
 
+def impose_name(name: str) -> None:
+    """Give every laboratory this name from now on. It is for a process that grades one hand-in."""
+    _graded_name.set(name)
+
+
 @contextlib.contextmanager
 def judging() -> Iterator[None]:
     """Runs of full size. They go to extremes on purpose, so they do not warn."""
@@ -108,6 +115,7 @@ class Laboratory(ABC):
     value_in = staticmethod(_changes.value_in)
 
     def __init__(self, name: str = "") -> None:
+        name = _graded_name.get(name)
         if not isinstance(name, str) or len(name) > NAME_MAX:
             raise ValueError(f"name must be a text of at most {NAME_MAX} characters, not {short(name)}")
         self.name = name.strip() or _record.learner()
