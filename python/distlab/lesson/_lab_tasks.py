@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from distlab.lesson._activities import Activities
 
 TRIALS_SEED = 7001
+STEPS_MAX = 10_000_000  # of a trial; ten times what the largest original system needs
 
 
 class Compared(Finding):
@@ -59,8 +60,10 @@ def _trials(lab: Laboratory, system: Settings) -> Sequence[Trial]:
 
 
 def _run(lab: Laboratory, system: Settings, trial: Trial, place: int) -> Run:
+    """One trial. A policy can keep it going without end, so it has a budget; a system may set its own."""
+    settings: Settings = {"budget": {"steps": STEPS_MAX}} | system | trial.settings
     with judging():
-        return simulate(lab.model, **system | trial.settings, seed=varied(TRIALS_SEED + 1 + place))
+        return simulate(lab.model, **settings, seed=varied(TRIALS_SEED + 1 + place))
 
 
 def check_threshold(answer: Estimate) -> Finding:

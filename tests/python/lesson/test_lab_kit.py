@@ -5,6 +5,7 @@ import json
 import numpy as np
 import pytest
 
+from distlab.lesson import _lab_tasks
 from distlab.lesson._lab_tasks import check_design, check_threshold
 from distlab.lesson.labs._lab import name_key
 from distlab.lesson.labs.slack_2022 import Slack2022
@@ -69,6 +70,12 @@ def test_a_failure_has_its_run_and_the_original():
 def test_a_policy_that_raises_is_a_wrong_answer():
     found = check_design(LAB.design({"router.shed": lambda in_flight: 1 / 0}))
     assert found.ok is False and "ZeroDivisionError" in found.note
+
+
+def test_a_trial_has_a_budget_of_steps(monkeypatch):
+    monkeypatch.setattr(_lab_tasks, "STEPS_MAX", 1000)
+    found = check_design(LAB.design({"router.shed": lambda: True}))
+    assert found.ok is False and "budget of 1000 steps" in found.note
 
 
 def test_the_verdict_names_a_change_without_effect():

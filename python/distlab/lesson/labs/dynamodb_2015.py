@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 PERIOD, START, RESCUE = 15, 8, 45  # in timeouts: between renewals, until the disruption, until help comes
 REPLICAS = 2
 LOAD = 0.5  # utilisation of the metadata service on a normal day
-STEPS_MAX = 1_000_000  # of a run with a retry policy, which can keep up the overload without end
+STEPS_MAX = 1_000_000  # with a retry policy, which can keep up the overload; also in the learner's own runs
 
 
 class Membership:
