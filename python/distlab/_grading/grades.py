@@ -211,7 +211,7 @@ def _grade_rule(grades: Grades, column: Column, work: Sequence[Submission], less
     task = lesson.tasks[column.name]
     assert isinstance(task, _tasks.RuleTask)
     rule, hidden, allowed = lesson.rule(task), [], grades.limits
-    check, caveat = rules.grade_code, UNTRIED if type(task) is _tasks.RuleTask else ""
+    check, caveat = rules.grade_code, UNTRIED
     if "answer" in task.key:
         answer = lesson.as_cell(task, task.key["answer"])
         job = partial(rules.calibrate, rule, answer, _candidates(grades, column))
