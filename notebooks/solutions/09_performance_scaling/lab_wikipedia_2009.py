@@ -6,7 +6,7 @@ import distlab as dl
 from distlab.lesson.labs import wikipedia_2009
 
 REVALIDATE = {"cache.ttl": 75, "cache.stale_while_revalidate": 60}
-REFRESH = {"cache.ttl": 120, "cache.pattern": "refresh_ahead", "cache.refresh_share": 0.4}
+REFRESH = {"cache.ttl": 100, "cache.pattern": "refresh_ahead", "cache.refresh_share": 0.48}
 OLD_COPY = {"view.fallback": 0.3}
 IGNORE_EDITS = {"cache.invalidate": "none"}
 
@@ -56,6 +56,25 @@ def claim_a_parse_is_often_too_late():
     run = dl.run(lab.model, **roomy, seed=1)
     assert run["cache.refused_fills"] > 0 and run["cache.stale_fraction"] == 0
     assert abs(run["cache.hit_ratio"] - math.exp(-(lab.parse_time + 1 / 2) / 60)) < 0.04
+
+
+def oldest_answer(run):
+    """From the cache's history. Until its next answer, the fallback repeats the last one."""
+    rows = run.table("cache.history")
+    edits, views = (rows[(rows["f"] == f) & (rows["type"] == kind)] for f, kind in ((1, 0), (0, 1)))
+    replaced = dict(zip([0, *edits["value"]], [*edits["time"], math.inf], strict=True))
+    until = views["time"][1:] if run["degraded"] else views["time"]
+    return max(time - replaced[value] for time, value in zip(until, views["value"], strict=False))
+
+
+def check_the_age_against_the_history():
+    update = {"cache.invalidate": "update"}
+    for changes, loss in (({}, 0), (limit(lab) | OLD_COPY, 0), (update, 0), (update | REFRESH, 1)):
+        system = lab.design(changes).system | lab.at(lab.views) | {"cache.invalidate_loss": loss}
+        run = dl.run(lab.model, **system, keep="cache.history", seed=1)
+        # The bound assumes an edit at the very start of a parse, and leaves out the trip of the reply.
+        assert -0.001 < lab.measured(run)["age"] - oldest_answer(run) < 0.5 / lab.edits
+    assert lab.measured(calm)["age"] == 0
 
 
 def check_the_threshold_by_littles_law():

@@ -45,6 +45,17 @@ CHANGES = {
 }
 
 
+def _age(run: Run) -> float:
+    """An upper bound on the time from an edit's arrival to the last answer that lacks it; 0 without edits.
+
+    The cache counts a revision as replaced only once the edit is stored, which takes a parse with "update".
+    It counts a miss as fresh, although edits arrive during the parse. A fallback repeats either answer later.
+    """
+    longest = (run[f"cache.{name}_max"] for name in ("write_latency", "staleness", "read_latency"))
+    storing, stale, parsing = (0 if math.isnan(seconds) else seconds for seconds in longest)
+    return float(storing + max(stale, parsing) + run["oldest_fallback"]) if storing else 0.0
+
+
 class Wikipedia2009(Laboratory):
     """All pages share the workers, and a reader who misses the cache keeps one for a whole parse."""
 
@@ -78,11 +89,10 @@ class Wikipedia2009(Laboratory):
     @staticmethod
     def measured(run: Run) -> dict[str, float]:
         """The figures that have goals: failures and fallbacks in %, the age in s, and parses per minute."""
-        stale = run["cache.staleness_max"]
         return {
             "others": 100 * (1 - run["high_success_ratio"]),
             "article": 100 * (1 - run["low_success_ratio"]),
-            "age": (0 if math.isnan(stale) else stale) + run["oldest_fallback"],
+            "age": _age(run),
             "fallbacks": 100 * run["degraded"],
             "parses": 60 * run["cache.origin_rate"],
         }
