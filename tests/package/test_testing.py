@@ -61,14 +61,15 @@ def test_the_examples_pass_and_their_bugs_are_found_with_cmake(tmp_path):
 @pytest.mark.parametrize(("name", "steps", "schedules"), [("election", 8, 2), ("store", 9, 1)])
 def test_the_printed_line_replays_a_shortest_schedule(built, name, steps, schedules):
     """Two votes of one node need 8 steps; a new and then an old read need 3 operations of 3 steps."""
-    said = run(built / name, "bug", code=1, cwd=built)
+    command = [str(built / name), "bug", "", "it's $HOME"]
+    said = run(*command, code=1, cwd=built)
     lines = re.findall(r"^DISTLAB_REPLAY=.*", said, re.MULTILINE)
     told = r"^ +(?:\[.*?\] )?node 0 starts$.*?^VIOLATION: .*?$"
     assert len(lines) == schedules
     for line, schedule in zip(lines, re.findall(told, said, re.MULTILINE | re.DOTALL), strict=True):
         assert len(re.findall(r"^ +\d+\. ", schedule, re.MULTILINE)) == steps
-        assert shlex.split(line)[1] == str(built / name)
-        assert schedule in run("sh", "-c", f"{line} bug", code=1, cwd=built)
+        assert shlex.split(line)[1:] == command
+        assert schedule in run("sh", "-c", line, code=1, cwd=built)
 
 
 def test_the_guide_prints_what_it_shows(tmp_path):

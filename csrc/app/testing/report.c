@@ -208,32 +208,41 @@ void dlab_tester_tell_schedule(dlab_tester *t, const test_schedule *s, bool whol
     dlab_tester_free_schedule(t, &played);
 }
 
+/* A character between the single quotes of a POSIX shell. */
+static void print_escaped(const dlab_tester *t, int c)
+{
+    if (c == '\'') (void)fputs("'\\''", t->test.out);
+    else (void)fputc(c, t->test.out);
+}
+
 /* A text as one word of a POSIX shell. */
 static void print_quoted(const dlab_tester *t, const char *text)
 {
     (void)fputc('\'', t->test.out);
-    for (const char *c = text; *c != '\0'; c++) {
-        if (*c == '\'') (void)fputs("'\\''", t->test.out);
-        else (void)fputc(*c, t->test.out);
-    }
+    for (const char *c = text; *c != '\0'; c++) print_escaped(t, *c);
     (void)fputc('\'', t->test.out);
 }
 
-static const char *program_name(void)
+/* The program and its arguments, which may choose what is tested. Linux ends each word with a zero. */
+static void print_command(const dlab_tester *t)
 {
-#ifdef __linux__
-    extern char *program_invocation_name; /* in glibc and musl */
-    return program_invocation_name;
-#else
-    return "./your_test";
-#endif
+    FILE *words = fopen("/proc/self/cmdline", "rb");
+    if (words == NULL) {
+        dlab_tester_print(t, " ./your_test ITS_ARGUMENTS");
+        return;
+    }
+    for (int c = fgetc(words); c != EOF; c = fgetc(words)) {
+        (void)fputs(" '", t->test.out);
+        for (; c != '\0' && c != EOF; c = fgetc(words)) print_escaped(t, c);
+        (void)fputc('\'', t->test.out);
+    }
+    (void)fclose(words);
 }
 
 void dlab_tester_print_replay(const dlab_tester *t)
 {
     dlab_tester_print(t, "To replay it (in gdb or lldb, break at dlab_test_replay):\nDISTLAB_REPLAY=");
     print_quoted(t, t->result.replay);
-    dlab_tester_print(t, " ");
-    print_quoted(t, program_name());
+    print_command(t);
     dlab_tester_print(t, "\n");
 }
