@@ -203,6 +203,15 @@ static void faults_end_and_settling_has_its_time(void **unused)
            "no violation");
 }
 
+static void a_test_that_ends_before_its_first_message_gets_a_warning(void **unused)
+{
+    const dlab_test test = { .start = ask_slowly, .timer = ask_often, .receive = ignore };
+    expect(dlab_test_runs, test, "runs=4, duration=1, heal_time=1", DLAB_TEST_PASSED, "raise duration");
+    expect(dlab_test_search, test, "timeouts=0", DLAB_TEST_PASSED, "raise timeouts");
+    expect(dlab_test_search, test, "timeouts=1", DLAB_TEST_PASSED, "no violation");
+    assert_null(strstr(printed, "warning"));
+}
+
 /* --- Replays */
 
 static void the_environment_chooses_a_replay_by_name(void **unused)
@@ -252,6 +261,7 @@ int main(void)
         cmocka_unit_test(a_store_must_answer_again_after_the_faults),
         cmocka_unit_test(odd_answers_are_named),
         cmocka_unit_test(faults_end_and_settling_has_its_time),
+        cmocka_unit_test(a_test_that_ends_before_its_first_message_gets_a_warning),
         cmocka_unit_test(the_environment_chooses_a_replay_by_name),
         cmocka_unit_test(damaged_replays_are_played_or_refused),
     };

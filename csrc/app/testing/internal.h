@@ -144,7 +144,7 @@ typedef struct dlab_tester {
     void *signal_stack;
 
     /* For the report. */
-    bool read_clock, drew_numbers, sent_pointer, telling;
+    bool read_clock, drew_numbers, sent_message, sent_pointer, telling;
     uint64_t crashes, facts_seen, told_from, told_until;
     FILE *scene;
     uint64_t scene_events;

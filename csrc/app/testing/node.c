@@ -42,6 +42,7 @@ void dlab_node_send(uint32_t to, uint32_t kind, const void *body, size_t size)
     const dlab_message *m =
         dlab_send(t->out, to, kind, 0, t->searching ? 0 : t->sent++, body, (uint32_t)size);
     t->has_acted = true;
+    t->sent_message = true;
     t->sent_pointer = t->sent_pointer || holds_pointer(t->node->memory, m->body, size);
     add_to_behaviour(t, (uint64_t)to << 32 | kind, size);
     if (size > 0) t->content = dlab_fingerprint_mix(t->content + dlab_fingerprint64(m->body, size));

@@ -79,9 +79,13 @@ static void print_ending(dlab_tester *t)
                           "%s: warning: a message holds a pointer into its sender's memory, which a receiver "
                           "must not follow\n",
                           name);
-    for (uint32_t kind = DLAB_TEST_READ; kind <= DLAB_TEST_CAS && t->result.runs + t->result.states > 0;
-         kind++)
-        if (t->result.verdict != DLAB_TEST_VIOLATED && ((t->asked & ~t->answered) >> kind & 1) != 0)
+    const bool found_nothing = t->result.runs + t->result.states > 0 &&
+                               t->result.verdict != DLAB_TEST_VIOLATED && t->err.code == DLAB_OK;
+    if (found_nothing && t->test.receive != NULL && t->test.nodes > 1 && !t->sent_message)
+        dlab_tester_print(t, "%s: warning: no node ever sent a message, so the test says little; raise %s\n",
+                          name, t->timeless ? "timeouts" : "duration");
+    for (uint32_t kind = DLAB_TEST_READ; kind <= DLAB_TEST_CAS; kind++)
+        if (found_nothing && ((t->asked & ~t->answered) >> kind & 1) != 0)
             dlab_tester_print(t, "%s: warning: no %s was ever answered, so the test says little about them\n",
                               name,
                               kind == DLAB_TEST_READ    ? "read"
