@@ -53,6 +53,15 @@ static void the_search_visits_every_subset_of_messages(void **unused)
     assert_non_null(strstr(all.text, "2 nodes with timeouts=2, crashes=0, duplicates=0"));
 }
 
+static void greet_all(void *state) { dlab_node_send_all(0, NULL, 0); }
+
+static void a_message_to_all_includes_its_sender(void **unused)
+{
+    const dlab_test test = { .nodes = 2, .start = greet_all, .receive = ignore };
+    expect(dlab_test_replay, test, "mine:search/m0/m1", DLAB_TEST_PASSED,
+           "1. node 0 gets \"message 0\" from 0\n   2. node 1 gets \"message 0\" from 0");
+}
+
 static void a_search_that_is_cut_off_proves_nothing(void **unused)
 {
     expected = ANYTHING;
@@ -181,6 +190,24 @@ static void odd_answers_are_named(void **unused)
     expect_of_both(registers, DLAB_TEST_VIOLATED, "finds 777");
 }
 
+static void apply_request(void *state, const dlab_test_request *r)
+{
+    dlab_node_reply(r, dlab_node_apply(r, state));
+}
+
+static void apply_damaged(void *state)
+{
+    (void)dlab_node_apply(&(dlab_test_request){ .sequence = 1, .key = DLAB_TEST_KEYS_MAX }, state);
+}
+
+static void applied_operations_are_linearizable(void **unused)
+{
+    const dlab_test test = { .nodes = 1, .request = apply_request, .cas = true };
+    expect(dlab_test_runs, test, "runs=20, crash_rate=0", DLAB_TEST_PASSED, "answered operations");
+    expect(dlab_test_search, test, "operations=3, crashes=0", DLAB_TEST_PASSED, "any schedule");
+    expect_of_both((dlab_test){ .start = apply_damaged }, DLAB_TEST_VIOLATED, "no client has made");
+}
+
 /* --- The end of a run */
 
 static void ask_slowly(void *state) { dlab_node_set_timer(0, 3000 * DLAB_MS, 3000 * DLAB_MS); }
@@ -252,6 +279,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_search_visits_every_subset_of_messages),
+        cmocka_unit_test(a_message_to_all_includes_its_sender),
         cmocka_unit_test(a_search_that_is_cut_off_proves_nothing),
         cmocka_unit_test(a_schedule_is_printed_with_the_names_of_the_test),
         cmocka_unit_test(the_network_does_what_its_settings_say),
@@ -260,6 +288,7 @@ int main(void)
         cmocka_unit_test(runs_and_the_search_find_equally_short_histories),
         cmocka_unit_test(a_store_must_answer_again_after_the_faults),
         cmocka_unit_test(odd_answers_are_named),
+        cmocka_unit_test(applied_operations_are_linearizable),
         cmocka_unit_test(faults_end_and_settling_has_its_time),
         cmocka_unit_test(a_test_that_ends_before_its_first_message_gets_a_warning),
         cmocka_unit_test(the_environment_chooses_a_replay_by_name),

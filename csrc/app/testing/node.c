@@ -56,6 +56,12 @@ void dlab_node_broadcast(uint32_t kind, const void *body, size_t size)
         if (to != t->step.node) dlab_node_send(to, kind, body, size);
 }
 
+void dlab_node_send_all(uint32_t kind, const void *body, size_t size)
+{
+    const dlab_tester *t = dlab_tester_of_node(__func__);
+    for (uint32_t to = 0; to < t->test.nodes; to++) dlab_node_send(to, kind, body, size);
+}
+
 static void check_timer(dlab_tester *t, uint32_t timer)
 {
     const uint32_t timers = t->timers != NULL ? t->timer_count : DLAB_TEST_TIMERS_MAX;
@@ -123,10 +129,24 @@ int dlab_node_rand(void)
 
 /* --- Clients */
 
+static bool is_well_formed(const dlab_test_request *r)
+{
+    return r->client < DLAB_TEST_CLIENTS_MAX && r->sequence > 0 && r->kind <= DLAB_TEST_CAS;
+}
+
+uint32_t dlab_node_apply(const dlab_test_request *r, uint32_t *registers)
+{
+    if (!is_well_formed(r) || r->key >= DLAB_TEST_KEYS_MAX)
+        dlab_node_fail("it applies a request that no client has made");
+    const uint32_t found = registers[r->key];
+    if (r->kind == DLAB_TEST_WRITE || (r->kind == DLAB_TEST_CAS && found == r->expected))
+        registers[r->key] = r->value;
+    return found;
+}
+
 static uint32_t client_node(dlab_tester *t, const dlab_test_request *r)
 {
-    if (t->test.request == NULL || r->client >= DLAB_TEST_CLIENTS_MAX || r->sequence == 0 ||
-        r->kind > DLAB_TEST_CAS)
+    if (t->test.request == NULL || !is_well_formed(r))
         dlab_node_fail("it answers a request that no client has made");
     dlab_tester_check_space(t, sizeof *r);
     t->has_acted = true;

@@ -33,7 +33,7 @@ typedef struct dlab_test_request {
     uint32_t redirects;
 } dlab_test_request;
 
-/* The code under test. Only `name` and one callback are needed. Callbacks of a node get its state. */
+/* The code under test. It needs `name`, and `start` or `request`. Callbacks of a node get its state. */
 typedef struct dlab_test {
     const char *name;
     uint32_t nodes;     /* 0: 3 */
@@ -93,6 +93,9 @@ void dlab_node_send(uint32_t to, uint32_t kind, const void *body, size_t size);
 /* Send it to all other nodes. */
 void dlab_node_broadcast(uint32_t kind, const void *body, size_t size);
 
+/* Send it to all nodes, including this one. */
+void dlab_node_send_all(uint32_t kind, const void *body, size_t size);
+
 /* The timer fires once, in least .. most ns; one that is running is replaced. Or it does not fire. */
 void dlab_node_set_timer(uint32_t timer, int64_t least, int64_t most);
 void dlab_node_cancel_timer(uint32_t timer);
@@ -119,6 +122,9 @@ void dlab_node_sync(void);
 /* Answer a client, from any node, with the value that a read or a compare-and-set has found. For a write,
  * any value will do. */
 void dlab_node_reply(const dlab_test_request *request, uint32_t value);
+
+/* Carry out an operation on DLAB_TEST_KEYS_MAX registers, and return the value for dlab_node_reply. */
+uint32_t dlab_node_apply(const dlab_test_request *request, uint32_t *registers);
 
 /* Tell a client to ask another node. If `node` is none, such as -1, it asks the next one. */
 void dlab_node_redirect(const dlab_test_request *request, int node);
