@@ -253,6 +253,13 @@ static void the_environment_chooses_a_replay_by_name(void **unused)
     assert_int_equal(unsetenv("DISTLAB_REPLAY"), 0);
 }
 
+static void a_run_is_replayed_with_a_colon_in_its_settings(void **unused)
+{
+    expected = ALL_ARRIVE;
+    expect(dlab_test_runs, numbers, "runs=4, loss=1, delay=mixture(0.5: 1ms, 0.5: 2ms)", DLAB_TEST_VIOLATED,
+           "mine:run.");
+}
+
 static void damaged_replays_are_played_or_refused(void **unused)
 {
     static const char letters[] = "0123456789./@-xsmtrca:e ";
@@ -292,6 +299,7 @@ int main(void)
         cmocka_unit_test(faults_end_and_settling_has_its_time),
         cmocka_unit_test(a_test_that_ends_before_its_first_message_gets_a_warning),
         cmocka_unit_test(the_environment_chooses_a_replay_by_name),
+        cmocka_unit_test(a_run_is_replayed_with_a_colon_in_its_settings),
         cmocka_unit_test(damaged_replays_are_played_or_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -122,8 +122,11 @@ static int read_schedule(dlab_tester *t, const char *at, test_schedule *s)
 static const char *after_name(const dlab_test *test, const char *line)
 {
     const size_t length = strlen(test->name);
-    const bool fits = strncmp(line, test->name, length) == 0 && line[length] == ':';
-    return fits && strchr(line + length + 1, ':') == NULL ? line + length + 1 : NULL;
+    if (strncmp(line, test->name, length) != 0 || line[length] != ':') return NULL;
+    /* A further colon belongs to a longer name, unless it is in the settings of a whole run. */
+    const char *rest = line + length + 1;
+    const bool is_run = strncmp(rest, "run.", strlen("run.")) == 0;
+    return rest[strcspn(rest, is_run ? ":=" : ":")] != ':' ? rest : NULL;
 }
 
 const char *dlab_tester_wanted_replay(const dlab_test *test)
