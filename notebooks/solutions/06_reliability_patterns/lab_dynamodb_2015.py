@@ -3,7 +3,7 @@ import math
 import random
 
 import distlab as dl
-from distlab.lesson.labs.dynamodb_2015 import REPLICAS, unavailability
+from distlab.lesson.labs.dynamodb_2015 import REPLICAS, DynamoDB2015, unavailability
 
 
 class OnceThenSpread:
@@ -70,6 +70,13 @@ def claim_metastable():
     assert after[0] < 0.8 * lab.servers and after[-1] < 0.01 * lab.servers
     calm = dl.run(lab.model, **lab.system | {"faults": None, "interventions": None}, seed=1)
     assert 0.43 < calm.saturation < 0.53 and calm.unavailability < 0.001
+
+
+def check_the_added_capacity_ends_the_outage():
+    """With too little of it, the fleets of some names relapse."""
+    for one in map(DynamoDB2015, ("Maya Okafor", "Ann Lee", "Bo Li")):
+        rows = dl.run(one.model, **one.system, seed=1).table("service_load")
+        assert rows["open_circuits"][rows["time"] > one.rescue + 8 * one.timeout].max() < 0.01 * one.servers
 
 
 def check_counter_against_timeline():

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
 PERIOD, START, RESCUE = 15, 8, 45  # in timeouts: between renewals, until the disruption, until help comes
 REPLICAS = 2
+ADDED = 14  # by the operators. The retries of the whole fleet need 12, and the old replicas have a backlog
 LOAD = 0.5  # utilisation of the metadata service on a normal day
 STEPS_MAX = 1_000_000  # with a retry policy, which can keep up the overload; also in the learner's own runs
 
@@ -112,7 +113,7 @@ class DynamoDB2015(Laboratory):
         }
         day = {
             "faults": self._fault("isolate", START, self.disruption),
-            "interventions": f"time={self.rescue}, setting=replicas, value={4 * REPLICAS}",
+            "interventions": f"time={self.rescue}, setting=replicas, value={REPLICAS + ADDED}",
             "jobs": self.servers * RESCUE // PERIOD,
             "warmup_fraction": 0,
             "interval": self._after(1),
