@@ -130,6 +130,6 @@ def test_a_failure_opens_beside_the_original(path, tmp_path):
     designs = map(lab.design, runpy.run_path(solution_of(path))["failures"](lab).values())
     found = check_design(next(one for one in designs if one.cost <= lab.budget()))
     assert found.mine.seed == found.original.seed
-    assert all(isinstance(found.mine[column], int | float) for column in lab.columns.values())
+    assert lab.columns and all(isinstance(found.mine[column], int | float) for column in lab.columns.values())
     with judging():
         found.show().to_html(tmp_path / "pair.html")

@@ -14,6 +14,7 @@ from distlab.lesson.labs import Change, Input, Laboratory, Settings, Threshold, 
 
 if TYPE_CHECKING:
     import random
+    from collections.abc import Mapping
 
     from distlab._outputs.run import Run
 
@@ -53,6 +54,11 @@ class Slack2021(Laboratory):
     """A web tier with an autoscaler, and a backend on the other side of a network gateway."""
 
     model = "services.graph"
+    columns: Mapping[str, str] = {
+        "Requests answered": "success_ratio",
+        "Fleet": "replica_time",
+        "CPU": "replica_time",
+    }
     sought = Threshold("Share of messages lost", "", safe=0.01, unsafe=LOSS, tolerance=0.1)
 
     def __init__(self, name: str = "") -> None:

@@ -25,6 +25,13 @@ TIPS_BELOW = 0.95  # share of the other pages that are served
 AGE_MAX = 180  # s
 COPY_PRICE, SPARE_MONEY = 10, 20
 
+GOALS = {  # by figure: its words, its unit, and the column that is nearest to it
+    "others": ("Requests for other pages that fail", "%", "high_success_ratio"),
+    "article": ("Requests for the article that fail", "%", "low_success_ratio"),
+    "age": ("Age of the oldest answer", "s", "cache.stale_fraction"),
+    "fallbacks": ("Answers from the fallback", "%", "degraded"),
+    "parses": ("Parses per minute", "", "cache.origin_rate"),
+}
 CHANGES = {
     "app.workers": Change("Workers for all pages", 1, PLENTY, price="1 each"),
     "app.shed": Change("Which requests are rejected on arrival", choices=("none",), policy=True),
@@ -60,6 +67,7 @@ class Wikipedia2009(Laboratory):
     """All pages share the workers, and a reader who misses the cache keeps one for a whole parse."""
 
     model = "services.graph"
+    columns: Mapping[str, str] = {words: column for words, _, column in GOALS.values()}
     sought = Threshold(
         "Views of the article that the site can take", "1/s", safe=0.5, unsafe=10, tolerance=0.1
     )
@@ -175,15 +183,8 @@ class Wikipedia2009(Laboratory):
         return self.workers + SPARE_MONEY
 
     def _goals(self, run: Run, **limits: float) -> list[Goal]:
-        words = {
-            "others": ("Requests for other pages that fail", "%"),
-            "article": ("Requests for the article that fail", "%"),
-            "age": ("Age of the oldest answer", "s"),
-            "fallbacks": ("Answers from the fallback", "%"),
-            "parses": ("Parses per minute", ""),
-        }
         found, limits = self.measured(run), {"others": 1, "article": 1} | limits
-        return [Goal(words[key][0], found[key], words[key][1], at_most=most) for key, most in limits.items()]
+        return [Goal(GOALS[key][0], found[key], GOALS[key][1], at_most=most) for key, most in limits.items()]
 
     def _trials(self, system: Settings, draws: random.Random) -> Sequence[Trial]:
         def crowd(edits: float, seconds: float) -> Settings:
