@@ -44,7 +44,7 @@ def failures(lab):
 
 
 def claim_the_outage_outlasts_its_trigger():
-    """The rollout is over after # s, but the outage keeps getting worse.
+    """The rollout ends at # s, but the outage keeps getting worse.
 
     The database works at full speed, and nearly all its answers come too late to be stored.
     """
@@ -94,4 +94,4 @@ def check_the_threshold_is_where_the_wait_reaches_the_timeout():
 
 
 def numbers():
-    says("The rollout is over after # s", day["last_change_time"])
+    says("The rollout ends at # s", day["last_change_time"])
