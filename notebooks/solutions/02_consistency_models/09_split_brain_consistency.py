@@ -30,7 +30,7 @@ def claim_timeout():
 
 
 def claim_conflicts():
-    """The longer you wait, the more there are."""
+    """The later you reconcile, the more there are."""
     later = dl.sweep(STORE, **shop | dict(duration=100, failover_timeout=10, reps=2), fencing="off")
     assert later.mean("conflicting") > 2 * usual.mean("conflicting") > 200
 
