@@ -11,6 +11,8 @@ def claim_cliff():
     Under a steady load below the follower's capacity, the lag stays short
 
     Above it, the lag grows for as long as the overload lasts.
+
+    (1 − capacity / writes per second) · seconds of overload
     """
     worst = growth.array["lag_max"]
     assert (worst[:-2] < 1).all() and (worst[-2:] > 1).all()
