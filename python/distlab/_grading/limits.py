@@ -6,6 +6,7 @@ that waits is ended by the clock. Windows has only the clock, and only Linux lim
 
 Such a process is a judge: its job has the grader, the key and the hidden seeds. A learner's code runs in a
 second process with the same limits, which gets neither the job nor the teacher's environment and `sys.path`.
+The two take turns, so on Linux they share a core: waking another one costs more than the rest of a call.
 """
 
 from __future__ import annotations
@@ -69,13 +70,21 @@ def _ended(code: int | None, limits: Limits | None) -> JsonObject:
     return {"result": ERROR, "why": "It ended its process", "detail": how}
 
 
+def _cores() -> list[int]:
+    """Those that this process may use. First comes its own, since Linux has found room there."""
+    if sys.platform == "linux":
+        own = int(Path("/proc/self/stat").read_bytes().rpartition(b")")[2].split()[36])
+        return sorted(os.sched_getaffinity(0), key=lambda core: (core < own, core))
+    return list(range(os.cpu_count() or 1))
+
+
 class _Process:
     """A judge. Its job and its result are in files without names."""
 
     child: starting.Forked | subprocess.Popen[bytes]
 
-    def __init__(self, job: Job, limits: Limits) -> None:
-        self.limits, self.end = limits, time.monotonic() + limits.clock
+    def __init__(self, job: Job, limits: Limits, core: int) -> None:
+        self.limits, self.core, self.end = limits, core, time.monotonic() + limits.clock
         settings = {name: value for name, value in os.environ.items() if not name.startswith("DISTLAB_")}
         if lessons := os.environ.get("DISTLAB_NOTEBOOKS"):
             settings["DISTLAB_NOTEBOOKS"] = os.path.abspath(lessons)
@@ -84,7 +93,7 @@ class _Process:
         (work := Path(self.folder.name, "work")).mkdir()
         self.output = tempfile.TemporaryFile()  # noqa: SIM115 - until `close`
         with tempfile.TemporaryFile() as given:
-            pickle.dump((settings, list(map(os.path.abspath, sys.path)), packed), given)
+            pickle.dump((settings, list(map(os.path.abspath, sys.path)), core, packed), given)
             given.seek(0)
             how = json.dumps(limits), str(work), given, self.output
             self.child = (
@@ -115,13 +124,14 @@ class _Process:
 
 def results(jobs: Sequence[Job], limits: Limits) -> Generator[tuple[int, JsonObject], None, None]:
     """The number and the result of each job, as they finish. Closing the generator ends all processes."""
-    waiting, most = list(enumerate(jobs)), min(os.cpu_count() or 1, PROCESSES_MAX)
+    waiting, most = list(enumerate(jobs)), min(len(_cores()), PROCESSES_MAX)
     running: dict[int, _Process] = {}
     try:
         while waiting or running:
             while waiting and len(running) < most:
                 k, job = waiting.pop(0)
-                running[k] = _Process(job, limits)
+                taken = [one.core for one in running.values()]
+                running[k] = _Process(job, limits, min(_cores(), key=taken.count))
             time.sleep(PAUSE)
             for k, process in list(running.items()):
                 if (found := process.result()) is not None:
@@ -170,8 +180,8 @@ class Learner:
 
     if sys.platform == "linux":
 
-        def fork(self) -> None:
-            """Start it as a copy of this process, which must not have read its job."""
+        def fork(self) -> int:
+            """Start it as a copy of this process, which must not have read its job. Returns its id."""
             calls, replies = os.pipe(), os.pipe()
             if (pid := os.fork()) == 0:
                 os.dup2(calls[0], 0)  # in place of the files with the job and the result
@@ -183,6 +193,7 @@ class Learner:
             os.close(replies[1])
             self._wait = lambda: os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
             self.link = Link(os.fdopen(replies[0], "rb"), os.fdopen(calls[1], "wb"), is_trusted=True)
+            return pid
 
     def lost(self) -> JsonObject:
         """The result after its link has broken."""
@@ -224,11 +235,14 @@ def answer_calls() -> NoReturn:
 def run_job() -> NoReturn:
     """Be a judge."""
     learner.limits = Limits(*json.loads(sys.argv[1]))
-    if starting.FORKS:
-        learner.fork()
+    pids = [0, learner.fork()] if starting.FORKS else [0]
     given, output = _streams()
-    settings, sys.path[:], packed = pickle.load(given)
+    settings, sys.path[:], core, packed = pickle.load(given)
     given.close()
+    if sys.platform == "linux":
+        with contextlib.suppress(OSError):  # where this is forbidden, grading is only slower
+            for pid in pids:
+                os.sched_setaffinity(pid, {core})
     os.environ.update(settings | os.environ)
     job = pickle.loads(packed)
     _impose(learner.limits)
