@@ -6,6 +6,9 @@ A message holds only numbers, texts, tuples and lists. Values cross in three way
 - A container is copied too. While both processes hold it, each message brings the other's copy up to date.
   So a rule can change its arguments, and a grader sees it if a result changes later.
 - Anything else stays where it is, and the other process gets a stand-in (`mirrors.py`).
+
+A policy is called for every request, with numbers and texts. While no container is shared, such a call and
+its result are short messages, which the core encodes.
 """
 
 from __future__ import annotations
@@ -22,8 +25,9 @@ from typing import IO, Any, NoReturn
 
 import numpy as np
 
+from distlab import _core
 from distlab._grading import mirrors
-from distlab._grading.values import CONSTANTS, COPIED, SCALARS, DrawnRandom, Parts
+from distlab._grading.values import CONSTANTS, COPIED, SCALARS, DrawnRandom, Parts, ReadOnlyList
 from distlab._policies.run_random import RunRandom
 
 RETURNED, RAISED = "returned", "raised"
@@ -33,6 +37,8 @@ _WAYS = list(COPIED.values())
 _WAY_OF = {kind: k for k, kind in enumerate(COPIED)}
 _BASES: list[Any] = list(mirrors.HELD)
 _are_scalars = SCALARS.issuperset
+_are_short = (SCALARS | {_core.ReadOnlyList, RunRandom}).issuperset
+_FULL = pickle.PROTO[0]  # the first byte of any message that is not short
 
 
 class Broken(BaseException):
@@ -67,7 +73,7 @@ class Link:
         self.reader, self.writer, self.is_trusted = reader, writer, is_trusted
         self.services: dict[str, Callable[..., object]] = {}
         self.failure: BaseException | None = None
-        self._numbers = itertools.count(is_trusted, 2)
+        self._numbers = itertools.count(int(is_trusted), 2)
         self._turn = threading.RLock()  # a rule may call back from several threads
         self._decoding = 0  # depth; hashing a stand-in makes a call, while containers are half filled
         self.forget()
@@ -95,22 +101,47 @@ class Link:
     def ask(self, what: str, /, *args: object, **named: object) -> Any:
         """Make a call, and serve those of the other process until it returns."""
         with self._turn:
-            self._send(what, (*args, *named.values()), tuple(named))
+            if named or not self._send_short(None, what, args):
+                self._send(what, (*args, *named.values()), tuple(named))
+            return self.serve()
+
+    def call(self, name: str, owner: object, /, *args: object, **named: object) -> Any:
+        """Call a method of the object that `owner` stands for."""
+        with self._turn:
+            number = self._number_of.get(id(owner))
+            if named or number is None or not self._send_short(number, name, args):
+                self._send("method", (owner, name, *args, *named.values()), tuple(named))
             return self.serve()
 
     def serve(self) -> Any:
         """Answer calls until a result arrives."""
         while True:
-            what, args, names, decoding = self._receive()
-            if what == RETURNED:
+            try:
+                data = self.reader.read(int.from_bytes(self.reader.read(HEADER)))
+                if data and data[0] != _FULL:
+                    number, what, args = _core.plain_decode(data, self._decode_short)
+                    names: tuple[str, ...] = ()
+                    decoding = False
+                else:
+                    number, (what, args, names, decoding) = None, self._decode_message(data)
+            except Exception as error:
+                self.failure = error
+                raise Broken from error
+            if number is None and what == RETURNED:
                 return args[0]
-            if what == RAISED:
+            if number is None and what == RAISED:
                 raise args[0]
             self._decoding += decoding
             try:
-                result = self._call(what, args, names)
+                if number is None:
+                    result = self._call(what, args, names)
+                else:
+                    if self.is_trusted:
+                        self._check_use(self._objects[number], what)
+                    result = mirrors.method(self._objects[number], what)(*args)
                 del args  # so that it shows which containers the call has kept
-                self._send(RETURNED, (result,))
+                if not self._send_short(None, RETURNED, (result,)):
+                    self._send(RETURNED, (result,))
                 del result
             except BaseException as error:  # noqa: BLE001 - it is the caller's
                 self._send(RAISED, (error,))
@@ -133,6 +164,24 @@ class Link:
 
     # Messages
 
+    def _send_short(self, number: int | None, what: str, args: Parts) -> bool:
+        """False if it takes a full message. `number` is that of an object, if `what` is its method."""
+        if self._shared or self._decoding or self.failure or not _are_short(map(type, args)):
+            return False
+        try:
+            data = _core.plain_encode((number, what, args), self._encode_short)
+            self.writer.write(len(data).to_bytes(HEADER) + data)
+            self.writer.flush()
+        except (TypeError, ValueError, OSError):  # `_send` encodes more, and reports a broken link
+            return False
+        return True
+
+    def _encode_short(self, value: Any) -> object:
+        return self._number_of.get(id(value), NotImplemented) if type(value) is RunRandom else value.copy()
+
+    def _decode_short(self, data: Any) -> object:
+        return self._objects[data] if type(data) is int else ReadOnlyList(data)
+
     def _send(self, what: str, args: Parts, names: tuple[str, ...] = ()) -> None:
         if self.failure is not None:
             raise Broken from self.failure
@@ -147,19 +196,15 @@ class Link:
             self.failure = error
             raise Broken from error
 
-    def _receive(self) -> tuple[str, Parts, tuple[str, ...], bool]:
+    def _decode_message(self, data: bytes) -> tuple[str, Parts, tuple[str, ...], bool]:
         self._decoding += 1
         try:
-            data = self.reader.read(int.from_bytes(self.reader.read(HEADER)))
             what, encoded, names, decoding, changes, unused = _Plain(io.BytesIO(data)).load()
             for number, items in changes:
                 self._fill(self._shared[number], items)
             args = self._decode(encoded)
             for number in unused:
                 del self._number_of[id(self._shared.pop(number).value)]
-        except Exception as error:
-            self.failure = error
-            raise Broken from error
         finally:
             self._decoding -= 1
         return what, args, names, decoding is True

@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import copy
 import dataclasses
+import functools
 import importlib
 import inspect
 import sys
@@ -16,7 +17,7 @@ import traceback
 import types
 from collections import namedtuple
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
+from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn, Self
 
 if TYPE_CHECKING:
     from distlab._grading.link import Link
@@ -95,16 +96,16 @@ def _known(module: str, name: str, may_import: bool) -> type | None:
     return found if isinstance(found, type) else None
 
 
-def _method(owner: object, name: str, /, *args: object, **named: object) -> object:
-    """The engine calls a policy's `limit` even if the instance has a number of that name."""
+def method(owner: object, name: str) -> Any:
+    """A bound method. The engine calls a policy's `limit` even if the instance has a number of that name."""
     found = getattr(owner, name)
     if not callable(found):
         found = inspect.getattr_static(type(owner), name).__get__(owner, type(owner))
-    return found(*args, **named)
+    return found
 
 
 OPERATIONS: dict[str, Callable[..., object]] = {  # each takes an object and the name of an attribute
-    "method": _method,
+    "method": lambda owner, name, /, *args, **named: method(owner, name)(*args, **named),
     "get": getattr,
     "set": setattr,
     "delete": delattr,
@@ -115,19 +116,21 @@ OPERATIONS: dict[str, Callable[..., object]] = {  # each takes an object and the
 }
 
 
-class Method:
+class Method(functools.partial[object]):
     """A method of a mirror."""
 
-    def __init__(self, link: Link, name: str) -> None:
-        self._link, self.__name__ = link, name
+    _link: Link
+    __name__: str
+
+    def __new__(cls, link: Link, name: str) -> Self:
+        made = super().__new__(cls, link.call, name)
+        made._link, made.__name__ = link, name
+        return made
 
     def __get__(self, instance: object, kind: type) -> object:
         if instance is None:
             return self._link.ask("get", kind, self.__name__)
         return types.MethodType(self, instance)
-
-    def __call__(self, instance: object, /, *args: object, **named: object) -> object:
-        return self._link.ask("method", instance, self.__name__, *args, **named)
 
 
 class Mirror(type):

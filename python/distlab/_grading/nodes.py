@@ -14,30 +14,35 @@ from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._grading import mirrors
-from distlab._grading.values import Parts
+from distlab._grading.values import Packed, Parts, packed, unpacked
 from distlab._nodes import mistakes
-from distlab._nodes.explored import ExploredStage, decoded
-from distlab._nodes.message import pack, unpack
+from distlab._nodes.explored import ExploredStage
 from distlab._nodes.node import Node, Params, Random
 
 if TYPE_CHECKING:
     from distlab._grading.link import Link
 
 ACTIONS = ("send", "set_timer", "cancel", "note", "show", "now", "wall", "random", "below")  # of a host
-Packed = bytes | tuple[object]
+LONG = 16  # items of a list, from which on only its changed end is sent
 
 
-def _packed(value: object) -> Packed:
-    try:
-        return _core.plain_encode(value, pack, True)
-    except (TypeError, ValueError):
-        return (value,)
+class Log:
+    """The packed items of a long list, as the other half has them."""
 
+    def __init__(self) -> None:
+        self.items: list[Packed] = []
+        self._tracker = _core.change_tracker()
 
-def _unpacked(data: Packed, in_search: bool = False) -> Any:
-    if not isinstance(data, bytes):
-        return data[0]
-    return decoded(data) if in_search else _core.plain_decode(data, unpack)
+    def update(self, value: list[object]) -> int | None:
+        """Take its items, and return the number of those before the first change; None without a change."""
+        same, count = _core.unchanged_prefix(self._tracker, value), len(self.items)
+        before, rest = self.items[same:], list(map(packed, value[same:]))
+        self.items[same:] = rest
+        for old, new in zip(before, rest, strict=False):
+            if type(new) is not bytes or new != old:
+                break
+            same += 1
+        return None if same == count == len(value) else same
 
 
 class Half:
@@ -45,28 +50,44 @@ class Half:
 
     def __init__(self, node: Node, in_search: bool) -> None:
         self.node, self.in_search = node, in_search
-        self.agreed: dict[str, Packed] = {}
+        self.agreed: dict[str, Packed | Log] = {}
+        self.is_idle = False  # no code in this process changes the node
 
-    def changes(self) -> Parts | None:
-        """The names of all attributes, and the values of those that have changed; None if none has."""
-        before, self.agreed = self.agreed, {name: _packed(value) for name, value in vars(self.node).items()}
-        updates = [
-            None if type(one) is bytes and one == before.get(name) else one
-            for name, one in self.agreed.items()
-        ]
-        return (*self.agreed, *updates) if any(updates) or len(before) != len(updates) else None
+    def _change(self, name: str, value: object) -> Parts | None:
+        """The name, how many items of a list stay, and the packed rest; None if nothing has changed."""
+        before = self.agreed.get(name)
+        if type(value) is list and len(value) >= LONG:
+            log = self.agreed[name] = before if type(before) is Log else Log()
+            same = log.update(value)
+            return None if same is None else (name, same, packed(value[same:]))
+        now = self.agreed[name] = packed(value)
+        return None if type(now) is bytes and now == before else (name, 0, now)
 
-    def apply(self, changes: Parts | None) -> None:
+    def changes(self) -> Packed | None:
+        """The names of all attributes, and their changes; None if there is none."""
+        if self.is_idle:
+            return None
+        state = vars(self.node)
+        updates = tuple(filter(None, map(self._change, state, state.values())))
+        if len(self.agreed) != len(state):
+            self.agreed = {name: self.agreed[name] for name in state}
+        elif not updates:
+            return None
+        return packed((tuple(state), updates))
+
+    def apply(self, changes: Packed | None) -> None:
         """Take the changes of the other half. An unchanged attribute stays the same object."""
         if changes is not None:
-            state, half = vars(self.node), len(changes) // 2
-            updates = dict(zip(changes[:half], changes[half:], strict=True))
-            now = {
-                name: _unpacked(one, self.in_search) if one else state[name] for name, one in updates.items()
-            }
-            self.agreed = {name: one or self.agreed[name] for name, one in updates.items()}
-            state.clear()
-            state.update(now)
+            state, (names, updates) = vars(self.node), unpacked(changes)
+            for name, same, data in updates:
+                rest = unpacked(data, self.in_search)
+                state[name] = state[name][:same] + rest if same else rest
+                self._change(name, state[name])
+            if names != tuple(state):
+                now = {name: state[name] for name in names}
+                self.agreed = {name: self.agreed[name] for name in names}
+                state.clear()
+                state.update(now)
 
     def ask(self, link: Link, what: str, /, *args: object, **named: object) -> object:
         """Make a call that the other half answers with `answer`."""
@@ -78,7 +99,7 @@ class Half:
             raise error
         return result
 
-    def answer(self, changes: Parts | None, call: functools.partial[object]) -> Parts:
+    def answer(self, changes: Packed | None, call: functools.partial[object]) -> Parts:
         """The changes that a call makes, its result or the attribute that it lacked, and its exception."""
         self.apply(changes)
         try:
@@ -99,7 +120,7 @@ class TwinStage:
         self.link = link
         self.names, self.servers, senders, params, self.in_search = setting
         self.numbers = {name: k for k, name in enumerate(senders)}
-        self.params = Params(values := {name: _unpacked(one) for name, one in params}, values["_own"])
+        self.params = Params(values := {name: unpacked(one) for name, one in params}, values["_own"])
         host: Any = types.SimpleNamespace(**{name: functools.partial(self._act, name) for name in ACTIONS})
         self.host, self.random = host, Random(host)
         self.twins: dict[str, Half] = {}
@@ -108,7 +129,7 @@ class TwinStage:
     wall = property(lambda self: self.host.wall())
 
     def _act(self, name: str, *args: object) -> object:
-        return self.link.ask("host", name, _packed(args))
+        return self.link.ask("host", name, packed(args))
 
     def persist(self, node: Node, names: Sequence[str]) -> None:
         """As `Stage.persist`."""
@@ -134,6 +155,7 @@ def outline(kind: type[Node]) -> Parts:
     """Its methods, its other members, and the words in its code. Raises the errors that a cluster would."""
     mistakes.check_class(kind)
     found = {k: one for k, one in mirrors.members(kind, Node.__mro__).items() if not k.startswith("__")}
+    found["on_restart"] = kind.on_restart  # the default changes the node, which an idle half must not do
     methods = tuple(name for name, member in found.items() if mirrors.is_method(member))
     return methods, tuple(found.keys() - methods), tuple(mistakes.mentioned([kind]))
 
@@ -157,7 +179,7 @@ class Twins:
         self.stage = TwinStage(self.link, setting)
 
     def _twin(
-        self, changes: Parts | None, name: str, fresh: type[Node] | None, /, *use: Any, **named: object
+        self, changes: Packed | None, name: str, fresh: type[Node] | None, /, *use: Any, **named: object
     ) -> Parts:
         stage = self.stage
         if fresh is not None:
@@ -224,7 +246,7 @@ class Nodes:
         in_search = isinstance(stage, ExploredStage)
         if stage is not self._stage:
             self._stage, self._halves = stage, {}
-            params = tuple((name, _packed(value)) for name, value in vars(stage.params).items())
+            params = tuple((name, packed(value)) for name, value in vars(stage.params).items())
             self.link.ask("begin", tuple(stage.names), stage.servers, tuple(stage.senders), params, in_search)
         half = self._halves.get(node.id)
         if half is None or half.node is not node:
@@ -235,16 +257,18 @@ class Nodes:
             return half.ask(self.link, "twin", node.id, fresh, self.mirror, *use, **named)
         finally:
             self._active.pop()
+            half.is_idle = type(node) is self.kind and not self._active
 
     def _of_host(self, name: str, args: Packed) -> object:
-        return _offered(self._active[-1].node._dl_stage.host, name, ACTIONS)(*_unpacked(args))
+        return _offered(self._active[-1].node._dl_stage.host, name, ACTIONS)(*unpacked(args))
 
-    def _of_stage(self, changes: Parts | None, name: str, *args: object) -> Parts:
+    def _of_stage(self, changes: Packed | None, name: str, *args: object) -> Parts:
         half = self._active[-1]
         method = _offered(half.node._dl_stage, name, ("persist", "start_again"))
+        half.is_idle &= name == "persist"
         return half.answer(changes, functools.partial(method, half.node, *args))
 
-    def _override(self, changes: Parts | None, name: str, /, *args: object, **named: object) -> Parts:
+    def _override(self, changes: Packed | None, name: str, /, *args: object, **named: object) -> Parts:
         half = self._active[-1]
         method = _offered(half.node, name, self._twin_class(type(half.node))[1])
         return half.answer(changes, functools.partial(method, *args, **named))

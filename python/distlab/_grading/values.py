@@ -17,12 +17,14 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
-from distlab._nodes.message import Message, pack
+from distlab._nodes.explored import decoded
+from distlab._nodes.message import Message, pack, unpack
 from distlab._policies.reading import PolicyClass, remember
 from distlab._policies.run_random import RunRandom
 from distlab._policies.value import Policy
 
 Parts = tuple[Any, ...]
+Packed = bytes | tuple[object]
 SCALARS = frozenset({type(None), bool, int, float, str, bytes})
 CONSTANTS = (
     *(NotImplemented, Ellipsis, Parameter.empty, Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD),
@@ -64,6 +66,21 @@ class DrawnRandom(RunRandom):
     def random(self) -> float:
         """A number from 0 to below 1."""
         return self._stream.random()
+
+
+def packed(value: object) -> Packed:
+    """Plain data as bytes, which cross much faster than containers and are not kept up to date."""
+    try:
+        return _core.plain_encode(value, pack, True)
+    except (TypeError, ValueError):
+        return (value,)
+
+
+def unpacked(data: Packed, in_search: bool = False) -> Any:
+    """The value that `packed` was given. A search has sorted sets."""
+    if not isinstance(data, bytes):
+        return data[0]
+    return decoded(data) if in_search else _core.plain_decode(data, unpack)
 
 
 def _nothing(_value: object) -> Parts:
@@ -147,7 +164,7 @@ COPIED: dict[type, Copied] = {
         for kind in (datetime.date, datetime.time, datetime.datetime, datetime.timedelta, datetime.timezone)
     },
     TracebackType: Copied(_nothing, lambda: None),
-    Message: Copied(pack, Message),
+    Message: Copied(lambda one: [packed(pack(one))], lambda data: unpack(unpacked(data))),
     _core.ReadOnlyList: Copied(lambda one: [tuple(one)], ReadOnlyList),
     Parameter: Copied(attrgetter("name", "kind", "default"), _parameter),
     PolicyClass: Copied(
