@@ -6,10 +6,11 @@ import importlib
 import linecache
 import marshal
 import random
+import sys
 import time
 import warnings
 from collections.abc import Iterable, Sequence
-from types import CodeType
+from types import CodeType, ModuleType
 
 import numpy as np
 
@@ -27,8 +28,8 @@ def seed_generators(seed: int) -> None:
     np.random.seed(seed % 2**32)
 
 
-def _defined(steps: Iterable[tuple[CodeType, bool]]) -> object:
-    names = cells.scope()
+def _defined(steps: Iterable[tuple[CodeType, bool]], names: dict[str, object]) -> object:
+    names |= cells.scope()
     for code, binds in steps:
         try:
             exec(code, names)  # noqa: S102
@@ -40,14 +41,15 @@ def _defined(steps: Iterable[tuple[CodeType, bool]]) -> object:
 
 def here(program: Sequence[cells.Statement]) -> object:
     """Run the statements in this process, and return the answer."""
-    return _defined((one.code, bool(one.binds)) for one in program)
+    return _defined([(one.code, bool(one.binds)) for one in program], {})
 
 
 def _received(data: bytes, seed: int) -> object:
     steps, sources = marshal.loads(data)
     linecache.cache.update({file: (0, None, lines, file) for file, lines in sources.items()})
     seed_generators(seed)
-    return _defined(steps)
+    main = sys.modules["__main__"] = ModuleType("__main__")  # where `pickle` and `typing` look names up
+    return _defined(steps, vars(main))
 
 
 def apart(link: Link, program: Sequence[cells.Statement], seed: int) -> object:

@@ -36,7 +36,7 @@ PATIENCE = 5  # seconds on the clock for each second of the limit
 START = 30.0  # seconds on the clock for starting Python
 FILE_MAX = 2**26  # bytes of a file that the process writes
 RESULT_MAX = 2**16
-NO_MEMORY = 112  # the exit code of a learner's process that cannot even send its result
+NO_MEMORY, TOO_DEEP = 112, 113  # the exit codes of a learner's process that cannot send its result
 PAUSE = 0.02
 SLOW, HUNGRY, ERROR = "too slow", "out of memory", "error"
 Job = Callable[[], JsonObject]
@@ -204,6 +204,8 @@ class Learner:
         code = self._wait() if isinstance(failure, EOFError | OSError) else None
         if isinstance(failure, MemoryError) or code == NO_MEMORY:
             return {"result": HUNGRY, "why": "It needs more memory than the limit"}
+        if isinstance(failure, RecursionError) or code == TOO_DEEP:
+            return {"result": ERROR, "why": "Its data or its calls are nested too deeply"}
         if code is None:
             return {"result": ERROR, "why": "It disturbed its grader", "detail": type(failure).__name__}
         return _ended(code, self.limits)
@@ -229,7 +231,8 @@ def answer_calls() -> NoReturn:
             _impose(Limits(*limits))
         answers.serve(link)
     finally:
-        os._exit(NO_MEMORY if isinstance(link.failure, MemoryError) else 1)
+        code = TOO_DEEP if isinstance(link.failure, RecursionError) else 1
+        os._exit(NO_MEMORY if isinstance(link.failure, MemoryError) else code)
 
 
 def run_job() -> NoReturn:

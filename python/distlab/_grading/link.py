@@ -84,6 +84,7 @@ class Link:
         self._number_of = {id(one): number for number, one in self._objects.items()}
         self._shared: dict[int, _Shared] = {}
         self._mirrors: dict[type, type] = {}
+        self.reported = ""  # what the grader has learnt by looking into the learner's process
 
     def is_borrowed(self, value: object) -> bool:
         """Has this come from the other process?"""
@@ -273,7 +274,7 @@ class Link:
         if issubclass(kind, BaseException):
             frames = () if self.is_trusted else mirrors.frames_of(value)
             public = tuple(item for item in vars(value).items() if mirrors.is_public(item[0]))
-            return [EXCEPTION, of, self._encode_all((value.args, public)), str(value), frames]
+            return [EXCEPTION, of, self._encode_all((value.args, public)), mirrors.text_of(value), frames]
         for k, (base, plain) in enumerate(mirrors.HELD.items()):
             if issubclass(kind, base):
                 has_more = not issubclass(kind, mirrors.StandIn) and getattr(value, "__dict__", None)

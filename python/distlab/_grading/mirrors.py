@@ -42,6 +42,8 @@ OPERATORS = frozenset(
 )
 _OPEN = OPERATORS | {"__name__", "__qualname__", "_asdict", "_replace", "_make", "_fields"}
 _TYPES = {one.__name__: one for one in vars(types).values() if isinstance(one, type)}
+_TYPES |= {type(view).__name__: type(view) for view in ({}.keys(), {}.values(), {}.items())}
+POLICIES: dict[int, object] = {}  # by id: the code that this process has given to the other's engine
 
 
 class Description(NamedTuple):
@@ -99,7 +101,7 @@ def _known(module: str, name: str, may_import: bool) -> type | None:
 def method(owner: object, name: str) -> Any:
     """A bound method. The engine calls a policy's `limit` even if the instance has a number of that name."""
     found = getattr(owner, name)
-    if not callable(found):
+    if not callable(found) and id(type(owner)) in POLICIES:
         found = inspect.getattr_static(type(owner), name).__get__(owner, type(owner))
     return found
 
@@ -223,6 +225,13 @@ def frames_of(error: BaseException) -> tuple[Frame, ...]:
     """The innermost places of a traceback."""
     walked = list(traceback.walk_tb(error.__traceback__))[-FRAMES_MAX:]
     return tuple((frame.f_code.co_filename, frame.f_code.co_name, line or 0) for frame, line in walked)
+
+
+def text_of(error: BaseException) -> str:
+    """What an exception says; nothing if its own `__str__` fails."""
+    with contextlib.suppress(Exception):
+        return str(error)
+    return ""
 
 
 def _instance(kind: Any, args: tuple[object, ...]) -> BaseException:

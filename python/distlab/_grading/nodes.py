@@ -9,7 +9,7 @@ from __future__ import annotations
 import functools
 import inspect
 import types
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
@@ -99,7 +99,7 @@ class Half:
             raise error
         return result
 
-    def answer(self, changes: Packed | None, call: functools.partial[object]) -> Parts:
+    def answer(self, changes: Packed | None, call: Callable[[], object]) -> Parts:
         """The changes that a call makes, its result or the attribute that it lacked, and its exception."""
         self.apply(changes)
         try:
@@ -133,11 +133,11 @@ class TwinStage:
 
     def persist(self, node: Node, names: Sequence[str]) -> None:
         """As `Stage.persist`."""
-        self.twins[node.id].ask(self.link, "stage", "persist", tuple(names))
+        self.twins[node.id].ask(self.link, "persist", tuple(names))
 
     def start_again(self, node: Node) -> None:
         """As `Stage.start_again`."""
-        self.twins[node.id].ask(self.link, "stage", "start_again")
+        self.twins[node.id].ask(self.link, "start_again")
 
 
 def _override(node: Node, name: str, /, *args: object, **named: object) -> object:
@@ -155,7 +155,8 @@ def outline(kind: type[Node]) -> Parts:
     """Its methods, its other members, and the words in its code. Raises the errors that a cluster would."""
     mistakes.check_class(kind)
     found = {k: one for k, one in mirrors.members(kind, Node.__mro__).items() if not k.startswith("__")}
-    found["on_restart"] = kind.on_restart  # the default changes the node, which an idle half must not do
+    if hasattr(kind, "__getattr__"):  # so only the twin can find a handler
+        found["on_message"] = kind.on_message
     methods = tuple(name for name, member in found.items() if mirrors.is_method(member))
     return methods, tuple(found.keys() - methods), tuple(mistakes.mentioned([kind]))
 
@@ -223,7 +224,8 @@ class Nodes:
         self._halves: dict[str, Half] = {}
         self._active: list[Half] = []
         self._twin_classes: dict[type, tuple[type, tuple[str, ...]]] = {}
-        link.services |= {"host": self._of_host, "stage": self._of_stage, "override": self._override}
+        link.services |= {"host": self._of_host, "override": self._override}
+        link.services |= {"persist": self._persist, "start_again": self._start_again}
 
     def _twin_class(self, kind: type) -> tuple[type, tuple[str, ...]]:
         """The class of the twins, and the methods of the grader's subclass."""
@@ -257,16 +259,21 @@ class Nodes:
             return half.ask(self.link, "twin", node.id, fresh, self.mirror, *use, **named)
         finally:
             self._active.pop()
-            half.is_idle = type(node) is self.kind and not self._active
+            half.is_idle = type(node) is self.kind and not stage.sheltered
+            if stage.sheltered and use[0] == "on_start":  # what was persisted replaces even an equal value
+                half.agreed |= dict.fromkeys(stage.sheltered, b"")
 
     def _of_host(self, name: str, args: Packed) -> object:
         return _offered(self._active[-1].node._dl_stage.host, name, ACTIONS)(*unpacked(args))
 
-    def _of_stage(self, changes: Packed | None, name: str, *args: object) -> Parts:
+    def _persist(self, changes: Packed | None, names: Sequence[str]) -> Parts:
         half = self._active[-1]
-        method = _offered(half.node._dl_stage, name, ("persist", "start_again"))
-        half.is_idle &= name == "persist"
-        return half.answer(changes, functools.partial(method, half.node, *args))
+        return half.answer(changes, functools.partial(half.node._dl_stage.persist, half.node, names))
+
+    def _start_again(self, changes: Packed | None) -> Parts:
+        half = self._active[-1]
+        half.is_idle = False
+        return half.answer(changes, functools.partial(half.node._dl_stage.start_again, half.node))
 
     def _override(self, changes: Packed | None, name: str, /, *args: object, **named: object) -> Parts:
         half = self._active[-1]

@@ -59,8 +59,10 @@ def outcome(found: Finding) -> JsonObject:
     missed = next(goal for goal in found.goals if goal.ok is not None and not goal.ok)
     if missed.name == _tasks.RUNS and (raised := EXCEPTION.match(found.note)):
         return _raised(raised[2], raised[1], raised[3])
-    numbers = "" if missed.wanted == "yes" else f"{missed.measured}, goal: {missed.wanted}"
-    return _told(WRONG, f"Missed: {_record.words_of(missed.name)}", numbers)
+    detail = "" if missed.wanted == "yes" else f"{missed.measured}, goal: {missed.wanted}"
+    if missed.name == _tasks.RUNS:  # a policy has stopped its run
+        detail = found.note.partition("\n")[0]
+    return _told(WRONG, f"Missed: {_record.words_of(missed.name)}", detail)
 
 
 def _raised(name: str, line: object, message: object) -> JsonObject:
@@ -141,6 +143,8 @@ def _once(
     told = _guarded(judged)
     if is_apart and learner.link.failure is not None:
         raise Broken
+    if is_apart and told["result"] == RIGHT and learner.link.reported:
+        return _told(RIGHT, detail=f"Checked in the learner's own process: {learner.link.reported}")
     return told
 
 

@@ -5,18 +5,19 @@ from __future__ import annotations
 import dataclasses
 import datetime
 from collections import Counter, OrderedDict, defaultdict, deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from decimal import Decimal
 from fractions import Fraction
 from inspect import Parameter
-from operator import attrgetter
+from operator import add, attrgetter, contains, eq, ge, gt, le, lt, mul, ne
 from types import TracebackType
-from typing import Any, NamedTuple, NoReturn
+from typing import Any, NamedTuple
 
 import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
+from distlab._grading.mirrors import POLICIES
 from distlab._nodes.explored import decoded
 from distlab._nodes.message import Message, pack, unpack
 from distlab._policies.reading import PolicyClass, remember
@@ -26,10 +27,11 @@ from distlab._policies.value import Policy
 Parts = tuple[Any, ...]
 Packed = bytes | tuple[object]
 SCALARS = frozenset({type(None), bool, int, float, str, bytes})
+_NUMBERS = [np.dtype(code).type for code in "?bhilqBHILQefdgFDMm"]
 CONSTANTS = (
     *(NotImplemented, Ellipsis, Parameter.empty, Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD),
     *(Parameter.VAR_POSITIONAL, Parameter.KEYWORD_ONLY, Parameter.VAR_KEYWORD),
-    *(object, bool, int, float, str, bytes, tuple, list, dict, set, frozenset, deque, Counter),
+    *(object, bool, int, float, str, bytes, tuple, list, dict, set, frozenset, deque, Counter, *_NUMBERS),
 )
 
 
@@ -42,17 +44,42 @@ class Copied(NamedTuple):
     fill: Callable[[Any, Parts], object] = lambda _value, _items: None
 
 
-class ReadOnlyList(list[object]):
-    """An input of a policy, as the core has it."""
+def _on_items(operation: Callable[[Any, Any], object]) -> Any:
+    return lambda self, other: operation(self._items, other)
 
-    def _refuse(self, *_args: object, **_named: object) -> NoReturn:
-        raise TypeError("this input is read-only; list(...) of it is a copy that you can change")
 
-    __setitem__ = __delitem__ = append = extend = insert = pop = remove = clear = sort = reverse = _refuse
-    __iadd__, __imul__ = list.__add__, list.__mul__  # type: ignore[assignment]
+class ReadOnlyList(Sequence[Any]):
+    """An input of a policy, as the core has it. It is no list, because `heapq` could change that."""
+
+    __slots__ = ("_items",)
+    __eq__, __ne__, __lt__, __le__, __gt__, __ge__ = map(_on_items, (eq, ne, lt, le, gt, ge))
+    __add__, __mul__, __rmul__, __contains__ = map(_on_items, (add, mul, mul, contains))
+    __hash__ = None  # type: ignore[assignment]
+
+    def __init__(self, items: Iterable[object]) -> None:
+        self._items = list(items)
+
+    def __len__(self) -> int:
+        return len(self._items)
+
+    def __getitem__(self, index: Any) -> Any:
+        return self._items[index]
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(self._items)
+
+    def __radd__(self, other: list[object]) -> list[object]:
+        return other + self._items
+
+    def __repr__(self) -> str:
+        return repr(self._items)
 
     def __reduce__(self) -> Parts:
-        return list, (list(self),)
+        return list, (self._items,)
+
+    def copy(self) -> list[object]:
+        """The values as a list."""
+        return self._items.copy()
 
 
 class DrawnRandom(RunRandom):
@@ -120,7 +147,9 @@ def _empty(layout: Any, shape: tuple[int, ...]) -> Array:
 
 
 def _fill_array(array: Array, items: Parts) -> None:
+    array.flags.writeable = True
     array[...] = np.frombuffer(items[0], array.dtype).reshape(array.shape)
+    array.flags.writeable = items[1]
 
 
 def _number(layout: str, data: bytes) -> object:
@@ -129,6 +158,11 @@ def _number(layout: str, data: bytes) -> object:
 
 def _parameter(name: str, kind: Any, default: object) -> Parameter:
     return Parameter(name, kind, default=default)
+
+
+def _of_policy_class(policy: PolicyClass) -> list[object]:
+    POLICIES[id(policy.code)] = policy.code
+    return [getattr(policy, field.name) for field in dataclasses.fields(policy)]
 
 
 def _policy_class(*parts: Any) -> PolicyClass:
@@ -143,7 +177,6 @@ def _policy(kind: PolicyClass | None, *parts: Any) -> Policy:
     return Policy(*parts)
 
 
-_NUMBERS = [np.dtype(code).type for code in "?bhilqBHILQefdgFDMm"]
 COPIED: dict[type, Copied] = {
     list: Copied(_nothing, list, tuple, _fill_list),
     set: Copied(_nothing, set, tuple, _fill_set),
@@ -151,7 +184,7 @@ COPIED: dict[type, Copied] = {
     defaultdict: Copied(lambda one: [one.default_factory], defaultdict, _of_dict, _fill_dict),
     deque: Copied(lambda one: [(), one.maxlen], deque, tuple, _fill_list),
     bytearray: Copied(_nothing, bytearray, tuple, _fill_list),
-    np.ndarray: Copied(_layout, _empty, lambda one: (one.tobytes(),), _fill_array),
+    np.ndarray: Copied(_layout, _empty, lambda one: (one.tobytes(), one.flags.writeable), _fill_array),
     **dict.fromkeys(_NUMBERS, Copied(lambda one: [one.dtype.str, one.tobytes()], _number)),
     np.str_: Copied(lambda one: [str(one)], np.str_),
     frozenset: Copied(lambda one: [tuple(one)], frozenset),
@@ -167,8 +200,6 @@ COPIED: dict[type, Copied] = {
     Message: Copied(lambda one: [packed(pack(one))], lambda data: unpack(unpacked(data))),
     _core.ReadOnlyList: Copied(lambda one: [tuple(one)], ReadOnlyList),
     Parameter: Copied(attrgetter("name", "kind", "default"), _parameter),
-    PolicyClass: Copied(
-        attrgetter(*(field.name for field in dataclasses.fields(PolicyClass))), _policy_class
-    ),
+    PolicyClass: Copied(_of_policy_class, _policy_class),
     Policy: Copied(lambda one: [one._class(), one.text, one._decision, one._made_of], _policy),
 }

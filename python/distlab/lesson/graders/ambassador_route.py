@@ -14,7 +14,7 @@ from typing import cast
 from distlab._base.checks import short
 from distlab._base.stand_in import beside_code
 from distlab.lesson._finding import Finding, Goal
-from distlab.lesson.graders.memory import names_in
+from distlab.lesson.graders.memory import names_in, rests_on_report
 from distlab.lesson.graders.seeds import varied
 
 Table = dict[str, list[str]]
@@ -110,6 +110,7 @@ def _places(rule: Rule, percent: int, network: int = 0, step: int = 1) -> dict[s
 def _mistakes(rule: Rule) -> Iterator[tuple[str, dict[str, Place]]]:
     """What is wrong, each with the routes that show it."""
     before: dict[str, Place] = {}
+    rests_on_report(rule, "how the code would route in another pod")
     other = _another_pod(rule)
     for percent in PERCENTS:
         now = _places(rule, percent)

@@ -14,7 +14,7 @@ from functools import partial
 from types import CellType, CodeType, FunctionType, SimpleNamespace
 from typing import NamedTuple
 
-from distlab._base.stand_in import beside_code
+from distlab._base.stand_in import beside_code, link_of
 
 
 class Place(NamedTuple):
@@ -23,6 +23,12 @@ class Place(NamedTuple):
     name: str
     contents: Callable[[], list[object]]
     restore: Callable[[], object]
+
+
+def rests_on_report(rule: object, what: str) -> None:
+    """Let `distlab grade` say that only the learner's process can check this, by looking into their code."""
+    if (link := link_of(rule)) is not None:
+        link.reported = what
 
 
 def names_in(code: CodeType) -> Iterator[str]:

@@ -16,7 +16,7 @@ import numpy as np
 from distlab._base.checks import short
 from distlab._base.stand_in import beside_code
 from distlab.lesson._finding import Finding, Goal
-from distlab.lesson.graders.memory import forgetting
+from distlab.lesson.graders.memory import forgetting, rests_on_report
 from distlab.lesson.graders.seeds import varied
 
 NUMBERS_MAX = 10  # in a partial result
@@ -99,6 +99,7 @@ def grader(rule: Rule) -> Finding:
                 run=f"| a mapper reads | its combiner sends |\n|---|---|\n{rows}\n"
                 f"The reducer combines these to `{short(partial)}`, and finishes with `{short(result)}`.",
             )
+    rests_on_report(rule, "what the code remembers, and the size of its own objects")
     with forgetting(rule) as changed:
         partial = _reduce(rule, [[k + 0.5 for k in range(1000)]])
         size, expected = _size(partial), copy.copy(rule().finish(copy.deepcopy(partial)))
