@@ -4,22 +4,12 @@ import csv
 import json
 from pathlib import Path
 
-import pytest
-
 import sealed_lessons
 from distlab import _core, cli
 from distlab._base import curriculum
 from distlab._base.editions import source_of
 from distlab.cli import copies
 from distlab.lesson import _record, _sources
-
-MANY_CALLS = ("L06.01", "L06.05", "L09.08", "L09.09", "L12.04", "project-1", "project-2", "project-3")
-
-
-def skip_if_slow(lesson, request):
-    """Only the whole walk grades the lessons whose calls across processes take a minute."""
-    if lesson in MANY_CALLS and request.config.getoption("sample") is not None:
-        pytest.skip("optional: too slow for a sample; make test-whole runs it")
 
 
 def code_cell(source, outputs=()):
@@ -50,10 +40,10 @@ class Copy:
         self.cells = self.notebook["cells"]
 
     def write(self, code, above=(), below=()):
-        """Replace the definitions in the cell of the answer, and add cells around it."""
+        """Answer with this code, and add cells around it. It may use what the starting cell has defined."""
         (k,) = (k for k, cell in enumerate(self.cells) if is_answer(cell))
-        call = source_of(self.cells[k]).strip().rpartition("\n")[2]
-        self.cells[k : k + 1] = map(code_cell, [*above, f"{code}\n{call}", *below])
+        starter, _, call = source_of(self.cells[k]).strip().rpartition("\n")
+        self.cells[k : k + 1] = map(code_cell, [starter, *above, f"{code}\n{call}", *below])
         return self
 
     def record(self, task, *answers, **more):
@@ -64,6 +54,9 @@ class Copy:
         output = {"output_type": "display_data", "data": {}, "metadata": {_record.KEY: entry}}
         self.cells.append(code_cell("", [output]))
         return self
+
+    def code(self):
+        return [source_of(cell) for cell in self.cells if cell["cell_type"] == "code"]
 
     def text(self):
         return json.dumps(self.notebook)

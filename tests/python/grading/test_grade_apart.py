@@ -7,6 +7,7 @@ import io
 import os
 import pickle
 import random
+from collections import abc
 from fractions import Fraction
 from functools import partial
 from typing import NamedTuple
@@ -22,7 +23,7 @@ from distlab._grading import installed, limits, rules, starting
 from distlab._grading.link import HEADER, Broken, Link
 from distlab.lesson import Finding, Goal, _lab_tasks, _sources
 from distlab.lesson.labs.github_2023 import GitHub2023
-from handing_in import skip_if_slow
+from handing_in import Copy
 
 ALLOWED = limits.Limits(60, 2**30)
 
@@ -108,6 +109,12 @@ USES = {
     "seeded": (lambda f: f(), "import random\ndef f(): return random.random(), np.random.rand()"),
     "own exception": (caught, "class Gone(KeyError): pass\ndef f(): raise Gone('a')"),
     "given exception": (lambda f: f({}.pop), "def f(g):\n  try: g(1)\n  except KeyError as e: return e.args"),
+    "view": (lambda f: isinstance(f(), abc.Set), "def f(): return {1: 2}.keys()"),
+    "type of numbers": (lambda f: f(np.zeros), "def f(make): return make(1, np.int8)"),
+    "plain values": (
+        lambda f: [f(one) for one in (-0.0, np.nan, -(2**70), True, None, b"\x80", "\0é", "\ud800")],
+        "def f(one): return one",
+    ),
     "inspected": (lambda f: [inspect.signature(f), inspect.getsource(f), f.__doc__], "def f(a, b=2): 'Doc.'"),
 }
 
@@ -126,6 +133,11 @@ def retried(policy):
 
 def echoed(node):
     return dl.Cluster(nodes=[node], workload="echo", duration=0.1).run(seed=1).valid
+
+
+def balanced(policy):
+    run = dl.run("services.load_balancer", balancer=policy, servers=4, duration=0.2, warmup=0, seed=1)
+    return run.fingerprint
 
 
 POLICY = """
@@ -152,6 +164,55 @@ def test_a_policy_makes_the_same_run(policy):
     assert found["result"] == "right", found
 
 
+BALANCER = """
+class f:
+    def __init__(self): self.pick = 0
+    def pick(self, replicas, random):
+        r = replicas
+        uses = r, r[1:], r[-1], r + r, [9] + r, 2 * r, r == r.copy(), r < r, r >= [0], 2 in r, r.index(2)
+        uses += np.array(r), r * np.ones(4), r != np.ones(4), [*reversed(r)], isinstance(r, list | tuple)
+        return (sum(repr(uses).encode()) % random.randrange(9, 99) + random.sample(r, 2)[1]) % 4
+"""
+
+
+def test_a_policy_gets_the_same_sequences_and_may_hide_its_method():
+    assert both_ways(balanced, BALANCER)["result"] == "right"
+
+
+NODES = {
+    "long list": """
+  def on_start(self): self.log = [{"seen": [k]} for k in range(15)]
+  def work(self, m):
+    (log := self.log).append({"seen": [m, {1}]})
+    self.persist()
+    log[self.random.randrange(15)]["seen"].append(1)
+    if len(log) > 18: del log[self.random.choice([15, 17]):]""",
+    "one list twice": """
+  def on_start(self): self.a = self.b = []; self.persist()
+  def work(self, m): self.a.append(1)""",
+    "found handler": """
+  def work(self, m): self.send("n0", "other")
+  def __getattr__(self, name): return len if name == "on_other" else object.__getattribute__(self, name)""",
+}
+
+
+@pytest.mark.parametrize("name", NODES)
+def test_nodes_have_the_same_states_after_crashes(name):
+    def use(node):
+        class Watched(node):
+            def on_echo(self, message):
+                getattr(self, "log", [0])[0] = {"seen": [self.now]}
+                super().on_echo(message)
+
+        states, faults = [], {"duration": 0.5, "heal_time": 0.1, "crash_rate": 5, "restart": 0.01}
+        look = [lambda nodes: states.append(repr(list(map(vars, nodes.values()))))]
+        dl.Cluster(nodes=[node, Watched], workload="echo", invariants=look, **faults).run(seed=1)
+        return states
+
+    code = "class f(dl.Node):\n  def on_echo(self, m): self.work(m); self.reply(m, 'echo_ok', echo=m['echo'])"
+    assert both_ways(use, code + NODES[name])["result"] == "right"
+
+
 @pytest.mark.parametrize("name", ["broadcast", "key_value", "raft"])
 def test_nodes_make_the_same_run(name):
     module = getattr(exercises, name)
@@ -172,6 +233,9 @@ def test_nodes_make_the_same_run(name):
         (lambda f: f().go(int), "class f:\n  def go(self, g):\n    g('x')", "line 3: invalid literal"),
         (lambda f: f(1), "def f(): pass", "takes 0 positional"),
         (lambda f: f(), "N = 1\nf = N / 0", "line 2: division"),
+        (lambda f: f().n(), "class f:\n  def __init__(s): s.n = 1\n  def n(s): pass", "is not callable"),
+        (lambda f: f(np.broadcast_to(1, 3)), "def f(a): a[0] = 2", "read-only"),
+        (balanced, "def f(): return absent", "NameError: name 'absent'"),
         (retried, "def f(attempts): return 1", "has no input 'attempts'"),
         (retried, "def f(attempt): return 'soon'", "Your code runs"),
         (echoed, "class f(dl.Node):\n  def on_echo(self, m):\n    m['absent']", "line 3"),
@@ -179,11 +243,46 @@ def test_nodes_make_the_same_run(name):
         (echoed, "class f(dl.Node):\n  def on_start(self): self.total", "Set self.total in on_start"),
         (echoed, "class f(dl.Node):\n  def __init__(self): pass", "cannot have __init__"),
     ],
-    ids=range(10),
+    ids=range(13),
 )
 def test_a_mistake_has_the_same_words(use, code, said):
     found = both_ways(use, code)
     assert said in found["why"] + found["detail"]
+
+
+@pytest.mark.parametrize(
+    ("code", "why"),
+    [
+        (FROZEN + "import pickle\ndef f(): return pickle.dumps(K(1))", ""),
+        ("class E(Exception): __str__ = None\ndef f(): raise E", "It raises E"),
+        (
+            "def f(pair=()):\n  for k in range(5000): pair = k, pair\n  return pair",
+            "Its data or its calls are nested too deeply",
+        ),
+    ],
+    ids=["pickled", "no text", "deep"],
+)
+def test_an_unusual_answer_gets_its_own_reason(code, why):
+    rule = rule_of(lambda f: Finding(Goal("Runs", bool(f()))))
+    ((_, found),) = limits.results([partial(rules.grade_code, rule, [code], [])], ALLOWED)
+    assert found["why"] == why
+
+
+@pytest.mark.parametrize("name", ["L13.02", "L14.04"])
+def test_a_verdict_says_what_only_the_process_of_the_learner_has_checked(name):
+    lesson = installed.load(editions.installed(name)[0])
+    (task,) = lesson.tasks.values()
+    found = rules.grade_code(lesson.rule(task), Copy(name).write(task.key["answer"]).code(), [])
+    assert found["result"] == "right" and "in the learner's own process" in found["detail"]
+
+
+@pytest.mark.skipif(not starting.FORKS, reason="optional: only Linux lets a process choose its core")
+def test_a_judge_shares_a_core_with_its_learner_and_with_no_other_judge():
+    def job():
+        return {"cores": [*os.sched_getaffinity(0), *limits.learner.link.run(os.sched_getaffinity, 0)]}
+
+    pairs = {tuple(found["cores"]) for _, found in limits.results([job, job], ALLOWED)}
+    assert len(pairs) == min(2, len(os.sched_getaffinity(0))) and all(one == other for one, other in pairs)
 
 
 DESIGN = """
@@ -224,15 +323,17 @@ def has_rule(edition):
 @pytest.mark.sampled(55)
 def test_the_answers_of_a_lesson_get_the_same_verdicts(name, request):
     """A sample takes one wrong answer. `test_grade_every_lesson.py` has the key's."""
-    skip_if_slow(name, request)
     lesson, sample = installed.load(editions.installed(name)[0]), request.config.getoption("sample")
     for task in (task for task in lesson.tasks.values() if not task.fields()):
         wrong = _sources.answer_key(lesson.entry)["tasks"][task.name]["wrong"]
         for code in [task.key["answer"], *wrong] if sample is None else [wrong[sample % len(wrong)]]:
-            given = lesson.rule(task), [lesson.as_cell(task, code)], []
+            given = lesson.rule(task), Copy(name).write(code).code(), []
             jobs = [partial(grade, *given) for grade in (rules.grade_code, rules.grade_together)]
             (_, one), (_, other) = limits.results(jobs, ALLOWED._replace(seconds=600))
-            assert one == other
+            if code == task.key["answer"]:
+                assert one["result"] == other["result"] == "right"
+            else:
+                assert one == other and one["result"] != "right" and "NameError" not in str(one)
 
 
 @pytest.mark.parametrize("forks", sorted({starting.FORKS, False}))
