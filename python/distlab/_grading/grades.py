@@ -221,7 +221,7 @@ def _grade_rule(grades: Grades, column: Column, work: Sequence[Submission], less
             column.grades |= {one.learner: Grade(UNGRADED, why, key.get("detail", "")) for one in work}
             return
         hidden = key["hidden"]
-        check, caveat = (check, "") if key["is_apart"] else (rules.grade_together, TOGETHER)
+        check, caveat = (check, key["detail"]) if key["is_apart"] else (rules.grade_together, TOGETHER)
         needs = math.ceil(MARGIN * (1 + len(hidden)) * key["seconds"])
         allowed = allowed._replace(seconds=max(allowed.seconds, needs))
     if column.caveat != TOGETHER:  # that of another edition stays

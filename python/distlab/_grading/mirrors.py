@@ -217,6 +217,12 @@ def mirror(link: Link, about: Description) -> tuple[type, type]:
         names["__class__"] = property(lambda _: nearest)
     if nearest is types.FunctionType:
         names |= {"__get__": _bound, "__doc__": property(lambda one: link.ask("get", one, "__doc__"))}
+    # These built-in operators refuse a stand-in as their other operand.
+    if nearest is list:
+        names.setdefault("__radd__", lambda one, other: other + list(one))
+    if known[0] is types.SimpleNamespace:
+        names["__eq__"] = lambda one, other: isinstance(other, nearest) and vars(one) == vars(other)
+        names["__ne__"] = object.__ne__
     made = Mirror(about.name, (StandIn, base), names)
     return (known[0] or made) if base is not object else made, made
 

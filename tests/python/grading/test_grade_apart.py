@@ -10,6 +10,7 @@ import random
 from collections import abc
 from fractions import Fraction
 from functools import partial
+from types import SimpleNamespace
 from typing import NamedTuple
 
 import numpy as np
@@ -109,6 +110,11 @@ USES = {
     "seeded": (lambda f: f(), "import random\ndef f(): return random.random(), np.random.rand()"),
     "own exception": (caught, "class Gone(KeyError): pass\ndef f(): raise Gone('a')"),
     "given exception": (lambda f: f({}.pop), "def f(g):\n  try: g(1)\n  except KeyError as e: return e.args"),
+    "own list": (lambda f: [1] + f([2]), "class f(list): pass"),
+    "namespace": (
+        lambda f: [(f(k) == SimpleNamespace(a=1), SimpleNamespace(a=1) != f(k)) for k in (1, 2)],
+        "import types\ndef f(k): return types.SimpleNamespace(a=k)",
+    ),
     "view": (lambda f: isinstance(f(), abc.Set), "def f(): return {1: 2}.keys()"),
     "type of numbers": (lambda f: f(np.zeros), "def f(make): return make(1, np.int8)"),
     "plain values": (
