@@ -84,7 +84,6 @@ def test_the_worked_solution_passes(grader, node):
     assert grader(node).ok
 
 
-@pytest.mark.sampled(3)
 @pytest.mark.parametrize(("grader", "node", "said"), MISTAKES, ids=[one[1].__name__ for one in MISTAKES])
 def test_a_mistake_fails_in_the_trial_that_is_made_for_it(grader, node, said):
     found = grade_rule(grader, node)
@@ -97,7 +96,6 @@ def test_a_failure_shows_its_run_and_the_line_that_repeats_it():
     assert again.valid is False and again.why in found.note and found.judged()["evidence"]["scene"]
 
 
-@pytest.mark.sampled(3)
 @pytest.mark.parametrize("name", STAGES)
 def test_notebook(nursery, name, tmp_path):
     path = FOLDER / STAGES[name]["path"]
