@@ -224,7 +224,7 @@ class _Repeated:
             played=None if request.changes else run._recording,
         )
         raw, ids = again._scene or (b"", ())
-        return Take(read(raw), {}, {"verdict": again.verdict}, ids)
+        return Take(read(raw), {}, {"verdict": again.verdict.removesuffix(".")}, ids)
 
 
 def run_key(
