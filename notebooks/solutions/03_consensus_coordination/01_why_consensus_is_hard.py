@@ -78,3 +78,11 @@ def check_rounds_of_coins():
 
 def numbers():
     says("In random order, only # % are", 100 * (1 - by_chance.mean("decided")[3]))
+
+
+def claim_start():
+    """This needs a start with both values, and with 1 in the majority."""
+    starts = dl.sweep(
+        "consensus.binary", processes=5, ones=range(6), adversary="bivalent", rounds_max=20, reps=20, seed=1
+    )
+    assert list(starts.mean("decided")) == [1, 1, 1, 0, 0, 1]
