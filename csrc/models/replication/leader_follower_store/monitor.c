@@ -309,6 +309,30 @@ uint64_t dlab_leader_follower_store_driver_recovered(void *arg, const dlab_world
            d->outage.service != DLAB_LEADER_FOLLOWER_STORE_DOWN && d->failed_begun <= since;
 }
 
+/* A crash shortly before the end seems to lose nothing, because the old leader's disk still counts. Among
+ * crashes that recur at random, an unfinished one is normal. */
+static void warn_of_pending_failover(const dlab_leader_follower_store_driver *d, const dlab_world *w)
+{
+    if (w->nodes[d->leader].status != DLAB_NODE_DOWN ||
+        d->store->params.failover == DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE)
+        return;
+    for (size_t k = 0; k < w->faults.row_count; k++)
+        if (w->faults.rows[k].kind == DLAB_FAULT_CRASH && w->faults.rows[k].rate > 0) return;
+    uint32_t survivors = 0, copied = 0, at_risk = 0;
+    for (uint32_t i = 0; i < d->store->copies; i++) {
+        if (w->nodes[i].status == DLAB_NODE_DOWN) continue;
+        const uint32_t held = held_by(d, w, i);
+        if (held > copied) copied = held;
+        survivors++;
+    }
+    for (uint32_t k = held_by(d, w, d->leader); k > copied; k--)
+        at_risk += d->true_log[k] != 0 && d->writes[d->true_log[k]].state == LEADER_FOLLOWER_ACKNOWLEDGED;
+    dlab_happened(d->ctx, "failover", survivors > 0 && at_risk > 0,
+                  "the measured time ends before a failover, so lost may leave out acknowledged writes that "
+                  "no running server has (%u): measure for longer after the crash",
+                  at_risk);
+}
+
 void dlab_leader_follower_store_driver_measured(void *arg, dlab_world *w, int64_t end)
 {
     dlab_leader_follower_store_driver *d = arg;
@@ -317,6 +341,7 @@ void dlab_leader_follower_store_driver_measured(void *arg, dlab_world *w, int64_
     const int64_t now = dlab_world_now(w);
     const double measured = dlab_seconds(now - d->from);
     d->over = true;
+    warn_of_pending_failover(d, w);
     dlab_leader_follower_store_outage_end_silence(&d->outage, end);
     m->unavailability = dlab_seconds(d->outage.total);
     if (d->lapsed_at >= 0) fall_back(d, now, false);
