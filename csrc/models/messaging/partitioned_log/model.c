@@ -176,12 +176,31 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_log_check(&p->log, pool, err);
 }
 
+/* Steady overload of a fixed group. A short burst builds a backlog on purpose, and a run without heal_time
+ * does not ask the group to catch up. */
+static void warn_of_overload(const params *p, const dlab_pool *pool, dlab_warnings *to)
+{
+    enum { BURST_SECONDS = 10, BACKLOG_LEAST = 100 };
+    const dlab_consumers_params *g = &p->group;
+    const dlab_workload *load = &p->log.workload;
+    if (g->consumers == 0 || g->scaling.autoscaler != DLAB_SCALER_NONE || g->group_plan.count > 0 ||
+        g->change_at >= 0 || load->profile != DLAB_PROFILE_STEADY || load->arrival_times.count > 0 ||
+        p->txn.transaction_interval > 0 || p->log.duration < BURST_SECONDS || p->log.heal_time == 0)
+        return;
+    const double active = fmin((double)g->consumers, (double)(p->log.partitions + p->log.partitions_added));
+    const double each = dlab_distribution_mean(&g->service, pool) + g->poll_cost / (double)g->poll_records;
+    if (each > 0 && (load->arrival_rate - active / each) * p->log.duration >= BACKLOG_LEAST)
+        dlab_warn(to,
+                  "the consumers process at most %.4g records/s, less than arrival_rate = %g/s: "
+                  "consumer_wait and the lag grow with duration",
+                  active / each, load->arrival_rate);
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     const dlab_consumers_scaling *scaling = &p->group.scaling;
     const double end = p->log.duration + p->log.heal_time;
-    (void)pool;
     if (p->log.heal_time == OPEN_END) return; /* these warnings need the load and the length of the run */
     if (p->scenario == SCENARIO_CLUSTER && p->group.consumers > 0 &&
         scaling->autoscaler != DLAB_SCALER_NONE && scaling->scale_period > end)
@@ -195,6 +214,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
         dlab_warn(to,
                   "max_in_flight hardly matters while replies arrive within linger and batches do not fill: "
                   "raise delay or arrival_rate");
+    if (p->scenario == SCENARIO_CLUSTER) warn_of_overload(p, pool, to);
     dlab_log_warn(&p->log, to);
 }
 

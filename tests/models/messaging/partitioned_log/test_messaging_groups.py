@@ -308,3 +308,12 @@ def test_what_only_a_search_reads_changes_the_search_and_is_warned_of_in_a_run(m
     assert states[0] != states[1]
     with pytest.warns(dl.DistlabWarning, match="only if schedules are searched"):
         dl.run(LOG, duration=0.1, **{"explored": "group"} if "explored" in more else more)
+
+
+@pytest.mark.filterwarnings("error:.*process at most")
+def test_a_single_run_warns_of_consumers_that_cannot_keep_up():
+    load = {"arrival_rate": 30, "service": "100ms", "duration": 30}
+    for consumers, partitions in [(2, 4), (4, 2)]:
+        with pytest.warns(dl.DistlabWarning, match="at most 20 records/s"):
+            assert run(load, consumers=consumers, partitions=partitions).consumer_wait_mean > 3
+    assert run(load, consumers=4, partitions=4).consumer_wait_mean < 1
