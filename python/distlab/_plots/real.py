@@ -99,6 +99,17 @@ def _has_setting(sweep: Sweep, parameters: np.void, field: Field, row: Measured)
     return _same(_in_si(own, field), _in_si(row.parameters.get(field.name, field.default), field))
 
 
+def _differs(sweep: Sweep, name: str, own: object, row: Measured) -> bool:
+    """Whether a fixed parameter has another value in a measurement. Tables are not compared."""
+    field, measured = dim_field(sweep, name), _value(sweep, name, row)
+    if isinstance(own, Distribution):
+        theirs = None if measured is None else params.convert(sweep.model, field, measured)
+        if isinstance(theirs, Distribution) and own.kind == theirs.kind == "constant":
+            return not _same(own.mean, theirs.mean)
+        return own != theirs
+    return bool(isinstance(own, (int, float, np.number)) or field.get("choices")) and not _same(own, measured)
+
+
 def _point(sweep: Sweep, plan: Plan, column: str, row: Measured) -> Point | None:
     if row.model != sweep.model.name or row.metric != column or math.isnan(row.real):
         return None
@@ -113,9 +124,7 @@ def _point(sweep: Sweep, plan: Plan, column: str, row: Measured) -> Point | None
     other = [
         name
         for name in dict.fromkeys([*row.parameters, *sweep.changed, *sweep.picked])
-        if name in fixed
-        and (isinstance(fixed[name], (int, float, np.number)) or dim_field(sweep, name).get("choices"))
-        and not _same(fixed[name], _value(sweep, name, row))
+        if name in fixed and _differs(sweep, name, fixed[name], row)
     ]
     return Point(x, line, other, row)
 

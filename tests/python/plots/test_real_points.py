@@ -32,6 +32,15 @@ def test_a_label_stands_for_a_constant_time():
     assert [x for x, _ in found] == [1]
 
 
+@pytest.mark.parametrize(
+    ("delay", "differs"), [("50ms", False), (0.05, False), ("20ms", True), ("exponential(50ms)", True)]
+)
+def test_the_note_names_a_distribution_that_differs(delay, differs):
+    sweep = locks(clients=8, recipe=RECIPES, delay=delay)
+    note = sweep.plot(y="notifications", real=dl.measurements("zookeeper", "lock")).figure.get_supxlabel()
+    assert "diamonds" in note and ("delay" in note.replace(",", " ").split()) == differs
+
+
 def test_the_number_of_a_bar_stands_above_its_diamond():
     row = dl.measurements("zookeeper", "lock", "notifications", recipe="herd_lock")[0]
     sweep = locks(clients=8, recipe=RECIPES)
