@@ -361,13 +361,16 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
-    (void)pool;
     const dlab_clients clients = { .clients = p->clients, .client_rate = p->client_rate };
     char text[DLAB_ERROR_TEXT];
     dlab_multi_region_warn(&p->store, to);
     if (dlab_takes_time(&p->outage) && !is_lost(p))
         dlab_warn(to, "outage_start = %g s is not before duration = %g s: no region is lost", p->outage_start,
                   p->duration);
+    const bool fails_over = is_lost(p) && dlab_distribution_mean(&p->outage, pool) > p->store.detect;
+    if (fails_over && p->outage_start + p->store.detect > p->duration)
+        dlab_warn(to, "the run ends before the outage is detected, so the results leave out the failover and "
+                      "the writes that it loses; raise duration");
     if (dlab_clients_warn(&clients, p->warmup, p->duration, text, sizeof text)) dlab_warn(to, "%s", text);
 }
 

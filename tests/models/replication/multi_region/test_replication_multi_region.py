@@ -319,3 +319,8 @@ def test_rows_of_a_geography_beyond_the_default_number_of_regions_warn() -> None
     with pytest.warns(dl.DistlabWarning, match="regions = 3 uses only the first rows of geography"):
         dl.run(MODEL, geography=dl.table(rows), **CALM)
     assert not dl.run(MODEL, geography=dl.table(rows), regions=None, **CALM).remarks
+
+
+def test_a_run_that_ends_before_the_failover_warns():
+    with pytest.warns(dl.DistlabWarning, match="ends before the outage is detected"):
+        assert dl.run(MODEL, **CRASH | {"duration": 70}).lost == 0
