@@ -42,7 +42,7 @@ OPERATORS = frozenset(
 )
 _OPEN = OPERATORS | {"__name__", "__qualname__", "_asdict", "_replace", "_make", "_fields"}
 _TYPES = {one.__name__: one for one in vars(types).values() if isinstance(one, type)}
-_TYPES |= {type(view).__name__: type(view) for view in ({}.keys(), {}.values(), {}.items())}
+_TYPES |= {type(view).__name__: type(view) for view in (_TYPES.keys(), _TYPES.values(), _TYPES.items())}
 POLICIES: dict[int, object] = {}  # by id: the code that this process has given to the other's engine
 
 
