@@ -87,7 +87,7 @@ const dlab_field dlab_log_pipeline_fields[] = {
     FIELD(backend_down_for, DLAB_SIMULATED, .dflt = 30, .high = 300, .when = "backend_down_at",
           .label = "Length of the store outage", .doc = "Time for which the store stays down."),
     FIELD(flush_retries, .dflt = 1, DLAB_OFF(-1), .max = 1000, .high = 10, .when = OUTAGE,
-          .label = "Retries per chunk",
+          .label = "Retry limit per chunk",
           .doc = "Retries before the agent abandons a chunk, the lines read in one second. None: no limit."),
     FIELD(flush_retry_wait, .unit = "s", .dflt = 10, .min = 1e-3, .max = 1e6, .low = 1, .high = 60,
           .when = "(" OUTAGE ") and flush_retries", .label = "Time between retries",

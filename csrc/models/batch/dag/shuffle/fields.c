@@ -23,7 +23,7 @@ const dlab_field dlab_shuffle_fields[] = {
     DLAB_FIELD(params, reducers, TASKS, .dflt = 10, .doc = "Number of tasks that share the keys."),
     DLAB_FIELD(params, combiner, .doc = "Whether a mapper folds its records of a key before it sends them."),
     DLAB_FIELD(params, combiner_keys, DLAB_OFF(0), .min = 1, .max = 1e7, .low = 10, .high = 1e5,
-               .log_scale = true, .when = "combiner", .label = "Keys held by a combiner",
+               .log_scale = true, .when = "combiner", .label = "Key limit of a combiner",
                .doc = "Number of keys that a combiner holds before it sends them all. None: no limit."),
     DLAB_FIELD(params, partitioner, .choices = DLAB_NAMES(DLAB_PARTITIONERS),
                .doc =
