@@ -70,3 +70,16 @@ def test_a_sweep_gives_each_warning_once_with_its_first_point():
     )
     assert overload.sentence.startswith("load 1.5") and overload.sentence.endswith("(at point 0 and 1 more)")
     assert "too early" in early.sentence and early.rows == (2,)
+
+
+def test_points_with_the_same_sentence_are_all_counted():
+    quorums = {"acceptors": 5, "phase1_quorum": [2, 3, 4], "phase2_quorum": [2, 3, 4]}
+    said = notices(dl.sweep, "consensus.paxos", **quorums, reps=1)
+    (unsafe,) = (notice for notice in said if "two values can be chosen" in notice.sentence)
+    assert unsafe.sentence.endswith("(at point 0 and 2 more)")
+
+
+def test_a_count_that_leaves_points_out_says_so():
+    said = notices(dl.sweep, "queueing.station", arrival_rate=150, jobs=list(range(100, 400)), reps=1)
+    (overload,) = (notice for notice in said if notice.sentence.startswith("load 1.5"))
+    assert overload.sentence.endswith("(at point 0 and at least 255 more)")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
+from typing import NamedTuple
 
 import numpy as np
 
@@ -13,6 +14,7 @@ from distlab._inputs import dotted
 from distlab._inputs.model import Model
 
 POINTS_MAX = 64  # of a sweep that are examined, spread over its grid
+COUNTED_MAX = 256  # points that are examined to count those with a warning
 WITHOUT_NUMBERS = str.maketrans("", "", "0123456789.e+-s")  # and without their plurals
 
 
@@ -39,20 +41,45 @@ def of_sweep(model: Model, rows: Array, pool: Sequence[Array], quiet: Collection
     return said
 
 
-def grouped(said: Sequence[Notice]) -> list[tuple[list[Notice], int]]:
-    """For notices that differ only in their numbers: those of the first point, and how many others."""
+class Group(NamedTuple):
+    """Notices that differ only in their numbers."""
+
+    first: list[Notice]  # those of the first point
+    points: int  # how many have one of them; 0 if they are about the whole sweep
+    is_exact: bool  # otherwise, points that were not examined may have one too
+
+
+def grouped(said: Sequence[Notice], model: Model, rows: Array, pool: Sequence[Array]) -> list[Group]:
+    """The groups among the notices about these points.
+
+    The core names only the first point of each sentence, so the points are asked again, one by one.
+    """
     alike: dict[str, list[Notice]] = {}
     for notice in said:
         alike.setdefault(notice.sentence.translate(WITHOUT_NUMBERS), []).append(notice)
-    firsts = [[notice for notice in group if notice.rows == group[0].rows] for group in alike.values()]
-    return [(first, len(group) - len(first)) for first, group in zip(firsts, alike.values(), strict=True)]
+    points = {words: {k for notice in group for k in notice.rows} for words, group in alike.items()}
+    rows = rows.reshape(-1)
+    start = min((k for notice in said for k in notice.rows), default=rows.size)
+    later = range(start, rows.size)
+    for k in later[:COUNTED_MAX]:
+        for notice in _of_point(model, rows[k : k + 1], pool):
+            if some := points.get(notice.sentence.translate(WITHOUT_NUMBERS)):
+                some.add(k)
+    left = later[COUNTED_MAX:]
+    return [
+        Group([one for one in group if one.rows == group[0].rows], len(some), all(k in some for k in left))
+        for group, some in zip(alike.values(), points.values(), strict=True)
+    ]
 
 
-def summed_up(said: Sequence[Notice]) -> list[Notice]:
+def summed_up(groups: Iterable[Group]) -> list[Notice]:
     """The first notices of each group, with the point that has them."""
     kept = []
-    for (*first, last), others in grouped(said):
-        more = f" and {others} more" if others else ""
+    for (*first, last), points, is_exact in groups:
+        if is_exact:
+            more = f" and {points - 1} more" if points > 1 else ""
+        else:
+            more = f" and at least {points - 1} more" if points > 1 else " and perhaps more"
         place = f" (at point {last.rows[0]}{more})" if last.rows else ""
         kept += [*first, last._replace(sentence=last.sentence + place)]
     return kept

@@ -10,7 +10,7 @@ from distlab import _core
 from distlab._base.aliases import Traced
 from distlab._base.checks import SEED_MAX, boolean, check_seed, integer, short, unknown, warn
 from distlab._base.vocabulary import PARAMETERS
-from distlab._engine.model_notices import of_sweep, summed_up
+from distlab._engine.model_notices import grouped, of_sweep, summed_up
 from distlab._engine.unused import Unused, fixed_by_preset
 from distlab._inputs import design
 from distlab._inputs import params as _params
@@ -177,7 +177,7 @@ def check_warnings(model, rows, pool, dims=(), quiet=()):
     voided = [notice for notice in every if notice.kind == "guarantee"]
     others = [notice for notice in every if notice.kind != "guarantee"]
     for said in filter(None, (others, voided)):
-        warn(*(summed_up(said) if dims else said))
+        warn(*(summed_up(grouped(said, model, rows, pool)) if dims else said))
     return [notice.names[0] for notice in others if notice.kind == "unused"] if model.components else []
 
 

@@ -119,10 +119,10 @@ def remarks(sweep: Sweep, said: Sequence[Said], quiet: Collection[str]) -> str:
     urgent = [notice for one in said for notice in one if notice.kind in (*WITHOUT_EFFECT, "left_out")]
     texts = [notice.sentence for notice in urgent]
     warned = of_sweep(sweep.model, sweep._rows, sweep._pool, quiet)
-    for first, others in grouped([notice for notice in warned if not (urgent and notice.kind == "unused")]):
-        texts.append(
-            sentences_of(first) + (f" ({others + 1} of {sweep.points} points)" if sweep.dims else "")
-        )
+    warned = [notice for notice in warned if not (urgent and notice.kind == "unused")]
+    for first, points, is_exact in grouped(warned, sweep.model, sweep._rows, sweep._pool):
+        count = f" ({'' if is_exact else 'at least '}{points} of {sweep.points} points)"
+        texts.append(sentences_of(first) + (count if sweep.dims and points else ""))
     return "; ".join(texts or map(sentences_of, said))
 
 
