@@ -14,7 +14,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import codes, grid, policy_text, units
 from distlab._base.aliases import Array, JsonObject
-from distlab._base.checks import naming, unknown
+from distlab._base.checks import naming, unknown, warn
 from distlab._base.descriptors import Field
 from distlab._inputs import design, dotted, params, policy_arguments
 from distlab._inputs.model import Model, find
@@ -109,7 +109,8 @@ class Figure:
         with contextlib.suppress(ValueError):
             return grid.locate(name, self.plan.coords[name], value)
         if value not in coords:
-            raise ValueError(f"start: {name} = {value} is not among its values {coords}")
+            warn(f"start: {name} = {value} is not among its values {coords}; the slider starts at the first")
+            return 0
         return coords.index(value)
 
     def _changed_by(self, name: str) -> list[str]:

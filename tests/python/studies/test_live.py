@@ -77,7 +77,6 @@ def test_settings_read_back():
         ({}, "several values"),
         ({"service": ["5ms", "exponential(5ms)"]}, "needs numbers"),
         ({"arrival_rate": [1, 2], "x": "servers"}, "x"),
-        ({"arrival_rate": [1, 2], "servers": [1, 2], "start": {"servers": 3}}, "not among"),
         ({"arrival_rate": [1, 2], "start": {"server": 3}}, "start"),
         ({"arrival_rate": np.linspace(1, 99, 500)}, "at most 400"),
     ],
@@ -110,5 +109,5 @@ def test_a_slider_starts_at_a_value_with_a_unit():
     axes = {"drift": [10, 100], "rtt": ["1ms", "2ms", "9ms"]}
     figure = Figure("clocks.physical", [], axes, "drift", None, {"rtt": "9ms"})
     assert figure.at == {"rtt": 2}
-    with pytest.raises(ValueError, match="start: rtt = .* is not among its values"):
-        Figure("clocks.physical", [], axes, "drift", None, {"rtt": "3ms"})
+    with pytest.warns(dl.DistlabWarning, match="start: rtt = .* is not among its values"):
+        assert Figure("clocks.physical", [], axes, "drift", None, {"rtt": "3ms"}).at == {"rtt": 0}
