@@ -239,3 +239,10 @@ def test_a_search_names_the_switch_of_a_parameter_only_if_the_parameter_changes_
         assert any(words in str(warning.message) for warning in said)
     with warnings.catch_warnings(action="error"):  # without a fault plan, recovery applies only in a search
         assert dl.search_schedules("consensus.lease_lock", recovery="empty", crashes=1).states > 0
+
+
+def test_a_verdict_names_no_size_of_a_variant_that_was_not_searched():
+    small = {"operations": 1, "timeouts": 0}
+    single = dl.search_schedules("consensus.lease_lock", **small)
+    assert "Made small with clients 2, renew none." in single.verdict and "stores" not in single.scope
+    assert "stores 3" in dl.search_schedules("consensus.lease_lock", **small, algorithm="redlock").verdict

@@ -237,6 +237,19 @@ def _name_the_switches(
     warn_unused([point], names)
 
 
+def _of_other_variants(wanted: Wanted, plan: design.Plan, given: Container[str]) -> set[str]:
+    """The search's own parameters that belong to a variant, such as an algorithm, that was not chosen.
+
+    Other conditions do not count: they may ask for faults, and a search has faults of its own.
+    """
+    model = wanted.model
+    own = tuple(name for name in wanted.params if name in wanted.presets and name not in given)
+    asked = tuple(name for name in own if name in model._conditional)
+    choices = {field.name for field in model.fields if field.type == "choice"}
+    found = _core.inapplicable(model.name, plan.rows.reshape(1), plan.pool, asked)
+    return {name for name, _, _, switches in found if switches and choices.issuperset(switches.split())}
+
+
 def _coverage(
     wanted: Wanted,
     given: Mapping[str, object],
@@ -271,12 +284,14 @@ def _of_model(
     seconds, strategy = time.perf_counter() - started, wanted.texts["strategy"]
     ignored = ignored_options(strategy, given | options) if more["replay"] is None else {}
     idle, undecided = _ignored(wanted, given, found, more)
-    coverage = _coverage(wanted, given, found, ignored | idle, undecided)
+    foreign = _of_other_variants(wanted, plan, given)
+    presets = {name: text for name, text in wanted.presets.items() if name not in foreign}
+    coverage = _coverage(wanted._replace(presets=presets), given, found, ignored | idle, undecided)
     _name_the_switches(wanted, given, idle, found, more)
     coverage.warn()
     known, entries = settings_of_a_search(), scope_defaults(found["scope_entries"])
     unread = {name for name, field in known.items() if field.group == SCOPE and name not in entries}
-    unread |= set(ignored_options(strategy, wanted.texts))
+    unread |= foreign | set(ignored_options(strategy, wanted.texts))
     said = {name: text for name, text in wanted.said(bug).items() if name in given or name not in unread}
     chosen = strategy if more["replay"] is None else REPLAY
     return ScheduleSearch(wanted.name, wanted.model.name, chosen, said, found, seconds, coverage)
