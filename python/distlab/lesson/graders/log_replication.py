@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Any
 
+from distlab._base.checks import warn
+from distlab._engine.run import run as simulate
 from distlab._stage.walk import Walk
+from distlab.lesson._activities import walk
 
 # S4 alone starts with an entry of term 2. Timeouts are equal, so the order of restarts decides who stands.
 SCRIPTED = {
@@ -59,6 +63,18 @@ def logs_at(run: Walk, time: float) -> dict[str, list[int]]:
         server: [terms[server][k + 1] for k in range(state_at(run, server, "last", time))]
         for server in sorted(terms)
     }
+
+
+def check_script(cluster: Mapping[str, Any], faults: object, *, with_no_op: bool) -> None:
+    """Warn unless the script for three copies of X has left the logs of the story when S4 is down."""
+    run = simulate("consensus.raft", **cluster, faults=faults, seed=1)
+    logs = logs_at(walk(run.show(window=(0, 0.5))), 0.5)
+    holder = [1, 2, 5] if with_no_op else [1, 2]
+    if list(logs.values()) != [[1, 4], [1], holder, holder, [1, 2, 5]]:
+        warn(
+            "the crash script misses its moments with these settings, so the plot does not show whether X "
+            f"survives. With three copies, the logs have these terms at 0.5 s: {logs}"
+        )
 
 
 def log_table(title: str, logs: Mapping[str, list[int]]) -> str:
