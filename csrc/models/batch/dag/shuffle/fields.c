@@ -65,9 +65,9 @@ const dlab_field dlab_shuffle_metric_fields[] = {
                .doc = "Records that reach the busiest reducer."),
     DLAB_FIELD(metrics, imbalance, MEASURED, .label = "Busiest reducer (× mean load)",
                .doc = "Records of the busiest reducer, divided by the mean."),
-    DLAB_FIELD(metrics, reduce_speedup, MEASURED, .label = "Speed-up of the reduce stage",
-               .doc =
-                   "Records of all reducers, divided by those of the busiest: the speed-up of this stage."),
+    DLAB_FIELD(metrics, reduce_speedup, MEASURED, .label = "Speed-up, one worker per reducer",
+               .doc = "Records of all reducers, divided by those of the busiest: the speed-up of this stage "
+                      "if each reducer has its own worker. It does not depend on `workers`."),
     DLAB_FIELD(metrics, tree_depth, MEASURED, .label = "Depth of the merge tree",
                .doc = "Number of levels of merge tasks."),
     DLAB_FIELD(metrics, wrong_keys, DLAB_COUNTED, .label = "Wrong results",
