@@ -201,7 +201,9 @@ const dlab_field dlab_engine_metric_fields[] = {
         .doc =
             "Share of the histories that are serializable: one for a workload, one for each interleaving."),
     METRIC(strict_serializable, DLAB_MEASURED_SHARE, .label = "Strictly serializable histories",
-           .doc = "Share of the histories that are serializable in an order that keeps real time."),
+           .doc = "Share of the histories that are serializable in an order that keeps real time. Each "
+                  "attempt counts as a transaction, so a retry that keeps its `uncertainty` window can "
+                  "break this order without counting as a stale read."),
     METRIC(anomalies, FOUND, .doc = "Anomalies that the checker found: the sum of the next eight classes."),
     ENGINE_ANOMALIES(ANOMALY_FIELD) /* each with its comma */
     METRIC(interleavings, DLAB_COUNTED, .doc = "Orders in which the steps of the script were run."),
