@@ -211,7 +211,8 @@ typedef struct dlab_batch_dag_metrics {
     double busiest_records;
     /* [0 .. inf] Records of the busiest reducer, divided by the mean. */
     double imbalance;
-    /* [0 .. inf] Records of all reducers, divided by those of the busiest: the speed-up of this stage. */
+    /* [0 .. inf] Records of all reducers, divided by those of the busiest: the speed-up of this stage if
+     * each reducer has its own worker. It does not depend on `workers`. */
     double reduce_speedup;
     /* [0 .. inf] Number of levels of merge tasks. */
     double tree_depth;

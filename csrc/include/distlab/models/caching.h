@@ -213,7 +213,8 @@ typedef struct dlab_caching_tier_params {
     /* What a write does to the entries in caches that it did not go through. */
     int32_t invalidate;
     /* The innermost level at the start. warm: entries of all ages, as after a long run; cold: empty;
-     * loaded: all keys were just stored. Other levels start empty, except in a warm component of a graph. */
+     * loaded: all keys were just stored. Other levels start empty, unless a warm tier evicts or is a
+     * component of a graph. */
     int32_t initial_cache;
     /* How keys are placed on shards; see sharding.hash_placement. */
     int32_t algorithm;

@@ -534,7 +534,9 @@ typedef struct dlab_transactions_engine_metrics {
     /* [0 .. 1] Share of the histories that are serializable: one for a workload, one for each
      * interleaving. */
     dlab_ratio serializable;
-    /* [0 .. 1] Share of the histories that are serializable in an order that keeps real time. */
+    /* [0 .. 1] Share of the histories that are serializable in an order that keeps real time. Each attempt
+     * counts as a transaction, so a retry that keeps its `uncertainty` window can break this order without
+     * counting as a stale read. */
     dlab_ratio strict_serializable;
     /* [0 .. inf] Anomalies that the checker found: the sum of the next eight classes. */
     double anomalies;
