@@ -65,6 +65,18 @@ def test_a_label_of_another_quantity_is_not_used(exact):
         assert exact.plot(y="latency_mean", ylabel="Lost (%)").axes.get_ylabel() == "Mean latency (ms)"
 
 
+def test_a_count_is_a_percentage_only_if_it_can_be_a_share_of_runs():
+    lossy = {"health_check": "shallow", "probe_loss": 0.3, "health_interval": 1, "duration": 30, "reps": 2}
+    made = dl.sweep("services.load_balancer", health_failures=[1, 2], **lossy)
+    with pytest.warns(dl.DistlabWarning, match="false_ejections, which is a count"):
+        assert "%" not in made.plot(y="false_ejections", ylabel="Failed (%)").axes.get_ylabel()
+    assert scales.scale_of(made.column("violations"), "", "Runs (%)", np.array([0.2, 1])).factor == 100
+
+
+def test_a_missing_share_has_no_unit():
+    assert scales.Scale("Lost", percent=True).text(np.nan) == "–"
+
+
 def test_a_share_stays_a_fraction_until_a_label_asks(exact):
     for ax in (exact.plot(y="utilisation").axes, exact.plot(y="utilisation", ax=Figure().add_subplot())):
         assert np.allclose(lines(ax)[0].get_ydata(), RATES / 100)
