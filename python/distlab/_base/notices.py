@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -51,6 +52,12 @@ def does_not_apply(names: Sequence[str], condition: str, source: str) -> Notice:
     start = f"{', '.join(first)} and {last} have" if first else f"{last} has"
     sentence = f"{start} no effect: {'they apply' if first else 'it applies'} only if {condition}"
     return Notice("unused", sentence, tuple(names), source=source)
+
+
+def is_hidden(notice: Notice) -> bool:
+    """Whether a lesson expects this notice, and has therefore replaced `warnings.showwarning`."""
+    hides = getattr(warnings.showwarning, "hides", None)
+    return bool(hides and hides(notice))
 
 
 @contextmanager

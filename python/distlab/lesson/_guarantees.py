@@ -29,12 +29,13 @@ class _Unexpected:
     always: bool = False
 
     def __call__(self, message: Warning | str, *where: object, **more: object) -> None:
-        is_lessons_cell = self.always or FILTERS[0] in warnings.filters
-        if not (is_lessons_cell and all(map(self._is_expected, notices_of(message)))):
+        if not all(map(self.hides, notices_of(message))):
             self.show(message, *where, **more)
 
-    def _is_expected(self, notice: Notice) -> bool:
-        return not {notice.source, *notice.names}.isdisjoint(self.expected.get(notice.kind, ()))
+    def hides(self, notice: Notice) -> bool:
+        """Whether the lesson expects it in this cell. `notices.is_hidden` asks too."""
+        is_named = not {notice.source, *notice.names}.isdisjoint(self.expected.get(notice.kind, ()))
+        return is_named and (self.always or FILTERS[0] in warnings.filters)
 
 
 def expect(expected: Mapping[str, Sequence[str]], always: bool = False) -> None:

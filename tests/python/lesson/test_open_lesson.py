@@ -3,11 +3,13 @@
 import pickle
 import subprocess
 import sys
+import warnings
 
 import pytest
 
 import distlab as dl
-from distlab.lesson import Finding, Goal, OpenLesson, _record
+from distlab._studies.explore.answers import Request, Sweeps
+from distlab.lesson import Finding, Goal, OpenLesson, _guarantees, _record
 
 ALONE = """
 import sys, distlab as dl
@@ -48,6 +50,16 @@ def test_answers_return_only_to_their_edition(tmp_path, monkeypatch):
 def test_an_unknown_kind_of_warning():
     with pytest.raises(ValueError, match="did you mean 'unsettled'"):
         dl.lesson.start("mine", edition=1, expects={"unsetled": ["queueing.station"]})
+
+
+@pytest.mark.parametrize("expected", ["invalidate", "ttl"])
+def test_sliders_hide_only_what_the_lesson_expects(expected):
+    params = {"keys": 1, "pattern": "read_through", "read_rate": 1, "write_rate": 0, "invalidate": "none"}
+    request = Request(dl.caching.tier, params, None, 1, 1, None, {"view": "numbers"})
+    with warnings.catch_warnings():
+        _guarantees.expect({"unused": [expected]}, always=True)
+        remark = Sweeps(1).one(request)[1]
+    assert ("invalidate has no effect" in remark) == (expected == "ttl")
 
 
 def design(**key):

@@ -10,7 +10,7 @@ import json
 import math
 import re
 import textwrap
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -18,7 +18,7 @@ import numpy as np
 from distlab._base import codes, style, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column
-from distlab._base.notices import WITHOUT_EFFECT, Said, sentences_of
+from distlab._base.notices import WITHOUT_EFFECT, Notice, Said, is_hidden, sentences_of
 from distlab._engine.model_notices import grouped, of_sweep
 from distlab._inputs import dotted
 from distlab._inputs.literal import literal
@@ -112,14 +112,19 @@ def columns(model: Model, first: str) -> list[Column]:
     return [*model.columns, *(model.column(f"{place}.{name}") for name in names)]
 
 
+def _unexpected(said: Iterable[Notice]) -> Said:
+    return tuple(notice for notice in said if not is_hidden(notice))
+
+
 def remarks(sweep: Sweep, said: Sequence[Said], quiet: Collection[str]) -> str:
     """Which points are missing; or what has no effect and what the model says; or what the sweep says."""
     if failed := {failure["point"] for failure in sweep.failures}:
         return f"{len(failed)} of {sweep.points} points are missing: {sweep.failures[0]['text']}"
+    said = [left for one in said if (left := _unexpected(one))]
     urgent = [notice for one in said for notice in one if notice.kind in (*WITHOUT_EFFECT, "left_out")]
     texts = [notice.sentence for notice in urgent]
-    warned = of_sweep(sweep.model, sweep._rows, sweep._pool, quiet)
-    warned = [notice for notice in warned if not (urgent and notice.kind == "unused")]
+    every = _unexpected(of_sweep(sweep.model, sweep._rows, sweep._pool, quiet))
+    warned = [notice for notice in every if not (urgent and notice.kind == "unused")]
     for first, points, is_exact in grouped(warned, sweep.model, sweep._rows, sweep._pool):
         count = f" ({'' if is_exact else 'at least '}{points} of {sweep.points} points)"
         texts.append(sentences_of(first) + (count if sweep.dims and points else ""))
