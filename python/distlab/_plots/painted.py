@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
@@ -27,7 +26,7 @@ class Painted(NamedTuple):
 
 
 LINES: WeakKeyDictionary[Axes, list[Painted]] = WeakKeyDictionary()
-OUTCOMES: WeakKeyDictionary[Axes, list[int]] = WeakKeyDictionary()  # how often each one occurs
+OUTCOMES: WeakKeyDictionary[Axes, list[str]] = WeakKeyDictionary()  # row by row
 
 
 def line(name: str, at: ArrayLike, values: ArrayLike, half: ArrayLike = 0.0) -> Series:
@@ -62,4 +61,4 @@ def note_shares(ax: Axes, name: str, values: Array, below: Array, scale: Scale) 
 
 def note_outcomes(ax: Axes, names: Sequence[str]) -> None:
     """Remember a map of outcomes."""
-    OUTCOMES[ax] = [count for _, count in sorted(Counter(names).items())]
+    OUTCOMES[ax] = list(names)

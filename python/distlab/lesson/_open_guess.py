@@ -104,7 +104,7 @@ class OpenGuess(Poll):
     def is_about(self, axes: Sequence[Axes]) -> bool:
         """Do these panels show the experiment of the question? If so, read its result from them."""
         read = self._read = _reading.Reading(axes, self.line)
-        marks, self._lacks = read.story(*self._factors(read)), self._lacking(read)
+        marks, self._lacks = read.story(*self._factors(read), self.story), self._lacking(read)
         self.seen = _reading.rounded(marks)
         is_comparable = self.story and not fast.limits  # smaller runs have other numbers
         self.edited = bool(self._lacks or (is_comparable and not _reading.agrees(marks, self.story)))

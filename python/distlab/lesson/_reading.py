@@ -3,12 +3,16 @@
 The story of lines, bars and heat maps has six numbers: how many points there are, the mean x of the guessed
 line, its lowest, mean and highest value, and the mean of all lines. Another seed moves them by about their
 confidence intervals, so only a larger change counts as an edit.
+
+The story of a map of outcomes has the count of each outcome, and then a checksum of their order.
 """
 
 from __future__ import annotations
 
 import math
 import re
+import zlib
+from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -23,6 +27,7 @@ from distlab._plots.series import Series
 CLOSE, ROUGH, FAR = 0.1, 0.2, 0.5  # relative changes that pass: with intervals, without any, and at most
 FLOOR = 0.02  # of the highest value, so that a value near 0 may scatter too
 DENSE = 30  # a line with more points is a course, whose length and extremes are a matter of chance
+CHECKSUMS = range(10_000, 100_000)  # larger than any count of outcomes
 
 
 class Mark(NamedTuple):
@@ -97,10 +102,11 @@ class Reading:
                 return across * at, float(np.interp(across * at, x, y))
         return (float(x[found[0]]), float(y[found[0]])) if found and not math.isnan(y[found[0]]) else None
 
-    def story(self, across: float, up: float) -> list[Mark]:
-        """The numbers of the plot, in the units of the question."""
+    def story(self, across: float, up: float, told: Sequence[float]) -> list[Mark]:
+        """The numbers of the plot, in the units of the question and the form of the story that it `told`."""
         if self.line is None:
-            return _of_shapes(self.axes)
+            outcomes = painted.OUTCOMES.get(self.axes[0])
+            return _of_outcomes(outcomes, told) if outcomes else _of_shapes(self.axes)
         one, count = self.line.series, sum(len(one.at) for one in self.all)
         is_dense, middle = len(one.at) > DENSE, _mean(one.at) / across
         if self.places and all(re.fullmatch(r"\d+(\.\d+)?", name) for name in self.places):
@@ -118,10 +124,16 @@ class Reading:
         return marks
 
 
+def _of_outcomes(names: Sequence[str], told: Sequence[float]) -> list[Mark]:
+    """Older copies of lessons have only the counts, and are compared by those."""
+    numbers = [count for _, count in sorted(Counter(names).items())]
+    if not told or told[-1] >= CHECKSUMS.start:
+        numbers.append(CHECKSUMS[zlib.crc32("\n".join(names).encode()) % len(CHECKSUMS)])
+    return [Mark(number, 0) for number in numbers]
+
+
 def _of_shapes(axes: Sequence[Axes]) -> list[Mark]:
-    """A picture without lines: its outcomes, or its panels and shapes, their extent and their mean colour."""
-    if counts := painted.OUTCOMES.get(axes[0]):
-        return [Mark(count, 0) for count in counts]
+    """A picture without lines: its panels and shapes, their extent and their mean colour."""
     shapes = sum(len(ax.patches) + len(ax.lines) for ax in axes)
     shapes += sum(len(one.get_paths()) for ax in axes for one in ax.collections)
     extent = [_mean(np.array([abs(ax.viewLim.size[k]) for ax in axes])) for k in range(2)]

@@ -167,6 +167,15 @@ def test_other_pictures_notice_edits(plot):
         assert guess.edited == (size == 2)
 
 
+def test_outcomes_that_change_places_are_an_edit_and_counts_alone_still_judge():
+    def after(story, *cells):
+        dl.plots.outcomes({"crash": dict(enumerate(cells))}, guess=(guess := ask(**OUTCOMES, story=story)))
+        return guess
+
+    assert after(after([], "kept", "lost").seen, "lost", "kept").edited
+    assert not after([1, 1], "kept", "lost").edited and after([1, 1], "lost", "lost").edited
+
+
 @pytest.mark.parametrize(
     ("how", "words"),
     [
