@@ -25,6 +25,7 @@ from distlab._plots.scales import Scale
 from distlab._plots.series import Series, on_shared_names
 
 if TYPE_CHECKING:
+    from matplotlib.transforms import Transform
     from matplotlib.typing import ColorType
 
 MARKED = 40  # up to here each point of a line has a marker
@@ -62,14 +63,18 @@ class Painter:
         if names:
             found = _side_by_side(found, min(0.14 * len(found), 0.7))[0]
         looks, spreads = _looks(found, len(earlier)), []
+        is_log = self.y.log and any((one.mean > 0).any() for one in found)
         for one, look, covered in zip(found, looks, _covered(found), strict=True):
             joined = not (names or one.tags) and len(one.at) > 1
             self._line(one, look if joined else look._replace(line="none"), covered)
             band = joined and (len(one.at) > self.few or not one.dots)
-            spreads.append(intervals(one, look.colour, band, look.marker))
+            shown = one._replace(mean=_positive(one.mean)) if is_log and band else one
+            spreads.append(intervals(shown, look.colour, band, look.marker))
         self._name_lines(found, looks)
         before = np.concatenate([np.empty((0, 2)), *(np.asarray(line.get_xydata()) for line in earlier)])
         words = self._details(found, [look.colour for look in looks], spreads, before[:, 1])
+        if self.ax.get_yscale() == "log":
+            words += self._zeros(found, looks)
         if any(_covered(found)) and not names:
             words.append("lines that coincide are drawn with different widths")
         if names:
@@ -136,7 +141,7 @@ class Painter:
         """It has a gap where a value is not known. It is wider for each line by which it is covered."""
         mean, joined = _finite(one.mean), look.line != "none"
         marked = not joined or (one.dots and len(one.at) <= MARKED)
-        alone = None if marked else _alone(mean)
+        alone = None if marked else _alone(_positive(mean) if self.y.log else mean)
         self._plot(
             one.at,
             mean,
@@ -270,6 +275,21 @@ class Painter:
         words = [f"△ {count} infinite point{'s' if count != 1 else ''}"] if count else []
         return words + (["△ no steady value: it grows with the length of the run"] if growing else [])
 
+    def _zeros(self, found: Sequence[Series], looks: Sequence[style.Look]) -> list[str]:
+        """A logarithmic axis has no place for 0: lines get a gap there, and a triangle at the lower edge."""
+        for line in self.ax.lines:
+            if line.get_transform() is self.ax.transData and (np.asarray(line.get_xydata())[:, 1] <= 0).any():
+                line.set_transform(_only_positive() + self.ax.transData)
+        edge, words = self.ax.get_xaxis_transform(), []
+        triangle = {"marker": "v", "linestyle": "none", "mfc": "none", "ms": 6.5, "zorder": 5}
+        for one, look in zip(found, looks, strict=True):
+            for values, colour, name in (one.mean, look.colour, ""), (one.theory, style.INK, "closed form "):
+                if values is None or not (at := one.at[values <= 0]).size:
+                    continue
+                self._plot(at, np.full(at.size, 0.02), transform=edge, mec=colour, **triangle)
+                words.append(f"▽ {name}{'0 or less' if (values < 0).any() else '0'}: below this scale")
+        return list(dict.fromkeys(words))
+
     def _failures(self, found: Sequence[Series], colours: list[ColorType]) -> list[str]:
         """Rings around the latencies that leave requests out, and a cross where they leave out all."""
         worst, words = {}, []
@@ -328,6 +348,18 @@ def remarks(found: Sequence[Series]) -> list[str]:
 
 def _finite(values: Array) -> Array:
     return np.where(np.isfinite(values), values, np.nan)
+
+
+def _positive(values: ArrayLike) -> Array:
+    return np.where(np.greater(values, 0), values, np.nan)
+
+
+def _only_positive() -> Transform:
+    """Hides the points of a line that are not above 0. The line keeps its values, which programs read."""
+    from matplotlib.scale import FuncTransform
+    from matplotlib.transforms import IdentityTransform, blended_transform_factory
+
+    return blended_transform_factory(IdentityTransform(), FuncTransform(_positive, _positive))
 
 
 def _left_to_right(one: Series, values: Array) -> Array:
