@@ -229,10 +229,21 @@ static int simulate(commit_run *s)
     return s->doubts > 0 ? dlab_world_run(w, end, false) : DLAB_OK;
 }
 
+static void warn_of_locked_hot_row(const commit_run *s)
+{
+    bool locked = false;
+    for (uint32_t id = 0; id < s->arrived && s->doubts > 0 && !locked; id++)
+        locked = s->monitors[id].hot && part_of(s, id, COMMIT_HOT_NODE)->doubted != 0;
+    dlab_happened(s->ctx, "hot_outage", locked,
+                  "the run ends while an unresolved transaction still locks the hot row, so hot_outage is "
+                  "only a lower bound");
+}
+
 static int measure(commit_run *s)
 {
     dlab_atomic_commit_metrics *m = s->m;
     const double length = (double)now(s) * 1e-9;
+    warn_of_locked_hot_row(s);
     for (uint32_t id = 0; id < s->arrived; id++) {
         const commit_monitor *x = &s->monitors[id];
         const int64_t doubts = s->doubts;

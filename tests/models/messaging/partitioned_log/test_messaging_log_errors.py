@@ -37,3 +37,12 @@ def test_an_early_commit_loses_the_rest_of_the_batch():
 def test_a_crash_loop_must_take_time():
     with pytest.raises(ValueError, match="must take time"):
         dl.run(LOG, **BAD | {"service": 0, "consumer_restart": 0})
+
+
+@pytest.mark.parametrize(("time", "words"), [(50, "hits no record"), (500, "end")])
+def test_a_poison_row_without_a_record_warns_once(time, words):
+    plan = f"time=3.5, change=poison; time={time}, change=poison"
+    caught_errors = BAD | {"group_plan": plan, "uncaught_errors": False}
+    with pytest.warns(dl.DistlabWarning, match=f"row 1.*{words}") as caught:
+        assert dl.run(LOG, **caught_errors).dead_letters == 1
+    assert " ".join(str(one.message) for one in caught).count("group_plan") == 1

@@ -101,3 +101,16 @@ def test_open_and_aborted_transactions_replace_no_value(cleanup):
 def test_compaction_needs_keys_that_stay_in_their_partition():
     with pytest.raises(ValueError, match="partitioner = key"):
         run(**COMPACT, partitioner="random")
+
+
+@pytest.mark.filterwarnings("error:.*before a consumer is back")
+@pytest.mark.parametrize("change", ["outage", "crash"])
+def test_a_run_that_ends_before_the_consumer_is_back_names_the_expired_records(change):
+    away = SMALL | {"consumers": 1, "group_change": change, "change_at": 200.5}
+    with pytest.warns(dl.DistlabWarning, match="before a consumer is back") as caught:
+        r = run(**away, retention=100, consumer_restart=2000)
+    assert f"({r['records_expired'] - r['consumed']:.0f})" in str(caught[0].message)
+    assert (r["reset_skipped"], r["unconsumed"]) == (0, 800)
+    assert run(**away, retention=100, consumer_restart=500)["reset_skipped"] > 0
+    assert run(**away, retention=100, consumer_restart=None)["unconsumed"] == 800
+    assert run(**away, retention=DAY, consumer_restart=2000)["unconsumed"] == 800

@@ -115,3 +115,10 @@ def test_transactions_stay_atomic_under_faults():
 def test_bad_input(params, text):
     with pytest.raises(ValueError, match=text):
         run(**params)
+
+
+@pytest.mark.filterwarnings("error:.*only a lower bound")
+def test_a_block_that_outlasts_the_run_warns():
+    with pytest.warns(dl.DistlabWarning, match="longest_block is only a lower bound"):
+        assert run(**HANG, transaction_timeout=300)["longest_block"] < 300
+    assert run(**HANG, transaction_timeout=30, heal_time=0)["longest_block"] < 41

@@ -136,6 +136,14 @@ def test_the_hot_row_is_locked_until_the_repair_also_across_a_restart(reboot):
     assert during["throughput"].mean() == pytest.approx(40, rel=0.15)
 
 
+@pytest.mark.filterwarnings("error:.*only a lower bound")
+def test_a_hot_row_that_stays_locked_warns():
+    with pytest.warns(dl.DistlabWarning, match="hot_outage is only a lower bound"):
+        assert dl.run(MODEL, **HOT, termination="none")["unresolved"] > 0
+    assert dl.run(MODEL, **HOT)["unresolved"] == 0
+    assert dl.run(MODEL, **HOT | {"hot_fraction": 0}, termination="none")["unresolved"] > 0
+
+
 def test_an_idle_hot_row_is_no_outage():
     rare = {"hot_fraction": 0.5, "arrival_rate": 0.01, "transaction_count": 100, "vote_no": 0.1}
     calm = dl.run(MODEL, **rare)

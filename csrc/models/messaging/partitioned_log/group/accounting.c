@@ -215,6 +215,24 @@ static int64_t count_unhandled(group_run *w, uint32_t p, int64_t from, int64_t t
     return count;
 }
 
+/* Count the records that have expired in partitions without a reader. Only a poll resets an offset, so
+ * reset_skipped lacks them until a consumer is back. */
+static int64_t count_awaiting_reset(group_run *w)
+{
+    if (w->p->consumer_restart < 0 || w->p->offset_reset == DLAB_RESET_NONE) return 0;
+    int64_t count = 0;
+    for (uint32_t p = 0; p < w->log->partitions; p++) {
+        const dlab_log_view *v = &w->log->views[p];
+        if (w->progress[p].owned) continue;
+        count += count_unhandled(w, p, w->group.committed[p], v->start < v->end ? v->start : v->end);
+    }
+    dlab_happened(w->log->ctx, "consumer_restart", count > 0,
+                  "the run ends before a consumer is back, so reset_skipped leaves out records that have "
+                  "expired unread (%lld): raise duration, or lower consumer_restart",
+                  (long long)count);
+    return count;
+}
+
 static void count_fates(group_run *w)
 {
     const dlab_group *g = &w->group;
@@ -224,6 +242,7 @@ static void count_fates(group_run *w)
             const dlab_group_cursor *k = &dlab_group_cursors(g, c)[i];
             m->unconsumed += count_unhandled(w, k->partition, k->position, k->saved);
         }
+    m->unconsumed += count_awaiting_reset(w);
     for (uint32_t p = 0; p < w->log->partitions; p++) {
         m->unconsumed += count_unhandled(w, p, g->committed[p], w->log->views[p].end);
         m->records_skipped += count_unhandled(w, p, 0, g->committed[p]);
@@ -290,6 +309,7 @@ void dlab_consumers_finish(void *self)
         count_pause(w, &w->progress[p], end);
     }
     count_fates(w);
+    dlab_consumers_account_for_poison(w);
     if (m->records_skipped > 0 && w->p->commit != DLAB_COMMIT_BEFORE)
         dlab_log_break(w->log, DLAB_LOG_NOTHING_SKIPPED);
     m->final_lag = w->lag;

@@ -74,6 +74,7 @@ typedef struct partition_progress {
     bool owned;
     bool behind;                 /* it has not caught up since the outage */
     bool poisoned;               /* the next record that is tried becomes poison */
+    int64_t poison_hit_ns;       /* 1 + the time at which that last happened; 0: never */
     int64_t skip_to;             /* its consumer jumps to this offset */
     int64_t since_ns, paused_ns; /* start of the ownership, and of the pause before it */
     int64_t ready_ns;            /* no poll reads it before this time */
@@ -184,6 +185,9 @@ uint32_t dlab_consumers_most(const dlab_consumers_params *p, const dlab_pool *po
 
 /* Carry out one row of group_plan. */
 void dlab_consumers_take(group_run *w, const dlab_consumers_step *step);
+
+/* At the end of a run, say which poison rows of group_plan have hit a record. */
+void dlab_consumers_account_for_poison(const group_run *w);
 
 /* The process of a consumer has crashed or shut down: cancel its events, and schedule its restart. */
 void dlab_consumers_ended(group_run *w, uint32_t c);

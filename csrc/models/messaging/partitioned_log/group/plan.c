@@ -1,5 +1,6 @@
 /* What happens to a consumer group at given times: the faults of an incident, and what operators do about
  * them. A step changes nothing before its time, so a run can be repeated with one more step. */
+#include "engine/frame/account.h"
 #include "models/messaging/partitioned_log/group/internal.h"
 
 static const dlab_field columns[] = {
@@ -136,5 +137,23 @@ void dlab_consumers_take(group_run *w, const dlab_consumers_step *s)
         break;
     default:
         for (uint32_t p = first; p < end; p++) change_partition(w, s->change, p);
+    }
+}
+
+void dlab_consumers_account_for_poison(const group_run *w)
+{
+    size_t count;
+    const dlab_consumers_step *steps = dlab_consumers_steps(w->p, w->log->ctx->pool, &count);
+    for (size_t i = 0; i < count; i++) {
+        const dlab_consumers_step *s = &steps[i];
+        /* A row after the end of the run has a warning of its own. */
+        if (s->change != DLAB_PLAN_POISON || dlab_ns(s->time) > w->log->end_ns) continue;
+        const uint32_t first = s->target < 0 ? 0 : (uint32_t)s->target;
+        const uint32_t end = s->target < 0 ? w->log->partitions : first + 1;
+        bool hit = false;
+        for (uint32_t p = first; p < end && !hit; p++) hit = w->progress[p].poison_hit_ns > dlab_ns(s->time);
+        dlab_asked(w->log->ctx, "group_plan.poison", dlab_item_at(i, s->time), hit,
+                   "group_plan, row %d (poison) hits no record: no consumer starts on one%s from %g s on",
+                   (int)i, s->target < 0 ? "" : " of that partition", s->time);
     }
 }

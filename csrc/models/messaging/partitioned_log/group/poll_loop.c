@@ -179,8 +179,12 @@ static void attempt(group_run *w, uint32_t c)
         dlab_histogram_record(&w->m->consumer_wait,
                               dlab_log_now(w->log) - w->log->records[slot.record].created);
     *mark_of(w, slot.record) |= TRIED;
-    if (w->progress[k->partition].poisoned) poison(w, slot.record);
-    w->progress[k->partition].poisoned = false;
+    partition_progress *r = &w->progress[k->partition];
+    if (r->poisoned) {
+        poison(w, slot.record);
+        r->poisoned = false;
+        r->poison_hit_ns = dlab_log_now(w->log) + 1;
+    }
     consumer *me = &w->consumers[c];
     const int64_t time = dlab_sample_wait(&w->service, &me->work);
     work(w, me->slowness == 1 ? time : dlab_ns(dlab_seconds(time) * me->slowness), ATTEMPT, c, slot.record);

@@ -119,12 +119,25 @@ void dlab_txn_moved(void *self, uint32_t partition, int64_t before)
     for (; x->shown < dlab_log_limit(v); x->shown++) show(t, x, &v->slots[x->shown]);
 }
 
+/* Does the transaction that hung still hold the readers of a partition at the end? It is normal for other
+ * transactions to be open then. */
+static bool is_held_by_hang(const dlab_txn_part *t, const dlab_log_view *v)
+{
+    return v->stable < v->end && t->log->records[v->slots[v->stable].record].tag == t->hung_tag;
+}
+
 void dlab_txn_finish(void *self)
 {
     dlab_txn_part *t = self;
     dlab_topic *log = t->log;
-    for (uint32_t k = 0; k < log->partitions; k++)
+    bool cut_off = false;
+    for (uint32_t k = 0; k < log->partitions; k++) {
         end_block(t, &t->partitions[k], &log->views[k], log->end_ns);
+        cut_off |= is_held_by_hang(t, &log->views[k]);
+    }
+    dlab_happened(log->ctx, "longest_block", cut_off,
+                  "the run ends while the hung transaction still blocks readers, so longest_block is only a "
+                  "lower bound: raise duration, or lower transaction_timeout");
     for (uint32_t k = 0; k < log->record_count; k++) {
         const dlab_log_record *r = &log->records[k];
         if (r->control || r->tag == 0) continue;
