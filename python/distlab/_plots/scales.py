@@ -99,7 +99,8 @@ def _is_free_number(field: Field | Column, said: str) -> bool:
 
 def _counts_several(field: Field | Column, values: Array | None) -> bool:
     """Whether a count cannot be a share. The mean of one that is 0 or 1 is a share of the runs."""
-    return field.get("kind") == "count" and not field.unit and values is not None and bool((values > 1).any())
+    exceeds_one = values is not None and bool((values > 1 + 1e-9).any())  # a sum of shares is rounded
+    return field.get("kind") == "count" and not field.unit and exceeds_one
 
 
 def scale_of(
