@@ -16,6 +16,10 @@ NODES_MAX = 500_000  # aliases can multiply a small file
 DEPTH_MAX = 50
 MAVEN = re.compile(r"(: +)(@[\w.-]+@.*)")  # Maven replaces these before Spring reads the file
 JSON_STRING = re.compile(r'"(?:[^"\\]|\\.)*+"(\s*+:)?|\n')
+NESTED = re.compile(
+    r"^ *[\w.\"'-]+:[ \t]*(?:[&#].*)?\n(?:[ \t]*(?:#.*)?\n)*+(?: +[\w\"'<\[]| *- )", re.MULTILINE
+)
+FLAT = re.compile(r"(?:(?:[\w.-]+: +[\w.,:-]+|#.*)? *+(?:\n|\Z))*+")  # the same in YAML and in properties
 Path = tuple[str | int, ...]
 
 
@@ -44,6 +48,13 @@ def as_text(value: object) -> str | None:
     if isinstance(value, (list, tuple)):
         return ",".join(map(str, value))
     return str(value).lower() if isinstance(value, bool) else None if value is None else str(value)
+
+
+def is_yaml(text: str, ending: str) -> bool:
+    """Whether a text needs the reader of YAML."""
+    if ending in (".yml", ".yaml"):
+        return not FLAT.fullmatch(text)
+    return text.startswith("---\n") or bool(NESTED.search(text))
 
 
 def of_json(text: str, file: str) -> Trees:

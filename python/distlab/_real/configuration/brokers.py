@@ -7,9 +7,10 @@ from collections import Counter
 from collections.abc import Mapping
 
 from distlab._base.checks import naming
+from distlab._readers.variables import OURS
 from distlab._real.configuration.reading import Entry, Reading, how_to_set, items, numbered, text_at
 from distlab._real.product import count, letters, number
-from distlab._real.products.kafka import OF_APPLICATION, Stated, spring, variables
+from distlab._real.products.kafka import OF_APPLICATION, Stated, spring
 from distlab._real.products.kafka.files import Files
 
 CLIENT = re.compile(r"^(spring\.kafka\.|KAFKA_(CFG_)?)?((producer|consumer|topic|broker)\.)?(properties\.)?")
@@ -20,7 +21,7 @@ Item = Mapping[str, Entry]
 
 def kafka(reading: Reading, sources: list[object], entries: list[Entry]) -> None:
     files = Files()
-    bound = {e.key: e.value for e in entries if spring.is_spring(e.key) or variables.OURS.match(e.key)}
+    bound = {e.key: e.value for e in entries if spring.is_spring(e.key) or OURS.match(e.key)}
     for source in [*sources, bound] if bound else sources:
         try:
             files.read(source)

@@ -13,11 +13,9 @@ from typing import Any, NamedTuple
 
 from distlab._base.checks import short
 from distlab._base.files import LEGACY, text_of
-from distlab._readers import trees
+from distlab._readers import trees, variables
 from distlab._readers.properties import CHARACTERS_MAX, properties_of
 from distlab._real.product import Product, Setting
-from distlab._real.products.kafka import formats, variables
-from distlab._real.products.kafka.documents import Document
 
 FILES_MAX, DEPTH_MAX, NAMES_MAX = 1000, 20, 20
 JSON = re.compile(r"\s*(?:\[\s*)?\{\s*[\"'}]")
@@ -88,7 +86,7 @@ class Reading:
         self.open.append(path)
         self.is_whole, is_json = True, ending == ".json" or JSON.match(text)
         is_flow = not ending and FLOW.search(text) and not ASSIGNMENT.search(text)
-        if is_json or is_flow or formats.is_yaml(text, ending):
+        if is_json or is_flow or trees.is_yaml(text, ending):
             documents = (trees.of_json if is_json else trees.of_yaml)(text, file).documents
             entries = [
                 Entry(key, value, path, line, (f"#{len(self.files)}.{k}",))
@@ -195,13 +193,13 @@ def lines(_: Reading, text: str, path: str) -> Iterator[Entry]:
 def properties(reading: Reading, text: str, path: str) -> Iterator[Entry]:
     """Java's properties, in which Spring starts a new document at `#---`, or environment variables."""
     if variables.are_variables(text) or re.search(r"^[^#\n]*\bETCD_\w+ *=", text, re.MULTILINE):
-        document = Document(path)
-        variables.read_variables(document, re.sub(r"(?m)^[ \t]*Environment=", "", text))  # of systemd
-        reading.missing += [(Entry("", "", path, line).origin, name) for name, line in document.refers]
-        for k, part in enumerate(document.parts):
-            scope = (f"container {k}",) if k else ()
-            found = (e for e in part.entries if e.key or "--" in (e.value or ""))
-            yield from (Entry(e.key or "command", e.value, path, e.line, scope) for e in found)
+        for one in variables.lines_of(re.sub(r"(?m)^[ \t]*Environment=", "", text)):  # of systemd
+            if one.loads is not None:
+                reading.missing.append((Entry("", "", path, one.number).origin, one.loads))
+            scope = (f"container {one.container}",) if one.container else ()
+            for key, value in (*one.assigned, one.rest):
+                if key or "--" in value:
+                    yield Entry(key or "command", value, path, one.number, scope)
         return
     breaks = [number for number, line in enumerate(text.split("\n"), 1) if line.rstrip() in ("#---", "!---")]
     for key, value, line, _ in properties_of(text, path):

@@ -8,10 +8,10 @@ from __future__ import annotations
 import os
 import re
 
+from distlab._readers.variables import expanded
 from distlab._real.configuration.reading import Entry, Reading, listed, text_at
 from distlab._real.product import SWITCHES, letters
 from distlab._real.products.kafka.spring import CONDITIONS, ENDINGS, PLACEHOLDER, uniform
-from distlab._real.products.kafka.variables import expanded
 
 PROPERTY = re.compile(
     r"(?:resilience4j\.)?(circuit-?breaker|retry|time-?limiter|bulkhead|rate-?limiter)"

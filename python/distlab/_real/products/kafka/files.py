@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping
 
 from distlab._base.checks import unknown
 from distlab._readers.trees import as_text
+from distlab._readers.variables import SHELL, expanded
 from distlab._real.products.kafka import clients, names, sources, spring, variables
 from distlab._real.products.kafka.config import AUTO_COMMIT, IDEMPOTENCE, JAVA, LIBRDKAFKA, Doubt, Given
 from distlab._real.products.kafka.documents import Document, Entry, Part
@@ -223,12 +224,12 @@ class Files:
     def _resolved(self, text: str, origin: str, shell: bool, of_spring: bool = False) -> str:
         defaults: list[str] = []
         if shell or not of_spring:
-            text, defaults = variables.expanded(text, variables.SHELL, self._shell.get)
+            text, defaults = expanded(text, SHELL, self._shell.get)
         if of_spring or not shell:
             # Outside Spring, ${env:NAME} and ${file:...} are Kafka's own providers, and have no default.
             if re.search(r"\$\{(?:env|file|directory):", text):
                 return text
-            text, more = variables.expanded(text, spring.PLACEHOLDER, self._property)
+            text, more = expanded(text, spring.PLACEHOLDER, self._property)
             defaults += more
         for name in defaults:
             self._note(f"{origin}: no file sets {name[:80]}, so the default of the placeholder is used")

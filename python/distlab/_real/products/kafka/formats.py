@@ -9,7 +9,8 @@ from collections.abc import Iterator, Mapping
 
 from distlab._base.files import LEGACY, text_of
 from distlab._readers.properties import CHARACTERS_MAX, properties_of
-from distlab._readers.trees import as_text, of_json, of_yaml
+from distlab._readers.trees import as_text, is_yaml, of_json, of_yaml
+from distlab._readers.variables import OURS, are_variables
 from distlab._real.products.kafka import printed, spring, trees, variables
 from distlab._real.products.kafka.documents import Document, Entry, Part
 from distlab._real.products.kafka.settings import ROLES
@@ -21,17 +22,13 @@ NAME = re.compile(
     r"listeners|acks|retries|partitions|partitioner|[a-z]+([._][a-z][a-z0-9_-]{0,30}){1,12}"
     r"|spring\.[\w.\[\]-]{1,120}"
 )
-NESTED = re.compile(
-    r"^ *[\w.\"'-]+:[ \t]*(?:[&#].*)?\n(?:[ \t]*(?:#.*)?\n)*+(?: +[\w\"'<\[]| *- )", re.MULTILINE
-)
-FLAT = re.compile(r"(?:(?:[\w.-]+: +[\w.,:-]+|#.*)? *+(?:\n|\Z))*+")  # the same in YAML and in properties
 
 
 def read_document(source: object, role: str | None) -> Document:
     """The entries of a path, text, bytes, open file or dict."""
     if isinstance(source, Mapping):
         entries = list(_of_dict(source, "", 0))
-        form = "variables" if any(variables.OURS.match(entry.key) for entry in entries) else "plain"
+        form = "variables" if any(OURS.match(entry.key) for entry in entries) else "plain"
         return Document(role or "text", role=role, kind="dict", parts=[Part(entries, form)])
     text, path = text_of(source, errors=LEGACY, most=LOG_MAX)
     document = Document(os.path.basename(path) or role or "text", path, role)
@@ -49,18 +46,11 @@ def read_document(source: object, role: str | None) -> Document:
         trees.read_trees(document, of_json(text, document.file))
     elif is_yaml(text, ending):
         trees.read_trees(document, of_yaml(text, document.file))
-    elif variables.are_variables(text):
+    elif are_variables(text):
         variables.read_variables(document, text)
     else:
         _read_properties(document, text)
     return document
-
-
-def is_yaml(text: str, ending: str) -> bool:
-    """Whether a text needs the reader of YAML."""
-    if ending in (".yml", ".yaml"):
-        return not FLAT.fullmatch(text)
-    return text.startswith("---\n") or bool(NESTED.search(text))
 
 
 def _of_dict(source: Mapping[object, object], prefix: str, depth: int) -> Iterator[Entry]:

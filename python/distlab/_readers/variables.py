@@ -1,0 +1,75 @@
+"""Environment variables in env files, scripts and Dockerfiles, and the placeholders that name them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
+
+from distlab._readers.properties import ENTRY
+
+OURS = re.compile(r"(?:KAFKA|SPRING)_[A-Z0-9_]{1,200}\b")
+USED = re.compile(rf"""(?:^|[\s"']|\$env:){OURS.pattern}(?:[ \t]*=|: )|^ENV +{OURS.pattern}""")
+ASSIGNMENT = re.compile(
+    r"""(?:(?<![^\s"'])|(?<=\$env:))([A-Z][A-Z0-9_]{0,200}+)[ \t]*+(?:=|: )[ \t]*+"""
+    r"""(?:"([^"]*+)"|'([^']*+)'|(.*?)(?=\s(?:\#|\\$|--?[a-zA-Z]|[A-Z][A-Z0-9_]{0,200}=)|["';]|$))"""
+)
+COMMENT = re.compile(r"\s*(?:#|::|(?i:rem)\s|$)")
+SHELL = re.compile(r"\$\{(\w+)(?::?-([^${}]*)|:?\?[^${}]*)?\}|\$(\w+)")
+ROUNDS_MAX, LENGTH_MAX = 10, 2000  # of the expansion of a value
+
+
+class Line(NamedTuple):
+    """A line that is not a comment."""
+
+    number: int
+    text: str
+    container: int  # the number of `docker run` commands so far
+    loads: str | None  # another file of variables
+    assigned: list[tuple[str, str]]
+    rest: tuple[str, str]  # the line as a property; if it assigns variables, no key and the text around them
+
+
+def are_variables(text: str) -> bool:
+    """Whether a text sets variables of Kafka or Spring, or nothing but variables."""
+    lines = [line for line in text.split("\n") if not COMMENT.match(line)]
+    if any(USED.search(line) for line in lines):
+        return True
+    return bool(lines) and all(re.match(r"(?:export )?[A-Z][A-Z0-9_]*=", line) for line in lines)
+
+
+def lines_of(text: str) -> Iterator[Line]:
+    """What each line of a text sets and loads."""
+    container = 0
+    for number, line in enumerate(text.split("\n"), 1):
+        if COMMENT.match(line):
+            continue
+        if re.search(r"\b(?:docker|podman) run\b", line):
+            container += 1
+        other = re.search(r"(?:^source|^\.|--env-file)[ =]+(\S+)", line)
+        plain = re.sub(r"^ENV +(\w+) +(?!=)", r"\1=", line.strip())
+        assigned = [(name, "".join(forms).strip()) for name, *forms in ASSIGNMENT.findall(plain)]
+        key, _, value = ENTRY.findall(plain)[0]
+        rest = ("", ASSIGNMENT.sub("", plain)) if assigned else (key, value)
+        yield Line(number, line, container, other[1].strip("\"'") if other else None, assigned, rest)
+
+
+def expanded(
+    text: str, pattern: re.Pattern[str], lookup: Callable[[str], str | None]
+) -> tuple[str, list[str]]:
+    """A text with its placeholders replaced, and the names whose defaults were taken. Unknown ones stay."""
+    defaults = []
+
+    def value(found: re.Match[str]) -> str:
+        name = found[1] or found[found.lastindex or 0]
+        known = lookup(name)
+        if known is None and found[2] is not None:
+            defaults.append(name)
+            return found[2]
+        return found[0] if known is None else known[:LENGTH_MAX]
+
+    for _ in range(ROUNDS_MAX):
+        if "$" not in text or len(text) > LENGTH_MAX:
+            break
+        text = pattern.sub(value, text)
+    return text, defaults
