@@ -15,6 +15,7 @@ from distlab._base.checks import short
 from distlab._base.files import LEGACY, text_of
 from distlab._readers import trees, variables
 from distlab._readers.properties import CHARACTERS_MAX, properties_of
+from distlab._readers.spring import document_breaks
 from distlab._real.product import Product, Setting
 
 FILES_MAX, DEPTH_MAX, NAMES_MAX = 1000, 20, 20
@@ -201,7 +202,7 @@ def properties(reading: Reading, text: str, path: str) -> Iterator[Entry]:
                 if key or "--" in value:
                     yield Entry(key or "command", value, path, one.number, scope)
         return
-    breaks = [number for number, line in enumerate(text.split("\n"), 1) if line.rstrip() in ("#---", "!---")]
+    breaks = document_breaks(text)
     for key, value, line, _ in properties_of(text, path):
         scope = (f"#{len(reading.files)}.{sum(at < line for at in breaks)}",)
         yield Entry(key, value.strip(), path, line, scope)

@@ -8,10 +8,18 @@ from __future__ import annotations
 import os
 import re
 
+from distlab._readers.spring import (
+    CONDITIONS,
+    IMPORT,
+    PLACEHOLDER,
+    active_profiles,
+    files_of,
+    holds,
+    uniform,
+)
 from distlab._readers.variables import expanded
 from distlab._real.configuration.reading import Entry, Reading, listed, text_at
 from distlab._real.product import SWITCHES, letters
-from distlab._real.products.kafka.spring import CONDITIONS, ENDINGS, PLACEHOLDER, uniform
 
 PROPERTY = re.compile(
     r"(?:resilience4j\.)?(circuit-?breaker|retry|time-?limiter|bulkhead|rate-?limiter)"
@@ -45,19 +53,12 @@ def _resolved(reading: Reading, entry: Entry, known: dict[str, Entry]) -> Entry:
     return entry._replace(value=text)
 
 
-def _holds(condition: Entry, active: list[str]) -> bool:
-    if "(" in condition.text:
-        raise ValueError(f"{condition.origin}: an expression of profiles with parentheses is not read")
-    choices = (choice.split("&") for choice in re.split("[,|]", condition.text.replace(" ", "")))
-    return any(all((name.lstrip("!") in active) != name.startswith("!") for name in one) for one in choices)
-
-
 def _conditions(entries: list[Entry]) -> dict[tuple[str, ...], Entry]:
     return {entry.scope: entry for entry in entries if uniform(entry.key) in CONDITIONS}
 
 
 def _active(reading: Reading, entries: list[Entry]) -> list[str]:
-    """Each profile is followed by the members of its group, which may be groups too."""
+    """Only documents without a condition can activate profiles."""
     conditions = _conditions(entries)
     known: dict[str, Entry] = {}
     for entry in (entry for entry in entries if entry.scope not in conditions):
@@ -70,13 +71,7 @@ def _active(reading: Reading, entries: list[Entry]) -> list[str]:
         entry = _resolved(reading, known.get(uniform(f"spring.profiles.{key}"), Entry("", "")), known)
         return re.findall(r"[^\s,]+", entry.text)
 
-    active: list[str] = []
-    waiting = profiles("include") + profiles("active") or profiles("default") or ["default"]
-    while waiting:
-        if (name := waiting.pop(0)) not in active:
-            active.append(name)
-            waiting[:0] = profiles(f"group.{name}")
-    return active
+    return active_profiles(profiles)
 
 
 def _in_effect(reading: Reading, entries: list[Entry]) -> list[Entry]:
@@ -84,18 +79,18 @@ def _in_effect(reading: Reading, entries: list[Entry]) -> list[Entry]:
     active, others = _active(reading, entries), []
     for folder, file in [os.path.split(path) for path in reading.files]:
         if file.startswith("application."):
-            paths = [os.path.join(folder, f"application-{n}{end}") for n in active for end in ENDINGS[::-1]]
+            paths = [os.path.join(folder, name) for profile in active for name in files_of(profile)[::-1]]
             for path in (path for path in paths if os.path.isfile(path) and path not in reading.files):
                 entries += reading.read(path)
             unread = (f for f in sorted(os.listdir(folder)) if os.path.join(folder, f) not in reading.files)
             others += [found[1] for f in unread if (found := re.fullmatch(r"application-(.+)\.\w+", f))]
-    idle = {scope: entry.text for scope, entry in _conditions(entries).items() if not _holds(entry, active)}
+    idle = {scope: e.text for scope, e in _conditions(entries).items() if not holds(e.text, active, e.origin)}
     others += [idle[entry.scope] for entry in entries if entry.scope in idle and PROPERTY.match(entry.key)]
     entries = [entry for entry in entries if entry.scope not in idle]
     if others:
         names = listed(dict.fromkeys(others))
         reading.notes.append(f"Profiles that spring.profiles.active does not name were not used: {names}.")
-    for entry in (entry for entry in entries if uniform(entry.key) == "spring.config.import"):
+    for entry in (entry for entry in entries if uniform(entry.key) == IMPORT):
         reading.notes.append(f"{entry.origin}: spring.config.import is not followed.")
     return sorted(entries, key=lambda entry: not entry.line or entry.key.isupper())
 

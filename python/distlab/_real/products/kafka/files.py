@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterable, Mapping
 
 from distlab._base.checks import unknown
+from distlab._readers.spring import PLACEHOLDER, PROFILE_FILE, uniform
 from distlab._readers.trees import as_text
 from distlab._readers.variables import SHELL, expanded
 from distlab._real.products.kafka import clients, names, sources, spring, variables
@@ -108,7 +109,7 @@ class Files:
         for doubt in document.doubts:
             self._doubt(doubt)
         known = {name for other in self.documents for name in (other.file, *other.defines)}
-        known |= {spring.ANY_PROFILE for name in known if spring.PROFILE_FILE.fullmatch(name)}
+        known |= {spring.ANY_PROFILE for name in known if PROFILE_FILE.fullmatch(name)}
         for name, line in self._refers[document]:
             if name not in known:
                 self._doubt(Doubt(f"{document.origin(line)}: {name} was not read; name it as a further file"))
@@ -145,9 +146,9 @@ class Files:
         others = (
             e.value or "" for d in self.documents if d is not document for p in d.parts for e in p.entries
         )
-        wanted = {spring.uniform(name) for text in others for name in re.findall(r"\$\{?([\w.-]+)", text)}
-        needed = any(spring.uniform(entry.key) in wanted for entry in entries)
-        if needed or (entries and spring.PROFILE_FILE.fullmatch(document.file)):
+        wanted = {uniform(name) for text in others for name in re.findall(r"\$\{?([\w.-]+)", text)}
+        needed = any(uniform(entry.key) in wanted for entry in entries)
+        if needed or (entries and PROFILE_FILE.fullmatch(document.file)):
             return
         if document.kind == "dict" and not entries:
             self._note(f"{document.file} has no settings, so the defaults apply")
@@ -229,15 +230,15 @@ class Files:
             # Outside Spring, ${env:NAME} and ${file:...} are Kafka's own providers, and have no default.
             if re.search(r"\$\{(?:env|file|directory):", text):
                 return text
-            text, more = expanded(text, spring.PLACEHOLDER, self._property)
+            text, more = expanded(text, PLACEHOLDER, self._property)
             defaults += more
         for name in defaults:
             self._note(f"{origin}: no file sets {name[:80]}, so the default of the placeholder is used")
         return text
 
     def _property(self, name: str) -> str | None:
-        key = spring.uniform(name)
-        return self._environment.get(key, self._environment.get(spring.uniform(name.replace("-", "."))))
+        key = uniform(name)
+        return self._environment.get(key, self._environment.get(uniform(name.replace("-", "."))))
 
     def _spring(self, document: Document, number: int, entry: Entry) -> None:
         part, origin = document.parts[number], document.origin(entry.line)
@@ -278,7 +279,7 @@ class Files:
     ) -> None:
         origin, roles = document.origin(entry.line), spring.roles_of_key(entry.key)
         field, value = (
-            spring.uniform(entry.key).replace(".", "").removeprefix("springkafka"),
+            uniform(entry.key).replace(".", "").removeprefix("springkafka"),
             entry.value or "",
         )
         if field == "listenerackmode" and value.strip().lower() != "batch":

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 
 from distlab._base.files import LEGACY, text_of
 from distlab._readers.properties import CHARACTERS_MAX, properties_of
+from distlab._readers.spring import document_breaks
 from distlab._readers.trees import as_text, is_yaml, of_json, of_yaml
 from distlab._readers.variables import OURS, are_variables
 from distlab._real.products.kafka import printed, spring, trees, variables
@@ -65,7 +66,7 @@ def _of_dict(source: Mapping[object, object], prefix: str, depth: int) -> Iterat
 
 def _read_properties(document: Document, text: str) -> None:
     """Spring starts a new document at `#---`. A section such as `[consumer]` gives its keys a role."""
-    breaks = [number for number, line in enumerate(text.split("\n"), 1) if line.rstrip() in ("#---", "!---")]
+    breaks = document_breaks(text)
     pieces: list[list[Entry]] = [[] for _ in range(len(breaks) + 1)]
     sections: dict[str, list[Entry]] = {}
     section = ""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Collection, Iterator
 
+from distlab._readers.spring import uniform
 from distlab._real.products.kafka import spring
 from distlab._real.products.kafka.documents import Document
 
@@ -44,7 +45,7 @@ def placeholders(documents: list[Document]) -> tuple[dict[str, str], dict[str, s
     for document, part in sorted(parts, key=lambda pair: spring.rank(pair[0], pair[1].form)):
         for key, value, _, _ in part.entries:
             if value is not None and f"${{{key}" not in value and value != f"${key}":
-                everything[spring.uniform(key)] = value
+                everything[uniform(key)] = value
                 if document.kind == "environment variables":
                     shell[key] = value
     return shell, everything

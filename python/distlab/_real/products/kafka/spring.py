@@ -13,16 +13,21 @@ import re
 from collections.abc import Callable, Collection, Iterator
 from typing import NamedTuple
 
+from distlab._readers.spring import (
+    ACTIVATING,
+    CONDITIONS,
+    ENDINGS,
+    IMPORT,
+    PLACEHOLDER,
+    PROFILE_FILE,
+    files_of,
+    uniform,
+)
 from distlab._real.products.kafka.documents import Document, Entry
 from distlab._real.products.kafka.names import resembled
 from distlab._real.products.kafka.settings import SETTINGS
 
-PLACEHOLDER = re.compile(r"\$\{([^${}:]+)(?::([^${}]*))?\}")
-PROFILE_FILE = re.compile(r"application-.+\.(?:properties|ya?ml)")
 ANY_PROFILE = "the file of the active profile"
-ENDINGS = (".properties", ".yml", ".yaml")
-CONDITIONS = ("spring.profiles", "spring.config.activate.onprofile", "spring.config.activate.oncloudplatform")
-ACTIVATING = ("spring.profiles.active", "spring.profiles.include", "spring.profiles.default")
 CLIENTS = ("producer", "consumer")
 COMMON, FIELD, OWN = range(3)
 MILLISECONDS = {
@@ -85,13 +90,6 @@ class Binding(NamedTuple):
     name: str
     level: int
     convert: Callable[[str], str] = str
-
-
-def uniform(key: str) -> str:
-    """The form in which Spring compares names. In a variable, underscores separate the elements."""
-    if key.isupper() and "." not in key:
-        key = key.replace("_", ".")
-    return re.sub(r"[^a-z0-9.]", "", key.lower())
 
 
 def is_spring(key: str) -> bool:
@@ -166,19 +164,19 @@ def imports(document: Document, folders: Collection[str]) -> Iterator[tuple[str,
     """(name, line) of the further files that Spring would load: imports, and the active profiles' files."""
     for entry in (entry for part in document.parts for entry in part.entries):
         key = uniform(entry.key)
-        if key != "spring.config.import" and key not in ACTIVATING:
+        if key != IMPORT and key not in ACTIVATING:
             continue
         unknown = re.search(r"@[\w.-]+@|\$\{[^${}:]+\}", entry.value or "")  # set by Maven or at the start
         if key in ACTIVATING and unknown and any(map(_has_profiles, folders)):
             yield ANY_PROFILE, entry.line
         for name in map(str.strip, PLACEHOLDER.sub(r"\2", entry.value or "").split(",")):
             name = name.removeprefix("-")  # the rest of a shell's ${NAME:-default}
-            if key == "spring.config.import":
+            if key == IMPORT:
                 files = [re.sub(r"^(?:optional:|file:|classpath:)+|\[.*", "", name)]
                 if not name.startswith("optional:") or "configserver:" in name:
                     yield files[0], entry.line
                     continue
             else:
-                files = [f"application-{name}{ending}" for ending in ENDINGS]
+                files = files_of(name)
             found = (f for f in files if any(os.path.isfile(os.path.join(at, f)) for at in folders))
             yield from ((file, entry.line) for file in found)
