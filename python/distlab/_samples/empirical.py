@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import math
 import os
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base.checks import integer, short, warn
+from distlab._base.doubts import doubt
 from distlab._base.files import held
 from distlab._inputs.distribution import (
     EMPIRICAL,
@@ -150,7 +151,7 @@ class Empirical:
             path, column, where=where, delimiter=delimiter, decimal=decimal, most=limit
         )
         sieve.report()
-        log_fields.check_one_metric(path, name, sieve.titles, where or {})
+        _check_one_metric(path, name, sieve.titles, where or {})
         if written:
             amounts.check_stated(name, written, unit)
             unit, factor = written.text, written.size
@@ -357,3 +358,14 @@ class Empirical:
 
 
 empirical = Empirical()
+
+
+def _check_one_metric(source: object, name: str, titles: list[str], selected: Iterable[object]) -> None:
+    """The values of several metrics in one column, as k6 writes them, are not one distribution."""
+    taken = {str(key).lower() for key in selected}
+    for k, title in enumerate(titles):
+        if title.lower() in log_fields.METRICS and not taken & {title.lower(), str(k)}:
+            names = list(dict.fromkeys(row[k] for row in tables.preview(source, title)[3] if row[k:]))
+            if len(names) > 1:
+                example = {title: next((one for one in names if "duration" in one), names[0])}
+                doubt(f"{name}: the values of several metrics are mixed; select one, as in where={example}")

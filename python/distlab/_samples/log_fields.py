@@ -12,7 +12,7 @@ from itertools import pairwise
 
 from distlab._base.checks import short, warn
 from distlab._base.doubts import doubt
-from distlab._readers import amounts, tables
+from distlab._readers import amounts
 from distlab._readers.decimals import is_number
 from distlab._readers.logs import UNIT, Column, Log
 from distlab._samples import timestamps
@@ -191,17 +191,6 @@ def _are_totals(log: Log, place: int, at_time: list[int]) -> bool:
     numbers = [count_of(text, 0, log.name) for text in values]
     running = len(numbers) > 4 and all(a < b for a, b in pairwise(numbers))
     return not running and not any(FRACTION.search(text) for k in at_time for text in log.values(k))
-
-
-def check_one_metric(source: object, name: str, titles: list[str], selected: Iterable[object]) -> None:
-    """The values of several metrics in one column, as k6 writes them, are not one distribution."""
-    taken = {str(key).lower() for key in selected}
-    for k, title in enumerate(titles):
-        if title.lower() in METRICS and not taken & {title.lower(), str(k)}:
-            names = list(dict.fromkeys(row[k] for row in tables.preview(source, title)[3] if row[k:]))
-            if len(names) > 1:
-                example = {title: next((one for one in names if "duration" in one), names[0])}
-                doubt(f"{name}: the values of several metrics are mixed; select one, as in where={example}")
 
 
 def check_metrics(log: Log, selected: Iterable[str | int]) -> None:
