@@ -6,6 +6,7 @@ line "sep=;" of a spreadsheet. What the reader knows decides which row is the he
 - the name of a column (`find`): the widest row that has this name, and no numbers unless it is the first row;
 - the number of a column (`find`): the first row of several cells, which is data if that cell is a number;
 - that every column has a name (`find_all`): the first row of several cells, if these can all be names;
+- the titles that a tool writes (`with_titles`): the first row that has all of them;
 - names that a file may have, if it is a table at all (`guess`): the first row with one of them that is the
   first line, or is wider than the lines above it and has a table below it.
 
@@ -24,6 +25,7 @@ from distlab._readers.decimals import NUMBER, is_number
 
 SEPARATORS = (",", ";", "\t", "|")
 LINES = 50
+TITLE_LINES = 12  # among which `with_titles` looks
 NAME = re.compile(r"[^\W\d][\w\s()/%.-]*")  # what can be the name of a column
 COLUMNS_SHOWN = 20
 KINDS = {",": "commas", ";": "semicolons", "\t": "tabs", "|": "bars", " ": "spaces"}
@@ -38,6 +40,11 @@ class Header(NamedTuple):
     line: int  # the first line of a file is 1
     cells: list[str]
     named: bool = True  # False: the cells are data
+
+    @property
+    def keys(self) -> list[str]:
+        """The cells in small letters."""
+        return [cell.lower() for cell in self.cells]
 
     def place(self, column: str | int, source: str) -> int:
         """The position of a column that is given by name or number; `source` begins the error."""
@@ -91,6 +98,16 @@ def find_all(head: list[str]) -> tuple[str, int]:
         if score > most and all(NAME.fullmatch(name.strip('"')) for name in names if name):
             best, most = (separator, skip + line), score
     return best
+
+
+def with_titles(head: str, *wanted: str) -> Header | None:
+    """The header with these titles, given in small letters, in a text that need not be a table."""
+    for number, line in enumerate(head.split("\n", TITLE_LINES)[:TITLE_LINES], 1):
+        for separator in SEPARATORS:
+            cells = [cell.strip().strip('"').strip() for cell in line.split(separator)]
+            if set(wanted) <= set(map(str.lower, cells)):
+                return Header(separator, number, cells)
+    return None
 
 
 def guess(lines: list[str], names: Sequence[str]) -> tuple[int, list[str]] | None:

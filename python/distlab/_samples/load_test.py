@@ -16,8 +16,8 @@ from distlab._base.files import LEGACY, open_text
 from distlab._readers import tables
 from distlab._readers.amounts import number_and_unit
 from distlab._readers.decimals import is_number
-from distlab._readers.header import position
-from distlab._samples.load_tools import cells, monitoring, recognise, steps
+from distlab._readers.header import position, with_titles
+from distlab._samples.load_tools import monitoring, recognise, steps
 from distlab._samples.load_tools.reports import Runs
 from distlab._samples.load_tools.result import LoadTest
 from distlab._samples.load_tools.timeline import MEAN, Timeline
@@ -80,8 +80,8 @@ def _panel(source: Any) -> Timeline | None:
     if not isinstance(source, (str, os.PathLike)):
         return None
     with open_text(source, LEGACY) as (stream, _):
-        top = cells.top_of(stream.read(recognise.HEAD), "time")
-    is_panel = top and top.titles[0] == "Time" and not _has_nodes(top.titles)
+        top = with_titles(stream.read(recognise.HEAD), "time")
+    is_panel = top and top.cells[0] == "Time" and not _has_nodes(top.cells)
     return monitoring.of_panel(source) if is_panel else None
 
 

@@ -5,45 +5,21 @@ from __future__ import annotations
 import csv
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import UTC, datetime
-from typing import NamedTuple
 
 import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._readers import amounts
+from distlab._readers.header import Header
 from distlab._samples import timestamps
 
 ROWS_MAX = 20_000_000
-TITLE_LINES = 12  # among which the header is looked for
 NUMBER_MAX = 1e19  # nanoseconds since 1970 are below it
 CUT_OFF = "The last line is incomplete, and is left out."
 
 
-class Top(NamedTuple):
-    """The header of a table, and the number of its line."""
-
-    line: int
-    separator: str
-    titles: list[str]
-
-    @property
-    def keys(self) -> list[str]:
-        """The titles in small letters."""
-        return [title.lower() for title in self.titles]
-
-
-def top_of(head: str, *wanted: str) -> Top | None:
-    """The header that has these titles."""
-    for number, line in enumerate(head.split("\n", TITLE_LINES)[:TITLE_LINES], 1):
-        for separator in ",;\t|":
-            top = Top(number, separator, [cell.strip().strip('"').strip() for cell in line.split(separator)])
-            if set(wanted) <= set(top.keys):
-                return top
-    return None
-
-
-def rows_of(lines: Iterable[str], top: Top, name: str) -> Iterator[tuple[int, list[str]]]:
+def rows_of(lines: Iterable[str], top: Header, name: str) -> Iterator[tuple[int, list[str]]]:
     """The rows in some lines, each with the number of its last line."""
     reader = csv.reader(lines, delimiter=top.separator, skipinitialspace=True)
     try:
@@ -57,16 +33,16 @@ class Cells:
     """The texts of the wanted columns that a table has. A test that was killed may end within a line."""
 
     def __init__(
-        self, name: str, top: Top, rows: Iterable[tuple[int, Sequence[str]]], wanted: Iterable[str]
+        self, name: str, top: Header, rows: Iterable[tuple[int, Sequence[str]]], wanted: Iterable[str]
     ) -> None:
         self.name, self._semicolons = name, top.separator == ";"
         places = {key: top.keys.index(key) for key in wanted if key in top.keys}
         self.texts: dict[str, list[str]] = {key: [] for key in places}
         self.lines: list[int] = []
         adders = [(self.texts[key].append, k) for key, k in places.items()]
-        first, last, width, broken = min(places.values()), max(places.values()), len(top.titles), 0
+        first, last, width, broken = min(places.values()), max(places.values()), len(top.cells), 0
         for line, row in rows:
-            if line <= top.line or not any(row) or (len(row) > first and row[first] == top.titles[first]):
+            if line <= top.line or not any(row) or (len(row) > first and row[first] == top.cells[first]):
                 continue
             if broken or (len(row) > width and any(row[width:])):
                 raise ValueError(f"{name}: line {broken or line}: expected {width} cells, as in the header")

@@ -12,15 +12,16 @@ from typing import TextIO
 import numpy as np
 
 from distlab._base.aliases import Array
+from distlab._readers.header import Header
 from distlab._samples.load_tools import cells, timeline
-from distlab._samples.load_tools.cells import Cells, Top
+from distlab._samples.load_tools.cells import Cells
 from distlab._samples.load_tools.timeline import Timeline
 
 TITLES = ("timestamp", "elapsed", "label", "responsemessage", "threadname", "success", "allthreads")
 TRANSACTION = "Number of samples in transaction"
 
 
-def read(stream: TextIO, name: str, top: Top) -> Timeline:
+def read(stream: TextIO, name: str, top: Header) -> Timeline:
     """Read the requests, and the number of threads."""
     table = Cells(name, top, cells.rows_of(stream, top, name), TITLES)
     thread, notes = table.codes("threadname")[1], ["The latency is 'elapsed', of all labels together."]

@@ -18,8 +18,9 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
+from distlab._readers.header import Header
 from distlab._samples.load_tools import cells, timeline
-from distlab._samples.load_tools.cells import Cells, Top
+from distlab._samples.load_tools.cells import Cells
 from distlab._samples.load_tools.timeline import Timeline
 
 TITLES = ("metric_name", "timestamp", "metric_value", "expected_response", "scenario")
@@ -111,7 +112,7 @@ class Picker:
                 self._add_up(line.lstrip().encode(errors="replace"))
 
 
-def of_csv(stream: TextIO, name: str, top: Top, head: str) -> Timeline:
+def of_csv(stream: TextIO, name: str, top: Header, head: str) -> Timeline:
     """Read the CSV."""
     picker = Picker(stream, "%s," if re.match(r"metric_name,timestamp.*\n[a-z_]+,\d", head) else None)
     rows = ((numbers[k - 1], row) for numbers, lines in picker for k, row in cells.rows_of(lines, top, name))
@@ -124,7 +125,9 @@ def of_json(stream: TextIO, name: str, head: str) -> Timeline:
         picker = Picker(stream, '{"metric":"%s"')
     else:
         picker = Picker(stream, '"metric":"%s"}' if '}},"metric":"' in head else None, at_end=True)
-    return _timeline(Cells(name, Top(0, ",", [*TITLES]), _points(picker, name), TITLES), "k6's JSON", picker)
+    return _timeline(
+        Cells(name, Header(",", 0, [*TITLES]), _points(picker, name), TITLES), "k6's JSON", picker
+    )
 
 
 def _points(picker: Picker, name: str) -> Iterator[tuple[int, Sequence[str]]]:

@@ -10,8 +10,9 @@ from typing import TextIO
 
 import numpy as np
 
+from distlab._readers.header import Header
 from distlab._samples.load_tools import cells
-from distlab._samples.load_tools.cells import Cells, Top
+from distlab._samples.load_tools.cells import Cells
 from distlab._samples.load_tools.timeline import MEAN, QUANTILES, Timeline, ratio
 
 TITLES = ("timestamp", "user count", "total request count", "total average response time")
@@ -20,7 +21,7 @@ PERCENTILES = {name: f"{100 * q:g}%" for name, q in QUANTILES.items()}
 WINDOW = 10.0  # seconds
 
 
-def read(stream: TextIO, name: str, top: Top) -> Timeline:
+def read(stream: TextIO, name: str, top: Header) -> Timeline:
     """Read the rows of all endpoints together."""
     wanted = (*TITLES, FAILURES, "name", "100%", *PERCENTILES.values())
     table = Cells(name, top, cells.rows_of(stream, top, name), wanted)

@@ -10,9 +10,10 @@ import numpy as np
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._readers import amounts, sheet
+from distlab._readers.header import Header
 from distlab._samples import prometheus, ranges
 from distlab._samples.exposition import Exposition
-from distlab._samples.load_tools.cells import Cells, Top
+from distlab._samples.load_tools.cells import Cells
 from distlab._samples.load_tools.timeline import MEAN, Timeline, ratio
 
 ANSWER = re.compile(r'\s*\{[^\[]*"(resultType"\s*:|result"\s*:\s*\[\s*\{\s*"(metric|values?)")')
@@ -93,7 +94,7 @@ def of_panel(source: Any) -> Timeline | None:
             )
         return None
     times = zip(table.lines, ([str(cell)] for cell in table.columns[0]), strict=True)
-    end = Cells(table.name, Top(0, ",", ["time"]), times, ["time"]).seconds("time")
+    end = Cells(table.name, Header(",", 0, ["time"]), times, ["time"]).seconds("time")
     (load, rate), (latency, mean) = found["1/s"][0], found["s"][0]
     out = of_rows(table.name, end, rate, None, {MEAN: mean})
     out.notes += [f"Only the columns {load!r} and {latency!r} are used."]

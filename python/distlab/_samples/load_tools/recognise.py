@@ -11,9 +11,9 @@ from typing import Any, TextIO
 
 from distlab._base.files import COLOURS, LEGACY, Held, open_text, text_of
 from distlab._readers.amounts import Unit
+from distlab._readers.header import with_titles
 from distlab._readers.sheet import CHARACTERS_MAX
 from distlab._samples.load_tools import jmeter, k6, locust, monitoring, reports
-from distlab._samples.load_tools.cells import top_of
 from distlab._samples.load_tools.reports import Runs
 from distlab._samples.load_tools.timeline import Timeline
 
@@ -42,14 +42,14 @@ def read(source: Any, unit: Unit | None = None) -> Timeline | Runs | None:
 
 
 def _of_table(head: str) -> Callable[[TextIO, str], Timeline | Runs] | None:
-    if top := top_of(head, *k6.TITLES[:3]):
+    if top := with_titles(head, *k6.TITLES[:3]):
         return partial(k6.of_csv, top=top, head=head)
     for third in ("label", "responsecode", "threadname", "allthreads"):
-        if top := top_of(head, *jmeter.TITLES[:2], third):
+        if top := with_titles(head, *jmeter.TITLES[:2], third):
             return partial(jmeter.read, top=top)
-    if top := top_of(head, *locust.TITLES):
+    if top := with_titles(head, *locust.TITLES):
         return partial(locust.read, top=top)
     for kind, titles in reports.ENDPOINTS.items():
-        if top := top_of(head, *titles[:3]):
+        if top := with_titles(head, *titles[:3]):
             return partial(reports.of_endpoints, top=top, kind=kind)
     return None

@@ -9,9 +9,10 @@ import numpy as np
 
 from distlab._base.checks import warn
 from distlab._base.units import TIME_UNITS
+from distlab._readers.header import Header
 from distlab._readers.sheet import Sheet
 from distlab._samples.load_tools import cells
-from distlab._samples.load_tools.cells import Cells, Top
+from distlab._samples.load_tools.cells import Cells
 
 USERS = (
     "run it at several numbers of clients, and write a row for each under clients,throughput,mean_ms; "
@@ -112,11 +113,11 @@ def of_loops(text: str, name: str, tool: str) -> Runs:
     return Runs(sheet, [note], looped=True)
 
 
-def of_endpoints(stream: TextIO, name: str, top: Top, kind: str) -> Runs:
+def of_endpoints(stream: TextIO, name: str, top: Header, kind: str) -> Runs:
     """Rows whose rates add up to that of the total ran together. Other rows must have run in turn."""
     label, count, rate, word = ENDPOINTS[kind]
     table = Cells(name, top, cells.rows_of(stream, top, name), filter(None, top.keys))
-    titles = [top.titles[top.keys.index(key)].replace("/S", "/s") for key in table.texts]
+    titles = [top.cells[top.keys.index(key)].replace("/S", "/s") for key in table.texts]
     table.texts[rate] = [text.removesuffix("/sec") for text in table.texts[rate]]
     sheet = Sheet(name, titles, [*table.texts.values()], table.lines, f"table, {kind}")
     total, rates = table.equal(label, word)[0], table.numbers(rate)
