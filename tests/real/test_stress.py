@@ -5,6 +5,7 @@ import warnings
 import pytest
 
 import distlab as dl
+from distlab._real import records
 from real.experiment import STRESSES, names, system
 
 STRESSED = {
@@ -34,7 +35,7 @@ def reassures(row, worse):
     if row.kind != "number" or row.simulated is None:
         return not row.agrees
     better = row.real - row.simulated if worse == "higher" else row.simulated - row.real
-    return better > 0.15 * abs(row.real)
+    return better > records.TOLERANCE * abs(row.real)
 
 
 @pytest.mark.parametrize(("name", "key"), STRESSED)
