@@ -130,11 +130,13 @@ class Painter:
 
     def _choose_scale(self, found: Sequence[Series], more: Array) -> None:
         """Decide whether y is logarithmic. It stays so if it was before."""
-        values = self._values(found, more)
-        drawn = bands.fitted([intervals(one, style.INK) for one in found], values, self.y.from_zero)
-        values = np.concatenate([values, *(one.line.high for one in drawn)])
-        log = scales.is_log(self.y, values, found[0].column.choices)
-        self.y = self.y._replace(log=log or self.ax.get_yscale() == "log")
+        log = self.ax.get_yscale() == "log"
+        if not log and self.y.log is not False:
+            values = self._values(found, more)
+            drawn = bands.fitted([intervals(one, style.INK) for one in found], values, self.y.from_zero)
+            values = np.concatenate([values, *(one.line.high for one in drawn)])
+            log = scales.is_log(self.y, values, found[0].column.choices)
+        self.y = self.y._replace(log=log)
 
     def _xy(self, at: Any, value: Any) -> tuple[Any, Any]:
         return (value, at) if self.lying else (at, value)
