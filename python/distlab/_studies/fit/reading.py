@@ -62,17 +62,16 @@ def read(
             written.notes.append("The argument unit is not used: this tool writes milliseconds.")
         return stepped.read(space, written, chosen)
     found = sheet.read(data, known)
-    plain = Labelled(found, of_series, {}, stated)
     steady = all(_is_known(of_steps, wanted) for wanted in chosen.values())
-    if steady and _is_ramp(space, table := Labelled(found, of_steps, chosen, stated)):
-        if _can_be_cut(table):
-            return stepped.of_table(space, table)
-        return _load_test(space, table)
+    steps = Labelled(found, of_steps, chosen, stated) if steady else None
+    if steps and _is_ramp(space, steps):
+        return stepped.of_table(space, steps) if _can_be_cut(steps) else _load_test(space, steps)
+    plain = Labelled(found, of_series, {}, stated)  # `chosen` may name what no series has
     if _is_series(plain, chosen):
-        table = Labelled(found, of_series, chosen, stated)
+        table = Labelled(found, of_series, chosen, stated) if chosen else plain
         _refuse_unread_rate(space, table)
         return recording.read(space, table, limits)
-    return _load_test(space, Labelled(found, of_steps, chosen, stated))
+    return _load_test(space, steps or Labelled(found, of_steps, chosen, stated))
 
 
 def _gives_load(space: Space, load: str | None) -> bool:
