@@ -105,8 +105,9 @@ def _reading_policies_once() -> AbstractContextManager[None]:
 
 def _readable(model: Model, kept: Collection[str]) -> list[str]:
     """The kept tables, and those that ``to_otlp`` gets by repeating the run: their settings do apply."""
-    exported = ("spans", "load") if "spans" in model.outputs else ()
-    return [*kept, *(name for name in exported if name in model.outputs)]
+    from distlab._outputs.span_names import trace_tables  # a sweep does not need it
+
+    return [*kept, *trace_tables(model)]
 
 
 def _warn_after(result: Run, plan: design.Plan, unused: Unused, keep: object) -> None:

@@ -19,6 +19,7 @@ from distlab import _core
 from distlab._base.checks import need, one_of, short
 from distlab._base.files import check_folder, check_path, write_bytes, write_text
 from distlab._outputs import otlp_signals as signals
+from distlab._outputs.span_names import TRACE_TABLES
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -47,7 +48,7 @@ class Signal(NamedTuple):
 
 
 SIGNALS = {
-    "traces": Signal(("load", "spans"), signals.spans, "Spans", "spans", "trace"),
+    "traces": Signal(TRACE_TABLES, signals.spans, "Spans", "spans", "trace"),
     "metrics": Signal(tuple(signals.SERIES), signals.metrics, "Metrics", "metrics", "metrics"),
     "logs": Signal(("load", "timeline"), signals.events, "Logs", "logRecords", "logs"),
 }
