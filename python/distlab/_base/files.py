@@ -22,6 +22,7 @@ from typing import Any, BinaryIO, TextIO, cast
 from distlab._base.checks import short
 
 CHARACTERS_MAX = 2**31
+BLOCK = 2**16  # bytes or characters that are taken from an open file at a time
 REPLACE_PAUSES = (0.01, 0.04, 0.15, 0.3)  # seconds
 MARKS = (
     (codecs.BOM_UTF8, "utf-8-sig"),
@@ -67,16 +68,20 @@ def open_text(source: Any, errors: str = "strict") -> Iterator[tuple[TextIO, str
 
     `errors` says what becomes of bytes that are not UTF-8, as in `bytes.decode`; see also LEGACY.
     """
-    name, given = "", is_text(source)
-    if hasattr(source, "read"):
-        name = getattr(source, "name", "")
-        name, source = name if isinstance(name, str) else "", source.read()
-        given = isinstance(source, str)
-    if given:
+    name = ""
+    if is_text(source):
         yield io.StringIO(source.removeprefix("\ufeff"), newline=None), name
         return
-    if isinstance(source, (bytes, bytearray, memoryview)):
-        binary: BinaryIO = io.BytesIO(source)
+    if hasattr(source, "read"):
+        if isinstance(source, Held):
+            source.rewind()
+        name, raw = _name_of(source), _Bytes(source)
+        if raw.of_text:
+            yield io.TextIOWrapper(io.BufferedReader(raw), "utf-8-sig", "surrogatepass"), name
+            return
+        binary = cast(BinaryIO, raw)
+    elif isinstance(source, (bytes, bytearray, memoryview)):
+        binary = io.BytesIO(source)
     elif isinstance(source, (str, os.PathLike)):
         name = os.fsdecode(source)
         binary = _opened(name)
@@ -92,25 +97,84 @@ def open_text(source: Any, errors: str = "strict") -> Iterator[tuple[TextIO, str
             raise ValueError(f"{where}this is not text in UTF-8 ({error.reason}): save it as UTF-8") from None
 
 
-class Held:
-    """What an open file or a pipe contained, which can be read more than once."""
+def _name_of(file: object) -> str:
+    name = getattr(file, "name", "")
+    return name if isinstance(name, str) else ""
+
+
+def _blocks(file: Any) -> Iterator[str | bytes]:
+    try:
+        block = file.read(BLOCK)
+    except TypeError:  # its read() takes no size
+        yield file.read()
+        return
+    while len(block):
+        yield block
+        block = file.read(BLOCK)
+
+
+class _Bytes(io.RawIOBase):
+    """The bytes of an open file, which is read only as far as needed and stays open. Text becomes UTF-8."""
 
     def __init__(self, file: Any) -> None:
-        self.name, self._content = getattr(file, "name", ""), file.read()
+        self._blocks, self.of_text = _blocks(file), False
+        self._advance()
 
-    def read(self) -> Any:
-        """All of it."""
-        return self._content
+    def _advance(self) -> bool:
+        block = next(self._blocks, b"")
+        if isinstance(block, str):
+            block, self.of_text = block.encode("utf-8", "surrogatepass"), True
+        self._rest = memoryview(block)
+        return bool(block)
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        """Fill the buffer even if a pipe gives single bytes, because the first few tell the encoding."""
+        filled = 0
+        while filled < len(buffer) and (self._rest or self._advance()):
+            size = min(len(buffer) - filled, len(self._rest))
+            buffer[filled : filled + size] = self._rest[:size]
+            self._rest, filled = self._rest[size:], filled + size
+        return filled
 
 
-def held(source: Any) -> Any:
+class Held:
+    """An open file or a pipe that keeps what was read of it, so that `open_text` can start again."""
+
+    def __init__(self, file: Any) -> None:
+        self.name, self._blocks = _name_of(file), _blocks(file)
+        self._kept: list[str | bytes] = []
+        self._next = self._size = 0
+
+    def rewind(self) -> None:
+        """Go back to the beginning."""
+        self._next = 0
+
+    def read(self, _size: int) -> str | bytes:
+        """The next block, which is empty at the end."""
+        if self._next == len(self._kept):
+            self._kept.append(next(self._blocks, b""))
+            self._size += len(self._kept[-1])
+        if self._size > CHARACTERS_MAX:
+            raise ValueError(
+                f"{self.name or 'text'}: an open file or a pipe can have at most {CHARACTERS_MAX} bytes; "
+                "give the path of a saved file"
+            )
+        self._next += 1
+        return self._kept[self._next - 1]
+
+
+@contextmanager
+def held(source: Any) -> Iterator[Any]:
     """The source in a form that can be read twice."""
-    if isinstance(source, (str, os.PathLike)) and os.path.exists(source):
-        if os.path.isfile(source) or os.path.isdir(source):
-            return source
+    exists = isinstance(source, (str, os.PathLike)) and os.path.exists(source)
+    if exists and not (os.path.isfile(source) or os.path.isdir(source)):
         with open(source, "rb") as pipe:
-            return Held(pipe)
-    return Held(source) if callable(getattr(source, "read", None)) else source
+            yield Held(pipe)
+    else:
+        yield Held(source) if not exists and callable(getattr(source, "read", None)) else source
 
 
 def _opened(name: str) -> BinaryIO:

@@ -146,12 +146,12 @@ class Empirical:
             raise ValueError(f"delimiter must be one character, not {short(delimiter)}")
         if where is not None and not isinstance(where, Mapping):
             raise TypeError(f"where must be a dict such as {{'metric': 'latency'}}, not {short(where)}")
-        path = held(path)
-        values, name, blanks, written, sieve, title = tables.numbers(
-            path, column, where=where, delimiter=delimiter, decimal=decimal, most=limit
-        )
-        sieve.report()
-        _check_one_metric(path, name, sieve.titles, where or {})
+        with held(path) as source:
+            values, name, blanks, written, sieve, title = tables.numbers(
+                source, column, where=where, delimiter=delimiter, decimal=decimal, most=limit
+            )
+            sieve.report()
+            _check_one_metric(source, name, sieve.titles, where or {})
         if written:
             amounts.check_stated(name, written, unit)
             unit, factor = written.text, written.size

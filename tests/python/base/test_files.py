@@ -5,9 +5,12 @@ import io
 import os
 import threading
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+import distlab as dl
+from distlab._base import files
 from distlab._base.files import LEGACY, text_of
 
 TEXT = 'name,ms\n"Zoë, 東京",5\n'
@@ -105,3 +108,41 @@ def test_zstd_is_read_to_its_end_or_refused():
     for damaged in (packed[:-1], packed[:5000], packed[:4], packed[:-4] + bytes(4), packed + b"more text"):
         with pytest.raises(ValueError, match="damaged or incomplete"):
             text_of(damaged)
+
+
+@pytest.mark.parametrize("opened", [io.StringIO, lambda text: io.BytesIO(text.encode())])
+def test_a_limit_ends_the_reading_of_an_open_file(opened, monkeypatch):
+    monkeypatch.setattr("distlab._readers.sheet.CHARACTERS_MAX", 100)
+    for read in (
+        lambda file: text_of(file, most=100),
+        lambda file: dl.empirical.from_csv(file, column="p50_ms", unit="ms", samples_max=100),
+        lambda file: dl.fit("queueing.station", file, vary=["service.mean"]),
+    ):
+        file = opened("rate,p50_ms\n" + "100.25,12.5\n" * files.BLOCK)
+        with pytest.raises(ValueError, match="more than (samples_max = )?100 "):
+            read(file)
+        assert file.tell() <= 3 * files.BLOCK
+
+
+@pytest.mark.parametrize(
+    "saved", [*SAVED.values(), "\ufeff" + TEXT.replace("\n", "\r\n")], ids=[*SAVED, "text"]
+)
+def test_a_file_that_arrives_byte_by_byte_is_read_twice(saved, monkeypatch):
+    monkeypatch.setattr(files, "BLOCK", 1)
+    file = io.StringIO(saved) if isinstance(saved, str) else io.BytesIO(saved)
+    with files.held(file) as source:
+        assert text_of(source) == text_of(source) == (TEXT, "")
+    assert not file.closed
+    assert text_of(SimpleNamespace(read=lambda: saved)) == (TEXT, "")
+
+
+@pytest.mark.skipif(not hasattr(os, "mkfifo"), reason="no named pipes here")
+def test_what_is_kept_of_a_pipe_has_a_limit(tmp_path, monkeypatch):
+    monkeypatch.setattr(files, "CHARACTERS_MAX", 10)
+    path = tmp_path / "pipe"
+    os.mkfifo(path)
+    writer = threading.Thread(target=path.write_bytes, args=(TEXT.encode(),))
+    writer.start()
+    with files.held(path) as source, pytest.raises(ValueError, match="pipe: .* at most 10 bytes"):
+        text_of(source)
+    writer.join()

@@ -53,15 +53,15 @@ def read(
         named = any(header.position(key, [title]) is not None for key in chosen)
         return named or any(titles.meaning(names, title).role != UNUSED for names in (of_steps, of_series))
 
-    data = held(data)
-    written = None if _names_a_clock(chosen) else recognise.read(data, stated)
-    if isinstance(written, Runs):
-        return _runs(space, written, chosen, stated)
-    if written:
-        if stated and stated.text != "ms" and written.buckets is None:
-            written.notes.append("The argument unit is not used: this tool writes milliseconds.")
-        return stepped.read(space, written, chosen)
-    found = sheet.read(data, known)
+    with held(data) as source:
+        written = None if _names_a_clock(chosen) else recognise.read(source, stated)
+        if isinstance(written, Runs):
+            return _runs(space, written, chosen, stated)
+        if written:
+            if stated and stated.text != "ms" and written.buckets is None:
+                written.notes.append("The argument unit is not used: this tool writes milliseconds.")
+            return stepped.read(space, written, chosen)
+        found = sheet.read(source, known)
     steady = all(_is_known(of_steps, wanted) for wanted in chosen.values())
     steps = Labelled(found, of_steps, chosen, stated) if steady else None
     if steps and _is_ramp(space, steps):
