@@ -212,10 +212,10 @@ def text_of(source: object, *, errors: str = "strict", most: int = CHARACTERS_MA
     """
     with open_text(source, "surrogateescape" if errors == "strict" else errors) as (stream, name):
         text = stream.read(most + 1)
-    text = COLOURS.sub("", text) if "\x1b[" in text else text
     where = f"{name}: " if name else ""
     if len(text) > most:
         raise ValueError(f"{where}the text has more than {most} characters")
+    text = COLOURS.sub("", text) if "\x1b[" in text else text
     if errors == "strict" and not isinstance(source, str) and not text.isascii():
         wrong = re.search("[\udc80-\udcff]", text)
         if wrong:

@@ -146,3 +146,8 @@ def test_what_is_kept_of_a_pipe_has_a_limit(tmp_path, monkeypatch):
     with files.held(path) as source, pytest.raises(ValueError, match="pipe: .* at most 10 bytes"):
         text_of(source)
     writer.join()
+
+
+def test_colours_do_not_hide_that_a_text_is_too_long():
+    with pytest.raises(ValueError, match="more than 20 characters"):
+        text_of("\x1b[32mok\x1b[0m\n" * 100, most=20)
