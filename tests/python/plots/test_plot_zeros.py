@@ -1,10 +1,13 @@
 """A zero on a logarithmic axis is marked and explained, and no line plunges towards it."""
 
+from types import SimpleNamespace
+
 import numpy as np
 import pytest
 from matplotlib.figure import Figure
 
 import distlab as dl
+from distlab._legacy.lesson._knob import Knob
 from distlab._plots import cumulative, tradeoff
 from distlab._plots.painter import Painter
 from distlab._plots.scales import Scale
@@ -82,3 +85,13 @@ def test_the_axis_of_a_lesson_marks_each_zero_once_in_all_panels_that_share_it()
         log_axis(axes[0].yaxis, [100, 0, 1])
     assert [list(line.get_xdata()) for line in axes[1].lines] == [[1, 2, 3], [2]]
     assert [ax.get_title("right") for ax in axes] == ["", "▽ 0: below this scale"]
+
+
+@pytest.mark.parametrize("swept", [0, 1])
+def test_the_dot_of_a_slider_shows_the_triangle_of_its_zero(swept):
+    lesson = SimpleNamespace(id="L00.00")
+    knob = Knob(lesson, "goal", [1, 2, 3], 1, lambda *_: [100, 10, swept], None, "x", "y", logy=True)
+    (ax,) = knob.picture(3, 0).figure.axes
+    top = max(ax.lines, key=lambda line: line.get_zorder())
+    assert (top.get_marker(), list(top.get_xdata())) == ("v", [3])
+    assert ax.get_title("right") == "▽ 0: below this scale"

@@ -17,7 +17,7 @@ from distlab._base import style
 from distlab._base.aliases import Axes
 from distlab._core import Cancelled, Token
 from distlab._pages import twin
-from distlab._plots import zeros
+from distlab._plots import bands, zeros
 from distlab.lesson import _figure, _grade, _page, _range, _typed
 
 if TYPE_CHECKING:
@@ -103,6 +103,10 @@ class Knob:
                 self.paint(ax)
             if value is not None and y is not None:
                 up = zeros.place(ax, y)
+                is_below = up > y
+                if is_below:  # this run has its own seed, so the sweep may have no triangle here
+                    words = zeros.mark(ax, [value], [y], _figure.EXACT)
+                    bands.write_key(ax, [] if ax.get_title("right") else words)
                 ax.plot(
                     [value],
                     [up],
@@ -110,7 +114,8 @@ class Knob:
                     markersize=13,
                     color=_figure.GUESS,
                     markeredgecolor=_figure.EXACT,
-                    zorder=8,
+                    zorder=zeros.TRIANGLE["zorder"] - 1 if is_below else 8,
+                    clip_on=not is_below,
                 )
                 middle = float(np.sqrt(np.prod(ax.get_xlim())) if self.logx else np.mean(ax.get_xlim()))
                 away = -13 if value > middle else 13
