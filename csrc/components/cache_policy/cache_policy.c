@@ -176,7 +176,10 @@ static uint32_t s3_fifo_victim(dlab_cache *c)
 
 uint32_t dlab_cache_key_at(const dlab_cache *c, uint32_t index) { return c->slots[index].key; }
 
-static uint32_t any_key(dlab_cache *c) { return c->slots[dlab_rng_below(&c->rng, c->count)].key; }
+static uint32_t any_key(dlab_cache *c)
+{
+    return dlab_cache_key_at(c, (uint32_t)dlab_rng_below(&c->rng, c->count));
+}
 
 /* Add a key to the candidates, behind those with the same or a higher score. It may be there already. */
 static void add_candidate(dlab_cache *c, uint32_t key)
