@@ -187,8 +187,9 @@ CASES = [
         hit("pause", 1, 3),
         hit("pause", 0, 3),
     ),
-    ("postgresql_standby", "A standby whose", STORE, hit("isolate", 1, 3), hit("pause", 1, 3)),
-    ("postgresql_standby", "A standby whose", STORE | SYNC, hit("crash", 0, 3), hit("crash", 1, 3)),
+    ("postgresql_standby", "TCP's backoff", STORE, hit("isolate", 1, 3), hit("pause", 1, 3)),
+    ("postgresql_standby", "TCP's backoff", STORE | hit("isolate", 1, 3), {}, {"cuts_disconnect": True}),
+    ("postgresql_standby", "A standby reconnects", STORE | hit("crash", 0, 3), {"apply_delay": 2}, {}),
     ("postgresql_standby", "A commit in", STORE | hit("crash", 1, 2, 4), SYNC, {}),
     (
         "postgresql_standby",

@@ -33,6 +33,7 @@ ADDED = {
     "messaging.partitioned_log": ("retry", "fetch_bytes", "initial_delay_repeats"),
     "messaging.queue": ("retry", "disconnect_after"),
     "queueing.station": ("shed",),
+    "replication.leader_follower_store": ("reconnect_interval", "cuts_disconnect"),
     "services.container_pod": ("retry",),
     "services.graph": ("retry", "state_per"),
     "services.load_balancer": ("retry",),

@@ -230,6 +230,8 @@ OUTAGES = Outages(rounds=4, period=11.5, down=3, write_rate=8)
 
 def flapping_preset(fault: str) -> dl.Preset:
     outages = OUTAGES.parameters("crash" if fault == "crash" else "isolate")
+    if fault == "disconnect":
+        outages["cuts_disconnect"] = True
     settings = {"synchronous_standby_names": "a"}
     return dl.preset("postgresql_standby", settings=settings, delay=0.005, slow_follower=1, **outages)
 
@@ -260,19 +262,14 @@ def measure_flapping(lab: Lab, fault: str) -> Values:
     return {"latency": latencies.mean(axis=1), "p99": np.quantile(latencies, 0.99, axis=1)}
 
 
-LATE = {
-    "worse": "higher",
-    "difference": "A standby that is refused tries again only after wal_retrieve_retry_interval, 5 s.",
-    "warning": "A standby whose connection was closed",
-}
 FLAPPING = Experiment(
     """The only synchronous standby is away four times for 3 s, every 11.5 s, while 8 rows a second are
     inserted. It either crashes and is started again, or its connection is closed and new ones are
     refused.""",
     STANDBY.model,
     {
-        "latency": Figure("Mean latency of a commit", "s", "write_latency_mean", **LATE),
-        "p99": Figure("99th percentile of the latency of a commit", "s", "write_latency_p99", **LATE),
+        "latency": Figure("Mean latency of a commit", "s", "write_latency_mean", worse="higher"),
+        "p99": Figure("99th percentile of the latency of a commit", "s", "write_latency_p99", worse="higher"),
     },
     measure_flapping,
     settings=(),

@@ -94,6 +94,8 @@ void dlab_leader_follower_store_server_step(const dlab_leader_follower_store *c,
     case DLAB_ON_PERSISTED: dlab_leader_follower_store_persisted(&t); break;
     case DLAB_ON_REQUEST:
         if (in->message->kind == DLAB_LEADER_FOLLOWER_STORE_PROMOTE) dlab_leader_follower_store_promote(&t);
+        else if (in->message->kind == DLAB_LEADER_FOLLOWER_STORE_RESUME)
+            dlab_leader_follower_store_heartbeat(&t);
         else dlab_leader_follower_store_bulk_write(&t);
         break;
     }

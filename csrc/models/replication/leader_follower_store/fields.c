@@ -145,6 +145,14 @@ const dlab_field dlab_leader_follower_store_timing_fields[] = {
                .high = 1, .group = "Retries",
                .doc = "Wait before a session repeats a request that was refused twice or more. It is at "
                       "most a quarter of op_timeout."),
+    DLAB_FIELD(dlab_leader_follower_store_timing, reconnect_interval, .unit = "s", DLAB_OFF(0), .min = 1e-3,
+               .max = 1e6, .low = 0.1, .high = 60, .log_scale = true,
+               .doc = "Time between a follower's attempts to connect, after a crash of the leader or a cut "
+                      "has closed its connection. None: it is back as soon as the fault ends."),
+    DLAB_FIELD(dlab_leader_follower_store_timing, cuts_disconnect, .label = "Cuts close connections",
+               .doc =
+                   "A cut link closes a follower's connection and refuses new ones, as a proxy that is down "
+                   "does. Otherwise it only drops messages."),
     DLAB_END,
 };
 

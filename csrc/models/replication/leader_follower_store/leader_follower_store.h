@@ -89,12 +89,13 @@
     X(DLAB_LEADER_FOLLOWER_STORE_GIVE_UP, "give up")            \
     X(DLAB_LEADER_FOLLOWER_STORE_DUE, "delay of replay")        \
     X(DLAB_LEADER_FOLLOWER_STORE_WAKE, "rest of the reads")
-#define DLAB_LEADER_FOLLOWER_STORE_REQUESTS(X)                         \
-    X(DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE, "write", "key", "value") \
-    X(DLAB_LEADER_FOLLOWER_STORE_BEGIN_READ, "read", "key")            \
-    X(DLAB_LEADER_FOLLOWER_STORE_READ_AT, "read", "server")            \
-    X(DLAB_LEADER_FOLLOWER_STORE_PROMOTE, "to lead")                   \
-    X(DLAB_LEADER_FOLLOWER_STORE_BULK_WRITE, "bulk write", NULL, "value")
+#define DLAB_LEADER_FOLLOWER_STORE_REQUESTS(X)                            \
+    X(DLAB_LEADER_FOLLOWER_STORE_BEGIN_WRITE, "write", "key", "value")    \
+    X(DLAB_LEADER_FOLLOWER_STORE_BEGIN_READ, "read", "key")               \
+    X(DLAB_LEADER_FOLLOWER_STORE_READ_AT, "read", "server")               \
+    X(DLAB_LEADER_FOLLOWER_STORE_PROMOTE, "to lead")                      \
+    X(DLAB_LEADER_FOLLOWER_STORE_BULK_WRITE, "bulk write", NULL, "value") \
+    X(DLAB_LEADER_FOLLOWER_STORE_RESUME, "to resume the log", "follower")
 #define DLAB_LEADER_FOLLOWER_STORE_APPLIES(X)                                          \
     X(DLAB_LEADER_FOLLOWER_STORE_LEADS, "start as leader", "log ends at", "epoch")     \
     X(DLAB_LEADER_FOLLOWER_STORE_ACCEPTS, "write", "position", "value")                \
@@ -102,11 +103,14 @@
     X(DLAB_LEADER_FOLLOWER_STORE_APPLIES_TO, "replay", "up to")                        \
     X(DLAB_LEADER_FOLLOWER_STORE_FALLS_BACK, "fall-back to async", "on")               \
     X(DLAB_LEADER_FOLLOWER_STORE_MISSES, "read that misses its own write")
-/* Notes by which an application reports its sessions' operations; see client_watch.h. */
-#define DLAB_LEADER_FOLLOWER_STORE_NOTES(X)                                \
-    X(DLAB_LEADER_FOLLOWER_STORE_INVOKES, "invokes", "session", "value")   \
-    X(DLAB_LEADER_FOLLOWER_STORE_ANSWERED, "answered", "session", "value") \
-    X(DLAB_LEADER_FOLLOWER_STORE_GAVE_UP, "gives up", "session")
+/* Notes on the operations of an application's sessions (client_watch.h), and on a follower's connection. */
+#define DLAB_LEADER_FOLLOWER_STORE_NOTES(X)                                  \
+    X(DLAB_LEADER_FOLLOWER_STORE_INVOKES, "invokes", "session", "value")     \
+    X(DLAB_LEADER_FOLLOWER_STORE_ANSWERED, "answered", "session", "value")   \
+    X(DLAB_LEADER_FOLLOWER_STORE_GAVE_UP, "gives up", "session")             \
+    X(DLAB_LEADER_FOLLOWER_STORE_DISCONNECTED, "is disconnected", "leader")  \
+    X(DLAB_LEADER_FOLLOWER_STORE_CANNOT_CONNECT, "cannot connect", "leader") \
+    X(DLAB_LEADER_FOLLOWER_STORE_RECONNECTS, "reconnects", "leader")
 #define DLAB_LEADER_FOLLOWER_STORE_STATES(X)                                 \
     X(DLAB_LEADER_FOLLOWER_STORE_FOLLOWING, "following")                     \
     X(DLAB_LEADER_FOLLOWER_STORE_STANDING, "standing for election", "epoch") \
@@ -205,6 +209,8 @@ int dlab_leader_follower_store_check(const dlab_leader_follower_store_params *p,
 typedef struct dlab_leader_follower_store_timing {
     int32_t ship_level;
     double flush_page, apply_delay, retry_delay;
+    double reconnect_interval; /* see connections.c */
+    bool cuts_disconnect;
 } dlab_leader_follower_store_timing;
 extern const dlab_field dlab_leader_follower_store_timing_fields[];
 

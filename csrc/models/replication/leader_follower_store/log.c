@@ -194,6 +194,7 @@ void dlab_leader_follower_store_handle_log(const step_context *t)
 {
     const leader_follower_ship *s = t->in->message->body;
     leader_follower_live *v = t->live;
+    if (v->closed != 0 && v->closed - 1 == t->in->message->from) return;
     if (s->epoch < t->hard->epoch) { /* tell a replaced leader about the newer epoch */
         const leader_follower_confirm body = { .epoch = t->hard->epoch };
         send_confirm(t, &body, s->leader);

@@ -152,6 +152,7 @@ static const dlab_guarantee guarantees[] = {
     DLAB_NEEDS_THAT("read_your_writes", reads_own_writes,
                     "read_routing is token, or linearizable is guaranteed"),
     DLAB_NEEDS("progress|availability", "failover = quorum and not loss and not bandwidth and " SHORT_DELAYS),
+    DLAB_NEEDS("progress|availability", "not reconnect_interval"),
     DLAB_NEEDS("progress", "heal_time >= 4*failover_timeout"),
     DLAB_NEEDS("availability", "fencing = lease|both and (ack = async or ack = majority and not witnesses)"),
     DLAB_ASSUMES("acknowledged_writes_kept|linearizable", DLAB_NO_LOST_DISK),
@@ -332,7 +333,8 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_leader_follower_store_params *s = &p->store;
     const dlab_fault_rates *r = &p->rates;
     const bool faults = p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
-    const double failover = s->failover_timeout + s->heartbeat_interval + s->op_timeout;
+    const double failover =
+        fmax(s->failover_timeout, p->timing.reconnect_interval) + s->heartbeat_interval + s->op_timeout;
     char text[DLAB_ERROR_TEXT];
     if (dlab_warmup_warn(p->warmup, p->duration, text, sizeof text)) dlab_warn(to, "%s", text);
     if (dlab_leader_follower_store_warn_of_lag(s, p->driver.write_rate, p->warmup, p->duration, pool, text,

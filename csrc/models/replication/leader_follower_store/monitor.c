@@ -229,8 +229,11 @@ bool dlab_leader_follower_store_driver_after(void *arg, dlab_world *w)
     dlab_leader_follower_store_driver *d = arg;
     const int64_t now = dlab_world_now(w);
     uint32_t leaders = 0;
-    if (w->faults.begun > 0 || d->metrics->failovers > 0)
+    if (w->faults.begun > 0 || d->metrics->failovers > 0) {
+        if (d->store->timing.reconnect_interval > 0 && dlab_leader_follower_store_update_connections(d, w))
+            return true;
         dlab_leader_follower_store_outage_update(&d->outage, w);
+    }
     if (d->metrics->failovers == 0) return false;
     for (uint32_t i = 0; i < d->store->copies; i++)
         leaders += dlab_leader_follower_store_takes_writes(d->store, w, i);

@@ -50,7 +50,8 @@ static bool followers_confirm(const dlab_leader_follower_store *c, const dlab_wo
         if (i == leader || (listed && now - peers[i].heard >= c->failover_ns)) continue;
         asked++;
         able += w->nodes[i].status == DLAB_NODE_UP && epoch_of(w, i) <= epoch_of(w, leader) &&
-                dlab_net_connects(&w->net, leader, i);
+                dlab_net_connects(&w->net, leader, i) &&
+                leader_follower_live_of(c, dlab_world_state(w, i))->closed != leader + 1;
     }
     switch (c->params.ack) {
     case DLAB_LEADER_FOLLOWER_STORE_FIRST:

@@ -11,6 +11,7 @@
 #include "models/replication/leader_follower_store/sample.h"
 
 enum { EVENT_ARRIVALS = DLAB_EVENT_MODEL, EVENT_SAMPLE, EVENT_SUPERVISE, EVENT_BULK_WRITE, EVENT_MEASURE };
+_Static_assert((int)EVENT_MEASURE < LEADER_FOLLOWER_EVENT_CONNECTIONS, "each event has its own code");
 enum { ARRIVALS_AT_ONCE = 256 };
 enum { TRACE_TABLE = 0 };
 
@@ -320,6 +321,7 @@ int dlab_leader_follower_store_driver_event(void *arg, dlab_world *w, const dlab
     case EVENT_SAMPLE: return sample(d, w);
     case EVENT_SUPERVISE: return supervise(d, w);
     case EVENT_BULK_WRITE: return write_in_bulk(d, w);
+    case LEADER_FOLLOWER_EVENT_CONNECTIONS: return dlab_leader_follower_store_update_connections(d, w);
     default: begin_to_measure(d, w); return DLAB_OK;
     }
 }

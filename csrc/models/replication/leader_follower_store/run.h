@@ -40,6 +40,13 @@ typedef struct dlab_leader_follower_store_write {
     unsigned state : 2; /* 0: no leader has accepted it; 1: one has; 2: and acknowledged it */
 } dlab_leader_follower_store_write;
 
+/* The connection of a follower to the newest leader. */
+typedef struct leader_follower_connection {
+    uint32_t leader;
+    int64_t tries_at; /* the earliest time of the next attempt to connect */
+} leader_follower_connection;
+enum { LEADER_FOLLOWER_EVENT_CONNECTIONS = DLAB_EVENT_MODEL + 5 }; /* behind the events of run.c */
+
 typedef struct dlab_leader_follower_store_driver {
     const dlab_leader_follower_store_driver_params *params;
     const dlab_leader_follower_store *store;
@@ -71,7 +78,11 @@ typedef struct dlab_leader_follower_store_driver {
     struct calm_run *calm;           /* see calm.h; NULL: all events are in the world */
     dlab_histogram_block lags, ages; /* for the metrics lag and staleness */
     dlab_histogram_block latencies, read_latencies, write_latencies; /* for those of the watch */
+    leader_follower_connection connections[1 + DLAB_LEADER_FOLLOWER_STORE_FOLLOWERS_MAX];
 } dlab_leader_follower_store_driver;
+
+/* With a reconnect_interval, after each event: close connections, and make the attempts that are due. */
+int dlab_leader_follower_store_update_connections(dlab_leader_follower_store_driver *d, dlab_world *w);
 
 /* Is this write in the true log? */
 static inline bool dlab_leader_follower_store_is_kept(const dlab_leader_follower_store_driver *d,

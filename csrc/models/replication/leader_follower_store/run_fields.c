@@ -174,6 +174,8 @@ const dlab_when dlab_leader_follower_store_conditions[] = {
     DLAB_WHEN("failover failover_timeout fencing", SUSPECTED " or keep = trace"),
     DLAB_WHEN("failover_timeout", "failover != none or ack = first|chain"),
     DLAB_WHEN("retry_delay", SUSPECTED " or read_routing = token|bounded or result.success_ratio < 1"),
+    DLAB_WHEN("reconnect_interval", "followers and (faults or crash_rate or partition_rate)"),
+    DLAB_WHEN("cuts_disconnect", "reconnect_interval and (faults or partition_rate)"),
     DLAB_WHEN("peak_factor period", "profile != steady"),
     DLAB_WHEN("burst_share", "profile = bursts|pulse"),
     DLAB_WHEN("beside_servers", "faults or partition_rate"),

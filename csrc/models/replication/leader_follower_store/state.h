@@ -65,9 +65,10 @@ typedef struct leader_follower_live {
     uint64_t pages;                         /* complete pages of the log at the last periodic flush */
     uint64_t votes;
     uint64_t willing; /* since its last request or poll: who has voted for it, or would; 0: it asked nobody */
-    uint32_t named, unused; /* the highest epoch that they have told it to exceed */
-    int64_t first_vote;     /* when it first voted after `heard`; otherwise not later than that */
-    int64_t heard;          /* local time of the last message of its leader */
+    uint32_t named;   /* the highest epoch that they have told it to exceed */
+    uint32_t closed;  /* the leader, plus one, to which its connection is closed; see connections.c */
+    int64_t first_vote; /* when it first voted after `heard`; otherwise not later than that */
+    int64_t heard;      /* local time of the last message of its leader */
     union {
         int64_t led;    /* of a leader: since when it leads */
         int64_t backed; /* of a voter: when it first voted in its epoch */

@@ -62,6 +62,8 @@ def _replication(values: Values) -> dict[str, Any]:
     standbys, level = values["synchronous_standby_names"], values["synchronous_commit"]
     if not 0.001 <= values["wal_writer_delay"] <= 10:
         raise ValueError(f"wal_writer_delay must be from 1 ms to 10 s, not {values['wal_writer_delay']:g} s")
+    if values["wal_retrieve_retry_interval"] < 0.001:
+        raise ValueError("wal_retrieve_retry_interval must be at least 1 ms")
     return {
         "followers": standbys.listed,
         "ack": standbys.ack,
@@ -73,6 +75,7 @@ def _replication(values: Values) -> dict[str, Any]:
         "apply_workers": 1,
         "apply_delay": values["recovery_min_apply_delay"] or None,
         "failover": "manual",
+        "reconnect_interval": values["wal_retrieve_retry_interval"],
     }
 
 
@@ -129,6 +132,13 @@ STANDBY = Product(
             ("apply_delay",),
             "Of all standbys. With remote_apply, every commit waits this long: keep op_timeout above it.",
         ),
+        Setting(
+            "wal_retrieve_retry_interval",
+            "5s",
+            duration("ms"),
+            ("reconnect_interval",),
+            "A standby that is refused waits this long, and so do the commits that need it.",
+        ),
     ),
     (
         Omission(
@@ -152,9 +162,13 @@ STANDBY = Product(
             & (result("success_ratio") < 1),
         ),
         Omission(
-            "A standby whose connection was closed tries again every 5 s; the model's is back at once.",
-            LINK_RETURNS | (WAITS & PRIMARY_RETURNS),
-            settings=("wal_retrieve_retry_interval",),
+            "TCP's backoff after a silent cut. If the cut closes the connection, give cuts_disconnect=True.",
+            LINK_RETURNS & ~given("cuts_disconnect"),
+        ),
+        Omission(
+            "A standby reconnects only when it has replayed all that it has; the model's does not wait.",
+            (LINK_RETURNS | PRIMARY_RETURNS)
+            & (given("apply_delay") | given("replay_lock") | given("long_txn")),
         ),
         Omission(
             "Standbys that synchronous_standby_names does not list: all followers of the model can confirm.",
