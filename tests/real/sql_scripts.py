@@ -15,7 +15,7 @@ from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import ExitStack, closing
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import distlab as dl
 from real.lab import side_by_side
@@ -108,10 +108,10 @@ def _outcome(ends: Mapping[int, str], reads: Mapping[int, Sequence[str]], waiter
     return " ".join([*told, f"w{waiters}"])
 
 
-def simulate(params: Mapping[str, Any], script: str) -> str:
+def simulate(preset: dl.Preset, script: str) -> str:
     """Return the outcome of a script in the model."""
     keep = ["history", "attempts", "interleavings"]
-    run = dl.run("transactions.engine", **params, script=script, interleave="written", keep=keep)
+    run = dl.run(preset, script=script, interleave="written", keep=keep)
     choices = {c["name"]: c.get("choices") for t in keep[:2] for c in run.model.outputs[t]["columns"]}
     writes, written, seen = Counter[int](), {}, {}
     for k, step, f, key, value in run.tables["history"][["process", "step", "f", "key", "value"]].tolist():
