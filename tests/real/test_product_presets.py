@@ -167,3 +167,17 @@ def test_measurements_are_chosen_by_name_and_come_as_a_table():
 def test_the_readme_has_the_headline_of_the_generated_page():
     headline = re.search(r"\*\*(\d+ of \d+ figures.*?)\.\*\*", (ROOT / "docs/real.md").read_text())[1]
     assert headline in " ".join((ROOT / "README.md").read_text().split())
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_preset_in_an_axis_warns_only_of_what_the_user_has_changed():
+    def sweep(**changes):
+        def standby(level):
+            return dict(dl.preset("postgresql_standby", settings={"synchronous_commit": level})) | changes
+
+        levels = dl.axis("level", ["on", "off"], standby)
+        dl.sweep("replication.leader_follower_store", levels, write_rate=20, reps=1)
+
+    sweep()
+    with pytest.warns(dl.DistlabWarning, match="reconnect_interval has no effect"):
+        sweep(reconnect_interval=1)

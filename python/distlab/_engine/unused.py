@@ -16,7 +16,8 @@ from distlab import _core
 from distlab._base import notices
 from distlab._base.checks import warn
 from distlab._base.notices import Notice, does_not_apply
-from distlab._inputs import dotted
+from distlab._inputs import cells, dotted
+from distlab._inputs.params import decode
 from distlab._outputs import account
 
 if TYPE_CHECKING:
@@ -78,6 +79,18 @@ def fixed_by_preset(model: object, params: Mapping[str, object]) -> Fixed:
     return find
 
 
+def _fixed_in_axes(plan: Plan) -> Iterator[str]:
+    """The same for a preset that an axis has unpacked: those that have its value at all points."""
+    rows = plan.rows.reshape(-1)
+    for origin in plan.presets:
+        if origin.settings is None and origin.product.model == plan.model.name:
+            for name, value in origin.product.parameters({}).items():
+                if name in plan.varied and name != "system":
+                    different, field = rows[cells.distinct(rows[name])[0]], plan.model.field(name)
+                    if all(decode(plan.model, field, row, plan.pool) == value for row in different):
+                        yield name
+
+
 class Unused:
     """Warns about the parameters of a plan that were changed, but apply at none of its points.
 
@@ -89,7 +102,8 @@ class Unused:
         self.plan, self.kept = plan, None if kept is None else [n for n in kept if not dotted.is_dotted(n)]
         self.like = {name: _like(plan.model, name) for name in plan.given}
         self.open = tuple(name for name in plan.given if self.like[name] in plan.model._conditional)
-        self.fixed, self.all_kept = fixed, kept
+        self.fixed = None if fixed is None else lambda model: {*fixed(model), *_fixed_in_axes(plan)}
+        self.all_kept = kept
         self.open = () if plan.model.written else self.open  # its runner calls `warn_unused`
         self.named: set[str] = set()
         self._warn(self.open, None)
