@@ -271,9 +271,27 @@ typedef struct dlab_raft_flight {
     uint32_t last, bytes;
 } dlab_raft_flight;
 
+/* A request that waits at a server: a read, or a command that waits for a leader. Its state (read.c) tells
+ * which member of each union is in use. */
 typedef struct dlab_raft_read {
-    uint32_t sequence, index, round;
-    uint16_t client, key, from; /* from: the server that asked, or this one */
+    uint32_t sequence;
+    union {
+        struct {
+            uint32_t index, round;
+        };
+        struct {
+            uint32_t asked_ms, tag; /* of the request for an index that several reads share */
+        };
+        struct {
+            uint32_t value_high, value_low; /* of a command */
+        };
+    };
+    uint16_t client, key;
+    union {
+        uint16_t from;   /* the server that asked, or this one */
+        uint16_t leader; /* that was asked for a shared index */
+        uint16_t kind;   /* of a command */
+    };
     uint8_t state, key_high;
 } dlab_raft_read;
 

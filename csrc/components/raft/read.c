@@ -4,11 +4,8 @@
  * any server answers at once, without any guarantee. */
 #include "components/raft/internal.h"
 
-enum { WAITS_FOR_ROUND = 1, WAITS_FOR_INDEX, WAITS_TO_APPLY, QUEUED, HELD }; /* states of a read */
-
-/* A command that waits for a leader is kept among the reads, with its kind in `from` and the halves of its
- * value in `index` and `round`. */
-enum { HELD_COMMAND = HELD + 1 };
+/* The states of a read, and that of a command that waits for a leader. */
+enum { WAITS_FOR_ROUND = 1, WAITS_FOR_INDEX, WAITS_TO_APPLY, QUEUED, HELD, HELD_COMMAND };
 
 enum { ASK_AGAIN_MS = 500 }; /* etcd 3.5 repeats an unanswered request for a read index */
 
@@ -156,8 +153,7 @@ static void start_round(raft *r)
 }
 
 /* Ask for one index for all held reads, unless earlier ones still wait for theirs (linearizableReadLoop).
- * While a read waits, `from` is the leader that was asked, `round` a random number that the reply repeats,
- * and `index` the time of asking in ms. */
+ * The request has a random tag, which the reply repeats. */
 static void ask_for_held_reads(raft *r)
 {
     const dlab_raft_live *v = r->live;
@@ -165,21 +161,26 @@ static void ask_for_held_reads(raft *r)
     const uint32_t now_ms = (uint32_t)(r->in->now / 1000000);
     dlab_raft_read *const end = pending(r) + v->read_count, *first = NULL;
     for (dlab_raft_read *read = pending(r); read < end && first == NULL; read++)
-        if (read->state == WAITS_FOR_INDEX && read->from == v->leader - 1) first = read;
+        if (read->state == WAITS_FOR_INDEX && read->leader == v->leader - 1) first = read;
     const bool waits = first != NULL;
-    if (waits && now_ms - first->index < ASK_AGAIN_MS) return;
+    if (waits && now_ms - first->asked_ms < ASK_AGAIN_MS) return;
     for (dlab_raft_read *read = pending(r); read < end && !waits; read++) {
         if (read->state != HELD) continue;
-        read->from = (uint16_t)(v->leader - 1);
-        read->state = raft_leads(r) ? QUEUED : WAITS_FOR_INDEX;
-        read->index = raft_leads(r) ? v->commit : now_ms;
-        read->round = first != NULL ? first->round : 1 + (uint32_t)dlab_rng_below(r->in->rng, UINT32_MAX);
+        if (raft_leads(r)) {
+            read->state = QUEUED;
+            read->index = v->commit;
+        } else {
+            read->state = WAITS_FOR_INDEX;
+            read->leader = (uint16_t)(v->leader - 1);
+            read->asked_ms = now_ms;
+        }
+        read->tag = first != NULL ? first->tag : 1 + (uint32_t)dlab_rng_below(r->in->rng, UINT32_MAX);
         if (first == NULL) first = read;
     }
     if (first == NULL || raft_leads(r)) return;
-    first->index = now_ms;
+    first->asked_ms = now_ms;
     const raft_command_body body = { .client = first->client };
-    dlab_send(r->out, first->from, DLAB_RAFT_READ_FORWARD, r->hard->term, first->round, &body, sizeof body);
+    dlab_send(r->out, first->leader, DLAB_RAFT_READ_FORWARD, r->hard->term, first->tag, &body, sizeof body);
 }
 
 static void forward(raft *r, uint32_t sequence, uint64_t value, const raft_command_body *body)
@@ -192,12 +193,12 @@ static void forward(raft *r, uint32_t sequence, uint64_t value, const raft_comma
 static void hold_command(raft *r, const dlab_message *m, const raft_command_body *body)
 {
     add_read(r, &(dlab_raft_read){ .sequence = dlab_raft_command_sequence(m),
-                                   .index = (uint32_t)(dlab_raft_command_value(m) >> 32),
-                                   .round = (uint32_t)dlab_raft_command_value(m),
+                                   .value_high = (uint32_t)(dlab_raft_command_value(m) >> 32),
+                                   .value_low = (uint32_t)dlab_raft_command_value(m),
                                    .client = body->client,
                                    .key = body->key,
                                    .key_high = body->key_high,
-                                   .from = body->kind,
+                                   .kind = body->kind,
                                    .state = HELD_COMMAND });
 }
 
@@ -206,9 +207,9 @@ static void release_command(raft *r, const dlab_raft_read *held)
     const raft_command_body body = { .client = held->client,
                                      .key = held->key,
                                      .key_high = held->key_high,
-                                     .kind = held->from,
+                                     .kind = held->kind,
                                      .via = r->me + 1 };
-    forward(r, held->sequence, (uint64_t)held->index << 32 | held->round, &body);
+    forward(r, held->sequence, (uint64_t)held->value_high << 32 | held->value_low, &body);
 }
 
 /* Answer the pending reads that are ready, and start a round of heartbeats if others need one. */
@@ -230,7 +231,7 @@ void dlab_raft_serve_reads(raft *r)
             release_command(r, read);
             done = true;
         } else if (read->state == WAITS_FOR_INDEX && shares_index(r)) {
-            done = v->leader != 0 && v->leader != read->from + 1u; /* etcd's error "leader changed" */
+            done = v->leader != 0 && v->leader != read->leader + 1u; /* etcd's error "leader changed" */
             if (done) dlab_raft_answer(r, read->client, read->sequence, DLAB_RAFT_RESULT_BUSY, 0);
         }
         if (done) continue;
@@ -369,7 +370,7 @@ void dlab_raft_take_read_index(raft *r, const dlab_message *m)
     const raft_read_body *body = m->body;
     for (uint32_t k = 0; k < v->read_count; k++) {
         dlab_raft_read *read = &pending(r)[k];
-        const bool meant = shares_index(r) ? read->round == body->sequence
+        const bool meant = shares_index(r) ? read->tag == body->sequence
                                            : read->client == body->client && read->sequence == body->sequence;
         if (read->state != WAITS_FOR_INDEX || !meant) continue;
         read->index = dlab_raft_granted_read_index(m);
