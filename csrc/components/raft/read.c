@@ -14,20 +14,41 @@ static dlab_raft_read *pending(const raft *r)
     return (dlab_raft_read *)(void *)(r->state + r->c->reads_offset);
 }
 
-/* Keep only the oldest copy of each client's latest read. A client waits for one reply, so nobody misses the
- * others. */
+/* Do the servers hold the requests of their clients, as the members of etcd do? */
+static bool holds_requests(const raft *r)
+{
+    return raft_batches(r) && r->c->endpoint != DLAB_RAFT_ENDPOINT_LEADER;
+}
+
+/* Does a server ask the leader once for all reads that wait? */
+static bool shares_index(const raft *r)
+{
+    return holds_requests(r) && r->p->read_mode == DLAB_RAFT_READ_INDEX_MODE;
+}
+
+/* Is this a follower's request for a shared index, at the leader? Its `sequence` is then a random tag. */
+static bool is_shared_request(const raft *r, const dlab_raft_read *read)
+{
+    return shares_index(r) && (read->state == QUEUED || read->state == WAITS_FOR_ROUND) &&
+           read->from != r->me;
+}
+
+/* Keep only the oldest copy of each client's latest read, and of each follower's last shared request. Each
+ * waits for one reply, so nobody misses the others. */
 static __attribute__((noinline)) void drop_repeated_reads(raft *r)
 {
     dlab_raft_live *v = r->live;
     dlab_raft_read *reads = pending(r);
     uint32_t *latest = (uint32_t *)(void *)(reads + r->c->reads_max); /* by client; 0 between calls */
-    uint32_t kept = 0;
+    uint32_t tags[DLAB_RAFT_SERVERS_MAX] = { 0 }, kept = 0;
     for (uint32_t k = 0; k < v->read_count; k++) {
         uint32_t *sequence = &latest[reads[k].client - r->c->servers];
-        if (reads[k].sequence > *sequence) *sequence = reads[k].sequence;
+        if (is_shared_request(r, &reads[k])) tags[reads[k].from] = reads[k].sequence;
+        else if (reads[k].sequence > *sequence) *sequence = reads[k].sequence;
     }
     for (uint32_t k = 0; k < v->read_count; k++) {
-        uint32_t *sequence = &latest[reads[k].client - r->c->servers];
+        uint32_t *sequence =
+            is_shared_request(r, &reads[k]) ? &tags[reads[k].from] : &latest[reads[k].client - r->c->servers];
         if (reads[k].sequence != *sequence) continue;
         *sequence = 0;
         reads[kept++] = reads[k];
@@ -35,7 +56,7 @@ static __attribute__((noinline)) void drop_repeated_reads(raft *r)
     v->read_count = kept;
 }
 
-/* There is space for two reads of each client, so none is ever refused. */
+/* There is space for more reads than there are clients and servers, so none is ever refused. */
 static void add_read(raft *r, const dlab_raft_read *read)
 {
     if (r->live->read_count == r->c->reads_max) drop_repeated_reads(r);
@@ -52,18 +73,6 @@ void dlab_raft_answer(raft *r, uint32_t client, uint32_t sequence, uint32_t stat
         return;
     }
     dlab_send(r->out, client, DLAB_RAFT_RESULT, sequence, value, &body, sizeof body);
-}
-
-/* Do the servers hold the requests of their clients, as the members of etcd do? */
-static bool holds_requests(const raft *r)
-{
-    return raft_batches(r) && r->c->endpoint != DLAB_RAFT_ENDPOINT_LEADER;
-}
-
-/* Does a server ask the leader once for all reads that wait? */
-static bool shares_index(const raft *r)
-{
-    return holds_requests(r) && r->p->read_mode == DLAB_RAFT_READ_INDEX_MODE;
 }
 
 /* Their clients will ask again. A new leader keeps what it held as a follower. */

@@ -244,6 +244,36 @@ static void no_client_writes_the_value_of_another(void **state)
     close_server(s);
 }
 
+/* A follower asks under a high tag and then under a low one, both times in the name of a client that then
+ * fills the table with copies of its own read. */
+static void a_full_table_of_reads_does_not_take_a_tag_for_a_sequence_number(void **state)
+{
+    (void)state;
+    enum { OLD_TAG = 900, NEW_TAG = 800, SEQUENCE = 5 };
+    server *s = open_server(false);
+    s->raft.p.storage = DLAB_RAFT_STORAGE_BATCHED;
+    s->raft.p.read_mode = DLAB_RAFT_READ_INDEX_MODE;
+    s->raft.endpoint = DLAB_RAFT_ENDPOINT_ANY;
+    start(s);
+    raft r = raft_open(&s->raft, 0, s->state, &(dlab_input){ .rng = &s->rng }, &s->out);
+    dlab_raft_take_office(&r);
+    r.live->term_start = r.live->commit;
+
+    const raft_command_body body = { .client = 3, .kind = DLAB_RAFT_OP_READ };
+    const dlab_message read = { .from = 3, .kind = DLAB_RAFT_COMMAND, .a = SEQUENCE, .body = &body };
+    deliver(s, &(dlab_message){ .from = 1, .kind = DLAB_RAFT_READ_FORWARD, .b = OLD_TAG, .body = &body });
+    deliver(s, &(dlab_message){ .from = 1, .kind = DLAB_RAFT_READ_FORWARD, .b = NEW_TAG, .body = &body });
+    for (uint32_t k = 2; k < s->raft.reads_max; k++) deliver(s, &read);
+    assert_int_equal(r.live->read_count, s->raft.reads_max);
+    deliver(s, &read);
+
+    const dlab_raft_read *kept = (const void *)(s->state + s->raft.reads_offset);
+    assert_int_equal(kept[0].sequence, NEW_TAG);
+    assert_int_equal(kept[1].sequence, SEQUENCE);
+    assert_int_equal(r.live->read_count, 3);
+    close_server(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -254,6 +284,7 @@ int main(void)
         cmocka_unit_test(a_message_with_flipped_bits_is_ignored),
         cmocka_unit_test(an_initial_log_is_written_once),
         cmocka_unit_test(no_client_writes_the_value_of_another),
+        cmocka_unit_test(a_full_table_of_reads_does_not_take_a_tag_for_a_sequence_number),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
