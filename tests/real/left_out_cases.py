@@ -39,7 +39,6 @@ WAITERS = (
 STORE = {"write_rate": 50, "duration": 6}
 SYNC = own(synchronous_standby_names="a")
 KEYS = {"request_count": 5000, "keys": 2000, "capacity": 100}
-FLUSHED = {"duration": 20} | own(appendonly=True, appendfsync="always")
 QUORUM = {"settings": {"x-queue-type": "quorum"}, "duration": 5}
 SLOW = {"duration": 5, "consumers": 2, "prefetch": 2}
 CALLER = {"topology": "name=web, calls=db; name=db, error_probability=0.9", "jobs": 500}
@@ -216,7 +215,6 @@ CASES = [
         {},
         own(appendonly=True, appendfsync="always"),
     ),
-    ("redis_lock", "After a restart, a lock", FLUSHED, hit("crash"), {}),
     ("rabbitmq", "Replication", {"broker_crash_at": 2, "duration": 5}, QUORUM, {}),
     ("rabbitmq", "consumer_timeout ends", QUORUM, {"visibility_timeout": 0.3}, {}),
     ("rabbitmq", "4.2 checks", QUORUM, {"visibility_timeout": 0.3}, {}),

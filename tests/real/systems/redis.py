@@ -402,14 +402,7 @@ RESTARTS = Experiment(
     {
         "overlaps": Figure("Times that a second worker got the lock", metric="overlaps", worse="higher"),
         "holds": Figure("Times that the lock was held", metric="holds", worse="lower"),
-        "wait": Figure(
-            "Mean wait for the lock",
-            "s",
-            "wait_mean",
-            difference="A lock that could not be released expires on time in Redis, and a whole lease after "
-            "the restart in the model.",
-            worse="higher",
-        ),
+        "wait": Figure("Mean wait for the lock", "s", "wait_mean", worse="higher"),
     },
     measure_crashes,
     settings=(),

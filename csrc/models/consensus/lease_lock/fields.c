@@ -32,9 +32,10 @@ const dlab_field dlab_lease_lock_fields[] = {
                       "came."),
     DLAB_FIELD(dlab_lease_lock_params, recovery, .choices = DLAB_NAMES(DLAB_LEASE_LOCK_RECOVERIES),
                .label = "Store recovery after a crash",
-               .doc =
-                   "What a store does after a crash. durable: it still knows the lock and the last token; "
-                   "empty: it has forgotten both; delayed: likewise, and it grants nothing for one lease."),
+               .doc = "What a store does after a crash. durable: it still knows the lock and the last token, "
+                      "and the lease begins again; empty: it has forgotten both; delayed: likewise, and it "
+                      "grants nothing for one lease; deadline: it knows both, and the lease ends when it "
+                      "would have, as in Redis. A search of schedules treats deadline like durable."),
     DLAB_FIELD(dlab_lease_lock_params, fencing, .choices = DLAB_NAMES(DLAB_LEASE_LOCK_FENCINGS),
                .group = "Resource",
                .doc = "Who checks the fencing token. client: the holder asks the store whether it still "

@@ -37,7 +37,8 @@
 #define DLAB_LEASE_LOCK_RECOVERIES(X)              \
     X(DLAB_LEASE_LOCK_RECOVERY_DURABLE, "durable") \
     X(DLAB_LEASE_LOCK_RECOVERY_EMPTY, "empty")     \
-    X(DLAB_LEASE_LOCK_RECOVERY_DELAYED, "delayed")
+    X(DLAB_LEASE_LOCK_RECOVERY_DELAYED, "delayed") \
+    X(DLAB_LEASE_LOCK_RECOVERY_DEADLINE, "deadline")
 #define DLAB_LEASE_LOCK_ROLES(X)             \
     X(DLAB_LEASE_LOCK_ROLE_STORE, "store")   \
     X(DLAB_LEASE_LOCK_ROLE_CLIENT, "client") \

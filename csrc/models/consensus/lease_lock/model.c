@@ -183,7 +183,9 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     if (l->algorithm == DLAB_LEASE_LOCK_REDLOCK && l->fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE)
         dlab_warn(to, "the stores of redlock have no common counter, so a later holder may have a lower "
                       "token: fencing does not protect every write");
-    if (l->fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE && l->recovery != DLAB_LEASE_LOCK_RECOVERY_DURABLE &&
+    const bool forgets =
+        l->recovery == DLAB_LEASE_LOCK_RECOVERY_EMPTY || l->recovery == DLAB_LEASE_LOCK_RECOVERY_DELAYED;
+    if (l->fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE && forgets &&
         dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_CRASH))
         dlab_warn(to,
                   "with recovery = %s, tokens begin at 1 again after a crash of the store: the resource "
@@ -256,7 +258,7 @@ static const dlab_recipe recipes[] = {
 
 static const dlab_guarantee guarantees[] = {
     DLAB_NEEDS("no_lost_update", "fencing = resource and algorithm != redlock"),
-    DLAB_NEEDS("*", "recovery = durable or not faults.kind = crash"),
+    DLAB_NEEDS("*", "recovery = durable|deadline or not faults.kind = crash"),
     DLAB_ASSUMES("*", "not faults.disk = lost"),
     DLAB_GUARANTEES_END,
 };

@@ -79,8 +79,8 @@ void dlab_lease_lock_driver_step(dlab_lease_lock_driver *d, uint32_t node, void 
 
 /* --- Pauses */
 
-/* The remaining lease of a client at one store, in ns of the store's clock. A crashed store that has the
- * lease on disk will restart it in full. */
+/* The remaining lease of a client at one store, in ns of the store's clock. With recovery=durable, a
+ * crashed store will restart it in full. */
 static int64_t remaining_lease(const dlab_lease_lock_driver *d, const dlab_world *w, uint32_t store,
                                uint32_t node)
 {

@@ -28,6 +28,9 @@ static uint64_t outline(const dlab_core *core, uint32_t node, const void *state)
 void dlab_lease_lock_search_target_open(dlab_lease_lock_search_target *s, const dlab_lease_lock *lock)
 {
     s->lock = *lock;
+    /* A search does not age the times on a disk. */
+    if (lock->p.recovery == DLAB_LEASE_LOCK_RECOVERY_DEADLINE)
+        s->lock.p.recovery = DLAB_LEASE_LOCK_RECOVERY_DURABLE;
     s->core = dlab_lease_lock_core(&s->lock);
     s->target =
         (dlab_subject){ .core = &s->core,

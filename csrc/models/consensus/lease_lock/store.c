@@ -15,19 +15,26 @@ static void answer(const store_context *t, uint32_t to, unsigned kind, uint32_t 
     (void)dlab_send(t->out, to, kind, attempt, b, NULL, 0);
 }
 
+static bool keeps_deadline(const store_context *t)
+{
+    return t->l->p.recovery == DLAB_LEASE_LOCK_RECOVERY_DEADLINE;
+}
+
 static void save(const store_context *t)
 {
     if (t->l->p.recovery == DLAB_LEASE_LOCK_RECOVERY_DURABLE)
         dlab_persist(t->out, 0, offsetof(dlab_lease_lock_store, counter) + sizeof t->s->counter, false, 0);
+    else if (keeps_deadline(t))
+        dlab_persist(t->out, 0, offsetof(dlab_lease_lock_store, until) + sizeof t->s->until, false, 0);
 }
 
 static int64_t wall(const store_context *t) { return t->in->wall + t->s->set; }
 
-static void count_down(const store_context *t)
+static void count_down(const store_context *t, int64_t ns)
 {
-    t->s->until = t->in->now + t->l->lease_ns;
-    if (t->l->expires_on_wall_clock) t->s->wall_until = wall(t) + t->l->lease_ns;
-    dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_EXPIRY, t->l->lease_ns, t->l->lease_ns);
+    t->s->until = t->in->now + ns;
+    if (t->l->expires_on_wall_clock) t->s->wall_until = wall(t) + ns;
+    dlab_set_timer(t->out, DLAB_LEASE_LOCK_TIMER_EXPIRY, ns, ns);
 }
 
 static void grant(const store_context *t, uint32_t node, uint32_t attempt)
@@ -36,7 +43,7 @@ static void grant(const store_context *t, uint32_t node, uint32_t attempt)
     t->s->attempt = attempt;
     t->s->counter++;
     save(t);
-    count_down(t);
+    count_down(t, t->l->lease_ns);
     dlab_apply(t->out, DLAB_LEASE_LOCK_APPLY_GRANTS, node, t->s->counter);
     answer(t, node, DLAB_LEASE_LOCK_MESSAGE_GRANTED, attempt, t->s->counter);
 }
@@ -97,7 +104,8 @@ static void store_hear(const store_context *t, const dlab_message *m)
     switch (m->kind) {
     case DLAB_LEASE_LOCK_MESSAGE_ACQUIRE: asked(t, m, owns); break;
     case DLAB_LEASE_LOCK_MESSAGE_RENEW:
-        if (owns) count_down(t);
+        if (owns) count_down(t, t->l->lease_ns);
+        if (owns && keeps_deadline(t)) save(t);
         answer(t, m->from, owns ? DLAB_LEASE_LOCK_MESSAGE_RENEWED : DLAB_LEASE_LOCK_MESSAGE_ENDED,
                lock_message_attempt(m), lock_renewal_round(m));
         break;
@@ -114,11 +122,13 @@ static void store_hear(const store_context *t, const dlab_message *m)
     }
 }
 
-/* A restarted store cannot know how long it was down, so it restarts any lease in full. */
+/* A restarted store begins any lease again, unless it has saved its end and has a clock that runs while it is
+ * down. Redis writes SET with PX to its append-only file with the absolute time of expiry. */
 static void start(const store_context *t, uint32_t node)
 {
     if (t->in->restarted && t->l->p.recovery == DLAB_LEASE_LOCK_RECOVERY_DELAYED) t->s->owner = node + 1;
-    if (t->s->owner != 0) count_down(t);
+    const int64_t left = keeps_deadline(t) ? t->s->until - t->in->now : t->l->lease_ns;
+    if (t->s->owner != 0) count_down(t, left > 0 ? left : 0);
 }
 
 void dlab_lease_lock_store_step(const dlab_lease_lock *l, uint32_t node, dlab_lease_lock_store *s,

@@ -6,7 +6,7 @@ import re
 from typing import Any
 
 from distlab._base.checks import short, warn
-from distlab._real.omissions import NOTABLE, Omission, chosen, fault, given, result, setting
+from distlab._real.omissions import NOTABLE, Omission, chosen, fault, given, result
 from distlab._real.product import Product, Setting, Values, count, duration, switch, word
 
 POLICIES = {
@@ -157,7 +157,7 @@ def _lock(values: Values) -> dict[str, Any]:
         "lease": values["PX"],
         "renew": None,
         "fencing": "off",
-        "recovery": "durable" if durable else "empty",
+        "recovery": "deadline" if durable else "empty",
     }
 
 
@@ -189,10 +189,6 @@ LOCK = Product(
         Omission(
             "Unless each write is flushed, the model forgets the lock at a crash; Redis may still have it.",
             chosen("recovery", "empty") & fault("crash"),
-        ),
-        Omission(
-            "After a restart, a lock of Redis expires when it would have; the model's lease begins again.",
-            chosen("recovery", "durable") & fault("crash") & setting("appendonly"),
         ),
     ),
 )

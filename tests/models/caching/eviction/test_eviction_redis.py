@@ -84,7 +84,7 @@ def test_the_presets_read_the_units_of_redis():
         unflushed = dl.preset("redis_lock", settings={"appendonly": "yes", "appendfsync": "no"})
     assert unflushed == dl.preset("redis_lock")
     with pytest.warns(dl.DistlabWarning, match="a loss of power can forget it"):
-        assert dl.preset("redis_lock", settings={"appendonly": "yes"})["recovery"] == "durable"
+        assert dl.preset("redis_lock", settings={"appendonly": "yes"})["recovery"] == "deadline"
     assert dl.run(dl.preset("redis_cluster", settings={"masters": 2})).data_loss == 1
     assert dl.preset("redis_lock", settings={"px": 400})["lease"] == 0.4
     for wrong in ({"maxmemory": "1.5gb"}, {"maxmemory": -1}, {"maxmemory_policy": "volatile-ttl"}, {"EX": 0}):

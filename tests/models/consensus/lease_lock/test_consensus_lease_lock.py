@@ -139,8 +139,9 @@ def test_a_lease_outlives_a_crash_of_its_store(algorithm):
     """Only a store that forgets the lock and gives it away at once lets a client write too late."""
     crashes = dl.faults({"kind": "crash", "rate": 0.02, "target": "node", "node": 0, "duration": 1})
     setting = {"algorithm": algorithm, "pause": None, "faults": crashes, "duration": 50_000}
-    kept = dl.run(MODEL, recovery="durable", **setting)
-    assert kept.overruns == kept.overrun_risk == kept.corrupted == 0
+    for recovery in ("durable", "deadline"):
+        kept = dl.run(MODEL, recovery=recovery, **setting)
+        assert kept.overruns == kept.overrun_risk == kept.corrupted == 0
     lost = dl.run(MODEL, recovery="empty", **setting)
     assert lost.overruns == lost.overrun_risk > 0.01 and lost.corrupted > 0
 

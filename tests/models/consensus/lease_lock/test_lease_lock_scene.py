@@ -43,9 +43,22 @@ def test_a_pause_of_no_length_is_not_told():
     assert staged.moments("written") and not staged.moments("pause")
 
 
-@pytest.mark.parametrize("recovery", ["durable", "empty", "delayed"])
+@pytest.mark.parametrize("recovery", ["durable", "empty", "delayed", "deadline"])
 def test_a_store_that_is_said_to_forget_repeats_a_token(recovery):
     crash = {"recovery": recovery, "faults": "kind=crash, node=0, at=1, lasts=0.3"}
     staged = Staged(MODEL, design.load(MODEL)["example"]["seed"], example(MODEL) | crash)
     tokens = [row.token for row in staged.messages if row.kind == "granted"]
-    assert bool(staged.moments("forgets")) == (tokens.count(1) > 1) == (recovery != "durable")
+    assert bool(staged.moments("forgets")) == (tokens.count(1) > 1) == (recovery in ("empty", "delayed"))
+    assert bool(staged.moments("remembers")) == (recovery == "deadline")
+
+
+@pytest.mark.parametrize(
+    ("recovery", "renew", "down", "end"),
+    [("durable", None, 1, 7.5), ("deadline", None, 1, 4), ("deadline", 1, 1, 6), ("deadline", None, 3, 5.5)],
+)
+def test_when_the_lease_of_a_dead_holder_ends_after_a_restart_of_the_store(recovery, renew, down, end):
+    crashes = f"kind=crash, node=0, at=2.5, lasts={down}; kind=crash, node=1, at=2.5, lasts=20"
+    lock = {"clients": 1, "think_time": 0, "hold": 3, "lease": 4, "duration": 9, "faults": crashes}
+    staged = Staged(MODEL, 1, lock | {"recovery": recovery, "renew": renew})
+    ends = [row.time for row in staged.events if row.kind == "apply end of the lease"]
+    assert ends == pytest.approx([end], abs=0.02)
