@@ -132,8 +132,8 @@ CLUSTER = Product(
             & ~given("stop_at_leader"),
         ),
         Omission(
-            "After an election, etcd 3.4.16 can lose a request for a read index, and reads at that member "
-            "then time out. The model asks again, as 3.5 does.",
+            "After an election, etcd before 3.4.20 can lose a request for a read index, and reads at that "
+            "member then time out. The model asks again, as later versions do.",
             chosen("read_mode", "read_index")
             & ~chosen("endpoint", "leader")
             & result("leader_losses")

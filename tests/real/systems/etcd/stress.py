@@ -128,8 +128,8 @@ def measure_lost(lab: Lab, operation: str) -> Values:
 
 LOAD = f"{CLIENTS} clients wait for {THINK} s on average between their requests, and send each once."
 STALLS = {
-    "difference": "A new leader of etcd 3.4.16 drops requests for a read index until it has committed an "
-    "entry, and reads then stall for 7 s. The model asks again, as 3.5 does.",
+    "difference": "A bug that etcd fixed in 3.4.20 loses a request for a read index in an election, and "
+    "reads then stall for 7 s. The model asks again, and agrees with 3.4.23.",
     "warning": "can lose a request for a read index",
 }
 SERVED = {
