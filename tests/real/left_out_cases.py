@@ -146,7 +146,8 @@ CASES = [
         {"faults": "kind=one_way, node=0, peer=1, time=6, duration=1"},
         hit("crash", time=6),
     ),
-    ("zookeeper", "initLimit", CLIENTS, hit("crash", "leader", 6), {}),
+    ("zookeeper", "The time in which servers", CLIENTS | hit("crash", "leader", 6), {}, {"sync_time": 0.3}),
+    ("zookeeper", "initLimit", CLIENTS, {"sync_time": 11}, {"sync_time": 1}),
     (
         "zookeeper",
         "A leader without",

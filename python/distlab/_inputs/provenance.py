@@ -27,6 +27,7 @@ RULES = {
 ADDED = {
     "batch.dag": ("retry",),
     "caching.eviction": ("expiry_interval",),
+    "consensus.coordination_service": ("sync_time",),
     "links.rpc_ambiguity": ("retry",),
     "messaging.event_store": ("retry",),
     "messaging.outbox_relay": ("retry",),

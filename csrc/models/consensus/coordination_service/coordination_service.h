@@ -49,7 +49,8 @@ enum { DLAB_COORDINATION_SERVICE_FEW_CLIENTS = 1000 };
     X(DLAB_COORDINATION_SERVICE_TIMER_ACT, "next step")       \
     X(DLAB_COORDINATION_SERVICE_TIMER_AGAIN, "ask again")     \
     X(DLAB_COORDINATION_SERVICE_TIMER_PING_DUE, "ping")       \
-    X(DLAB_COORDINATION_SERVICE_TIMER_NOTIFY, "next watcher")
+    X(DLAB_COORDINATION_SERVICE_TIMER_NOTIFY, "next watcher") \
+    X(DLAB_COORDINATION_SERVICE_TIMER_JOINED, "synchronized")
 /* The operations: commands of the log up to MAINTAIN, then reads, then what a client reports to the
  * invariants (from ACKNOWLEDGED on). */
 #define DLAB_COORDINATION_SERVICE_OWN_OPERATIONS(X)                                     \
@@ -188,13 +189,14 @@ typedef struct dlab_coordination_service_link {
 /* A server's volatile state, after Raft's. It is followed by the time of each session's last ping, by the
  * links, by a bit for each client whose read waits for a sync, and by the index of watches (watches.c). */
 typedef struct dlab_coordination_service_live {
-    uint32_t index;          /* last command executed here */
-    uint32_t term;           /* the term in which this server, as leader, started timing sessions; 0: none */
-    uint32_t syncs;          /* number of reads that wait for a sync */
-    uint32_t stream;         /* 1: a persistent watch has unsent changes */
-    uint32_t notifying;      /* client + 1 whose watchers are being notified; 0: none */
-    uint32_t attempts;       /* failover=zab: elections begun since it last knew a leader */
-    uint32_t events, unused; /* number of events of one-time watches that wait to be sent */
+    uint32_t index;     /* last command executed here */
+    uint32_t term;      /* the term in which this server, as leader, started timing sessions; 0: none */
+    uint32_t syncs;     /* number of reads that wait for a sync */
+    uint32_t stream;    /* 1: a persistent watch has unsent changes */
+    uint32_t notifying; /* client + 1 whose watchers are being notified; 0: none */
+    uint32_t attempts;  /* failover=zab: elections begun since it last knew a leader */
+    uint32_t events;    /* number of events of one-time watches that wait to be sent */
+    uint32_t joining;   /* failover=zab: 1 during the sync_time after it has found a leader */
     int64_t compacted_at, alarm_at;
 } dlab_coordination_service_live;
 

@@ -3,7 +3,8 @@
  *
  * A follower gives up its leader when their connection closes, or after a fixed time of silence. A server
  * without a leader closes the connections of its clients and refuses new ones. A follower asks the leader
- * before it takes over a session. */
+ * before it takes over a session. After an election, a server goes on refusing clients for sync_time, which
+ * stands for the phases of discovery and synchronization (Leader.lead, Follower.followLeader). */
 #include "models/consensus/coordination_service/internal.h"
 
 enum { DOUBLINGS_MAX = 8 };
@@ -24,10 +25,11 @@ static void close_connection(server_context *x, uint32_t client, uint32_t connec
 bool dlab_coordination_service_zab_admits(server_context *x, uint32_t client,
                                           const dlab_coordination_service_body *body)
 {
-    if (body->session == 0 || coordination_leads(x)) return true;
+    if (body->session == 0) return !x->live->joining;
+    if (coordination_leads(x) && !x->live->joining) return true;
     dlab_coordination_service_body asked = *body;
     asked.client = (uint16_t)client;
-    if (leader_of(x) == 0) close_connection(x, client, body->connection);
+    if (leader_of(x) == 0 || x->live->joining) close_connection(x, client, body->connection);
     else
         dlab_send(x->out, leader_of(x) - 1, DLAB_COORDINATION_SERVICE_REVALIDATE, body->session, false,
                   &asked, sizeof asked);
@@ -69,6 +71,15 @@ static void retime(const server_context *x, dlab_output *timer)
     timer->most = timer->least + wait;
 }
 
+static void synchronize(server_context *x)
+{
+    const int64_t ns = dlab_ns(x->config->params.sync_time);
+    if (ns == 0) return;
+    x->live->joining = leader_of(x) != 0;
+    if (x->live->joining) dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_JOINED, ns, ns);
+    else dlab_cancel_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_JOINED);
+}
+
 void dlab_coordination_service_zab_after(server_context *x, uint32_t leader, uint32_t outputs)
 {
     const bool campaigned = x->in->kind == DLAB_ON_TIMER && x->in->timer == DLAB_RAFT_TIMER_ELECTION;
@@ -76,7 +87,9 @@ void dlab_coordination_service_zab_after(server_context *x, uint32_t leader, uin
     else if (campaigned && x->live->attempts < DOUBLINGS_MAX) x->live->attempts++;
     for (dlab_output *o = x->out->at + outputs; o < x->out->at + x->out->count; o++)
         if (o->kind == DLAB_SET_TIMER && o->timer == DLAB_RAFT_TIMER_ELECTION) retime(x, o);
-    if (leader == 0 || leader == leader_of(x)) return;
+    if (leader == leader_of(x)) return;
+    synchronize(x);
+    if (leader == 0) return;
     for (uint32_t i = 0; i < x->config->clients; i++)
         if (x->links[i].connection != 0) close_connection(x, i, x->links[i].connection);
     dlab_coordination_service_forget_links(x);

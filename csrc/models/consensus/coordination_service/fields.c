@@ -109,6 +109,10 @@ const dlab_field dlab_coordination_service_fields[] = {
         .doc = "How a failed server is replaced. raft: after random election timeouts; zab: as in "
                "ZooKeeper, where a crash closes connections at once, a silent leader is given up after "
                "election_timeout, an election takes 0.2 s, and clients reconnect as the Java client does."),
+    DLAB_FIELD(dlab_coordination_service_params, sync_time, .unit = "s", .min = 0, .max = 1e6, .high = 5,
+               .when = "system = zookeeper and failover = zab", .label = "Time to synchronize",
+               .doc = "Time from finding a leader until a server accepts clients and, if it leads, times "
+                      "their sessions. ZooKeeper logs it: from FOLLOWING to the state broadcast."),
     DLAB_END,
 };
 

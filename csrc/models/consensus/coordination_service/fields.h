@@ -44,6 +44,7 @@ typedef struct dlab_coordination_service_params {
     double notify_time;                               /* s */
     double min_session_timeout, max_session_timeout;  /* s; 0: 2 and 20 ticks */
     int32_t failover;
+    double sync_time; /* s */
 } dlab_coordination_service_params;
 extern const dlab_field dlab_coordination_service_fields[];
 

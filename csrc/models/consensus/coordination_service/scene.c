@@ -74,6 +74,8 @@ void dlab_coordination_service_show(const dlab_core *core, const dlab_shown *nod
     if (node->node < k->raft.servers) {
         dlab_scene_value(node->scene, node->time, node->node, "revision",
                          dlab_coordination_service_tree_of(k, node->state)->revision);
+        dlab_scene_value(node->scene, node->time, node->node, "joining",
+                         server_at(k, node->node, (void *)(uintptr_t)node->state).live->joining);
         return;
     }
     const dlab_coordination_service_client *c = dlab_coordination_service_client_of(k, node->state);

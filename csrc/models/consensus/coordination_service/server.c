@@ -284,7 +284,7 @@ static void expiry_due(server_context *x)
 {
     dlab_set_timer(x->out, DLAB_COORDINATION_SERVICE_TIMER_EXPIRY, x->config->expiry_ns,
                    x->config->expiry_ns);
-    if (!coordination_leads(x)) return;
+    if (!coordination_leads(x) || x->live->joining) return;
     end_silent_sessions(x);
     maintain_history(x);
 }
@@ -301,6 +301,10 @@ static bool take_own(server_context *x)
     }
     if (x->in->kind == DLAB_ON_TIMER && x->in->timer == DLAB_COORDINATION_SERVICE_TIMER_NOTIFY) {
         dlab_coordination_service_notify(x);
+        return true;
+    }
+    if (x->in->kind == DLAB_ON_TIMER && x->in->timer == DLAB_COORDINATION_SERVICE_TIMER_JOINED) {
+        x->live->joining = 0;
         return true;
     }
     if (x->in->kind == DLAB_ON_REQUEST && m->kind >= DLAB_COORDINATION_SERVICE_PORT_CLOSED) {
@@ -337,7 +341,7 @@ void dlab_coordination_service_server_step(const dlab_core *core, uint32_t node,
     const uint32_t leader = raft_of(&x)->leader, outputs = out->count;
     if (!take_own(&x)) x.config->core.step(core, node, state, in, out);
     if (x.config->zab) dlab_coordination_service_zab_after(&x, leader, outputs);
-    if (coordination_leads(&x) && x.live->term != term_of(&x)) begin_term(&x);
+    if (coordination_leads(&x) && x.live->term != term_of(&x) && !x.live->joining) begin_term(&x);
     if (!is_etcd(&x) && in->kind == DLAB_ON_MESSAGE && in->message->kind == DLAB_RAFT_HEARTBEAT &&
         raft_of(&x)->leader == in->message->from + 1u)
         report_touches(&x, in->message->from);

@@ -72,6 +72,7 @@ int dlab_coordination_service_theory(const dlab_coordination_service_model_param
     const double round = trip + (k->recipe == DLAB_COORDINATION_SERVICE_RECIPE_CAS
                                      ? k->interval
                                      : dlab_distribution_mean(&k->hold, ctx->pool));
+    const double settled = p->warmup - (dlab_coordination_service_is_zab(k) ? k->sync_time : 0);
     const double election =
         dlab_coordination_service_is_zab(k) ? DLAB_COORDINATION_SERVICE_ELECTION_WAIT : k->election_timeout;
     const bool calm = p->pauses.client_pause_rate + p->pauses.client_partition_rate == 0 &&
@@ -79,7 +80,7 @@ int dlab_coordination_service_theory(const dlab_coordination_service_model_param
                       p->rates.crash_rate + p->rates.partition_rate + p->rates.pause_rate == 0 &&
                       p->clocks.drift == 0 && p->delay.kind == DLAB_DIST_CONSTANT &&
                       p->fsync.kind == DLAB_DIST_CONSTANT && k->hold.kind == DLAB_DIST_CONSTANT &&
-                      p->warmup >= 5 * election && p->warmup >= 4 * k->retry_timeout + trip;
+                      settled >= 5 * election && settled >= 4 * k->retry_timeout + trip;
     const bool fits = round > 2 * trip && trip < k->retry_timeout && k->rounds == 1 && trip < election / 2 &&
                       p->warmup + (n + 1) * round < dlab_coordination_service_duration(p, ctx->pool);
     const double pairs = n * (n - 1) / 2;

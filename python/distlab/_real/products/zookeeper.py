@@ -9,6 +9,7 @@ from distlab._real.omissions import CUT_OFF, Omission, fault, given, result
 from distlab._real.product import Product, Setting, Values, count, duration
 
 OUTSTANDING = 1000  # requests that a server takes at a time
+INIT_LIMIT = 5  # ticks; in the examples of the manual. The sample configuration has 10
 BUSY = 10_000  # requests a second; from here on, the processor of a server counts
 
 
@@ -94,9 +95,13 @@ PRODUCTS = (
                 fault("one_way", "partial", "bridge", "majority_ring", "flapping", "clog"),
             ),
             Omission(
-                "initLimit, and the time in which a new leader loads its data and synchronizes "
-                "its followers.",
-                result("elections"),
+                "The time in which servers synchronize after an election, unless you set sync_time. Count "
+                "the time in which a server starts and loads its data as part of its crash.",
+                result("elections") & ~given("sync_time"),
+            ),
+            Omission(
+                "initLimit: ZooKeeper elects again if its servers take more ticks than that to synchronize.",
+                given("sync_time") > given("tick_time") * INIT_LIMIT,
                 settings=("initLimit",),
             ),
             Omission(

@@ -49,3 +49,13 @@ def test_a_session_ends_at_the_first_check_after_its_countdown(drift):
     assert 0 < end.time - due < staged.params["tick_time"] + 0.1
     (client,) = [actor for actor in staged.drawn(due - 0.5)["actors"] if actor["number"] == end.actor]
     assert client["timer"] == pytest.approx(0.5 / staged.params["session_timeout"], rel=0.03)
+
+
+def test_servers_that_synchronize_serve_nobody_and_end_no_session():
+    """They take longer than a session lasts."""
+    servers = {"failover": "zab", "sync_time": 6, "faults": "kind=crash, target=leader, at=10, lasts=20"}
+    clients = {"clients": 3, "rounds": None, "hold": 0.5, "session_timeout": 4, "warmup": 8, "duration": 21}
+    staged = Staged(MODEL, 1, servers | clients)
+    turns = [row.time for row in staged.events if row.kind == "holds it" and row.time > 10.1]
+    assert 16.2 < min(turns) < 19 and staged.run().expired_sessions == 0
+    assert staged.moments("synchronizes")

@@ -89,7 +89,7 @@ def predict_outage(killed: int, down: float) -> Values:
 
 
 def measure_outage(lab: Lab, killed: int, down: float) -> Values:
-    """The outage lasts until the ports of a majority are open, so that the start of Java does not count."""
+    """The outage lasts until the ports of a majority are open. The rest of their start counts as idle."""
     ensemble = Ensemble(lab, 3, SERVERS)
     so_far, victims = take_turns(lab, ensemble.addresses(), OUTAGE_LOCKS), random.sample(range(3), killed)
     time.sleep(BEFORE)
@@ -135,10 +135,10 @@ EXPERIMENTS = {
             "idle": Figure(
                 "Time without a holder, beyond the length of the outage",
                 "s",
-                difference="The model leaves out the time in which servers that have just started load their "
-                "data and synchronize.",
+                difference="A server opens its port before it has started, and synchronizes after the "
+                "election. Both times depend on the machine, and the model was given neither.",
                 worse="higher",
-                warning="a new leader loads its data",
+                warning="unless you set sync_time",
             ),
             "expired": Figure("Sessions lost for each client", worse="higher"),
         },
