@@ -20,17 +20,13 @@ Item = Mapping[str, Entry]
 
 
 def kafka(reading: Reading, sources: list[object], entries: list[Entry]) -> None:
-    files = Files()
+    files = Files(role_advice="begin each key with broker., topic., producer. or consumer.")
     bound = {e.key: e.value for e in entries if spring.is_spring(e.key) or OURS.match(e.key)}
     for source in [*sources, bound] if bound else sources:
-        try:
-            files.read(source)
-        except ValueError as error:
-            advice = "begin each key with broker., topic., producer. or consumer."
-            raise ValueError(re.sub("use broker=.*", advice, str(error))) from None
-    for doubt in files.rivals:
+        files.read(source)
+    for doubt, difference in files.rivals.items():
         if (name := reading.product.setting(doubt.setting).name) not in reading.own:
-            raise ValueError(f"{doubt.text.partition(';')[0]}. {how_to_set(name)}")
+            raise ValueError(f"{difference}. {how_to_set(name)}")
     reading.take(Entry(name, Stated.of(given)) for name, given in files.given.items())
     used = set()
     for document in files.documents:

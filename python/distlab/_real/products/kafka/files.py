@@ -40,6 +40,7 @@ INTERNAL_TOPICS = {
     "transaction.state.log.replication.factor": "transactions",
 }
 NOTES_MAX = 20
+ROLE_ADVICE = "use broker=, topic=, producer= or consumer="
 
 
 class Files:
@@ -47,10 +48,11 @@ class Files:
 
     `doubts` are the notes that can decide an assert, `lines` say what each file was read as, and `blank` is
     whether one of them had no settings. `is_java_guessed` if librdkafka could read the producer's too.
+    `role_advice` tells the user how to state whose settings a file holds.
     """
 
-    def __init__(self, client: str | None = None) -> None:
-        self._client = client
+    def __init__(self, client: str | None = None, role_advice: str = ROLE_ADVICE) -> None:
+        self._client, self._role_advice = client, role_advice
         self.documents: list[Document] = []
         self._combine()
 
@@ -61,7 +63,7 @@ class Files:
 
     def as_client(self, client: str) -> Files:
         """The same files, as this client would take them."""
-        other = Files(client)
+        other = Files(client, self._role_advice)
         other.documents = self.documents
         other._combine()
         return other
@@ -72,7 +74,7 @@ class Files:
         self.not_modelled: dict[str, list[str]] = {}
         self.roles: set[str] = set()
         self.doubts: list[Doubt] = []
-        self.rivals: list[Doubt] = []  # the doubts about programs of one role that differ
+        self.rivals: dict[Doubt, str] = {}  # the doubts about programs of one role, and how these differ
         self.size_limits: list[tuple[int, str]] = []
         self.blank = False
         self._notes: dict[str, None] = {}
@@ -160,7 +162,8 @@ class Files:
         """The modelled settings of one program, and its roles."""
         entries, client = self._respelt(document, part)
         keys = {entry.key for entry in entries if entry.value is not None}
-        roles = [role] if (role := part.role or document.role) else _roles(document, part, keys)
+        role = part.role or document.role
+        roles = [role] if role else _roles(document, part, keys, self._role_advice)
         found: dict[str, Given] = {}
         for entry in entries:
             name = _full_name(entry.key, roles)
@@ -349,13 +352,14 @@ class Files:
         for name in (name for name in first | other if name.startswith(role)):
             a, b = first.get(name), other.get(name)
             if a and b and a.text != b.text:
-                text = f"{b.origin}: {name} differs from {a.origin}; the last one is simulated"
+                text = f"{b.origin}: {name} differs from {a.origin}"
             elif (one := a or b) and not (a and b) and not _is_default(name, one.text):
                 text = f"{one.origin}: another {role} in {document.file} does not set {name}"
             else:
                 continue
-            self.rivals.append(Doubt(text, name))
-            self._doubt(self.rivals[-1])
+            doubt = Doubt(f"{text}; the last one is simulated" if a and b else text, name)
+            self.rivals[doubt] = text
+            self._doubt(doubt)
 
     def _defaults(self) -> None:
         """What is not set has the default of the client or framework that reads the files."""
@@ -435,7 +439,7 @@ def _is_default(name: str, text: str) -> bool:
     return text == SETTINGS[name].default
 
 
-def _roles(document: Document, part: Part, keys: set[str]) -> list[str]:
+def _roles(document: Document, part: Part, keys: set[str], advice: str) -> list[str]:
     """By the name of the file, else by its keys. An application may configure both clients in one file."""
     words = set(re.findall("[a-z]+", document.file.lower())) if len(document.parts) == 1 else set()
     for role in ("producer", "consumer", "topic"):
@@ -450,10 +454,7 @@ def _roles(document: Document, part: Part, keys: set[str]) -> list[str]:
     if not found and keys & SHARED:  # the roles in front of other keys, as from the sections of an INI file
         found = {role for role in spring.CLIENTS if any(key.startswith(f"{role}.") for key in keys)}
     if (len(found) > 1 and found - {"producer", "consumer"}) or (not found and any(map(roles_of, keys))):
-        raise ValueError(
-            f"{document.file}: cannot tell whose settings these are; "
-            "use broker=, topic=, producer= or consumer="
-        )
+        raise ValueError(f"{document.file}: cannot tell whose settings these are; {advice}")
     return sorted(found)
 
 
