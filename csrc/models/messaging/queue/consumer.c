@@ -107,6 +107,7 @@ static void on_delivery(queue_run *q, const dlab_event *e)
 static void change_connection(queue_run *q, uint32_t node, uint32_t kind)
 {
     consumer *c = &q->consumers[node];
+    if (kind == EXPEL) dlab_queue_record(q, DLAB_TRACE_NOTE, NOTE_EXPELLED, node, -1, 0, 0);
     for (delivery **rest = c->working ? &c->first->next : &c->first; *rest != NULL;) {
         delivery *d = *rest;
         *rest = d->next;

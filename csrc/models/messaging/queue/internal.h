@@ -24,7 +24,8 @@
 #define NOTES(X)                                \
     X(NOTE_EFFECT, "effect", "message")         \
     X(NOTE_UNLOCKED, "lock expires", "message") \
-    X(NOTE_DEAD, "dead letter", "message")
+    X(NOTE_DEAD, "dead letter", "message")      \
+    X(NOTE_EXPELLED, "disconnected")
 #define ROLES(X) X(CONSUMER, "consumer") X(BROKER, "broker") X(PRODUCER, "producer")
 
 /* An event is a packet that arrives, or one of the kinds from CREDIT on. CREDIT only frees a place of a

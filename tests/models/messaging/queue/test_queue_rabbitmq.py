@@ -70,6 +70,14 @@ def test_a_disconnected_consumer_connects_again_when_it_runs(crash, done):
     assert (result.latency_max - result.duplicates, result.never, result.violations) == (done, 0, 0)
 
 
+@pytest.mark.parametrize(("heartbeat", "times"), [(2, 1), (60, 0)])
+def test_the_trace_and_the_scene_show_a_disconnect(heartbeat, times):
+    preset = dl.preset("rabbitmq", settings={"heartbeat": heartbeat}, arrival_rate=0, service="1s", **FROZEN)
+    result = dl.run(preset, seed=1, trace=True)
+    assert result.trace.text().count("disconnected") == times
+    assert sum("closes its connection" in one.caption for one in result.show(window=(0, 10)).moments) == times
+
+
 def test_initial_messages_are_queued_before_the_consumers_connect():
     times = [run({"consumers": 2}, initial_messages=40, delivery_delay=d).latency_max for d in (0, 0.001)]
     assert times == pytest.approx([40, 20.001])
