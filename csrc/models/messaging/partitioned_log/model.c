@@ -330,7 +330,7 @@ static const dlab_recipe recipes[] = {
 static const dlab_when conditions[] = {
     /* Brokers and producers. */
     DLAB_WHEN_INSTEAD("delay duration", ""),
-    DLAB_WHEN("min_insync unclean replica_lag_max replica_fetch_wait", "replication_factor > 1"),
+    DLAB_WHEN("min_insync unclean replica_lag_max replica_fetch*", "replication_factor > 1"),
     DLAB_WHEN("replica_delay", "replication_factor > 1 or transaction_interval"),
     DLAB_WHEN("min_insync", BROKERS_FAIL " or result.isr_shrinks"),
     /* A limit above the default can be the reason why the ISR did not shrink. */
@@ -364,11 +364,11 @@ static const dlab_when conditions[] = {
               "autoscaler target_lag min_replicas max_replicas startup_time metric_delay scale_*",
               "consumers"),
     DLAB_WHEN("group_protocol static_members session_timeout heartbeat_interval initial_rebalance_delay "
-              "initial_delay_repeats assign_cost",
+              "initial_delay_repeats assign_cost fetch_wait",
               MEMBERS_CHANGE " or autoscaler != none or result.late_polls"),
     DLAB_WHEN("initial_rebalance_delay", "group_protocol = classic"),
     DLAB_WHEN("initial_delay_repeats", "group_protocol = classic and initial_rebalance_delay"),
-    DLAB_WHEN("fetch_bytes initial_delay_repeats", "consumers"),
+    DLAB_WHEN("fetch_bytes fetch_wait initial_delay_repeats", "consumers"),
     DLAB_WHEN("commit_interval", "commit = auto"),
     DLAB_WHEN("offset_reset", "result.records_expired"),
     DLAB_WHEN("dependency_fails_at", "dependency_outage"),

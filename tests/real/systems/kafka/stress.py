@@ -124,25 +124,12 @@ FIGURES = {
     one.metric: one
     for one in (
         figure("Mean time that a partition has no consumer", "s", "pause_time"),
-        figure(
-            "Mean time until a record is processed",
-            "s",
-            "end_to_end_mean",
-            difference="A real consumer reads a new partition only when its pending fetch at that broker has "
-            "ended. This may not be the only cause.",
-            warning="first fetch of a new partition",
-        ),
+        figure("Mean time until a record is processed", "s", "end_to_end_mean"),
         figure("Longest time until a record is processed", "s", "end_to_end_max"),
         figure("Different records that are processed", None, "consumed", worse="lower"),
         figure("Records that are processed again", None, "reprocessed"),
         figure("Mean wait for an acknowledgement", "s", "latency_mean"),
-        figure(
-            "p99 of the wait for an acknowledgement",
-            "s",
-            "latency_p99",
-            difference="The model's followers fetch each partition separately, so a write can meet an idle "
-            "fetch that has just timed out. Kafka's followers have one fetch for all partitions of a leader.",
-        ),
+        figure("p99 of the wait for an acknowledgement", "s", "latency_p99"),
     )
 }
 EXPERIMENTS = {  # the shortest times come last, when the JVMs are warm

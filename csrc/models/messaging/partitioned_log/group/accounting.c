@@ -67,6 +67,7 @@ void dlab_consumers_moved(void *self, uint32_t p, int64_t before)
     w->progress[p].end = end;
     add_lag(w, end - before);
     if (end < before) follow_truncation(w, p, end);
+    if (w->fetches != NULL) dlab_consumers_end_fetches(w, p);
     if (recording(w)) dlab_consumers_show_partition(w, p);
     if (w->lag > w->m->peak_lag) w->m->peak_lag = w->lag;
 }
@@ -136,6 +137,7 @@ static void end_ownership(group_run *w, uint32_t p, int64_t now)
         r->paused_ns = now;
     }
     r->owned = false;
+    if (w->fetches != NULL) dlab_consumers_move_fetch(w, p, false);
 }
 
 static void begin_ownership(group_run *w, uint32_t c, uint32_t p, int64_t now)
@@ -150,6 +152,7 @@ static void begin_ownership(group_run *w, uint32_t c, uint32_t p, int64_t now)
     r->retry.failures = 0;
     dlab_consumers_fetch_ahead(w, p, w->group.committed[p]);
     if (cost > 0) after(w, cost, WAKE, c, 0);
+    if (w->fetches != NULL) dlab_consumers_move_fetch(w, p, true);
     if (!w->outage || w->consumers[c].incarnation == 0 || w->group.members[c].closing) return;
     w->outage = false;
     w->drain_ns = now;

@@ -74,6 +74,8 @@ void dlab_consumers_ended(group_run *w, uint32_t c)
     me->busy = me->heartbeat_scheduled = me->deadline_scheduled = false;
     me->polled_ns = -1;
     me->retry.failures = 0;
+    for (int64_t n = 0; w->fetches != NULL && n < w->log->p->brokers; n++)
+        w->fetches[c * w->log->p->brokers + n].end_ns = 0;
     me->traced_state = DLAB_LOG_NONE;
     dlab_log_trace(w->log, DLAB_TRACE_CRASH, 0, w->first_node + c, 0, 0);
     if (me->retired && autoscaled(w)) return;
@@ -308,6 +310,8 @@ int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, bool un
     if (dlab_group_open_index(&w->group, ctx)) return ctx->err.code;
     void *state = dlab_alloc(ctx, 1, dlab_group_bytes(&w->group));
     if (log->port != NULL) w->moved = dlab_alloc(ctx, dlab_marks_words(rules.consumers), sizeof *w->moved);
+    if (dlab_ns(p->fetch_wait) > 0)
+        w->fetches = dlab_alloc(ctx, rules.consumers * (size_t)log->p->brokers, sizeof *w->fetches);
     w->concerned = dlab_alloc(ctx, dlab_marks_words(rules.consumers), sizeof *w->concerned);
     w->consumers = dlab_alloc(ctx, rules.consumers, sizeof *w->consumers);
     w->progress = dlab_alloc(ctx, rules.partitions, sizeof *w->progress);

@@ -82,6 +82,7 @@ typedef struct dlab_consumers_params {
     dlab_consumers_scaling scaling;
     double fetch_bytes;
     bool initial_delay_repeats;
+    double fetch_wait;
 } dlab_consumers_params;
 
 enum { DLAB_CONSUMERS_BACKLOG_LEAST = 100 }; /* records; a smaller backlog gets no warning */

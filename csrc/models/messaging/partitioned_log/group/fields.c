@@ -94,6 +94,9 @@ const dlab_field dlab_consumers_fields[] = {
     PARAM(assign_cost, SECONDS, .high = 10, .label = "Partition takeover time",
           .doc =
               "Time until a consumer can read a partition that it was assigned, for example to load state."),
+    PARAM(fetch_wait, SECONDS, .high = 2,
+          .doc = "Longest wait of a consumer's fetch for new records. A new partition is read only when the "
+                 "pending fetch at its broker has ended. Kafka's default is 0.5 s."),
     PARAM(poll_interval, PERIOD, .dflt = 300, .low = 1, .high = 600, .group = "Polls and commits",
           .label = "Maximum poll interval",
           .doc = "Longest time between polls; a consumer that takes longer loses its membership."),

@@ -68,6 +68,13 @@ typedef struct consumer {
     double slowness; /* factor on its service times */
 } consumer;
 
+/* The fetch of a consumer at a broker. The time at which its wait ends tells it from earlier ones. */
+typedef struct pending_fetch {
+    int64_t end_ns;
+    uint32_t consumer, partitions; /* partitions: those that the next fetch asks for */
+    bool awaited;
+} pending_fetch;
+
 /* How one partition is being consumed. */
 typedef struct partition_progress {
     uint32_t owner; /* the current or most recent consumer */
@@ -82,6 +89,8 @@ typedef struct partition_progress {
     int64_t reached;             /* the offset after the last record that took effect */
     int64_t end;                 /* the high watermark */
     retry retry;
+    pending_fetch *fetch, *former; /* of its consumer, and of the one before; may be NULL */
+    int64_t awaited_ns, former_ns; /* end_ns of the fetch that lacks it, and of the last former one with it */
 } partition_progress;
 
 typedef struct group_run {
@@ -121,7 +130,17 @@ typedef struct group_run {
     int64_t redrive_left; /* dead letters that the redrive has yet to try; -1: it has not begun */
     dlab_scaler scaler;
     dlab_scaling scaling;
+    pending_fetch *fetches; /* by consumer and broker; NULL without fetch_wait */
 } group_run;
+
+/* With fetch_wait (fetches.c): call when a partition's owner has changed, and when it has new records. */
+void dlab_consumers_move_fetch(group_run *w, uint32_t p, bool assigned);
+void dlab_consumers_end_fetches(group_run *w, uint32_t p);
+
+static inline bool awaits_fetch(const group_run *w, const partition_progress *r)
+{
+    return r->awaited_ns > dlab_log_now(w->log) && r->awaited_ns == r->fetch->end_ns;
+}
 
 /* The consumer of a partition fetches what is readable from an offset on, up to the size of one fetch. */
 void dlab_consumers_fetch_ahead(group_run *w, uint32_t p, int64_t from);

@@ -27,7 +27,8 @@ static bool is_out_of_range(const group_run *w, const dlab_group_cursor *k)
 
 static bool may_poll(const group_run *w, uint32_t p)
 {
-    return is_served(&w->log->views[p]) && w->progress[p].ready_ns <= dlab_log_now(w->log);
+    const partition_progress *r = &w->progress[p];
+    return is_served(&w->log->views[p]) && r->ready_ns <= dlab_log_now(w->log) && !awaits_fetch(w, r);
 }
 
 void dlab_consumers_fetch_ahead(group_run *w, uint32_t p, int64_t from)

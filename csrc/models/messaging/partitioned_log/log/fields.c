@@ -43,6 +43,9 @@ const dlab_field dlab_log_fields[] = {
                  "this time."),
     FIELD(replica_fetch_wait, DLAB_TIMER, .dflt = 0.5, .low = 0.01, .high = 1,
           .doc = "Longest wait of a follower's fetch for new records."),
+    FIELD(replica_fetchers, .max = 64, .high = 8,
+          .doc = "Number of fetches that a follower has under way at one leader. Partition n uses fetch n "
+                 "modulo this number. 0: each has its own. Kafka's default is 1."),
     FIELD(request_cost, DLAB_TIME, .high = 0.01, .label = "Broker time per request",
           .doc = "Time that a broker works on a produce request, one request at a time."),
     FIELD(flush, .choices = DLAB_NAMES(DLAB_LOG_FLUSHES), .group = "Disks", .label = "Flush policy",

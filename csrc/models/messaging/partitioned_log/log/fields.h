@@ -53,6 +53,7 @@ typedef struct dlab_log_params {
     double duration, heal_time, interval;
     double metadata_max_age, reconnect_backoff;
     int32_t retry;
+    int64_t replica_fetchers;
 } dlab_log_params;
 
 typedef struct dlab_log_metrics {

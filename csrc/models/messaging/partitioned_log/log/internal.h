@@ -34,7 +34,10 @@ enum { NOBODY = DLAB_LOG_NOBODY, RECORDS_MAX = 1 << 30, GAPS = 64 };
     X(ON_LAG_CHECK, lag_check)             \
     X(ON_SESSION_END, session_end)         \
     X(ON_FAULT, fault)                     \
-    X(ON_POWER, power) X(ON_STOP, stop) X(ON_ARRIVAL, arrival) X(ON_METADATA, metadata) X(ON_READERS, readers)
+    X(ON_POWER, power)                     \
+    X(ON_STOP, stop)                       \
+    X(ON_ARRIVAL, arrival)                 \
+    X(ON_METADATA, metadata) X(ON_READERS, readers) X(ON_FETCHER, fetcher) X(ON_ADVANCED, advanced)
 enum { EVENTS(DLAB_CODE) ON_ARROW };
 
 /* Events of a connection carry its generation, so that those of a closed connection can be ignored. */
@@ -55,6 +58,9 @@ static inline uint32_t fetch_message_id(const dlab_event *e) { return (uint32_t)
 /* ON_FETCH_WAIT carries the follower and the generation of its parked fetch. */
 static inline uint32_t wait_follower(const dlab_event *e) { return (uint32_t)e->a; }
 static inline uint32_t wait_generation(const dlab_event *e) { return (uint32_t)e->b; }
+
+/* ON_ADVANCED carries the leader whose watermark has moved. */
+static inline uint32_t advanced_leader(const dlab_event *e) { return (uint32_t)e->a; }
 
 /* ON_POWER says whether the power returns or fails. */
 static inline bool power_returns(const dlab_event *e) { return e->a != 0; }
@@ -139,7 +145,16 @@ typedef struct connection {
     bool open, broken, timed; /* broken: it has failed, but the producer does not know yet */
 } connection;
 
-enum { FETCH_IDLE, FETCH_IN_FLIGHT, FETCH_PARKED };
+/* One fetch of a follower at a leader, for several partitions. */
+typedef struct fetcher {
+    list_place *outdated;       /* the replicas for which the leader has entries or a new watermark */
+    int64_t copied_at, back_ns; /* when the follower has the last reply, and the delay of the next fetch */
+    int64_t reply_at;           /* of the next reply; 0: none is scheduled */
+    dlab_handle reply;
+} fetcher;
+
+/* FETCH_BEHIND: the leader has entries for the next reply to the replica's fetcher. */
+enum { FETCH_IDLE, FETCH_IN_FLIGHT, FETCH_PARKED, FETCH_BEHIND };
 typedef struct replica {
     dlab_log_replica state;
     DLAB_TYPED_ROWS(dlab_log_entry) entries; /* `count` stays 0: the length is state.length */
@@ -152,6 +167,8 @@ typedef struct replica {
     uint32_t fetch, generation, leader_length;
     int64_t fetched_at, caught_up_at;
     dlab_log_copy copy;
+    list_place outdated;
+    fetcher *carrier; /* from a fetcher's reply for this replica until its next fetch arrives */
     bool timed;
 } replica;
 
@@ -237,6 +254,7 @@ typedef struct cluster {
     uint64_t *unsettled;             /* in a graph: the set of partitions that may have a backlog */
     struct log_component *component; /* in a graph, once it serves */
     dlab_retry_calls *retries;
+    fetcher *fetchers; /* by number, follower and leader; NULL: each replica fetches by itself */
 } cluster;
 
 #define X(code, name) void dlab_log_on_##name(cluster *c, const dlab_event *e);

@@ -105,7 +105,8 @@
     X(DLAB_LOG_SEGMENTS_DELETED, "segments deleted", "partition", "start") \
     X(DLAB_LOG_COMPACTED, "compacted", "partition", "records")             \
     X(DLAB_LOG_PLAN_STEP, "planned change", "change", "target")            \
-    X(DLAB_LOG_LEADER_FOUND, "new leader", "partition", "broker")
+    X(DLAB_LOG_LEADER_FOUND, "new leader", "partition", "broker")          \
+    X(DLAB_LOG_FETCH_PENDING, "fetch pending", "partition", "broker")
 #define DLAB_LOG_RECORD_STATES(X)
 #define DLAB_LOG_RECORD_INVARIANTS(X)                    \
     X(DLAB_LOG_ATOMIC, "transactions_atomic")            \

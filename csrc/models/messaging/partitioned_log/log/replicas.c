@@ -1,6 +1,10 @@
 /* Replication in simulated time. Each follower has one fetch under way, which waits at the leader until there
  * are new entries. Followers that lag leave the ISR. What a replica appends is in its page cache until a
- * flush. */
+ * flush.
+ *
+ * With replica_fetchers, partitions share a fetch (AbstractFetcherThread). Each still has its own messages,
+ * but these travel together. When a shared fetch arrives, the leader notes the progress of all partitions,
+ * then replies if it has entries, and then answers producers. A nanosecond between these keeps the order. */
 #include <math.h>
 
 #include "models/messaging/partitioned_log/log/internal.h"
@@ -48,15 +52,24 @@ static replica *source_of(const cluster *c, const partition *p, const replica *r
                : NULL;
 }
 
+static int64_t draw_delay(cluster *c, const partition *p, const replica *r)
+{
+    const double slow =
+        fmax(c->brokers[r->broker].faults.slow, c->brokers[p->replicas[r->state.leader].broker].faults.slow);
+    return dlab_log_draw_delay(c, &c->replica_delay, &c->replica_rng, slow);
+}
+
 /* Send a follower's fetch or the reply to it. It arrives after a network delay plus `extra` ns. */
 static void send_fetch_message(cluster *c, partition *p, replica *r, uint32_t kind, int64_t extra,
                                uint32_t message)
 {
-    const double slow =
-        fmax(c->brokers[r->broker].faults.slow, c->brokers[p->replicas[r->state.leader].broker].faults.slow);
+    fetcher *f = r->carrier;
+    int64_t time;
+    if (f == NULL) time = now(c) + extra + draw_delay(c, p, r);
+    else if (kind == ON_FETCH) time = latest(now(c), f->copied_at + f->back_ns);
+    else time = f->copied_at += f->copied_at <= c->log.end_ns ? extra : 0;
     r->fetch = FETCH_IN_FLIGHT;
-    dlab_log_schedule(c, now(c) + extra + dlab_log_draw_delay(c, &c->replica_delay, &c->replica_rng, slow),
-                      kind, p->number, fetch_payload(r->state.self, ++r->generation), message);
+    dlab_log_schedule(c, time, kind, p->number, fetch_payload(r->state.self, ++r->generation), message);
 }
 
 /* The follower whose message arrives, or NULL if that fetch was given up. */
@@ -84,11 +97,63 @@ static void send_copy(cluster *c, partition *p, replica *r, const replica *leade
                          leader->broker, r->broker, 0, p->number, end));
 }
 
+/* Let a replica wait for the next reply to its fetcher. Entries are sent as soon as the fetch is at the
+ * leader, and a watermark alone at the end of its wait. */
+static void await_reply(cluster *c, const partition *p, replica *r, const replica *leader)
+{
+    const uint32_t number = p->number % (uint32_t)c->p.replica_fetchers;
+    const uint32_t index = (number * c->broker_count + r->broker) * c->broker_count + leader->broker;
+    fetcher *f = &c->fetchers[index];
+    const int64_t back = f->copied_at + f->back_ns + 1, wait = dlab_ns(c->p.replica_fetch_wait);
+    int64_t time = latest(now(c), back);
+    if (r->state.length < leader->state.length) r->fetch = FETCH_BEHIND;
+    else time += wait - (time - back) % wait;
+    list_leave(&r->outdated);
+    list_enter(&f->outdated, &r->outdated);
+    if (f->reply_at != 0 && f->reply_at <= time) return;
+    if (f->reply_at != 0) dlab_cancel(&c->log.scheduler, f->reply);
+    f->reply_at = time;
+    f->reply = dlab_log_schedule(c, time, ON_FETCHER, index, 0, 0);
+}
+
+static dlab_log_copy all_of(const replica *leader)
+{
+    return (dlab_log_copy){ .length = leader->state.length, .watermark = leader->state.watermark };
+}
+
+/* To save events, a watermark has a message only if the reply would have none. Others apply at once. */
+void dlab_log_on_fetcher(cluster *c, const dlab_event *e)
+{
+    fetcher *f = &c->fetchers[e->node];
+    f->reply_at = 0;
+    for (bool sent = false; f->outdated != NULL;) {
+        replica *r = OWNER(replica, outdated, f->outdated);
+        partition *p = &c->partitions[(uint32_t)(r - c->partitions->replicas) / c->rules.replicas];
+        const replica *leader = &p->replicas[r->state.leader];
+        list_leave(&r->outdated);
+        r->copy = all_of(leader);
+        if (r->fetch == FETCH_PARKED) r->caught_up_at = r->fetched_at = now(c);
+        if (r->fetch == FETCH_PARKED && (sent || f->outdated != NULL)) {
+            dlab_log_take_copy(&r->state, entries(r), &r->copy, entries(leader));
+            dlab_log_monitor_replica(c, p, r);
+            continue;
+        }
+        if (!sent) {
+            f->copied_at = now(c) + draw_delay(c, p, r);
+            f->back_ns = draw_delay(c, p, r);
+        }
+        sent = true;
+        r->carrier = f;
+        send_copy(c, p, r, leader);
+    }
+}
+
 static void unpark(cluster *c, partition *p, replica *r, const replica *leader)
 {
     r->caught_up_at = r->fetched_at = now(c);
-    r->copy = (dlab_log_copy){ .length = leader->state.length, .watermark = leader->state.watermark };
-    send_copy(c, p, r, leader);
+    r->copy = all_of(leader);
+    if (c->fetchers != NULL) await_reply(c, p, r, leader);
+    else send_copy(c, p, r, leader);
 }
 
 /* A new high watermark alone does not end a parked fetch. Schedule the end of its wait, when the follower
@@ -98,6 +163,10 @@ static void schedule_waits(cluster *c, partition *p, const replica *leader)
     const int64_t wait = dlab_ns(c->p.replica_fetch_wait);
     for (replica *r = p->replicas; r < p->replicas + c->rules.replicas; r++) {
         if (r->fetch != FETCH_PARKED || r->timed || r->state.watermark == leader->state.watermark) continue;
+        if (c->fetchers != NULL) {
+            await_reply(c, p, r, leader);
+            continue;
+        }
         r->timed = true;
         dlab_log_schedule(c, now(c) + wait - (now(c) - r->fetched_at) % wait, ON_FETCH_WAIT, p->number,
                           r->state.self, r->generation);
@@ -167,8 +236,17 @@ static void note_progress(cluster *c, partition *p, replica *r, replica *leader)
 static void after_advance(cluster *c, partition *p, replica *leader, uint32_t before)
 {
     dlab_log_monitor_replica(c, p, leader);
-    if (leader->state.watermark != before) dlab_log_serve_waiting(c, leader);
+    if (leader->state.watermark != before) {
+        if (c->fetchers == NULL) dlab_log_serve_waiting(c, leader);
+        else if (leader->waiting != NULL)
+            dlab_log_schedule(c, now(c) + 2, ON_ADVANCED, p->number, leader->state.self, 0);
+    }
     schedule_waits(c, p, leader);
+}
+
+void dlab_log_on_advanced(cluster *c, const dlab_event *e)
+{
+    dlab_log_serve_waiting(c, &c->partitions[e->node].replicas[advanced_leader(e)]);
 }
 
 void dlab_log_on_fetch(cluster *c, const dlab_event *e)
@@ -184,8 +262,10 @@ void dlab_log_on_fetch(cluster *c, const dlab_event *e)
     r->copy = dlab_log_serve_fetch(&c->rules, &leader->state, entries(leader), r->state.self, r->state.length,
                                    dlab_log_epoch(entries(r), r->state.length));
     if (!r->copy.diverged) note_progress(c, p, r, leader);
-    if (r->copy.diverged || r->copy.length > r->state.length) send_copy(c, p, r, leader);
-    else r->fetch = FETCH_PARKED;
+    r->carrier = NULL;
+    if (!r->copy.diverged && r->copy.length <= r->state.length) r->fetch = FETCH_PARKED;
+    else if (r->copy.diverged || c->fetchers == NULL) send_copy(c, p, r, leader);
+    else await_reply(c, p, r, leader);
     after_advance(c, p, leader, watermark);
 }
 
@@ -240,7 +320,11 @@ void dlab_log_refetch(cluster *c, partition *p)
         const replica *leader = source_of(c, p, r);
         if (r->fetch == FETCH_PARKED) r->caught_up_at = now(c);
         if (leader == NULL) r->fetch = FETCH_IDLE;
-        else if (r->fetch == FETCH_IDLE) fetch(c, p, r, leader);
+        if (r->fetch != FETCH_IDLE) continue;
+        list_leave(&r->outdated);
+        if (r->carrier != NULL) r->carrier->copied_at = r->carrier->back_ns = 0; /* the fetch is given up */
+        r->carrier = NULL;
+        if (leader != NULL) fetch(c, p, r, leader);
     }
     if (leader_of(p) != NULL) schedule_waits(c, p, leader_of(p));
     schedule_lag_check(c, p);

@@ -128,6 +128,8 @@ static int open_partitions(cluster *c, dlab_ctx *ctx)
     const uint32_t n = c->log.partitions;
     replica *replicas = dlab_alloc(ctx, n * c->rules.replicas, sizeof *replicas);
     if (ctx->port != NULL) c->unsettled = dlab_alloc(ctx, dlab_marks_words(n), sizeof *c->unsettled);
+    const size_t fetchers = (size_t)c->p.replica_fetchers * c->broker_count * c->broker_count;
+    if (fetchers > 0 && c->rules.replicas > 1) c->fetchers = dlab_alloc(ctx, fetchers, sizeof *c->fetchers);
     c->log.views = dlab_alloc(ctx, n, sizeof *c->log.views);
     if (failed(c) || (c->partitions = dlab_alloc(ctx, n, sizeof *c->partitions)) == NULL)
         return ctx->err.code;

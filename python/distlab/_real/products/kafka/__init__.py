@@ -54,6 +54,7 @@ NOTES = {
     "consumer.auto.offset.reset": "The default is latest. It also applies to a group with no offset yet.",
     "consumer.enable.auto.commit": "On by default.",
     "consumer.max.partition.fetch.bytes": "In a backlog, other partitions wait while this much is processed.",
+    "consumer.fetch.max.wait.ms": "Delays the first read of a new partition. fetch.min.bytes is taken as 1.",
     "consumer.max.poll.records": "500 by default, over all assigned partitions.",
     "consumer.max.poll.interval.ms": "Five minutes by default. A longer one also lets a hung consumer keep "
     "its partitions longer.",
@@ -164,7 +165,6 @@ def _derive(values: Values) -> dict[str, Any]:
 LEADER_CHECK, HEARTBEAT = 300, 2  # s; the defaults of leader.imbalance.check.interval.seconds, and of brokers
 ISOLATED = fault("isolate", "partition")
 UNREACHABLE = ISOLATED | fault("pause")
-FETCH_WAIT = 0.5  # s; the default of fetch.max.wait.ms
 FULL_POLL = given("poll_records") * given("record_size")  # bytes
 BUFFER_MEMORY = 32 << 20  # bytes; the default of a producer
 WAITING = result("records_pending") + result("latency_p99") * result("throughput")  # records, roughly at most
@@ -237,27 +237,11 @@ PRODUCTS = (
                 & (result("pause_time") < 0.065 / NOTABLE),
             ),
             Omission(
-                "The wait for the first fetch of a new partition, up to fetch.max.wait.ms, unless you set "
-                "assign_cost. In a rolling restart, real records took up to a fifth longer.",
-                result("partitions_moved")
-                & (result("rebalances") > 2)  # more than one change of the group
-                & ~given("assign_cost")
-                & (result("longest_pause") * NOTABLE < FETCH_WAIT),
-            ),
-            Omission(
                 "A real poll returns at most max.partition.fetch.bytes of each partition. Only "
                 "max.poll.records limits the model's, so lower that as well.",
                 (given("fetch_bytes") < FULL_POLL)
                 & (given("fetch_bytes") * given("partitions") < FULL_POLL * given("consumers"))
                 & (result("late_polls") | result("reprocessed") | given("poll_cost")),
-            ),
-            Omission(
-                "A follower fetches all partitions of a leader together, and in the model each by itself. "
-                "Over slow links, the real p99 was a quarter shorter.",
-                chosen("acks", "all")
-                & (given("replication_factor") > 1)
-                & (given("partitions") > given("brokers"))
-                & (fault("slow") | (given("replica_delay") * 2 > given("replica_fetch_wait") * NOTABLE)),
             ),
             Omission(
                 "The phase of a broker's heartbeats. With a delivery timeout close to the end of its "

@@ -19,6 +19,7 @@ ALIASES = {
     "queue.buffering.max.ms": "linger.ms",
     "message.timeout.ms": "delivery.timeout.ms",
     "partitioner": "partitioner.ignore.keys",
+    "fetch.wait.max.ms": "fetch.max.wait.ms",
 }
 HASHES = ("consistent", "consistent_random", "murmur2", "murmur2_random", "fnv1a", "fnv1a_random")
 BOOLEANS = {"t": "true", "1": "true", "f": "false", "0": "false"}
@@ -47,7 +48,7 @@ ONLY_LIBRDKAFKA = re.compile(
     r"|compression\.codec|sasl\.(mechanisms|username|password)|ssl\.(ca|certificate|key)\.(location|pem)"
     r"|enable\.(auto\.offset\.store|partition\.eof|gapless\.guarantee|ssl\.certificate\.verification)"
     r"|socket\.(timeout\.ms|keepalive\.enable|nagle\.disable)|statistics\.interval\.ms|api\.version\.request"
-    r"|topic\.metadata\.refresh\..+|fetch\.wait\.max\.ms|broker\.(address\.family|version\.fallback)"
+    r"|topic\.metadata\.refresh\..+|broker\.(address\.family|version\.fallback)"
     r"|delivery\.report\.only\.error|sticky\.partitioning\.linger\.ms"
 )
 ONLY_JAVA = re.compile(

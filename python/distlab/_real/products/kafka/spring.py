@@ -77,6 +77,7 @@ FIELDS: dict[str, tuple[str, Callable[[str], str]]] = {
     "consumer.autocommitinterval": ("auto.commit.interval.ms", _duration),
     "consumer.autooffsetreset": ("auto.offset.reset", str),
     "consumer.enableautocommit": ("enable.auto.commit", _boolean),
+    "consumer.fetchmaxwait": ("fetch.max.wait.ms", _duration),
     "consumer.heartbeatinterval": ("heartbeat.interval.ms", _duration),
     "consumer.maxpollinterval": ("max.poll.interval.ms", _duration),
     "consumer.maxpollrecords": ("max.poll.records", _integer),
