@@ -77,6 +77,10 @@ int64_t dlab_timeline_until(double seconds);
 /* Begin at time 0 with healthy nodes. *timeline is NULL without a plan, and after an error. */
 int dlab_timeline_open(dlab_fault_timeline **timeline, const dlab_timeline_plan *plan, dlab_ctx *ctx);
 
+/* All faults end at the `until` of their plan, so work that waits for a stopped node is served early. Warn if
+ * that shortens a single fault of these kinds with a duration. `length` is the parameter to raise. */
+void dlab_timeline_warn_of_early_end(const dlab_fault_timeline *t, uint32_t kinds, const char *length);
+
 /* Reading by time (nodes.c). Times are in ns, and a time includes the changes of that instant. */
 
 /* The state of a node at a time. */

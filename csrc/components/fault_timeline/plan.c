@@ -1,5 +1,4 @@
 /* Checking a plan and working it out. The timeline is the host of the plan, with a clock of its own. */
-#include "components/fault_timeline/early_end.h"
 #include "components/fault_timeline/internal.h"
 
 enum { TIMELINE_NODES_MAX = DLAB_NO_NODE, CHANGES_MAX = 1000000 };

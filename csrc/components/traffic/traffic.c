@@ -1,6 +1,5 @@
 /* See traffic.h. The end of a request is computed on a second clock that stops during freezes, so the cost
  * does not depend on how many freezes the request spans. */
-#include "components/fault_timeline/early_end.h"
 #include "components/traffic/traffic.h"
 
 #include <distlab/vocabulary.h>

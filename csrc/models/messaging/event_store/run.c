@@ -1,7 +1,6 @@
 /* Commands, projections and reads of the event store, and the audit of its streams. See event_store.h. */
 #include <distlab/client_watch.h>
 
-#include "components/fault_timeline/early_end.h"
 #include "models/messaging/event_store/internal.h"
 
 static const double LENGTH_MAX = 1e15;

@@ -1,5 +1,4 @@
 /* One run: changes arrive, processes take their steps, crash and restart, until nothing is left to do. */
-#include "components/fault_timeline/early_end.h"
 #include "components/call_graph/port_scene.h"
 #include "models/messaging/outbox_relay/internal.h"
 

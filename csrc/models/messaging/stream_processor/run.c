@@ -1,7 +1,6 @@
 /* The stream job in processing time: it reads the log, takes checkpoints, crashes and reads again. */
 #include <distlab/intervals.h>
 
-#include "components/fault_timeline/early_end.h"
 #include "engine/containers/bisect.h"
 #include "models/messaging/stream_processor/internal.h"
 

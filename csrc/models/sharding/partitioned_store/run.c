@@ -1,5 +1,4 @@
 /* One run of the store: its beginning, its events and its end. See partitioned_store.h. */
-#include "components/fault_timeline/early_end.h"
 #include "engine/base/empty_start.h"
 #include "models/sharding/partitioned_store/internal.h"
 
