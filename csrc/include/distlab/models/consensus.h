@@ -324,6 +324,9 @@ typedef struct dlab_consensus_coordination_service_params {
      * crash closes connections at once, a silent leader is given up after election_timeout, an election
      * takes 0.2 s, and clients reconnect as the Java client does. */
     int32_t failover;
+    /* [s, 0 .. 1e+06] Time from finding a leader until a server accepts clients and, if it leads, times
+     * their sessions. ZooKeeper logs it: from FOLLOWING to the state broadcast. */
+    double sync_time;
     /* [s, 0 .. 1e+06] Length of a client's pauses, such as garbage collection. */
     dlab_distribution client_pause;
     /* [1/s, 0 .. 1000] Pauses of each client per second of running time. */
@@ -383,7 +386,7 @@ typedef struct dlab_consensus_coordination_service_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_consensus_coordination_service_params;
-_Static_assert(sizeof(dlab_consensus_coordination_service_params) == 760, "dlab_consensus_coordination_service_params");
+_Static_assert(sizeof(dlab_consensus_coordination_service_params) == 768, "dlab_consensus_coordination_service_params");
 typedef struct dlab_consensus_coordination_service_metrics {
     /* [0 .. 9e+15] Times that a client got the lock or leadership, passed the barrier, incremented the
      * counter, or moved a unit. */
@@ -746,7 +749,7 @@ enum {
 };
 enum {
     DLAB_CONSENSUS_LEASE_LOCK_RECOVERY_DURABLE = 0, DLAB_CONSENSUS_LEASE_LOCK_RECOVERY_EMPTY = 1,
-    DLAB_CONSENSUS_LEASE_LOCK_RECOVERY_DELAYED = 2,
+    DLAB_CONSENSUS_LEASE_LOCK_RECOVERY_DELAYED = 2, DLAB_CONSENSUS_LEASE_LOCK_RECOVERY_DEADLINE = 3,
 };
 enum {
     DLAB_CONSENSUS_LEASE_LOCK_FENCING_OFF = 0, DLAB_CONSENSUS_LEASE_LOCK_FENCING_CLIENT = 1,
@@ -769,8 +772,10 @@ typedef struct dlab_consensus_lease_lock_params {
      * before it writes; resource: the resource refuses tokens older than the newest it has seen; off:
      * nobody. */
     int32_t fencing;
-    /* What a store does after a crash. durable: it still knows the lock and the last token; empty: it has
-     * forgotten both; delayed: likewise, and it grants nothing for one lease. */
+    /* What a store does after a crash. durable: it still knows the lock and the last token, and the lease
+     * begins again; empty: it has forgotten both; delayed: likewise, and it grants nothing for one lease;
+     * deadline: it knows both, and the lease ends when it would have, as in Redis. A search of schedules
+     * treats deadline like durable. */
     int32_t recovery;
     /* [1 .. 200] Number of clients that want the lock. */
     int64_t clients;

@@ -1010,6 +1010,9 @@ typedef struct dlab_messaging_partitioned_log_params {
     /* Rule by which each producer sends a batch again, within delivery_timeout. backoff: by
      * producer_retries and producer_backoff. */
     int32_t retry;
+    /* [0 .. 64] Number of fetches that a follower has under way at one leader. Partition n uses fetch n
+     * modulo this number. 0: each has its own. Kafka's default is 1. */
+    int64_t replica_fetchers;
     /* [0 .. 1023] Number of consumers in the group; 0: nobody reads. */
     int64_t consumers;
     /* Rebalance protocol: classic waits for all members, server_side (KIP-848) moves partitions member by
@@ -1125,6 +1128,9 @@ typedef struct dlab_messaging_partitioned_log_params {
     /* Whether that wait is repeated if a further member has joined during it, for at most poll_interval in
      * all. Kafka does this. */
     bool initial_delay_repeats;
+    /* [s, 0 .. 1e+07] Longest wait of a consumer's fetch for new records. A new partition is read only
+     * when the pending fetch at its broker has ended. Kafka's default is 0.5 s. */
+    double fetch_wait;
     /* [s, 1e-06 .. 1e+06, 0: off] Time between the commits of a producer; None: producers use no
      * transactions. */
     double transaction_interval;
@@ -1200,7 +1206,7 @@ typedef struct dlab_messaging_partitioned_log_params {
     /* A failed attempt crashes the consumer, as an uncaught exception of a deserializer does. */
     bool uncaught_errors;
 } dlab_messaging_partitioned_log_params;
-_Static_assert(sizeof(dlab_messaging_partitioned_log_params) == 1432, "dlab_messaging_partitioned_log_params");
+_Static_assert(sizeof(dlab_messaging_partitioned_log_params) == 1448, "dlab_messaging_partitioned_log_params");
 typedef struct dlab_messaging_partitioned_log_metrics {
     /* [1/s, 0 .. inf] Records acknowledged per second, within duration. */
     dlab_ratio throughput;

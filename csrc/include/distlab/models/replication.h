@@ -791,8 +791,14 @@ typedef struct dlab_replication_leader_follower_store_params {
     /* [s, 1e-06 .. 1e+06] Wait before a session repeats a request that was refused twice or more. It is at
      * most a quarter of op_timeout. */
     double retry_delay;
+    /* [s, 0.001 .. 1e+06, 0: off] Time between a follower's attempts to connect, after a crash of the
+     * leader or a cut has closed its connection. None: it is back as soon as the fault ends. */
+    double reconnect_interval;
+    /* A cut link closes a follower's connection and refuses new ones, as a proxy that is down does.
+     * Otherwise it only drops messages. */
+    bool cuts_disconnect;
 } dlab_replication_leader_follower_store_params;
-_Static_assert(sizeof(dlab_replication_leader_follower_store_params) == 984, "dlab_replication_leader_follower_store_params");
+_Static_assert(sizeof(dlab_replication_leader_follower_store_params) == 1000, "dlab_replication_leader_follower_store_params");
 typedef struct dlab_replication_leader_follower_store_metrics {
     /* [s, 0 .. inf] Replication lag: time from when the leader accepts a write until a follower shows it. */
     dlab_histogram lag;
