@@ -139,6 +139,7 @@ void dlab_eviction_show_crash(dlab_eviction_view *v, dlab_fault_timeline *faults
 
 void dlab_eviction_show_freed(dlab_eviction_view *v, uint32_t key)
 {
+    dlab_scene_event(v->scene, v->now, CACHE, DLAB_NOBODY, "frees");
     dlab_scene_remove(v->scene, v->now, place_of(&v->keys[key]), key, DLAB_ITEM_LEFT);
     v->keys[key] = (shown){ 0 };
 }

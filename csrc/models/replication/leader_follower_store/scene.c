@@ -47,6 +47,8 @@ void dlab_leader_follower_store_show(const dlab_core *core, const dlab_shown *no
                          last - v->applied, v->waits, v->stall);
     if (!node->down && c->params.read_routing == DLAB_LEADER_FOLLOWER_STORE_READ_BOUNDED)
         dlab_scene_value(s, node->time, node->node, "as_of", dlab_seconds(v->fresh));
+    if (!node->down && c->timing.reconnect_interval > 0)
+        dlab_scene_value(s, node->time, node->node, "closed", v->closed != 0);
     dlab_scene_remove_range(s, node->time, log, (int64_t)last + 1, INT64_MAX, DLAB_ITEM_LOST);
     for (uint32_t i = last > ENTRIES_SHOWN ? last - ENTRIES_SHOWN + 1 : 1; i <= last; i++)
         dlab_scene_put(s, node->time, log, i, "%s write=%u by=%u row=%u",

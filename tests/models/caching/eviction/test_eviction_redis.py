@@ -90,3 +90,10 @@ def test_the_presets_read_the_units_of_redis():
     for wrong in ({"maxmemory": "1.5gb"}, {"maxmemory": -1}, {"maxmemory_policy": "volatile-ttl"}, {"EX": 0}):
         with pytest.raises(ValueError, match="preset redis"):
             cache(**wrong)
+
+
+@pytest.mark.parametrize(("interval", "times"), [(0.01, 1), (None, 0)])
+def test_the_scene_says_why_expired_keys_vanish(interval, times):
+    cache = {"keys": 20, "capacity": 8, "ttl": 0.005, "policy": "sampled_lru", "expiry_interval": interval}
+    scene = dl.run("caching.eviction", **cache, request_count=60, seed=1).show(window=(0, 0.05))
+    assert sum("periodic search" in moment.caption for moment in scene.moments) == times

@@ -58,4 +58,4 @@ def test_servers_that_synchronize_serve_nobody_and_end_no_session():
     staged = Staged(MODEL, 1, servers | clients)
     turns = [row.time for row in staged.events if row.kind == "holds it" and row.time > 10.1]
     assert 16.2 < min(turns) < 19 and staged.run().expired_sessions == 0
-    assert staged.moments("synchronizes")
+    assert [int(moment.time) for moment in staged.moments("synchronizes")] == [0, 10]

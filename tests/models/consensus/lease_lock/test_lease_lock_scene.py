@@ -62,3 +62,6 @@ def test_when_the_lease_of_a_dead_holder_ends_after_a_restart_of_the_store(recov
     staged = Staged(MODEL, 1, lock | {"recovery": recovery, "renew": renew})
     ends = [row.time for row in staged.events if row.kind == "apply end of the lease"]
     assert ends == pytest.approx([end], abs=0.02)
+    if recovery == "deadline":
+        (restart,) = staged.moments("remembers")
+        assert ("has run out" in restart.caption) == (end == 2.5 + down)

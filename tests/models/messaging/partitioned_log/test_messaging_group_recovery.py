@@ -23,3 +23,10 @@ def test_an_empty_group_waits_again_if_a_further_member_has_joined(consumers, po
 def test_a_partition_waits_until_the_fetch_of_another_is_used_up(fetch_bytes, fetched):
     result = dl.run(LOG, **OUTAGE, consumers=1, service=0.05, poll_records=10, fetch_bytes=fetch_bytes)
     assert result.consumer_wait_max == pytest.approx(20 + 0.05 * fetched, abs=0.25)
+
+
+@pytest.mark.parametrize(("repeats", "times"), [(True, [20]), (False, [])])
+def test_the_scene_says_why_the_group_still_waits(repeats, times):
+    result = dl.run(LOG, **OUTAGE, consumers=2, initial_delay_repeats=repeats)
+    moments = result.show(window=(19, 21)).moments
+    assert [round(moment.time) for moment in moments if "waits again" in moment.caption] == times

@@ -62,3 +62,9 @@ def test_a_majority_keeps_its_writes():
     )
     assert found.mean("failovers") > 1
     assert found.mean("violations") == found.mean("lost") == found.mean("stuck") == 0
+
+
+def test_the_scene_shows_a_follower_that_waits_for_its_next_attempt():
+    run = dl.run(MODEL, **PAIR | {"write_rate": 1}, faults=dl.faults(cut(1, 2)), cuts_disconnect=True)
+    scene = run.show(window=(0, 8))
+    assert ["disconnected" in scene.still(time).svg for time in (0.5, 5, 6.1)] == [False, True, False]

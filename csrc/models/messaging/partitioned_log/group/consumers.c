@@ -117,7 +117,11 @@ static void end_initial_delay(group_run *w)
 {
     const int64_t left = w->gathering_ns + dlab_ns(w->p->poll_interval) - dlab_log_now(w->log);
     const int64_t delay = dlab_ns(w->p->initial_rebalance_delay), again = left < delay ? left : delay;
-    if (w->p->initial_delay_repeats && w->member_added && again > 0) after(w, again, GATHERED, 0, 0);
+    const bool repeats = w->p->initial_delay_repeats && w->member_added && again > 0;
+    if (repeats && recording(w) && w->group.rules.consumers > 1)
+        dlab_scene_event(w->log->ctx->scene, dlab_log_now(w->log), dlab_log_coordinator_node(w->log),
+                         DLAB_NOBODY, "waits again");
+    if (repeats) after(w, again, GATHERED, 0, 0);
     else dlab_group_gathered(&w->group);
     w->member_added = false;
 }
