@@ -27,6 +27,8 @@ import distlab
 
 ROOT = Path(__file__).resolve().parents[2]
 IMPORTS = (
+    "IPython.core.completerlib",
+    "IPython.core.debugger",
     "ipykernel.debugger",
     "ipykernel.ipkernel",
     "ipykernel.kernelapp",
@@ -172,8 +174,12 @@ def warm_up() -> None:
             importlib.import_module(f"distlab.{package.replace('/', '.')}.{module.name}")
     import nbformat
 
+    from distlab._stage import page, script
     from distlab.lesson import _figure, _panel, _sources
 
+    distlab.models()
+    page.player_element()
+    script.bundle("stills")
     _sources.lessons()
     _sources.glossary()
     _sources.extras()
