@@ -51,6 +51,7 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     config.option.loadscopereorder = False  # xdist would begin with the files that have the most tests
+    gc.set_threshold(200_000)  # collecting makes millions of objects, and hardly any cycle of garbage
 
 
 @pytest.hookimpl(trylast=True)
