@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import functools
 import inspect
 import re
 from pathlib import Path
@@ -93,6 +94,7 @@ def inherited(node: ast.ClassDef, sources: dict[str, list[ast.stmt]]) -> list[tu
     return found
 
 
+@functools.cache
 def read(package: Path) -> dict[str, tuple[str, Thing]]:
     """Public name -> (module, what is known of it)."""
     stub = ast.parse((package / "__init__.pyi").read_text(encoding="utf-8"))
