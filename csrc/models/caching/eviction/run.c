@@ -142,14 +142,14 @@ static inline bool serve(const dlab_eviction_params *p, replay *r, uint32_t i)
  * Redis's expire.c). One pass through the cache stands for any further ones. */
 static __attribute__((noinline)) void free_expired(double interval, replay *r, uint32_t i, dlab_ctx *ctx)
 {
-    const double now = dlab_demand_time(&r->demand, i);
-    double searches = floor(now / interval) - floor(dlab_demand_time(&r->demand, i - 1) / interval);
+    const double last = floor(dlab_demand_time(&r->demand, i) / interval);
+    double searches = last - floor(dlab_demand_time(&r->demand, i - 1) / interval);
     for (uint32_t left = r->cache.count; searches > 0 && left > 0 && dlab_step(ctx, 1) == DLAB_OK;) {
         int stale = 0;
         for (int k = 0; k < EXAMINED && left > 0; k++, left--) {
             if (r->cursor == 0 || r->cursor > r->cache.count) r->cursor = r->cache.count;
             const uint32_t key = dlab_cache_key_at(&r->cache, --r->cursor);
-            if (now < r->expires[key]) continue;
+            if (last * interval < r->expires[key]) continue;
             dlab_cache_remove(&r->cache, key);
             if (r->view != NULL) dlab_eviction_show_freed(r->view, key);
             stale++;

@@ -97,3 +97,9 @@ def test_the_scene_says_why_expired_keys_vanish(interval, times):
     cache = {"keys": 20, "capacity": 8, "ttl": 0.005, "policy": "sampled_lru", "expiry_interval": interval}
     scene = dl.run("caching.eviction", **cache, request_count=60, seed=1).show(window=(0, 0.05))
     assert sum("periodic search" in moment.caption for moment in scene.moments) == times
+
+
+@pytest.mark.parametrize(("time", "found"), [(1.9, 1), (2.1, 0)])
+def test_a_search_frees_only_what_has_expired_by_its_own_time(time, found):
+    cache = {"ttl": 1.5, "policy": "random", "expiry_interval": 1, "warmup_fraction": 0}
+    assert run(**cache, requests=f"time=0, key=1; time={time}, key=1").expired == found
