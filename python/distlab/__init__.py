@@ -232,4 +232,9 @@ class _Moved:
 sys.meta_path.append(_Moved)
 late.moved = _Moved.attributes
 
+if sys.platform == "emscripten":
+    from ._base import browser as _browser
+
+    _browser.load_libraries_on_import()
+
 _complete_with_tab()

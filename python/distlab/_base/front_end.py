@@ -7,6 +7,8 @@ import os
 import sys
 from typing import Any
 
+from distlab._base import browser
+
 
 def flag(name: str) -> bool:
     """Is this environment variable switched on?"""
@@ -19,7 +21,8 @@ def person() -> bool:
         return flag("DISTLAB_LIVE")
     if flag("DISTLAB_BOOK"):
         return False
-    return at_prompt() or bool(getattr(getattr(shell(), "kernel", None), "_allow_stdin", False))
+    kernel = getattr(shell(), "kernel", None)
+    return at_prompt() or browser.is_kernel(kernel) or bool(getattr(kernel, "_allow_stdin", False))
 
 
 def at_prompt() -> bool:
@@ -59,6 +62,8 @@ def has_anywidget() -> bool:
 
 def shell() -> Any:
     """The running IPython, or None."""
+    if "IPython" not in sys.modules:
+        return None
     try:
         from IPython import get_ipython
     except ImportError:

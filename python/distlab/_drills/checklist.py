@@ -9,13 +9,12 @@ from __future__ import annotations
 import math
 import textwrap
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any, NamedTuple
 
 import numpy as np
 
 from distlab import _core
-from distlab._base import files, intervals, units
+from distlab._base import browser, files, intervals, units
 from distlab._base.aliases import FilePath, JsonObject
 from distlab._base.checks import check_seed, integer, real
 from distlab._drills import page, remedies
@@ -324,7 +323,7 @@ def drill_checklist(
     first = checked(playbook, check_seed(seed), 0, difficulty=difficulty, noise=noise, actions=actions)
     if playbook not in RUNBOOKS:
         raise ValueError(f"a checklist needs one playbook: {', '.join(RUNBOOKS)}")
-    pool = ThreadPoolExecutor(_core.cores())
+    pool = browser.thread_pool(_core.cores())
     try:
         cases = list(pool.map(Case, (first._replace(rep=rep) for rep in range(count))))
         levels = {cause["name"]: cause["difficulty"] for cause in playbooks()[playbook]["causes"]}

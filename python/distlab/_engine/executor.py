@@ -19,7 +19,7 @@ import time
 import numpy as np
 
 from distlab import _core
-from distlab._base import notices
+from distlab._base import browser, notices
 from distlab._base.checks import nearest, short, warn
 from distlab._engine.stop import Stop, StopMonitor, Stopped
 from distlab._inputs.model import find
@@ -154,12 +154,13 @@ def workers(executor, threads, own_model=False, written=False, policies=False):
         return
     count = threads or _core.cores()
     if executor == "processes":
+        browser.refuse('executor="processes"')
         from distlab._engine import processes
 
         context = processes.context(with_program=own_model, same_hashes=written)
         pool = concurrent.futures.ProcessPoolExecutor(processes.at_most(count), context, begin_process)
     else:
-        pool = concurrent.futures.ThreadPoolExecutor(count, "distlab")
+        pool = browser.thread_pool(count)
     try:
         yield pool
         pool.shutdown()
@@ -313,9 +314,8 @@ class Crew:
             return contextlib.nullcontext()
         from distlab._policies import sending
 
-        return sending.sent(
-            self.job.policies, isinstance(self.job.executor, concurrent.futures.ThreadPoolExecutor)
-        )
+        is_here = isinstance(self.job.executor, (concurrent.futures.ThreadPoolExecutor, browser.AtOnce))
+        return sending.sent(self.job.policies, is_here)
 
     def _submit(self, most):
         while len(self.flying) < most and self.fatal is None and (where := self.cutter.next()):

@@ -101,10 +101,8 @@ class Progress:
             left = self.total - self.found
             if spent * left / max(done - self.found, 0.5) < WORTH_IT or not _visible():
                 return
-        from distlab._base import front_end
-
         self._made = True
-        if "ipykernel" in sys.modules and hasattr(front_end.shell(), "kernel"):
+        if _in_notebook():
             self._bar = _NotebookBar(self.total, done)
             return
         try:
@@ -142,5 +140,12 @@ class _NotebookBar:
         self._output.update({"text/html": "", "text/plain": ""}, raw=True)
 
 
+def _in_notebook() -> bool:
+    from distlab._base import browser, front_end
+
+    kernel = getattr(front_end.shell(), "kernel", None)
+    return browser.is_kernel(kernel) or (kernel is not None and "ipykernel" in sys.modules)
+
+
 def _visible():
-    return "ipykernel" in sys.modules or sys.stderr.isatty()
+    return "ipykernel" in sys.modules or _in_notebook() or sys.stderr.isatty()

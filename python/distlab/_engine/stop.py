@@ -20,6 +20,11 @@ if sys.platform == "win32":
         os.lseek(file, 64, os.SEEK_SET)
         msvcrt.locking(file, msvcrt.LK_NBLCK, 1)
 
+elif sys.platform == "emscripten":
+
+    def _lock(file: int) -> None:
+        raise OSError("a browser has no file locks")
+
 else:
     import fcntl
 

@@ -19,6 +19,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import IO
 
+from distlab._base import browser
 from distlab._base.checks import HERE
 
 FORKS = sys.platform == "linux"
@@ -41,6 +42,7 @@ def python(
     call: str, argument: str, folder: str, stdin: Stream, stdout: Stream, *, leads: bool = True
 ) -> subprocess.Popen[bytes]:
     """A new interpreter that makes a call such as "limits.run_job()". It `leads` a process group."""
+    browser.refuse("grading")
     settings = {name: value for name, value in os.environ.items() if name.startswith(NEEDED)}
     settings["PYTHONPATH"] = os.pathsep.join(filter(_has_packages, map(os.path.abspath, sys.path)))
     settings |= {"PYTHONHASHSEED": "0", "OPENBLAS_NUM_THREADS": "1", "MALLOC_ARENA_MAX": "1"}

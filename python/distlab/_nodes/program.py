@@ -19,6 +19,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, ClassVar
 
 from distlab import _core
+from distlab._base import browser
 from distlab._base.checks import boolean, real, short, warn
 from distlab._base.digest import short_hash
 from distlab._nodes.child import CAN_SEE_THREADS
@@ -73,6 +74,7 @@ class Program:
         timeout: float | str = 10.0,
         env: Mapping[str, str] | None = None,
     ) -> None:
+        browser.refuse("dl.Program")
         if sys.platform == "win32":
             raise OSError("dl.Program needs Linux or macOS; on Windows, use WSL")
         self.command = _command(command)

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 import numpy as np
 
 from distlab import _core
-from distlab._base import shipping
+from distlab._base import browser, shipping
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._engine import executor
@@ -173,7 +173,7 @@ class Runner:
         if run._recording is not None:
             warn("this is a new run: a sweep does not record what programs send, and they did something else")
             return run
-        if self.why_not_sent() is None:
+        if not browser.ACTIVE and self.why_not_sent() is None:
             with executor.workers("processes", 1, written=True) as pool:
                 task = (model, row, sweep._pool, key, options | {"token": None})
                 other = pool.submit(_run_there, *task).result()

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import digest
+from distlab._base import browser, digest
 from distlab._base.checks import short, warn
 from distlab._inputs import params as _params
 from distlab._inputs import phrase, shapes
@@ -67,6 +67,8 @@ def swept(
 
 def _executor(runner: Runner, executor: object) -> object:
     """The executor: processes by default, or this process if the code cannot be sent to workers."""
+    if executor is None and browser.ACTIVE:
+        return "threads"
     if executor == "threads" or (why := runner.why_not_sent()) is None:
         return "processes" if executor is None else executor
     if executor is not None:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from distlab import _core
+from distlab._base import browser
 from distlab._base.checks import short
 from distlab._base.digest import short_hash
 from distlab._policies.decisions import decisions
@@ -46,6 +47,7 @@ class Symbol:
 
 def load(path: str | os.PathLike[str], symbol: str) -> PolicyClass:
     """The class with this symbol. "TokenBucket" also finds token_bucket_class and token_bucket."""
+    browser.refuse("a policy in C", "a compiler")
     path = os.path.abspath(os.path.expanduser(path))
     digest = short_hash(Path(path).read_bytes())[:8]
     library, snake = _library(path, digest), re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "_", symbol).lower()

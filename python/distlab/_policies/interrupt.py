@@ -8,6 +8,7 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from distlab import _core
+from distlab._base import browser
 
 T = TypeVar("T")
 LOOK_SECONDS = 0.1
@@ -31,7 +32,7 @@ def look_at(token: _core.Token | None, model: str) -> Callable[[], None] | None:
 
 def run(work: Callable[[], T], look: Callable[[], None] | None) -> T:
     """Do the work while another thread calls `look`. An exception of `look` ends the work."""
-    if look is None:
+    if look is None or browser.ACTIVE:
         return work()
     thread, send = ctypes.c_ulong(threading.get_ident()), ctypes.pythonapi.PyThreadState_SetAsyncExc
     ended, sending = threading.Event(), threading.Lock()

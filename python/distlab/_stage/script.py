@@ -8,6 +8,7 @@ import re
 from graphlib import TopologicalSorter
 from pathlib import Path
 
+from distlab._base import browser
 from distlab._base.aliases import JsonObject
 from distlab._markup.look import compact
 from distlab._stage.recording import Recording
@@ -15,7 +16,6 @@ from distlab._stage.recording import Recording
 FOLDER = Path(__file__).parent / "player"
 IMPORT = re.compile(r'^import \{[^}]*\}\s+from "([\w./]+\.js)";\n', re.MULTILINE)
 COMMENT = re.compile(r"/\*[*\s].*?\*/| // [^\n]*", re.DOTALL)  # not a mark such as "/*data*/" in a string
-MEMORY_MAX = 2 << 30
 
 
 def _source(path: Path) -> str:
@@ -53,18 +53,11 @@ class Stills:
     """The class of that name in stills.js, in an engine of its own."""
 
     def __init__(self, design: JsonObject, recording: Recording, outcome: JsonObject) -> None:
-        try:
-            import quickjs
-        except ImportError as error:
-            raise ImportError(
-                "captions and still frames need a JavaScript engine: pip install 'distlab[notebooks]'"
-            ) from error
-        self._engine = quickjs.Context()
-        self._engine.set_memory_limit(MEMORY_MAX)
-        self._engine.eval(bundle("stills"))
         given = [json.dumps(design), recording.script(), json.dumps(outcome), json.dumps(style("stage"))]
-        self._engine.eval(f"globalThis.stills = new Stills({', '.join(given)}); 0")
+        self._evaluate = browser.javascript(
+            f"{bundle('stills')}\nconst stills = new Stills({', '.join(given)})"
+        )
 
     def call(self, method: str, *arguments: object) -> str:
         """The result of a method, as JSON."""
-        return self._engine.eval(f"JSON.stringify(stills.{method}(...{json.dumps(arguments)}))")
+        return self._evaluate(f"JSON.stringify(stills.{method}(...{json.dumps(arguments)}))")

@@ -89,6 +89,11 @@ def _key_of(entry: JsonObject) -> tuple[str, str, str]:
     return entry["lesson"], entry["learner"], entry["task"]
 
 
+def _request(message: JsonObject) -> str | None:
+    """The type of a message. Only ipykernel copies it out of the header."""
+    return message.get("header", message).get("msg_type")
+
+
 class Record:
     """The first and the last answer to one question, and the number of attempts.
 
@@ -118,7 +123,7 @@ class Record:
     def repeat(self) -> None:
         """Place its line again if the answer was typed. No widget can then warn of a line that is stale."""
         kernel = getattr(_page.shell(), "kernel", None)
-        if kernel is not None and kernel.get_parent().get("msg_type") == "execute_request":
+        if kernel is not None and _request(kernel.get_parent()) == "execute_request":
             self.place()
 
     def add(self, answer: object, words: str) -> None:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import style
+from distlab._base import browser, style
 from distlab._base.aliases import Axes
 from distlab._core import Cancelled, Token
 from distlab._pages import twin
@@ -188,7 +188,8 @@ class Knob:
             if self._token is not None:
                 self._token.cancel()
             token = self._token = Token()
-        self._thread = threading.Thread(target=self._work, args=(float(change["new"]), token), daemon=True)
+        self._thread = browser.Timer(0, self._work, (float(change["new"]), token))
+        self._thread.daemon = True
         self._thread.start()
 
     def _work(self, value: float, token: Token) -> None:

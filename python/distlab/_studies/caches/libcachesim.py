@@ -17,6 +17,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from distlab._base import browser
 from distlab._base.checks import need, warn
 
 POLICIES = {
@@ -47,6 +48,7 @@ for name, capacity in jobs:
 
 def require() -> None:
     """Name the extra if the library is missing."""
+    browser.refuse("a policy of libcachesim")
     if importlib.util.find_spec("libcachesim") is None:
         need("libcachesim", "caches")
 

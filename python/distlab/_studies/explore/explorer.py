@@ -16,7 +16,7 @@ from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any, Self
 
 from distlab import _core
-from distlab._base import codes, front_end, units
+from distlab._base import browser, codes, front_end, units
 from distlab._base.aliases import FilePath, JsonObject
 from distlab._base.checks import REPS_MAX, check_seed, integer, need, unknown
 from distlab._base.files import write_text
@@ -363,7 +363,7 @@ class Explorer:
         answer, png = self._answer, None
         if answer is None or answer.request.along is None:
             body = self._content("table")
-        elif self._widget is not None and find_spec("quickjs"):
+        elif self._widget is not None and browser.has_javascript():
             body = self._chart(answer)
         else:
             drawn = self._picture(answer)

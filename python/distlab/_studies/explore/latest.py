@@ -11,6 +11,7 @@ import threading
 from collections.abc import Callable
 from typing import Generic, TypeVar
 
+from distlab._base import browser
 from distlab._core import Cancelled, Token
 
 DELAY = 0.12  # seconds without a newer request before one is run
@@ -29,7 +30,7 @@ class Latest(Generic[Request]):
         self,
         work: Callable[[Request, Token], None],
         delay: float = DELAY,
-        timer: Callable[..., threading.Timer] = threading.Timer,
+        timer: Callable[..., threading.Timer] = browser.Timer,
     ) -> None:
         self.delay, self.asked, self.started, self.finished, self.cancelled, self.dropped = (
             delay,
@@ -115,6 +116,8 @@ class Latest(Generic[Request]):
 
     def wait(self, timeout: float | None = None) -> bool:
         """Wait until everything asked for has been answered; False after timeout seconds."""
+        while isinstance(self._timer, browser.LoopTimer):
+            self._timer.join()
         return self._idle.wait(timeout)
 
     def stop(self) -> None:

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import codes, style, units
+from distlab._base import browser, codes, style, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column
 from distlab._base.notices import WITHOUT_EFFECT, Notice, Said, is_hidden, sentences_of
@@ -198,8 +198,6 @@ def picture(sweep: Sweep, y: str, here: float | None) -> style.Picture:
 
 def chart_html(sweeps: Mapping[str, Sweep], x: JsonObject, y: JsonObject, here: float | None) -> str:
     """The curve as the panel draws it, by its own script. `x` has the positions `at`, in display units."""
-    import quickjs
-
     alone = "computed" if sweeps["now"].model.exact else "simulated"
     names = {"now": "blue: now", "kept": "brown: kept, same seeds"} if "kept" in sweeps else {"now": alone}
     spec: JsonObject = {"x": x, "y": y, "curves": [], "here": math.nan if here is None else here}
@@ -207,8 +205,8 @@ def chart_html(sweeps: Mapping[str, Sweep], x: JsonObject, y: JsonObject, here: 
         rows = zip(x["at"], estimates(sweeps[curve], y["name"], y["factor"]), strict=True)
         spec["curves"].append({"name": name, "points": [{"x": at} | row for at, row in rows]})
     code = f"{script.bundle('chart', cores.HERE)}\nconst drawn = {json.dumps(spec)};"
-    code += "JSON.stringify([chart(drawn), legend(drawn.curves, drawn.y.extreme)])"
-    svg, key = json.loads(quickjs.Context().eval(code))
+    drawing = "JSON.stringify([chart(drawn), legend(drawn.curves, drawn.y.extreme)])"
+    svg, key = json.loads(browser.javascript(code)(drawing))
     key = key.replace('<i class="dl-dashed"></i>', "dashed: ").replace("</span><span", "</span> · <span")
     svg = svg.replace("<svg ", '<svg xmlns="http://www.w3.org/2000/svg" width="720" ', 1)
     return picture_html(svg.encode(), f"{y['label']} against {x['label']}", "svg+xml") + f"<p>{key}</p>"

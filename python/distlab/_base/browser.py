@@ -1,0 +1,198 @@
+"""What differs in a browser, where Python is Pyodide.
+
+It has no threads, processes or file locks, so work that would run beside the caller runs at once or from the
+event loop. The browser's own JavaScript engine takes the place of QuickJS. Libraries are downloaded when they
+are first imported: JupyterLite does that only for the imports that it sees in the text of a cell.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import importlib.util
+import io
+import json
+import sys
+import threading
+from collections.abc import Callable
+from concurrent import futures
+from importlib.machinery import ModuleSpec
+from types import FrameType, ModuleType
+from typing import Any, TypeVar
+
+T = TypeVar("T")
+ACTIVE = sys.platform == "emscripten"
+SCRIPT_MEMORY_MAX = 2 << 30
+SHARED_LIBRARIES = "/usr/lib"  # where Pyodide looks for OpenBLAS and the like
+
+
+class NotInBrowser(OSError):
+    """The call needs something that a browser lacks."""
+
+
+def refuse(what: str, needs: str = "other processes") -> None:
+    """In a browser, raise an error that says why this cannot work."""
+    if ACTIVE:
+        raise NotInBrowser(f"{what} needs {needs}, which a browser lacks; install distlab on your computer")
+
+
+def is_kernel(kernel: object) -> bool:
+    """Is this the kernel of JupyterLite? It runs only in a page that somebody has opened."""
+    return type(kernel).__module__.startswith("pyodide_kernel.")
+
+
+# In place of threads
+
+
+class AtOnce(futures.Executor):
+    """Runs a task when it is submitted."""
+
+    _max_workers = 1
+
+    def submit(self, function: Callable[..., T], /, *args: Any, **named: Any) -> futures.Future[T]:
+        future: futures.Future[T] = futures.Future()
+        try:
+            future.set_result(function(*args, **named))
+        except Exception as error:  # noqa: BLE001 - the future raises it again
+            future.set_exception(error)
+        return future
+
+
+def thread_pool(count: int) -> futures.Executor:
+    """An executor in this process."""
+    return AtOnce() if ACTIVE else futures.ThreadPoolExecutor(count, "distlab")
+
+
+class LoopTimer(threading.Timer):
+    """A timer that calls from the event loop. Waiting would block that loop, so `join` makes the call."""
+
+    def start(self) -> None:
+        import asyncio
+
+        asyncio.get_event_loop().call_later(self.interval, self.join)
+
+    def join(self, timeout: float | None = None) -> None:
+        if not self.finished.is_set():
+            self.finished.set()
+            self.function(*self.args, **self.kwargs)
+
+
+Timer = LoopTimer if ACTIVE else threading.Timer
+
+
+# JavaScript
+
+
+def has_javascript() -> bool:
+    """Can `javascript` be called?"""
+    return ACTIVE or importlib.util.find_spec("quickjs") is not None
+
+
+def javascript(code: str) -> Callable[[str], str]:
+    """Run a script in a scope of its own. Returns a function that evaluates an expression in that scope."""
+    if ACTIVE:
+        from js import Function
+
+        return Function(f"{code}\n;return function () {{ return eval(arguments[0]); }};")()
+    try:
+        import quickjs
+    except ImportError as error:
+        raise ImportError(
+            "captions and still frames need a JavaScript engine: pip install 'distlab[notebooks]'"
+        ) from error
+    engine = quickjs.Context()
+    engine.set_memory_limit(SCRIPT_MEMORY_MAX)
+    engine.eval(f"{code}\n;0")
+    return engine.eval
+
+
+# Libraries
+
+
+def _download(address: str) -> bytes:
+    """Blocks, as an import must. Pyodide's own loader is asynchronous, and not every browser can await it."""
+    import js
+    from pyodide.ffi import JsException
+
+    try:
+        if not hasattr(js, "XMLHttpRequest"):  # Node.js
+            return js.process.getBuiltinModule("fs").readFileSync(address).to_bytes()
+        request = js.XMLHttpRequest.new()
+        request.open("GET", address, False)
+        request.responseType = "arraybuffer"
+        request.send()
+    except JsException as error:
+        raise OSError(f"cannot load {address}; check the connection and try again ({error})") from None
+    if request.status != 200:
+        raise OSError(f"cannot load {address}: the server answered with status {request.status}")
+    return request.response.to_bytes()
+
+
+def _is_probe(frame: FrameType | None) -> bool:
+    """Is a library being imported and trying what else there is, as pandas tries pyarrow?"""
+    while frame is not None:
+        package = str(frame.f_globals.get("__name__")).partition(".")[0]
+        if package not in sys.stdlib_module_names:
+            if package == "distlab" or "site-packages" not in frame.f_code.co_filename:
+                return False
+            if frame.f_code.co_name == "<module>":
+                return True
+        frame = frame.f_back
+    return False
+
+
+class Libraries:
+    """The last finder of modules: installs a package of Pyodide's lock file when it is imported."""
+
+    def __init__(self) -> None:
+        import js
+        import pyodide_js
+
+        self._packages = json.loads(js.JSON.stringify(pyodide_js.lockfile.packages))
+        self._base, self._loaded = pyodide_js.lockfileBaseUrl or "", pyodide_js.loadedPackages
+
+    def _lacking(self, module: str) -> list[str]:
+        """The packages that an import needs and that are not installed."""
+        names = [name for name, package in self._packages.items() if module in package["imports"]]
+        for name in names:
+            needed = (other.lower().replace("_", "-") for other in self._packages[name]["depends"])
+            names += sorted({other.replace(".", "-") for other in needed} - set(names))
+        return [name for name in names if not hasattr(self._loaded, self._packages[name]["name"])]
+
+    def find_spec(self, name: str, path: object = None, target: object = None) -> ModuleSpec | None:
+        if path is not None or not self._lacking(name) or _is_probe(sys._getframe(1)):
+            return None
+        return ModuleSpec(name, self)  # type: ignore[arg-type]
+
+    def create_module(self, spec: ModuleSpec) -> None:
+        import sysconfig
+        import zipfile
+
+        site = sysconfig.get_path("purelib")
+        # All or nothing: after a failed download, the next import has to come here again.
+        contents = {name: self._content(name) for name in self._lacking(spec.name)}
+        for name, content in contents.items():
+            is_shared = self._packages[name]["install_dir"] == "dynlib"
+            zipfile.ZipFile(io.BytesIO(content)).extractall(SHARED_LIBRARIES if is_shared else site)
+            setattr(self._loaded, self._packages[name]["name"], "default channel")
+        importlib.invalidate_caches()
+
+    def exec_module(self, module: ModuleType) -> None:
+        del sys.modules[module.__name__]
+        importlib.import_module(module.__name__)
+
+    def _content(self, name: str) -> bytes:
+        from urllib.parse import urljoin
+
+        package = self._packages[name]
+        content = _download(address := urljoin(self._base, package["file_name"]))
+        if package["sha256"] and hashlib.sha256(content).hexdigest() != package["sha256"]:
+            raise OSError(f"{address} has the wrong checksum; reload the page")
+        return content
+
+
+def load_libraries_on_import() -> None:
+    """Install the finder, except in the main thread of a page, which must not wait for a download."""
+    import js
+
+    if not hasattr(js, "document"):
+        sys.meta_path.append(Libraries())
