@@ -17,7 +17,7 @@ import pytest
 
 import one_model
 import sampling
-from browsing import driver  # noqa: F401, a fixture
+from browsing import driver, firefox  # noqa: F401, fixtures
 
 BEGAN = time.monotonic()
 STRICT = os.environ.get("DISTLAB_STRICT") == "1"

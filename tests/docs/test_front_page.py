@@ -1,5 +1,6 @@
 """The front page of the site and its cards in a browser."""
 
+import json
 import shutil
 import sys
 from pathlib import Path
@@ -164,7 +165,8 @@ def test_a_card_has_the_numbers_of_python_and_draws_a_missed_goal(site, driver, 
     pretend(driver, 390 if is_phone else 1200, dark=is_phone, still=True)
     visit(driver, page)
     assert captions(driver) == [moment.caption for moment in card.scene().moments]
-    rows, sweep = driver.execute_script(PLAYER + "return card.rows"), card.sweep()
+    # As text, because the driver of Firefox can change the last digit of a number.
+    rows, sweep = json.loads(driver.execute_script(PLAYER + "return JSON.stringify(card.rows)")), card.sweep()
     for k, goal in enumerate(card.goals):
         assert [row[k]["mean"] for row in rows] == sweep.mean(goal["column"]).tolist()
     line = driver.find_element("css selector", ".python").get_attribute("textContent")
@@ -189,6 +191,19 @@ def test_a_card_has_the_numbers_of_python_and_draws_a_missed_goal(site, driver, 
     assert check(driver) == card.grade(chosen).estimates
     assert card.written["task"]["why"] in driver.find_element("css selector", ".verdict").text
     assert linked_curve(driver) == card.sweep(chosen).mean(column).tolist()
+
+
+@pytest.mark.release
+def test_firefox_plays_and_a_click_crashes_the_leader(site, firefox):
+    test_one_click_on_the_first_screen_crashes_the_leader(site, firefox, 1200, late=False)
+    visit(firefox, site / "index.html")
+    wait(firefox, "window.begun ??= player.transport.time; return player.transport.time !== window.begun")
+
+
+@pytest.mark.release
+def test_firefox_solves_a_card_with_the_numbers_of_python(site, firefox):
+    test_a_card_has_the_numbers_of_python_and_draws_a_missed_goal(site, firefox, CARDS[0])
+    assert "Solved" in firefox.find_element("css selector", ".verdict").text
 
 
 def test_a_close_answer_gets_more_runs_until_it_is_too_close_to_call(site, driver):

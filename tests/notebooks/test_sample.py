@@ -7,7 +7,6 @@ import nbformat
 import pytest
 
 from accessibility import serious
-from browsing import driver  # noqa: F401
 from distlab._pages import cores
 from distlab.lesson import page
 from jupyter_driving import until
@@ -72,7 +71,8 @@ class Reader:
 
 
 @pytest.fixture
-def reader(driver, exported):  # noqa: F811
+def reader(request, exported):
+    driver = request.getfixturevalue(getattr(request, "param", "driver"))
     driver.get(exported.as_uri())
     yield Reader(driver)
     driver.execute_script("localStorage.clear()")
@@ -124,6 +124,9 @@ def test_enter_commits_although_jupyterlab_cancels_line_breaks(reader):
 
 
 @pytest.mark.browser
+@pytest.mark.parametrize(
+    "reader", ["driver", pytest.param("firefox", marks=pytest.mark.release)], indirect=True
+)
 def test_five_kinds_of_task_work_without_a_kernel(reader):
     reader.guess()
     reader.choose(FAULT, "S1")

@@ -35,7 +35,11 @@ def serious(driver, within=None):
 
 def pretend(driver, width=1200, dark=False, still=False):
     """Give the browser a screen of this width, a dark system theme, or a reader who wants no motion."""
-    screen = {"width": width, "height": 844 if width < 600 else 800, "deviceScaleFactor": 1, "mobile": False}
+    size = {"width": width, "height": 844 if width < 600 else 800}
+    if driver.name == "firefox":
+        driver.pretend(size, dark, still)
+        return
+    screen = size | {"deviceScaleFactor": 1, "mobile": False}
     driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", screen)
     features = [
         {"name": "prefers-color-scheme", "value": "dark" if dark else "light"},

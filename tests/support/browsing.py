@@ -1,4 +1,4 @@
-"""The fixture `driver`: a browser that opens pages from files and reaches no network."""
+"""The fixtures `driver` (Chromium) and `firefox`: browsers that open files and reach no network."""
 
 import shutil
 
@@ -34,3 +34,12 @@ def driver():
     driver = webdriver.Chrome(service=Service(helper), options=options)
     yield driver
     driver.quit()
+
+
+@pytest.fixture(scope="module")
+def firefox():
+    pytest.importorskip("selenium")
+    from firefox_driving import Firefox
+
+    with Firefox() as browser:
+        yield browser

@@ -1,6 +1,7 @@
 #!/bin/sh
 # What pip cannot bring: C headers of Python, cmocka and CMake for the C tests, npm for the checks of JavaScript, and in a
-# strict run (CI) a browser with its driver and clang with its fuzzer; for the experiments on real programs, Java and Maven.
+# strict run (CI) Chromium with its driver, Firefox, and clang with its fuzzer;
+# for the experiments on real programs, Java and Maven.
 # Installs missing Debian packages when it may, otherwise asks for them in one line.
 # Usage: tools/make/prepare.sh PYTHON [tests|real]
 set -eu
@@ -26,6 +27,7 @@ fi
 if [ "$want" = tests ] && [ "${DISTLAB_STRICT:-}" = 1 ]; then
     command -v chromium >/dev/null 2>&1 || missing="$missing chromium"
     command -v chromedriver >/dev/null 2>&1 || missing="$missing chromium-driver"
+    command -v firefox-esr >/dev/null 2>&1 || command -v firefox >/dev/null 2>&1 || missing="$missing firefox-esr"
     command -v clang >/dev/null 2>&1 || missing="$missing clang"
 fi
 if [ "$want" = real ]; then
