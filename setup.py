@@ -5,8 +5,10 @@ Sources that did not change are not compiled again: every object has a list of t
 change of compiler flags (a sanitizer build, say) makes all of them stale. On Windows the compiler is zig.
 With DISTLAB_PAGE_CORE=1 in the environment, the core is also built for web pages.
 """
+
 from __future__ import annotations
 
+import filecmp
 import os
 import re
 import shutil
@@ -25,6 +27,8 @@ ROOT = Path(__file__).resolve().parent
 CSRC = Path("csrc")
 HEADERS = CSRC / "include" / "distlab"
 FLAGS = ["-std=gnu11", "-ffp-contract=off", "-fno-math-errno", "-fvisibility=hidden", "-pthread", "-pipe"]
+STABLE_ABI = not sysconfig.get_config_var("Py_GIL_DISABLED")  # see csrc/binding/stable.h
+PYTHON_VERSION = sysconfig.get_config_var("py_version_nodot")
 NOTEBOOK_FILES = ("*.ipynb", "*.toml", "teach.md", "solutions/**/*.py")
 
 
@@ -115,6 +119,14 @@ def write_package_files(lib: Path) -> None:
     (lib / "pkgconfig/distlab.pc").write_text(template.replace("@VERSION@", version()), encoding="utf-8")
 
 
+def remove_other_builds(extension: Path) -> None:
+    """Python prefers a file for its own version, however old, to one for the stable ABI."""
+    for path in extension.parent.glob(f"_core*{extension.suffix}"):
+        is_free_threaded = re.search(r"\dtd?-", path.name)
+        if STABLE_ABI and path != extension and not is_free_threaded:
+            path.unlink()
+
+
 class Zig:
     """The compiler on Windows, with the methods that the build calls. The core is GNU C, which Visual C++
     does not compile; pip installs zig for the build. The extension needs only libraries of Windows itself."""
@@ -127,6 +139,8 @@ class Zig:
         self.cc = ["cc", "-target", f"{machine}-windows-gnu", "-fno-sanitize=undefined"]
         # Python 3.11 defines MS_WIN64 only for Visual C++.
         self.compiler_so = [*self.cc, "-DMS_WIN64=", *os.environ.get("CFLAGS", "").split()]
+        if not STABLE_ABI:
+            self.compiler_so.append("-DPy_GIL_DISABLED=1")  # on Windows, pyconfig.h does not say so
         self.include_dirs, self.library_dirs = include_dirs, library_dirs
 
     def call(self, words: list[str], objects: list[str] | None = None) -> None:
@@ -152,7 +166,7 @@ class Zig:
         self.call(["ar", "qcs", str(Path(output_dir, f"lib{name}.a"))], objects)
 
     def link_extension(self, objects: list[str], target: str) -> None:
-        python = "python" + sysconfig.get_config_var("py_version_nodot")
+        python = "python3" if STABLE_ABI else f"python{PYTHON_VERSION}t"
         folders = [f"-L{folder}" for folder in self.library_dirs if Path(folder).is_dir()]
         Path(target).parent.mkdir(parents=True, exist_ok=True)
         made = Path("build", Path(target).name)  # the linker leaves other files beside it
@@ -178,6 +192,7 @@ class BuildExtension(build_ext):
         super().build_extensions()
 
     def build_extension(self, ext: Extension) -> None:
+        remove_other_builds(Path(self.get_ext_fullpath(ext.name)))
         made = None if isinstance(self.compiler, Zig) else library_of_make()
         binding = [source for source in ext.sources if source.startswith("csrc/binding/")]
         objects = self.compile_all(ext, binding if made else ext.sources)
@@ -235,6 +250,11 @@ class BuildExtension(build_ext):
 
     def copy_extensions_to_source(self) -> None:
         """An in-place build has the same files beside the Python sources."""
+        target = Path(self.get_ext_fullpath(self.extensions[0].name))
+        remove_other_builds(target)
+        built = Path(self.build_lib, "distlab", target.name)
+        if target.exists() and not filecmp.cmp(built, target, shallow=False):
+            target.unlink()  # it may be newer, but from another Python
         super().copy_extensions_to_source()
         for name in ("include", "lib"):
             shutil.copytree(
@@ -304,6 +324,7 @@ def extension() -> Extension:
         libraries=["m"],
         depends=sorted(str(path.relative_to(ROOT)) for path in (ROOT / CSRC).rglob("*.h")),
         language="c",
+        py_limited_api=STABLE_ABI,
     )
 
 
@@ -314,4 +335,6 @@ if __name__ == "__main__":
         setup_requires=["ziglang>=0.13"] if wants_page_core() else [],
         ext_modules=[extension()],
         cmdclass={"build_ext": BuildExtension, "build_py": BuildPython},
+        # A wheel serves the Python that built it, and later ones.
+        options={"bdist_wheel": {"py_limited_api": f"cp{PYTHON_VERSION}"}} if STABLE_ABI else {},
     )

@@ -2,8 +2,7 @@
  * descriptors, not from particular models. There are no globals: all state belongs to the module. */
 #ifndef DISTLAB_BINDING_BINDING_H
 #define DISTLAB_BINDING_BINDING_H
-#define PY_SSIZE_T_CLEAN
-#include <Python.h>
+#include "binding/stable.h"
 
 #define NPY_NO_DEPRECATED_API NPY_2_0_API_VERSION
 #define NPY_TARGET_VERSION NPY_2_0_API_VERSION

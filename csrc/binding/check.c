@@ -89,7 +89,7 @@ static int user_describe(void *self, uint32_t state, char *text, size_t size)
     if (size > 0) text[0] = '\0';
     PyEval_RestoreThread(c->gil.thread);
     PyObject *words = c->gil.raised ? NULL : PyObject_CallFunction(c->describe, "I", (unsigned)state);
-    const char *utf8 = words != NULL && PyUnicode_Check(words) ? PyUnicode_AsUTF8(words) : NULL;
+    const char *utf8 = words != NULL && PyUnicode_Check(words) ? dlab_py_utf8(words) : NULL;
     const int length = utf8 != NULL ? PyOS_snprintf(text, size, "%s", utf8) : 0;
     if (!c->gil.raised) PyErr_Clear(); /* a failed description must not lose the verdict */
     Py_XDECREF(words);
@@ -108,7 +108,7 @@ static PyObject *pending_of(const dlab_check_result *r)
     for (uint32_t i = 0; list != NULL && i < r->pending_count; i++) {
         PyObject *text = dlab_py_text(r->pending[i].text);
         if (text == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, (Py_ssize_t)i, text);
+        else dlab_py_fill(list, (Py_ssize_t)i, text);
     }
     return list;
 }
@@ -209,8 +209,8 @@ static bool *reads_of(PyObject *ids, size_t texts)
     bool *reads = PyMem_Calloc(texts + 1, sizeof *reads);
     PyObject *items = ids != NULL && ids != Py_None ? PySequence_Tuple(ids) : PyTuple_New(0);
     if (reads == NULL) PyErr_NoMemory();
-    for (Py_ssize_t i = 0; items != NULL && reads != NULL && i < PyTuple_GET_SIZE(items); i++) {
-        const size_t id = PyLong_AsSize_t(PyTuple_GET_ITEM(items, i));
+    for (Py_ssize_t i = 0; items != NULL && reads != NULL && i < PyTuple_Size(items); i++) {
+        const size_t id = PyLong_AsSize_t(PyTuple_GetItem(items, i));
         if (PyErr_Occurred()) break;
         if (id < texts) reads[id] = true;
     }

@@ -22,7 +22,7 @@ PyObject *dlab_py_choice_kinds(void)
     for (int k = 0; names != NULL && k < KINDS; k++) {
         PyObject *name = PyUnicode_FromString(choose_kinds[k]);
         if (name == NULL) Py_CLEAR(names);
-        else PyTuple_SET_ITEM(names, k, name);
+        else dlab_py_fill(names, k, name);
     }
     return names;
 }
@@ -49,7 +49,7 @@ static PyObject *texts_of(const dlab_chooser *c, const dlab_choice *options, con
         if (odds != NULL) (void)snprintf(more, sizeof more, "%s (probability %.4g)", text, odds[k]);
         PyObject *item = dlab_py_text(odds != NULL ? more : text);
         if (item == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, (Py_ssize_t)k, item);
+        else dlab_py_fill(list, (Py_ssize_t)k, item);
     }
     return list;
 }
@@ -76,7 +76,7 @@ static int ask_person(dlab_chooser *base, const dlab_choice *options, const doub
     if (c->gil->raised || (c->gil->held && PyErr_Occurred())) return -1;
     dlab_py_acquire_gil(c->gil);
     PyObject *texts = texts_of(base, options, odds, n);
-    PyObject *answer = texts != NULL ? PyObject_CallOneArg(c->ask, texts) : NULL;
+    PyObject *answer = texts != NULL ? dlab_py_call_one(c->ask, texts) : NULL;
     const int k = answer_of(answer, n);
     Py_XDECREF(texts);
     Py_XDECREF(answer);
@@ -135,5 +135,5 @@ int dlab_py_chooser_result(dlab_py_chooser *c, const dlab_sweep *sweep, PyObject
 void dlab_py_chooser_close(dlab_py_chooser *c)
 {
     if (c->record.memory != NULL) dlab_choices_free(&c->record);
-    Py_XDECREF(c->list);
+    Py_XDECREF((PyObject *)c->list);
 }

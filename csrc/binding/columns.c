@@ -144,7 +144,7 @@ static PyObject *merge(const dlab_py_metrics *m, const dlab_py_groups *groups, m
     dlab_py_gil gil = { 0 };
     if (result == NULL || copies_open(&c, groups->longest, size) < 0) {
         copies_close(&c);
-        Py_XDECREF(result);
+        Py_XDECREF((PyObject *)result);
         return NULL;
     }
     double *out = (double *)PyArray_DATA(result);
@@ -272,7 +272,7 @@ static PyObject *quantiles(const dlab_py_metrics *m, const dlab_field *field, Py
     if (row == NULL) PyErr_NoMemory();
     if (result == NULL || row == NULL) {
         PyMem_Free(row);
-        Py_XDECREF(result);
+        Py_XDECREF((PyObject *)result);
         return NULL;
     }
     double *out = (double *)PyArray_DATA(result);
@@ -318,7 +318,7 @@ static PyObject *core_quantiles(PyObject *module, PyObject *args)
         result = quantiles(&m, field, q, &groups);
         dlab_py_groups_close(&groups);
     }
-    Py_XDECREF(q);
+    Py_XDECREF((PyObject *)q);
     dlab_py_metrics_close(&m);
     return result;
 }
@@ -332,8 +332,8 @@ static PyObject *edges_and_counts(const dlab_histogram *all, double scale)
     PyArrayObject *edges = (PyArrayObject *)PyArray_SimpleNew(1, &n_edges, NPY_DOUBLE);
     PyArrayObject *counts = (PyArrayObject *)PyArray_SimpleNew(1, &n_counts, NPY_UINT64);
     if (edges == NULL || counts == NULL) {
-        Py_XDECREF(edges);
-        Py_XDECREF(counts);
+        Py_XDECREF((PyObject *)edges);
+        Py_XDECREF((PyObject *)counts);
         return NULL;
     }
     for (uint32_t i = 0; i <= used; i++)

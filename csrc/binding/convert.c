@@ -160,14 +160,14 @@ int dlab_py_pool_open(dlab_py_pool *pool, dlab_py_state *state, const dlab_py_mo
     if (object == NULL) return 0;
     PyObject *items = PySequence_Tuple(object);
     if (items == NULL) return -1;
-    const Py_ssize_t count = PyTuple_GET_SIZE(items);
+    const Py_ssize_t count = PyTuple_Size(items);
     pool->held = PyTuple_New(count);
     pool->rows = PyMem_Calloc((size_t)count + 1, sizeof(dlab_rows));
     if (pool->held != NULL && pool->rows == NULL) PyErr_NoMemory();
     for (Py_ssize_t i = 0; !PyErr_Occurred() && i < count; i++) {
-        PyArrayObject *array = table_of(state, info, PyTuple_GET_ITEM(items, i), i);
+        PyArrayObject *array = table_of(state, info, PyTuple_GetItem(items, i), i);
         if (array == NULL) break;
-        PyTuple_SET_ITEM(pool->held, i, (PyObject *)array);
+        dlab_py_fill(pool->held, i, (PyObject *)array);
         pool->rows[i] =
             (dlab_rows){ PyArray_DATA(array), (size_t)PyArray_SIZE(array), (size_t)PyArray_ITEMSIZE(array) };
     }

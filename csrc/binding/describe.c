@@ -245,7 +245,7 @@ static PyObject *describe_params(dlab_py_state *state, const dlab_py_model_info 
 {
     PyObject *list = describe_layout(state, &info->params, false, 0);
     for (int i = 0; list != NULL && i < info->params.count; i++)
-        if (put_condition(state, info->model, info->params.names[i], PyList_GET_ITEM(list, i)) < 0)
+        if (put_condition(state, info->model, info->params.names[i], PyList_GetItem(list, i)) < 0)
             Py_CLEAR(list);
     return list;
 }

@@ -120,7 +120,7 @@ static PyObject *core_distribution_cdf(PyObject *module, PyObject *args)
         result = map(&call, x, dlab_distribution_cdf);
         dlab_py_pool_close(&call.pool);
     }
-    Py_XDECREF(x);
+    Py_XDECREF((PyObject *)x);
     return result;
 }
 
@@ -139,7 +139,7 @@ static PyObject *core_distribution_quantile(PyObject *module, PyObject *args)
         result = map(&call, p, dlab_distribution_quantile);
         dlab_py_pool_close(&call.pool);
     }
-    Py_XDECREF(p);
+    Py_XDECREF((PyObject *)p);
     return result;
 }
 

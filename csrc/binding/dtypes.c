@@ -32,9 +32,9 @@ static PyArray_Descr *dtype_of_members(const dtype_member *members, int count, s
             Py_XDECREF(offset);
             goto done;
         }
-        PyList_SET_ITEM(names, i, name);
-        PyList_SET_ITEM(formats, i, Py_NewRef((PyObject *)members[i].dtype));
-        PyList_SET_ITEM(offsets, i, offset);
+        dlab_py_fill(names, i, name);
+        dlab_py_fill(formats, i, Py_NewRef((PyObject *)members[i].dtype));
+        dlab_py_fill(offsets, i, offset);
     }
     dtype = dtype_of_lists(names, formats, offsets, size);
 done:

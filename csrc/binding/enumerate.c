@@ -107,7 +107,7 @@ static PyObject *core_enumerate(PyObject *module, PyObject *args, PyObject *kwar
     dlab_enumeration_free(&call->walk);
     dlab_py_policies_close(&call->policies);
     dlab_py_pool_close(&call->pool);
-    Py_XDECREF(call->params);
+    Py_XDECREF((PyObject *)call->params);
     PyMem_Free(call);
     return result;
 }

@@ -8,7 +8,7 @@
 
 static PyObject *unknown_name_str(PyObject *self)
 {
-    return ((PyTypeObject *)PyExc_BaseException)->tp_str(self);
+    return PyObject_CallMethod(PyExc_BaseException, "__str__", "(O)", self);
 }
 
 static PyObject *make_unknown_name(PyObject *module)
@@ -85,7 +85,7 @@ PyObject *dlab_py_raise_at(dlab_py_state *state, const dlab_error *err, const ch
     PyObject *text = dlab_py_text(err->text[0] != '\0' ? err->text : dlab_error_meaning(err->code));
     if (text != NULL && what != NULL) {
         PyObject *longer = PyUnicode_FromFormat("%s %zd: %U", what, index, text);
-        Py_SETREF(text, longer);
+        dlab_py_replace(&text, longer);
     }
     if (text == NULL) return NULL;
     PyErr_SetObject(exception_for(state, err->code), text);
@@ -97,7 +97,7 @@ PyObject *dlab_py_raise_row(dlab_py_state *state, const dlab_error *err, size_t 
 {
     if (PyErr_Occurred()) return NULL;
     PyObject *type = exception_for(state, err->code), *text = dlab_py_text(err->text);
-    PyObject *error = text != NULL ? PyObject_CallOneArg(type, text) : NULL;
+    PyObject *error = text != NULL ? dlab_py_call_one(type, text) : NULL;
     PyObject *number = error != NULL ? PyLong_FromSize_t(row) : NULL;
     if (number != NULL && PyObject_SetAttrString(error, "row", number) == 0) PyErr_SetObject(type, error);
     Py_XDECREF(number);

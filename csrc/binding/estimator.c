@@ -29,7 +29,7 @@ static PyObject *core_estimate_mean(PyObject *Py_UNUSED(module), PyObject *args)
                                                    &level, PyArray_DATA((PyArrayObject *)influence));
         result = Py_BuildValue("(NN)", five_numbers(v), influence);
     }
-    Py_XDECREF(x);
+    Py_XDECREF((PyObject *)x);
     return result;
 }
 
@@ -57,8 +57,8 @@ static PyObject *core_estimate_contrast(PyObject *Py_UNUSED(module), PyObject *a
         result = five_numbers(
             (ratio ? dlab_estimate_ratio : dlab_estimate_difference)(&a, &b, paired, &range, &level));
     }
-    Py_XDECREF(x);
-    Py_XDECREF(y);
+    Py_XDECREF((PyObject *)x);
+    Py_XDECREF((PyObject *)y);
     return result;
 }
 
@@ -78,7 +78,7 @@ static PyObject *describe_unsettled(const dlab_unsettled *u, PyObject *names)
     char sentence[DLAB_ERROR_TEXT];
     PyObject *key = PyLong_FromUnsignedLong(u->name);
     PyObject *name = key != NULL ? PyObject_GetItem(names, key) : NULL;
-    const char *text = name != NULL ? PyUnicode_AsUTF8(name) : NULL;
+    const char *text = name != NULL ? dlab_py_utf8(name) : NULL;
     PyObject *result = NULL;
     if (text != NULL) {
         dlab_settling_describe(u, text, sentence, sizeof sentence);

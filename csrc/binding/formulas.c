@@ -61,8 +61,8 @@ static PyObject *core_formula(PyObject *Py_UNUSED(module), PyObject *args)
     if (out != NULL && evaluate(f, dlab_py_doubles(size), dlab_py_doubles(x),
                                 PyArray_DATA((PyArrayObject *)out), (size_t)PyArray_SIZE(x)))
         Py_CLEAR(out);
-    Py_XDECREF(size);
-    Py_XDECREF(x);
+    Py_XDECREF((PyObject *)size);
+    Py_XDECREF((PyObject *)x);
     return out;
 }
 

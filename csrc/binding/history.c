@@ -188,7 +188,7 @@ static PyObject *history_texts_of(const dlab_history *h)
         const char *text = dlab_history_text(h, (uint32_t)k, &length);
         PyObject *item = PyUnicode_DecodeUTF8(text, (Py_ssize_t)length, "replace");
         if (item == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, (Py_ssize_t)k, item);
+        else dlab_py_fill(list, (Py_ssize_t)k, item);
     }
     return list;
 }
@@ -282,7 +282,7 @@ static int intern_texts(intake *in, PyObject *texts)
 {
     for (size_t k = 0; k < in->text_count; k++) {
         Py_ssize_t length;
-        PyObject *item = PyList_GET_ITEM(texts, (Py_ssize_t)k);
+        PyObject *item = PyList_GetItem(texts, (Py_ssize_t)k);
         const char *text = PyUnicode_Check(item) ? PyUnicode_AsUTF8AndSize(item, &length) : NULL;
         if (text == NULL && !PyErr_Occurred())
             PyErr_Format(PyExc_TypeError, "texts[%zu] must be text, not %R", k, (PyObject *)Py_TYPE(item));
@@ -379,7 +379,7 @@ static PyObject *take(dlab_py_state *state, PyArrayObject *operations, PyArrayOb
 {
     intake in = { .elements = PyArray_DATA(elements),
                   .element_count = (size_t)PyArray_SIZE(elements),
-                  .text_count = (size_t)PyList_GET_SIZE(texts) };
+                  .text_count = (size_t)PyList_Size(texts) };
     PyObject *capsule = dlab_py_history_new(state, &in.h);
     in.ids = PyMem_Calloc(in.text_count + 1, sizeof *in.ids);
     in.sizes = PyMem_Calloc(in.element_count + 1, sizeof *in.sizes);

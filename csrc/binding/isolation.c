@@ -60,7 +60,7 @@ static PyObject *witness_of(const dlab_history *h, const dlab_isolation_witness 
     for (uint32_t k = 0; edges != NULL && k < w->count; k++) {
         PyObject *edge = edge_of(h, &w->edges[k]);
         if (edge == NULL) Py_CLEAR(edges);
-        else PyList_SET_ITEM(edges, k, edge);
+        else dlab_py_fill(edges, k, edge);
     }
     if (edges == NULL) return NULL;
     return Py_BuildValue("{si s(II) sN sO sN}", "anomaly", w->anomaly, "parties", w->transaction, w->other,
@@ -80,7 +80,7 @@ static PyObject *witnesses_of(const dlab_history *h, const dlab_isolation_result
                                  : Py_BuildValue("(KN)", (unsigned long long)r->anomaly[k].count,
                                                  witness_of(h, &r->anomaly[k].witness));
         if (one == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, k, one);
+        else dlab_py_fill(list, k, one);
     }
     return list;
 }
@@ -199,7 +199,7 @@ static PyObject *core_isolation_levels(PyObject *Py_UNUSED(module), PyObject *Py
         PyObject *row = Py_BuildValue("(ssII)", levels[k][0], levels[k][1], dlab_isolation_implied(k),
                                       dlab_isolation_forbidden(k));
         if (row == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, k, row);
+        else dlab_py_fill(list, k, row);
     }
     return list;
 }
@@ -213,7 +213,7 @@ static PyObject *core_anomalies(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED
     for (int k = 0; list != NULL && k < COUNT(anomalies); k++) {
         PyObject *row = Py_BuildValue("(sss)", anomalies[k][0], anomalies[k][1], anomalies[k][2]);
         if (row == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, k, row);
+        else dlab_py_fill(list, k, row);
     }
     return list;
 }

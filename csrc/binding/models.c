@@ -78,8 +78,8 @@ int dlab_py_wanted(dlab_py_state *state, const dlab_py_model_info *info, PyObjec
     }
     PyObject *items = PySequence_Tuple(names);
     if (items == NULL) return -1;
-    for (Py_ssize_t i = 0; i < PyTuple_GET_SIZE(items); i++) {
-        const char *name = PyUnicode_AsUTF8(PyTuple_GET_ITEM(items, i));
+    for (Py_ssize_t i = 0; i < PyTuple_Size(items); i++) {
+        const char *name = dlab_py_utf8(PyTuple_GetItem(items, i));
         const int k = name != NULL ? dlab_py_output(state, info, name) : -1;
         if (k < 0) break;
         *wanted |= UINT32_C(1) << k;
@@ -168,7 +168,7 @@ static void raise_unknown(dlab_py_state *state, const char *name)
 {
     size_t built_in = 0;
     while (dlab_models[built_in] != NULL) built_in++;
-    const size_t count = built_in + (size_t)PyList_GET_SIZE(state->registered);
+    const size_t count = built_in + (size_t)PyList_Size(state->registered);
     const char **names = PyMem_Calloc(count + 1, sizeof *names);
     if (names == NULL) {
         PyErr_NoMemory();
@@ -176,7 +176,7 @@ static void raise_unknown(dlab_py_state *state, const char *name)
     }
     for (size_t i = 0; i < built_in; i++) names[i] = dlab_models[i]->name;
     for (size_t i = built_in; i < count && !PyErr_Occurred(); i++)
-        names[i] = PyUnicode_AsUTF8(PyList_GET_ITEM(state->registered, (Py_ssize_t)(i - built_in)));
+        names[i] = dlab_py_utf8(PyList_GetItem(state->registered, (Py_ssize_t)(i - built_in)));
     if (!PyErr_Occurred()) {
         dlab_error err = { 0 };
         const char *near = dlab_nearest_name(name, names, (int)count);
@@ -198,7 +198,7 @@ dlab_py_model_info *dlab_py_model_info_of(dlab_py_state *state, const char *name
         PyObject *made = model != NULL ? info_make(state, model) : NULL;
         if (model == NULL) raise_unknown(state, name);
         /* If another thread was faster, keep its info. */
-        if (made != NULL) capsule = PyDict_SetDefault(state->infos, key, made);
+        if (made != NULL) capsule = dlab_py_set_default(state->infos, key, made);
         Py_XDECREF(made);
     }
     Py_DECREF(key);
@@ -215,11 +215,11 @@ const dlab_field *dlab_py_param(dlab_py_state *state, const dlab_py_model_info *
 
 const dlab_model **dlab_py_registered(dlab_py_state *state)
 {
-    const Py_ssize_t count = PyList_GET_SIZE(state->registered);
+    const Py_ssize_t count = PyList_Size(state->registered);
     const dlab_model **models = PyMem_Calloc((size_t)count + 1, sizeof(const dlab_model *));
     if (models == NULL) PyErr_NoMemory();
     for (Py_ssize_t i = 0, n = 0; models != NULL && i < count; i++) {
-        PyObject *capsule = PyDict_GetItem(state->infos, PyList_GET_ITEM(state->registered, i));
+        PyObject *capsule = PyDict_GetItem(state->infos, PyList_GetItem(state->registered, i));
         if (capsule != NULL)
             models[n++] = ((dlab_py_model_info *)PyCapsule_GetPointer(capsule, MODEL_INFO))->model;
     }
@@ -236,7 +236,7 @@ static PyObject *core_models(PyObject *module, PyObject *Py_UNUSED(ignored))
         Py_XDECREF(name);
     }
     if (names == NULL) return NULL;
-    const Py_ssize_t end = PyList_GET_SIZE(names);
+    const Py_ssize_t end = PyList_Size(names);
     PyObject *result = PyList_SetSlice(names, end, end, state->registered) < 0 ? NULL : PyList_AsTuple(names);
     Py_DECREF(names);
     return result;

@@ -16,7 +16,7 @@ static int add_constants(PyObject *module)
     for (int kind = 0; names != NULL && kind < DLAB_DIST_KINDS; kind++) {
         PyObject *name = PyUnicode_FromString(dlab_distribution_names[kind]);
         if (name == NULL) Py_CLEAR(names);
-        else PyTuple_SET_ITEM(names, kind, name);
+        else dlab_py_fill(names, kind, name);
     }
     const int added = PyModule_AddObjectRef(module, "DISTRIBUTION_NAMES", names);
     Py_XDECREF(names);
@@ -56,7 +56,7 @@ static int add_functions(PyObject *module)
 static int core_exec(PyObject *module)
 {
     dlab_py_state *state = dlab_py_state_of(module);
-    if (PyArray_ImportNumPyAPI() < 0) return -1;
+    if (dlab_py_check_version() < 0 || PyArray_ImportNumPyAPI() < 0) return -1;
     if ((state->infos = PyDict_New()) == NULL || (state->registered = PyList_New(0)) == NULL ||
         (state->retired = PyList_New(0)) == NULL)
         return -1;
@@ -117,7 +117,7 @@ static void core_free(void *module) { (void)core_clear(module); }
 
 static PyModuleDef_Slot core_slots[] = {
     { Py_mod_exec, DLAB_PY_SLOT(core_exec) },
-#ifdef Py_mod_multiple_interpreters /* as NumPy itself declares */
+#ifdef Py_MOD_MULTIPLE_INTERPRETERS_NOT_SUPPORTED /* as NumPy itself declares */
     { Py_mod_multiple_interpreters, Py_MOD_MULTIPLE_INTERPRETERS_NOT_SUPPORTED },
 #endif
     { 0, NULL },

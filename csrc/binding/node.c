@@ -29,7 +29,7 @@ static int on_begin(void *arg, dlab_hosted *h, uint32_t servers)
     for (uint32_t k = 0; names != NULL && k < dlab_hosted_nodes(h); k++) {
         PyObject *name = PyUnicode_InternFromString(dlab_hosted_name(h, k));
         if (name == NULL) Py_CLEAR(names);
-        else PyTuple_SET_ITEM(names, (Py_ssize_t)k, name);
+        else dlab_py_fill(names, (Py_ssize_t)k, name);
     }
     return returned(h,
                     names != NULL ? PyObject_CallMethod(host->stage, "begin", "NI", names, servers) : NULL);
@@ -62,10 +62,10 @@ static int on_check(void *arg, dlab_hosted *h, const dlab_hosted_view *view, int
     if (PyErr_Occurred()) return returned(h, NULL);
     PyObject *running = PyTuple_New((Py_ssize_t)view->servers);
     for (uint32_t k = 0; running != NULL && k < view->servers; k++)
-        PyTuple_SET_ITEM(running, (Py_ssize_t)k, PyBool_FromLong(view->running[k]));
+        dlab_py_fill(running, (Py_ssize_t)k, PyBool_FromLong(view->running[k]));
     PyObject *result = running != NULL ? PyObject_CallMethod(host->stage, "check", "(N)", running) : NULL;
     if (result != NULL && !PyArg_Parse(result, "i", broken)) Py_CLEAR(result);
-    if (result != NULL && (*broken < -1 || *broken >= PyTuple_GET_SIZE(PyTuple_GET_ITEM(host->held, 0)))) {
+    if (result != NULL && (*broken < -1 || *broken >= PyTuple_Size(PyTuple_GetItem(host->held, 0)))) {
         PyErr_Format(PyExc_ValueError, "there is no invariant %d", *broken);
         Py_CLEAR(result);
     }
@@ -86,7 +86,7 @@ static dlab_py_host *stepping(PyObject *self)
 static PyObject *done(dlab_py_host *host, int code)
 {
     if (code == DLAB_OK) Py_RETURN_NONE;
-    return dlab_py_raise(PyType_GetModuleState(Py_TYPE(host)), dlab_hosted_error(host->hosted));
+    return dlab_py_raise(PyType_GetModuleState(Py_TYPE((PyObject *)host)), dlab_hosted_error(host->hosted));
 }
 
 static PyObject *host_send(PyObject *self, PyObject *args)
@@ -205,32 +205,30 @@ static int host_traverse(PyObject *self, visitproc visit, void *arg)
 
 static void host_dealloc(PyObject *self)
 {
-    PyTypeObject *type = Py_TYPE(self);
     PyObject_GC_UnTrack(self);
     (void)host_clear(self);
-    type->tp_free(self);
-    Py_DECREF(type);
+    dlab_py_free_instance(self);
 }
 
 static int host_open(dlab_py_host *host, PyObject *invariants, PyObject *workload, PyObject *options,
                      bool as_maelstrom)
 {
-    dlab_py_state *state = PyType_GetModuleState(Py_TYPE(host));
+    dlab_py_state *state = PyType_GetModuleState(Py_TYPE((PyObject *)host));
     dlab_hosted_host given = { .arg = host, .step = on_step, .begin = on_begin, .crash = on_crash };
     PyObject *names = invariants != NULL ? PySequence_Tuple(invariants) : PyTuple_New(0);
     if (names == NULL || (host->held = Py_BuildValue("(NOO)", names, workload, options)) == NULL) return -1;
-    const Py_ssize_t count = PyTuple_GET_SIZE(names);
+    const Py_ssize_t count = PyTuple_Size(names);
     given.invariants = host->invariants = PyMem_Calloc((size_t)count + 1, sizeof(const char *));
     if (host->invariants == NULL) {
         PyErr_NoMemory();
         return -1;
     }
     for (Py_ssize_t k = 0; k < count; k++)
-        if ((host->invariants[k] = PyUnicode_AsUTF8(PyTuple_GET_ITEM(names, k))) == NULL) return -1;
+        if ((host->invariants[k] = dlab_py_utf8(PyTuple_GetItem(names, k))) == NULL) return -1;
     if (count > 0) given.check = on_check;
     given.as_maelstrom = as_maelstrom;
-    if ((workload != Py_None && (given.workload = PyUnicode_AsUTF8(workload)) == NULL) ||
-        (options != Py_None && (given.options = PyUnicode_AsUTF8(options)) == NULL))
+    if ((workload != Py_None && (given.workload = dlab_py_utf8(workload)) == NULL) ||
+        (options != Py_None && (given.options = dlab_py_utf8(options)) == NULL))
         return -1;
     dlab_error err = { 0 };
     if ((host->hosted = dlab_hosted_open(&given, &err)) != NULL) return 0;
@@ -246,7 +244,7 @@ static PyObject *host_new(PyTypeObject *type, PyObject *args, PyObject *kwargs)
     if (!PyArg_ParseTupleAndKeywords(args, kwargs, "O|OOOp:Host", names, &stage, &invariants, &workload,
                                      &options, &as_maelstrom))
         return NULL;
-    dlab_py_host *host = (dlab_py_host *)type->tp_alloc(type, 0);
+    dlab_py_host *host = (dlab_py_host *)PyType_GenericAlloc(type, 0);
     if (host == NULL) return NULL;
     host->body = dlab_json_writer(&host->memory, &host->error);
     host->stage = Py_NewRef(stage);

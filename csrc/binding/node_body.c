@@ -8,7 +8,9 @@ static int put_value(dlab_json_out *out, PyObject *value, int depth);
 
 static int refuse(const char *what, PyObject *value)
 {
-    PyErr_Format(PyExc_TypeError, "a message cannot contain %s of type %s", what, Py_TYPE(value)->tp_name);
+    PyObject *type = dlab_py_type_name(value);
+    if (type != NULL) PyErr_Format(PyExc_TypeError, "a message cannot contain %s of type %U", what, type);
+    Py_XDECREF(type);
     return -1;
 }
 
@@ -36,16 +38,16 @@ static int put_integer(dlab_json_out *out, PyObject *value)
 
 static int put_real(dlab_json_out *out, PyObject *value)
 {
-    (void)dlab_json_real(out, PyFloat_AS_DOUBLE(value));
+    (void)dlab_json_real(out, PyFloat_AsDouble(value));
     return 0;
 }
 
 static int put_list(dlab_json_out *out, PyObject *list, int depth)
 {
     (void)dlab_json_raw(out, "[", 1);
-    for (Py_ssize_t k = 0; k < PySequence_Fast_GET_SIZE(list); k++) {
+    for (Py_ssize_t k = 0; k < Py_SIZE(list); k++) {
         if (k > 0) (void)dlab_json_raw(out, ",", 1);
-        if (put_value(out, PySequence_Fast_GET_ITEM(list, k), depth + 1) < 0) return -1;
+        if (put_value(out, dlab_py_item(list, k), depth + 1) < 0) return -1;
     }
     (void)dlab_json_raw(out, "]", 1);
     return 0;
@@ -56,18 +58,17 @@ static int put_object(dlab_json_out *out, PyObject *dict, int depth)
 {
     PyObject *keys = PyDict_Keys(dict);
     if (keys == NULL) return -1;
-    const Py_ssize_t count = PyList_GET_SIZE(keys);
+    const Py_ssize_t count = Py_SIZE(keys);
     int result = 0;
     for (Py_ssize_t k = 0; result == 0 && k < count; k++)
-        if (!PyUnicode_CheckExact(PyList_GET_ITEM(keys, k)))
-            result = refuse("a key", PyList_GET_ITEM(keys, k));
+        if (!PyUnicode_CheckExact(dlab_py_item(keys, k))) result = refuse("a key", dlab_py_item(keys, k));
     if (result == 0) result = PyList_Sort(keys);
     (void)dlab_json_raw(out, "{", 1);
     for (Py_ssize_t k = 0; result == 0 && k < count; k++) {
         if (k > 0) (void)dlab_json_raw(out, ",", 1);
-        result = put_text(out, PyList_GET_ITEM(keys, k));
+        result = put_text(out, dlab_py_item(keys, k));
         (void)dlab_json_raw(out, ":", 1);
-        PyObject *value = PyDict_GetItem(dict, PyList_GET_ITEM(keys, k));
+        PyObject *value = PyDict_GetItem(dict, dlab_py_item(keys, k));
         if (result == 0) result = put_value(out, value != NULL ? value : Py_None, depth + 1);
     }
     (void)dlab_json_raw(out, "}", 1);

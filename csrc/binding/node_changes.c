@@ -26,13 +26,6 @@ typedef struct changes {
     dlab_memory memory;
 } changes;
 
-#if PY_VERSION_HEX < 0x030E0000 && !defined(Py_GIL_DISABLED)
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-static uint64_t version_of(PyObject *dict) { return ((PyDictObject *)dict)->ma_version_tag; }
-#else
-static uint64_t version_of(PyObject *Py_UNUSED(dict)) { return 0; }
-#endif
-
 static void forget(changes *tracker, Py_ssize_t from)
 {
     while (tracker->marks.count > 0 && tracker->marks.rows[tracker->marks.count - 1].owner >= from)
@@ -60,9 +53,9 @@ static int push(changes *tracker, mark one)
 static int remember(changes *tracker, PyObject *value, Py_ssize_t owner, int depth)
 {
     if (dlab_py_is_scalar(value) || PyFrozenSet_CheckExact(value)) return 0;
-    if (depth < DEPTH_MAX && PyDict_CheckExact(value) && version_of(value) != 0) {
+    if (depth < DEPTH_MAX && PyDict_CheckExact(value) && dlab_py_dicts_have_versions()) {
         PyObject *item;
-        if (push(tracker, (mark){ value, NULL, version_of(value), owner }) < 0) return -1;
+        if (push(tracker, (mark){ value, NULL, dlab_py_dict_version(value), owner }) < 0) return -1;
         for (Py_ssize_t at = 0; PyDict_Next(value, &at, NULL, &item);)
             if (remember(tracker, item, owner, depth + 1) < 0) return -1;
         return 0;
@@ -73,17 +66,21 @@ static int remember(changes *tracker, PyObject *value, Py_ssize_t owner, int dep
         value = items;
     }
     if (depth >= DEPTH_MAX || !PyTuple_CheckExact(value)) return push(tracker, (mark){ .owner = owner });
-    for (Py_ssize_t k = 0; k < PyTuple_GET_SIZE(value); k++)
-        if (remember(tracker, PyTuple_GET_ITEM(value, k), owner, depth + 1) < 0) return -1;
+    for (Py_ssize_t k = 0; k < Py_SIZE(value); k++)
+        if (remember(tracker, dlab_py_item(value, k), owner, depth + 1) < 0) return -1;
     return 0;
 }
 
 /* The number of leading items that are the same objects in a list and in a list or tuple. */
 static Py_ssize_t common(PyObject *list, PyObject *other)
 {
-    const Py_ssize_t count = Py_MIN(PyList_GET_SIZE(list), PySequence_Fast_GET_SIZE(other));
-    PyObject **a = PySequence_Fast_ITEMS(list), **b = PySequence_Fast_ITEMS(other);
+    const Py_ssize_t count = Py_MIN(Py_SIZE(list), Py_SIZE(other));
+    PyObject **a = dlab_py_items(list), **b = dlab_py_items(other);
     Py_ssize_t k = 0;
+    if (a == NULL || b == NULL) {
+        while (k < count && dlab_py_item(list, k) == dlab_py_item(other, k)) k++;
+        return k;
+    }
     while (k + BLOCK <= count && memcmp(a + k, b + k, BLOCK * sizeof *a) == 0) k += BLOCK;
     while (k < count && a[k] == b[k]) k++;
     return k;
@@ -92,15 +89,16 @@ static Py_ssize_t common(PyObject *list, PyObject *other)
 static bool holds(const mark *m)
 {
     if (m->object == NULL) return false;
-    if (m->items == NULL) return version_of(m->object) == m->version;
-    const Py_ssize_t count = PyTuple_GET_SIZE(m->items);
-    return PyList_GET_SIZE(m->object) == count && common(m->object, m->items) == count;
+    if (m->items == NULL) return dlab_py_dict_version(m->object) == m->version;
+    const Py_ssize_t count = Py_SIZE(m->items);
+    return Py_SIZE(m->object) == count && common(m->object, m->items) == count;
 }
 
 static PyObject *core_unchanged_prefix(PyObject *Py_UNUSED(module), PyObject *args)
 {
     PyObject *capsule, *list;
     if (!PyArg_ParseTuple(args, "OO!:unchanged_prefix", &capsule, &PyList_Type, &list)) return NULL;
+    if (!PyList_CheckExact(list)) return PyErr_Format(PyExc_TypeError, "expected a list, not a subclass");
     changes *tracker = PyCapsule_GetPointer(capsule, CHANGES);
     if (tracker == NULL) return NULL;
     Py_ssize_t same = common(list, tracker->items);
@@ -109,8 +107,8 @@ static PyObject *core_unchanged_prefix(PyObject *Py_UNUSED(module), PyObject *ar
         if (!holds(&marks[k])) same = marks[k].owner;
     forget(tracker, same);
     if (PyList_SetSlice(tracker->items, same, PY_SSIZE_T_MAX, NULL) < 0) return NULL;
-    for (Py_ssize_t k = same; k < PyList_GET_SIZE(list); k++) {
-        PyObject *item = Py_NewRef(PyList_GET_ITEM(list, k));
+    for (Py_ssize_t k = same; k < Py_SIZE(list); k++) {
+        PyObject *item = Py_NewRef(dlab_py_item(list, k));
         const bool failed = remember(tracker, item, k, 0) < 0 || PyList_Append(tracker->items, item) < 0;
         Py_DECREF(item);
         if (failed) return NULL;

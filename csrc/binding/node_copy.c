@@ -15,16 +15,23 @@ static bool unchanged(PyObject *value, PyObject *copy, int depth)
     if (value == copy) return true;
     if (Py_TYPE(value) != Py_TYPE(copy) || depth > COPY_DEPTH_MAX) return false;
     if (is_sequence(value)) {
-        const Py_ssize_t count = PySequence_Fast_GET_SIZE(value);
-        if (count != PySequence_Fast_GET_SIZE(copy)) return false;
-        PyObject **a = PySequence_Fast_ITEMS(value), **b = PySequence_Fast_ITEMS(copy);
+        const Py_ssize_t count = Py_SIZE(value);
+        if (count != Py_SIZE(copy)) return false;
+        PyObject **a = dlab_py_items(value), **b = dlab_py_items(copy);
+        if (a != NULL && b != NULL) {
+            for (Py_ssize_t k = 0; k < count; k++)
+                if (a[k] != b[k] && !unchanged(a[k], b[k], depth + 1)) return false;
+            return true;
+        }
         for (Py_ssize_t k = 0; k < count; k++)
-            if (a[k] != b[k] && !unchanged(a[k], b[k], depth + 1)) return false;
+            if (!unchanged(dlab_py_item(value, k), dlab_py_item(copy, k), depth + 1)) return false;
         return true;
     }
-    if (!PyDict_CheckExact(value) || PyDict_GET_SIZE(value) != PyDict_GET_SIZE(copy)) return false;
+    if (!PyDict_CheckExact(value)) return false;
+    const Py_ssize_t size = PyDict_Size(value);
+    if (size != PyDict_Size(copy)) return false;
     PyObject *key, *item, *old_key, *old;
-    for (Py_ssize_t at = 0, old_at = 0, left = PyDict_GET_SIZE(value); left > 0; left--) {
+    for (Py_ssize_t at = 0, old_at = 0, left = size; left > 0; left--) {
         if (!PyDict_Next(value, &at, &key, &item) || !PyDict_Next(copy, &old_at, &old_key, &old))
             return false;
         if (key != old_key || (item != old && !unchanged(item, old, depth + 1))) return false;
@@ -35,20 +42,20 @@ static bool unchanged(PyObject *value, PyObject *copy, int depth)
 static PyObject *copy_sequence(PyObject *value, PyObject *before, PyObject *other, int depth)
 {
     const bool list = PyList_CheckExact(value);
-    const Py_ssize_t count = PySequence_Fast_GET_SIZE(value);
-    const Py_ssize_t known = before != NULL ? PySequence_Fast_GET_SIZE(before) : 0;
+    const Py_ssize_t count = Py_SIZE(value);
+    const Py_ssize_t known = before != NULL ? Py_SIZE(before) : 0;
     PyObject *copy = list ? PyList_New(count) : PyTuple_New(count);
     bool shared = !list;
     for (Py_ssize_t k = 0; copy != NULL && k < count; k++) {
         /* `other` is Python code, and so may have shortened the list. */
-        PyObject *item = k < PySequence_Fast_GET_SIZE(value) ? PySequence_Fast_GET_ITEM(value, k) : Py_None;
-        PyObject *old = k < known ? PySequence_Fast_GET_ITEM(before, k) : NULL;
+        PyObject *item = k < Py_SIZE(value) ? dlab_py_item(value, k) : Py_None;
+        PyObject *old = k < known ? dlab_py_item(before, k) : NULL;
         PyObject *made = item == old ? Py_NewRef(item) : deep_copy(item, old, other, depth + 1);
         shared = shared && made == item;
         if (made == NULL) Py_CLEAR(copy);
-        else PySequence_Fast_ITEMS(copy)[k] = made;
+        else dlab_py_fill(copy, k, made);
     }
-    if (copy != NULL && shared) Py_SETREF(copy, Py_NewRef(value));
+    if (copy != NULL && shared) dlab_py_replace(&copy, Py_NewRef(value));
     return copy;
 }
 
@@ -98,7 +105,7 @@ static PyObject *deep_copy(PyObject *value, PyObject *before, PyObject *other, i
     PyObject *copy = is_sequence(value)           ? copy_sequence(value, before, other, depth)
                      : PyDict_CheckExact(value)   ? copy_dict(value, before, other, depth)
                      : PyAnySet_CheckExact(value) ? copy_set(value, other, depth)
-                                                  : PyObject_CallOneArg(other, value);
+                                                  : dlab_py_call_one(other, value);
     Py_DECREF(value);
     return copy;
 }

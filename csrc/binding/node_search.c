@@ -39,14 +39,14 @@ static int pass_outcome(dlab_searched *s, PyObject *outcome)
     if (!PyArg_Parse(outcome, "(IIIppnO!O!)", &o.incarnation, &o.view, &o.tag, &down, &raised, &bytes,
                      &PyTuple_Type, &timers, &PyTuple_Type, &sends))
         return DLAB_ESTOP;
-    for (Py_ssize_t k = 0; k < PyTuple_GET_SIZE(timers) && code == DLAB_OK; k++) {
-        const char *name = PyUnicode_AsUTF8AndSize(PyTuple_GET_ITEM(timers, k), &length);
+    for (Py_ssize_t k = 0; k < PyTuple_Size(timers) && code == DLAB_OK; k++) {
+        const char *name = PyUnicode_AsUTF8AndSize(PyTuple_GetItem(timers, k), &length);
         code = name != NULL ? dlab_searched_timer(s, name, (size_t)length) : DLAB_ESTOP;
     }
-    for (Py_ssize_t k = 0; k < PyTuple_GET_SIZE(sends) && code == DLAB_OK; k++) {
+    for (Py_ssize_t k = 0; k < PyTuple_Size(sends) && code == DLAB_OK; k++) {
         const char *body;
         unsigned to;
-        const bool read = PyArg_Parse(PyTuple_GET_ITEM(sends, k), "(Is#)", &to, &body, &length);
+        const bool read = PyArg_Parse(PyTuple_GetItem(sends, k), "(Is#)", &to, &body, &length);
         code = read ? dlab_searched_send(s, to, body, (size_t)length) : DLAB_ESTOP;
     }
     o.down = down != 0;
@@ -62,9 +62,9 @@ static int step(void *arg, dlab_searched *s, const dlab_searched_event *in)
     if (!take_gil(n)) return DLAB_ESTOP;
     PyObject *all = PyObject_CallMethod(n->stage, "outcomes", "IIIIs#", in->kind, in->to, in->number,
                                         in->from, in->text, (Py_ssize_t)in->length);
-    if (all != NULL) Py_SETREF(all, PySequence_Tuple(all));
-    for (Py_ssize_t k = 0; all != NULL && k < PyTuple_GET_SIZE(all) && code == DLAB_OK; k++)
-        code = pass_outcome(s, PyTuple_GET_ITEM(all, k));
+    if (all != NULL) dlab_py_replace(&all, PySequence_Tuple(all));
+    for (Py_ssize_t k = 0; all != NULL && k < PyTuple_Size(all) && code == DLAB_OK; k++)
+        code = pass_outcome(s, PyTuple_GetItem(all, k));
     Py_XDECREF(all);
     return drop_gil(n, code);
 }
@@ -77,7 +77,7 @@ static int check_invariants(void *arg, const uint32_t *views, uint32_t servers, 
     for (uint32_t i = 0; numbers != NULL && i < servers; i++) {
         PyObject *number = PyLong_FromUnsignedLong(views[i]);
         if (number == NULL) Py_CLEAR(numbers);
-        else PyList_SET_ITEM(numbers, i, number);
+        else dlab_py_fill(numbers, i, number);
     }
     PyObject *index = numbers != NULL ? PyObject_CallMethod(n->stage, "first_violated", "N", numbers) : NULL;
     if (index != NULL) (void)PyArg_Parse(index, "i", broken);
@@ -190,8 +190,8 @@ static int read_setup(node_search *n, PyObject *given, dlab_searched_setup *setu
     if (!PyArg_ParseTuple(given, "IIO!zzIi", &setup->servers, &setup->clients, &PyTuple_Type, &names,
                           &setup->workload, &setup->options, &setup->settle, &setup->needed))
         return -1;
-    for (Py_ssize_t k = 0; k < PyTuple_GET_SIZE(names) && k <= DLAB_SEARCHED_INVARIANTS_MAX; k++)
-        if ((n->invariants[k] = PyUnicode_AsUTF8(PyTuple_GET_ITEM(names, k))) == NULL) return -1;
+    for (Py_ssize_t k = 0; k < PyTuple_Size(names) && k <= DLAB_SEARCHED_INVARIANTS_MAX; k++)
+        if ((n->invariants[k] = dlab_py_utf8(PyTuple_GetItem(names, k))) == NULL) return -1;
     return 0;
 }
 

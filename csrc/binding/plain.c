@@ -113,10 +113,10 @@ static int plain_put_real(writer *w, double value)
 
 static int put_bytes(writer *w, PyObject *value)
 {
-    const size_t length = (size_t)PyBytes_GET_SIZE(value);
+    const size_t length = (size_t)PyBytes_Size(value);
     unsigned char *to = plain_put(w, BYTES, length, 4) == 0 ? extend(w, length) : NULL;
     if (to == NULL) return -1;
-    memcpy(to, PyBytes_AS_STRING(value), length);
+    memcpy(to, PyBytes_AsString(value), length);
     return 0;
 }
 
@@ -147,7 +147,7 @@ static int failed_at(writer *w, PyObject *key, bool attribute)
 {
     if (w->culprit != NULL && key != NULL) {
         const char *format = attribute && PyUnicode_Check(key) ? ".%U%V" : "[%R]%V";
-        Py_XSETREF(w->path, PyUnicode_FromFormat(format, key, w->path, ""));
+        dlab_py_replace(&w->path, PyUnicode_FromFormat(format, key, w->path, ""));
     }
     Py_XDECREF(key);
     return -1;
@@ -161,7 +161,7 @@ static PyObject *items_of(int tag, PyObject *value)
     if (tag == DICT) return PyDict_Items(value);
     if (!PyAnySet_Check(value) || PyAnySet_CheckExact(value)) return PySequence_Tuple(value);
     PyObject *items = PySet_New(value);
-    if (items != NULL) Py_SETREF(items, PySequence_Tuple(items));
+    if (items != NULL) dlab_py_replace(&items, PySequence_Tuple(items));
     return items;
 }
 
@@ -171,19 +171,19 @@ static int put_items(writer *w, int tag, PyObject *value, int depth)
 {
     PyObject *items = items_of(tag, value);
     if (items == NULL) return -1;
-    const Py_ssize_t count = PySequence_Fast_GET_SIZE(items);
+    const Py_ssize_t count = Py_SIZE(items);
     const bool sorted = count > 1 && (tag == SET || tag == FROZEN || (tag == DICT && !w->ordered));
     piece *pieces = sorted ? PyMem_Calloc((size_t)count, sizeof *pieces) : NULL;
     if (sorted && pieces == NULL) PyErr_NoMemory();
     int result = sorted && pieces == NULL ? -1 : plain_put(w, tag, 0, 0);
     const size_t start = w->used;
     for (Py_ssize_t i = 0; result == 0 && i < count; i++) {
-        PyObject *item = PySequence_Fast_GET_ITEM(items, i);
+        PyObject *item = dlab_py_item(items, i);
         const size_t before = w->used;
-        result = plain_put_value(w, tag == DICT ? PyTuple_GET_ITEM(item, 0) : item, depth + 1);
+        result = plain_put_value(w, tag == DICT ? dlab_py_item(item, 0) : item, depth + 1);
         if (result < 0 && (tag == LIST || tag == TUPLE)) (void)failed_at(w, PyLong_FromSsize_t(i), false);
-        if (result == 0 && tag == DICT && plain_put_value(w, PyTuple_GET_ITEM(item, 1), depth + 1) < 0)
-            result = failed_at(w, Py_NewRef(PyTuple_GET_ITEM(item, 0)), depth == 0);
+        if (result == 0 && tag == DICT && plain_put_value(w, dlab_py_item(item, 1), depth + 1) < 0)
+            result = failed_at(w, Py_NewRef(dlab_py_item(item, 0)), depth == 0);
         if (sorted) pieces[i].length = w->used - before;
     }
     if (result == 0 && sorted) result = sort_pieces(w, start, pieces, (size_t)count);
@@ -194,7 +194,7 @@ static int put_items(writer *w, int tag, PyObject *value, int depth)
 
 static int put_other(writer *w, PyObject *value, int depth)
 {
-    PyObject *plain = w->other != NULL ? PyObject_CallOneArg(w->other, value) : Py_NewRef(Py_NotImplemented);
+    PyObject *plain = w->other != NULL ? dlab_py_call_one(w->other, value) : Py_NewRef(Py_NotImplemented);
     int result = -1;
     if (plain == Py_NotImplemented) w->culprit = Py_NewRef(value);
     else if (plain != NULL && plain_put(w, OTHER, 0, 0) == 0) result = plain_put_value(w, plain, depth + 1);
@@ -208,7 +208,7 @@ static int plain_put_value(writer *w, PyObject *value, int depth)
     if (PyLong_CheckExact(value)) return plain_put_integer(w, value);
     if (value == Py_None) return plain_put(w, NONE, 0, 0);
     if (PyBool_Check(value)) return plain_put(w, value == Py_True ? YES : NO, 0, 0);
-    if (PyFloat_CheckExact(value)) return plain_put_real(w, PyFloat_AS_DOUBLE(value));
+    if (PyFloat_CheckExact(value)) return plain_put_real(w, PyFloat_AsDouble(value));
     if (PyBytes_CheckExact(value)) return put_bytes(w, value);
     if (depth >= PLAIN_DEPTH_MAX) {
         PyErr_Format(PyExc_ValueError, "the data contain themselves, or are nested more than %d deep",
@@ -226,15 +226,16 @@ static int plain_put_value(writer *w, PyObject *value, int depth)
 static PyObject *encode(PyObject *value, PyObject *other, bool ordered, const char *name)
 {
     writer w = { .other = other == Py_None ? NULL : other, .ordered = ordered };
-    PyObject *result = NULL;
+    PyObject *result = NULL, *type = NULL;
     if (plain_put_value(&w, value, 0) == 0)
         result = PyBytes_FromStringAndSize((const char *)w.at, (Py_ssize_t)w.used);
-    else if (w.culprit != NULL && !PyErr_Occurred())
+    else if (w.culprit != NULL && !PyErr_Occurred() && (type = dlab_py_type_name(w.culprit)) != NULL)
         PyErr_Format(
             PyExc_TypeError,
-            "%s%V holds a value of type %s, which is not plain data: use None, bool, int, float, str, "
+            "%s%V holds a value of type %U, which is not plain data: use None, bool, int, float, str, "
             "bytes, tuple, list, set, frozenset or dict",
-            name, w.path, "", Py_TYPE(w.culprit)->tp_name);
+            name, w.path, "", type);
+    Py_XDECREF(type);
     Py_XDECREF(w.culprit);
     Py_XDECREF(w.path);
     PyMem_Free(w.at);
@@ -309,9 +310,9 @@ static PyObject *take_items(reader *r, int tag, int depth)
     }
     if (items == NULL) return NULL;
     r->at++;
-    if (tag == TUPLE) Py_SETREF(items, PyList_AsTuple(items));
-    if (tag == SET) Py_SETREF(items, PyObject_CallOneArg(r->set, items));
-    if (tag == FROZEN) Py_SETREF(items, PyObject_CallOneArg(r->frozen, items));
+    if (tag == TUPLE) dlab_py_replace(&items, PyList_AsTuple(items));
+    if (tag == SET) dlab_py_replace(&items, dlab_py_call_one(r->set, items));
+    if (tag == FROZEN) dlab_py_replace(&items, dlab_py_call_one(r->frozen, items));
     return items;
 }
 
@@ -327,8 +328,9 @@ static PyObject *take_value(reader *r, int depth)
     if (tag != HUGE_INT && (tag != OTHER || r->other == NULL)) return damaged();
     PyObject *inner = tag == OTHER ? take_value(r, depth + 1) : take_text(r);
     if (inner != NULL)
-        Py_SETREF(inner,
-                  tag == OTHER ? PyObject_CallOneArg(r->other, inner) : PyLong_FromUnicodeObject(inner, 16));
+        dlab_py_replace(&inner, tag == OTHER
+                                    ? dlab_py_call_one(r->other, inner)
+                                    : PyObject_CallFunction((PyObject *)&PyLong_Type, "Oi", inner, 16));
     return inner;
 }
 
@@ -356,7 +358,7 @@ static PyObject *core_plain_decode(PyObject *module, PyObject *args)
     PyObject *data, *other = NULL, *set = (PyObject *)&PySet_Type, *frozen = (PyObject *)&PyFrozenSet_Type;
     (void)module;
     if (!PyArg_ParseTuple(args, "S|OOO:plain_decode", &data, &other, &set, &frozen)) return NULL;
-    return decode(PyBytes_AS_STRING(data), (size_t)PyBytes_GET_SIZE(data), other, set, frozen);
+    return decode(PyBytes_AsString(data), (size_t)PyBytes_Size(data), other, set, frozen);
 }
 
 PyMethodDef dlab_py_plain_methods[] = {

@@ -22,7 +22,7 @@ static int check_row(const dlab_fault_row *row, PyObject *names, const dlab_pool
     for (const dlab_field *c = dlab_faults_table.columns; c->name != NULL; c++) {
         dlab_field cell = *c;
         PyObject *name = PyDict_GetItemString(names, c->name);
-        if (name != NULL && (cell.name = PyUnicode_AsUTF8(name)) == NULL) return DLAB_EINVAL;
+        if (name != NULL && (cell.name = dlab_py_utf8(name)) == NULL) return DLAB_EINVAL;
         if (dlab_field_check(&cell, row, pool, err)) return err->code;
     }
     return dlab_fault_check(row, DLAB_NODES_MAX, err);

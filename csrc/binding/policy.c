@@ -131,20 +131,20 @@ static int python_class(dlab_py_policy_class *c, PyObject *item)
     if (!PyArg_ParseTuple(item, "ssO!O!O:policies", &c->of.name, &c->of.decision, &PyTuple_Type, &methods,
                           &PyTuple_Type, &counters, &c->adapter))
         return -1;
-    if (PyTuple_GET_SIZE(methods) > DLAB_POLICY_METHODS_MAX ||
-        PyTuple_GET_SIZE(counters) > DLAB_POLICY_COUNTERS_MAX) {
+    if (PyTuple_Size(methods) > DLAB_POLICY_METHODS_MAX ||
+        PyTuple_Size(counters) > DLAB_POLICY_COUNTERS_MAX) {
         PyErr_Format(PyExc_ValueError, "a policy can have %d methods and %d counters",
                      DLAB_POLICY_METHODS_MAX, DLAB_POLICY_COUNTERS_MAX);
         return -1;
     }
-    for (Py_ssize_t k = 0; k < PyTuple_GET_SIZE(methods); k++) {
+    for (Py_ssize_t k = 0; k < PyTuple_Size(methods); k++) {
         c->of.methods[k].function = dlab_py_policy_call;
-        if ((c->of.methods[k].name = PyUnicode_AsUTF8(PyTuple_GET_ITEM(methods, k))) == NULL) return -1;
+        if ((c->of.methods[k].name = dlab_py_utf8(PyTuple_GetItem(methods, k))) == NULL) return -1;
     }
-    for (Py_ssize_t k = 0; k < PyTuple_GET_SIZE(counters); k++) {
+    for (Py_ssize_t k = 0; k < PyTuple_Size(counters); k++) {
         c->counters[k] = (dlab_field){ .type = DLAB_DOUBLE, .offset = c->of.state_size };
         c->of.state_size += sizeof(double);
-        if ((c->counters[k].name = PyUnicode_AsUTF8(PyTuple_GET_ITEM(counters, k))) == NULL) return -1;
+        if ((c->counters[k].name = dlab_py_utf8(PyTuple_GetItem(counters, k))) == NULL) return -1;
     }
     return 0;
 }
@@ -153,7 +153,7 @@ int dlab_py_policies_open(dlab_py_policies *policies, dlab_py_state *state, PyOb
 {
     if (given == NULL) return 0;
     if ((policies->held = PySequence_Tuple(given)) == NULL) return -1;
-    const Py_ssize_t count = PyTuple_GET_SIZE(policies->held);
+    const Py_ssize_t count = PyTuple_Size(policies->held);
     policies->list = PyMem_Calloc((size_t)count + 1, sizeof(const dlab_policy_class *));
     policies->classes = PyMem_Calloc((size_t)count, sizeof(dlab_py_policy_class));
     if (policies->list == NULL || policies->classes == NULL) {
@@ -161,14 +161,14 @@ int dlab_py_policies_open(dlab_py_policies *policies, dlab_py_state *state, PyOb
         return -1;
     }
     for (Py_ssize_t i = 0; i < count; i++) {
-        PyObject *item = PyTuple_GET_ITEM(policies->held, i);
+        PyObject *item = PyTuple_GetItem(policies->held, i);
         dlab_py_policy_class *c = &policies->classes[i];
         if (!PyTuple_Check(item)) {
             PyErr_Format(PyExc_TypeError, "policies must be tuples, not %R", (PyObject *)Py_TYPE(item));
             return -1;
         }
         c->state = state;
-        if ((PyTuple_GET_SIZE(item) == 2 ? compiled_class(c, item) : python_class(c, item)) < 0) return -1;
+        if ((PyTuple_Size(item) == 2 ? compiled_class(c, item) : python_class(c, item)) < 0) return -1;
         policies->list[i] = &c->of;
         gil->held |= c->adapter != NULL;
     }

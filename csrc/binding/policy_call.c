@@ -42,7 +42,7 @@ static void stop(dlab_ctx *ctx)
 /* End the run with a text of the adapter, which is released; NULL: with the exception that is set. */
 static void fail(dlab_policy *policy, const void *inputs, PyObject *text)
 {
-    const char *utf8 = text != NULL ? PyUnicode_AsUTF8(text) : NULL;
+    const char *utf8 = text != NULL ? dlab_py_utf8(text) : NULL;
     if (utf8 == NULL) stop(policy->ctx);
     else dlab_policy_fail(policy, inputs != NULL ? *(const double *)inputs : (double)NAN, "%s", utf8);
     Py_XDECREF(text);
@@ -83,8 +83,8 @@ static int read_signature(signature *s, const dlab_policy_method *m, PyObject *i
 {
     PyObject *parameters;
     if (!PyArg_ParseTuple(item, "O!O!", &PyTuple_Type, &parameters, &PyTuple_Type, &s->keywords)) return -1;
-    s->count = PyTuple_GET_SIZE(parameters);
-    s->positional = s->count - PyTuple_GET_SIZE(s->keywords);
+    s->count = PyTuple_Size(parameters);
+    s->positional = s->count - PyTuple_Size(s->keywords);
     if (s->count > PARAMETERS_MAX || s->positional < 0) {
         PyErr_Format(PyExc_TypeError, "a method can have %d parameters", PARAMETERS_MAX);
         return -1;
@@ -92,7 +92,7 @@ static int read_signature(signature *s, const dlab_policy_method *m, PyObject *i
     if (s->positional == s->count) s->keywords = NULL;
     if ((s->parameters = dlab_alloc(ctx, (size_t)s->count + 1, sizeof(parameter))) == NULL) return -1;
     for (Py_ssize_t i = 0; i < s->count; i++)
-        if (read_parameter(&s->parameters[i], m, PyTuple_GET_ITEM(parameters, i)) < 0) return -1;
+        if (read_parameter(&s->parameters[i], m, PyTuple_GetItem(parameters, i)) < 0) return -1;
     return 0;
 }
 
@@ -146,8 +146,7 @@ static PyObject *invoke(python_site *s, const dlab_policy *policy, PyObject *fun
     }
     if (n == sig->count) {
         s->stream->rng = policy->rng;
-        result = PyObject_Vectorcall(function, values,
-                                     (size_t)sig->positional | PY_VECTORCALL_ARGUMENTS_OFFSET, sig->keywords);
+        result = dlab_py_vectorcall(function, values, sig->positional, sig->keywords);
         s->stream->rng = &s->stream->spare;
     }
     while (n-- > 0) {

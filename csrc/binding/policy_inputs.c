@@ -81,7 +81,7 @@ static PyObject *list_of(PyObject *self, Py_ssize_t start, Py_ssize_t step, Py_s
     for (Py_ssize_t i = 0; list != NULL && i < count; i++) {
         PyObject *item = view_item(self, start + i * step);
         if (item == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, i, item);
+        else dlab_py_fill(list, i, item);
     }
     return list;
 }
@@ -89,7 +89,7 @@ static PyObject *list_of(PyObject *self, Py_ssize_t start, Py_ssize_t step, Py_s
 /* A view as a list; any other object as it is. */
 static PyObject *plain(PyObject *object)
 {
-    const bool is_view = Py_TYPE(object)->tp_dealloc == view_free;
+    const bool is_view = PyType_GetSlot(Py_TYPE(object), Py_tp_dealloc) == DLAB_PY_SLOT(view_free);
     return is_view ? list_of(object, 0, 1, view_length(object)) : Py_NewRef(object);
 }
 
@@ -129,14 +129,14 @@ static PyObject *view_multiply(PyObject *a, PyObject *b) { return on_lists(PyNum
 static PyObject *view_compare(PyObject *self, PyObject *other, int operation)
 {
     PyObject *list = plain(self);
-    if (list != NULL) Py_SETREF(list, PyObject_RichCompare(list, other, operation));
+    if (list != NULL) dlab_py_replace(&list, PyObject_RichCompare(list, other, operation));
     return list;
 }
 
 static PyObject *view_repr(PyObject *self)
 {
     PyObject *list = plain(self);
-    if (list != NULL) Py_SETREF(list, PyObject_Repr(list));
+    if (list != NULL) dlab_py_replace(&list, PyObject_Repr(list));
     return list;
 }
 
@@ -146,15 +146,15 @@ static PyObject *view_iterate(PyObject *self)
     enum { LAZY_FROM = 128 };
     if (view_length(self) >= LAZY_FROM) return PySeqIter_New(self);
     PyObject *list = plain(self);
-    if (list != NULL) Py_SETREF(list, PyObject_GetIter(list));
+    if (list != NULL) dlab_py_replace(&list, PyObject_GetIter(list));
     return list;
 }
 
 static PyObject *list_method(PyObject *self, const char *name, PyObject *args)
 {
     PyObject *result = plain(self);
-    if (result != NULL) Py_SETREF(result, PyObject_GetAttrString(result, name));
-    if (result != NULL) Py_SETREF(result, PyObject_Call(result, args, NULL));
+    if (result != NULL) dlab_py_replace(&result, PyObject_GetAttrString(result, name));
+    if (result != NULL) dlab_py_replace(&result, PyObject_Call(result, args, NULL));
     return result;
 }
 
@@ -195,8 +195,8 @@ int dlab_py_sequence_init(PyObject *module, dlab_py_state *state)
     PyType_Spec spec = {
         .name = "distlab._core.ReadOnlyList",
         .basicsize = sizeof(view),
-        .flags = Py_TPFLAGS_DEFAULT | Py_TPFLAGS_DISALLOW_INSTANTIATION | Py_TPFLAGS_IMMUTABLETYPE |
-                 Py_TPFLAGS_SEQUENCE,
+        /* Not immutable: Sequence.register has to mark it as a sequence for `match`. */
+        .flags = Py_TPFLAGS_DEFAULT | Py_TPFLAGS_DISALLOW_INSTANTIATION,
         .slots = slots,
     };
     state->sequence = PyType_FromModuleAndSpec(module, &spec, NULL);

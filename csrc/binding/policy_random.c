@@ -16,7 +16,7 @@ static PyObject *general(PyObject *self, const char *name, PyObject *const *args
                          PyObject *names)
 {
     PyObject *result = PyObject_CallFunction(((dlab_py_stream *)self)->general, "Os", self, name);
-    if (result != NULL) Py_SETREF(result, PyObject_Vectorcall(result, args, (size_t)n, names));
+    if (result != NULL) dlab_py_replace(&result, dlab_py_call(result, args, n, names));
     return result;
 }
 
@@ -30,7 +30,7 @@ static Py_ssize_t natural(PyObject *object)
 /* The length of a list, tuple, range or input; otherwise -1. */
 static Py_ssize_t length_of(PyObject *object)
 {
-    const Py_ssize_t n = PyType_HasFeature(Py_TYPE(object), Py_TPFLAGS_SEQUENCE) ? PyObject_Size(object) : -1;
+    const Py_ssize_t n = dlab_py_is_sequence(object) ? PyObject_Size(object) : -1;
     if (n < 0) PyErr_Clear();
     return n;
 }
@@ -66,7 +66,7 @@ static PyObject *stream_uniform(PyObject *self, PyObject *const *args, Py_ssize_
     double ends[2];
     if (names != NULL || n != 2) return general(self, "uniform", args, n, names);
     for (int k = 0; k < 2; k++) {
-        if (PyFloat_CheckExact(args[k])) ends[k] = PyFloat_AS_DOUBLE(args[k]);
+        if (PyFloat_CheckExact(args[k])) ends[k] = PyFloat_AsDouble(args[k]);
         else if (PyLong_CheckExact(args[k])) ends[k] = PyLong_AsDouble(args[k]);
         else return general(self, "uniform", args, n, names);
         if (ends[k] == -1 && PyErr_Occurred()) return NULL;
@@ -105,8 +105,8 @@ static PyObject *stream_sample(PyObject *self, PyObject *const *args, Py_ssize_t
 {
     const bool usual = names == NULL
                            ? n == 2
-                           : n == 1 && PyTuple_GET_SIZE(names) == 1 &&
-                                 PyUnicode_CompareWithASCIIString(PyTuple_GET_ITEM(names, 0), "k") == 0;
+                           : n == 1 && PyTuple_Size(names) == 1 &&
+                                 PyUnicode_CompareWithASCIIString(PyTuple_GetItem(names, 0), "k") == 0;
     const Py_ssize_t size = usual ? length_of(args[0]) : -1, k = usual ? natural(args[1]) : -1;
     if (k < 0 || k > size || k > SAMPLE_MAX) return general(self, "sample", args, n, names);
     Py_ssize_t taken[SAMPLE_MAX] = { 0 };
@@ -115,7 +115,7 @@ static PyObject *stream_sample(PyObject *self, PyObject *const *args, Py_ssize_t
     for (Py_ssize_t i = 0; list != NULL && i < k; i++) {
         PyObject *item = PySequence_GetItem(args[0], taken[i]);
         if (item == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, i, item);
+        else dlab_py_fill(list, i, item);
     }
     return list;
 }

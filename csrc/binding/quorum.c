@@ -53,13 +53,13 @@ static const char *text_of(PyObject *object)
 
 static int take_names(dlab_node_names *names, PyObject *given)
 {
-    const Py_ssize_t count = PyTuple_GET_SIZE(given);
+    const Py_ssize_t count = PyTuple_Size(given);
     if (count > DLAB_QUORUM_NODES_MAX) {
         PyErr_Format(PyExc_ValueError, "a quorum system has at most %d nodes", DLAB_QUORUM_NODES_MAX);
         return -1;
     }
     for (; names->count < count; names->count++) {
-        const char *text = text_of(PyTuple_GET_ITEM(given, names->count));
+        const char *text = text_of(PyTuple_GetItem(given, names->count));
         if (text == NULL) return -1;
         (void)snprintf(names->text[names->count], sizeof names->text[0], "%s", text);
     }
@@ -70,13 +70,13 @@ static PyObject *read_all(quorum_call *c, PyObject *texts)
 {
     PyObject *list = PyList_New(0), *names = NULL;
     dlab_sets sets;
-    for (Py_ssize_t i = 0; list != NULL && i < 2 * PyTuple_GET_SIZE(texts); i++) {
+    for (Py_ssize_t i = 0; list != NULL && i < 2 * PyTuple_Size(texts); i++) {
         /* Two passes: the first only collects the names of all nodes. */
-        const Py_ssize_t at = i % PyTuple_GET_SIZE(texts);
-        const char *text = text_of(PyTuple_GET_ITEM(texts, at));
+        const Py_ssize_t at = i % PyTuple_Size(texts);
+        const char *text = text_of(PyTuple_GetItem(texts, at));
         memset(&c->formula, 0, sizeof c->formula);
         if (text == NULL || dlab_formula_read(&c->formula, &c->names, text, &c->err)) goto fail;
-        if (i < PyTuple_GET_SIZE(texts)) continue;
+        if (i < PyTuple_Size(texts)) continue;
         if (dlab_sets_open(&sets, c->names.count, &c->arena, &c->err)) goto fail;
         dlab_sets_of_formula(&sets, &c->formula, NULL);
         PyObject *found = minimal_of(c, &sets);
@@ -88,7 +88,7 @@ static PyObject *read_all(quorum_call *c, PyObject *texts)
     for (int32_t i = 0; names != NULL && i < c->names.count; i++) {
         PyObject *name = PyUnicode_FromString(c->names.text[i]);
         if (name == NULL) goto fail;
-        PyTuple_SET_ITEM(names, i, name);
+        dlab_py_fill(names, i, name);
     }
     if (names != NULL && list != NULL) return Py_BuildValue("(NN)", names, list);
 fail:
@@ -133,7 +133,7 @@ static PyObject *core_quorum_derive(PyObject *module, PyObject *args)
     }
     result = close_call(c, module, result);
 done:
-    Py_XDECREF(masks);
+    Py_XDECREF((PyObject *)masks);
     return result;
 }
 

@@ -156,7 +156,7 @@ static int visit_applies(rows_call *call, size_t index, void *data)
 static int append_inapplicable(rows_call *call, applies_call *a, PyObject *name, PyObject *list)
 {
     const dlab_model *model = call->info->model;
-    const char *text = PyUnicode_AsUTF8(name);
+    const char *text = dlab_py_utf8(name);
     if (text == NULL) return -1;
     a->field = dlab_layout_find(&call->info->params, text, model->name, &call->err);
     if (a->field == NULL || dlab_condition_open(&a->condition, model, text, &call->err)) {
@@ -185,8 +185,8 @@ static PyObject *list_inapplicable(rows_call *call, applies_call *a, PyObject *n
     }
     call->skips_invalid = true;
     PyObject *list = PyList_New(0);
-    for (Py_ssize_t i = 0; list != NULL && i < PyTuple_GET_SIZE(names); i++)
-        if (append_inapplicable(call, a, PyTuple_GET_ITEM(names, i), list) < 0) Py_CLEAR(list);
+    for (Py_ssize_t i = 0; list != NULL && i < PyTuple_Size(names); i++)
+        if (append_inapplicable(call, a, PyTuple_GetItem(names, i), list) < 0) Py_CLEAR(list);
     return list;
 }
 

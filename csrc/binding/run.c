@@ -112,7 +112,7 @@ static PyObject *failures_of(const dlab_sweep *sweep)
                                       : Py_BuildValue("(KsN)", (unsigned long long)failures[i].row,
                                                       dlab_py_code_name(failures[i].error.code), text);
         if (item == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, (Py_ssize_t)i, item);
+        else dlab_py_fill(list, (Py_ssize_t)i, item);
     }
     return list;
 }
@@ -127,7 +127,7 @@ PyObject *dlab_py_account(const dlab_buffer *account)
                           (unsigned long long)e->item, (unsigned long long)e->count,
                           (unsigned long long)e->point, (unsigned long long)e->rep, dlab_py_text(e->text));
         if (item == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, (Py_ssize_t)i, item);
+        else dlab_py_fill(list, (Py_ssize_t)i, item);
     }
     return list;
 }
@@ -331,10 +331,10 @@ static PyObject *core_sweep(PyObject *module, PyObject *args, PyObject *kwargs)
     dlab_py_policies_close(&call->policies);
     dlab_py_pool_close(&call->pool);
     dlab_py_chooser_close(&call->chooser);
-    Py_XDECREF(call->params);
-    Py_XDECREF(call->keys);
-    Py_XDECREF(call->metrics);
-    Py_XDECREF(call->fingerprints);
+    Py_XDECREF((PyObject *)call->params);
+    Py_XDECREF((PyObject *)call->keys);
+    Py_XDECREF((PyObject *)call->metrics);
+    Py_XDECREF((PyObject *)call->fingerprints);
     PyMem_Free(call);
     return result;
 }

@@ -19,7 +19,7 @@ static int read_settings(search_call *call, PyObject *settings)
         return -1;
     }
     while (PyDict_Next(settings, &at, &name, &text)) {
-        const char *n = PyUnicode_AsUTF8(name), *t = n != NULL ? PyUnicode_AsUTF8(text) : NULL;
+        const char *n = dlab_py_utf8(name), *t = n != NULL ? dlab_py_utf8(text) : NULL;
         if (t == NULL) return -1;
         if (dlab_schedule_search_set(&call->search, n, t, &err) == DLAB_OK) continue;
         (void)dlab_py_raise(call->state, &err);

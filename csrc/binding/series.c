@@ -59,7 +59,7 @@ static PyObject *resample(const dlab_py_metrics *m, const dlab_column *column, P
     char *rows = copy ? PyMem_Malloc(count * size + 1) : PyArray_DATA(m->rows);
     if (result == NULL || rows == NULL) {
         if (copy) PyMem_Free(rows);
-        Py_XDECREF(result);
+        Py_XDECREF((PyObject *)result);
         return PyErr_NoMemory();
     }
     double *values = (double *)PyArray_DATA(result);
@@ -98,8 +98,8 @@ static PyObject *core_resample(PyObject *module, PyObject *args)
     PyArrayObject *offsets = column != NULL ? dlab_py_copied(offsets_in, NPY_UINT64, "offsets") : NULL;
     PyArrayObject *times = offsets != NULL ? dlab_py_vector(times_in, NPY_DOUBLE, "times") : NULL;
     if (times != NULL) result = resample(&m, column, offsets, times);
-    Py_XDECREF(offsets);
-    Py_XDECREF(times);
+    Py_XDECREF((PyObject *)offsets);
+    Py_XDECREF((PyObject *)times);
     Py_DECREF(buckets);
     dlab_py_metrics_close(&m);
     return result;

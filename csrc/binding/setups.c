@@ -14,7 +14,7 @@ static PyObject *tables_of(const dlab_pool *pool)
         PyObject *item = Py_BuildValue("(y#n)", t->count > 0 ? t->rows : "",
                                        (Py_ssize_t)(t->count * t->row_size), (Py_ssize_t)t->row_size);
         if (item == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, (Py_ssize_t)i, item);
+        else dlab_py_fill(list, (Py_ssize_t)i, item);
     }
     return list;
 }

@@ -48,8 +48,8 @@ interval_of_two_vectors(PyObject *args, const char *format, const char *first, c
             f(dlab_py_doubles(a), dlab_py_doubles(b), (size_t)PyArray_SIZE(a), confidence);
         result = interval(&v);
     }
-    Py_XDECREF(a);
-    Py_XDECREF(b);
+    Py_XDECREF((PyObject *)a);
+    Py_XDECREF((PyObject *)b);
     return result;
 }
 
@@ -208,9 +208,9 @@ static PyObject *core_fit_scalability(PyObject *module, PyObject *args)
                              : dlab_py_raise(dlab_py_state_of(module), &err);
     PyMem_Free(forecast);
 done:
-    Py_XDECREF(nodes);
-    Py_XDECREF(throughput);
-    Py_XDECREF(at);
+    Py_XDECREF((PyObject *)nodes);
+    Py_XDECREF((PyObject *)throughput);
+    Py_XDECREF((PyObject *)at);
     return result;
 }
 

@@ -138,11 +138,11 @@ static PyObject *core_nearest(PyObject *Py_UNUSED(module), PyObject *args)
     if (!PyArg_ParseTuple(args, "sO:nearest", &wanted, &names_in)) return NULL;
     PyObject *items = PySequence_Tuple(names_in);
     if (items == NULL) return NULL;
-    const Py_ssize_t count = PyTuple_GET_SIZE(items);
+    const Py_ssize_t count = PyTuple_Size(items);
     const char **names = PyMem_Calloc((size_t)count + 1, sizeof *names);
     if (names == NULL || count > INT_MAX) PyErr_NoMemory();
     for (Py_ssize_t i = 0; i < count && !PyErr_Occurred(); i++)
-        names[i] = PyUnicode_AsUTF8(PyTuple_GET_ITEM(items, i));
+        names[i] = dlab_py_utf8(PyTuple_GetItem(items, i));
     if (!PyErr_Occurred()) {
         const char *near = dlab_nearest_name(wanted, names, (int)count);
         result = near != NULL ? PyUnicode_FromString(near) : Py_NewRef(Py_None);

@@ -9,20 +9,13 @@ typedef struct token_object {
 
 static PyObject *token_new(PyTypeObject *type, PyObject *args, PyObject *kwargs)
 {
-    if (PyTuple_GET_SIZE(args) != 0 || (kwargs != NULL && PyDict_GET_SIZE(kwargs) != 0)) {
+    if (PyTuple_Size(args) != 0 || (kwargs != NULL && PyDict_Size(kwargs) != 0)) {
         PyErr_SetString(PyExc_TypeError, "Token() takes no arguments");
         return NULL;
     }
-    token_object *self = (token_object *)type->tp_alloc(type, 0);
+    token_object *self = (token_object *)PyType_GenericAlloc(type, 0);
     if (self != NULL) atomic_init(&self->token.cancelled, 0);
     return (PyObject *)self;
-}
-
-static void token_dealloc(PyObject *self)
-{
-    PyTypeObject *type = Py_TYPE(self);
-    type->tp_free(self);
-    Py_DECREF(type);
 }
 
 static PyObject *token_cancel(PyObject *self, PyObject *Py_UNUSED(ignored))
@@ -61,7 +54,7 @@ int dlab_py_token_init(PyObject *module, dlab_py_state *state)
           DLAB_PY_SLOT("Token()\n--\n\nA cancel token: any thread may cancel; the sweep that holds it stops "
                        "within 100 ms.") },
         { Py_tp_new, DLAB_PY_SLOT(token_new) },
-        { Py_tp_dealloc, DLAB_PY_SLOT(token_dealloc) },
+        { Py_tp_dealloc, DLAB_PY_SLOT(dlab_py_free_instance) },
         { Py_tp_repr, DLAB_PY_SLOT(token_repr) },
         { Py_tp_methods, token_methods },
         { Py_tp_getset, token_properties },

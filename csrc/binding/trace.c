@@ -77,7 +77,7 @@ static PyObject *lines_of(const dlab_trace_schema *schema, const records *r)
     for (size_t k = 0; list != NULL && k < r->count; k++) {
         PyObject *line = line_of(schema, roles, nodes, &r->at[k]);
         if (line == NULL) Py_CLEAR(list);
-        else PyList_SET_ITEM(list, (Py_ssize_t)k, line);
+        else dlab_py_fill(list, (Py_ssize_t)k, line);
     }
     PyMem_Free(roles);
     return list;
@@ -138,11 +138,11 @@ static PyObject *core_trace_clocks(PyObject *module, PyObject *args)
 static dlab_label *labels_in(PyObject *schema, const char *name)
 {
     PyObject *list = PyDict_GetItemString(schema, name);
-    const Py_ssize_t count = list != NULL && PyList_Check(list) ? PyList_GET_SIZE(list) : 0;
+    const Py_ssize_t count = list != NULL && PyList_Check(list) ? PyList_Size(list) : 0;
     dlab_label *labels = PyMem_Calloc((size_t)count + 1, sizeof *labels);
     if (labels == NULL) PyErr_NoMemory();
     for (Py_ssize_t k = 0; labels != NULL && k < count; k++) {
-        PyObject *item = PyList_GET_ITEM(list, k);
+        PyObject *item = PyList_GetItem(list, k);
         if (PyTuple_Check(item) ? !PyArg_ParseTuple(item, "szz", &labels[k].name, &labels[k].a, &labels[k].b)
                                 : !PyArg_Parse(item, "s", &labels[k].name)) {
             PyMem_Free(labels);

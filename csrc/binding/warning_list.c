@@ -29,7 +29,7 @@ static void take_warning(void *data, const dlab_warning *found)
     PyEval_RestoreThread(list->gil->thread);
     PyObject *tuple =
         warning_tuple(found, list->row, list->of_guarantees || found->kind == DLAB_WARNING_MODEL);
-    if (tuple == NULL || PyDict_SetDefault(list->first_rows, PyTuple_GET_ITEM(tuple, 0), tuple) == NULL)
+    if (tuple == NULL || dlab_py_set_default(list->first_rows, PyTuple_GetItem(tuple, 0), tuple) == NULL)
         list->raised = true;
     Py_XDECREF(tuple);
     list->gil->thread = PyEval_SaveThread();

@@ -57,6 +57,7 @@ def test_the_source_distribution_is_complete(built):
 
 @pytest.mark.release
 def test_the_wheel_holds_what_users_need(built):
+    assert "-abi3-" in built[1].name
     with zipfile.ZipFile(built[1]) as archive:
         names = archive.namelist()
     for wanted in (
