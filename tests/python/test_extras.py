@@ -5,39 +5,73 @@ from __future__ import annotations
 import importlib.metadata
 import tomllib
 from pathlib import Path
+from types import SimpleNamespace
 
 import pandas
 import pytest
 import scipy
+from packaging.requirements import Requirement
 
 import distlab as dl
+from distlab._base import extras, style
 from distlab._base.checks import need
-from distlab._base.extras import EXTRAS, lacking
+from distlab._base.extras import lacking
 from distlab.cli import doctor
 
 PROJECT = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text())["project"]
 
 
-def required(extra: str) -> dict[str, str]:
-    """What an extra installs on every system, with the oldest versions."""
-    found: dict[str, str] = {}
-    for line in PROJECT["optional-dependencies"][extra]:
-        if line.startswith("distlab["):
-            found |= required(line[len("distlab[") : -1])
-        elif ";" not in line:
-            found[line.partition(">=")[0]] = line.partition(">=")[2]
+def required(extra: str, python: str) -> set[str]:
+    """What an extra installs on a version of Python."""
+    found: set[str] = set()
+    for one in map(Requirement, PROJECT["optional-dependencies"][extra]):
+        if one.marker is None or one.marker.evaluate({"python_version": python}):
+            found |= required(*one.extras, python) if one.name == "distlab" else {one.name}
     return found
 
 
-@pytest.mark.parametrize("extra", EXTRAS)
-def test_the_table_agrees_with_the_package(extra: str) -> None:
-    everything = {pair for libraries in EXTRAS.values() for pair in libraries.items()}
-    assert EXTRAS[extra].items() <= required(extra).items() <= everything
+@pytest.mark.parametrize("extra", sorted(PROJECT["optional-dependencies"].keys() - extras.FOR_DEVELOPERS))
+def test_every_library_has_its_oldest_version(extra: str) -> None:
+    known = {name for table in extras.libraries().values() for name in table}
+    assert extras.libraries()[extra].keys() <= required(extra, "3.11") <= known
 
 
-def test_the_lessons_need_no_hdf5() -> None:
-    assert not {"h5py", "h5netcdf"} & required("notebooks").keys()
-    assert "distlab[sweep]" not in PROJECT["optional-dependencies"]["notebooks"]
+def test_an_installed_package_reads_its_metadata(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    lines = ("numpy>=2.0", 'scipy>=1.99; extra == "studies"', 'pytest>=8; extra == "test"')
+    (tmp_path / "distlab-1.dist-info").mkdir()
+    (tmp_path / "distlab-1.dist-info/METADATA").write_text("".join(f"Requires-Dist: {x}\n" for x in lines))
+    monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.setattr(extras, "ROOT", tmp_path)
+    assert extras.libraries.__wrapped__() == {"studies": {"scipy": "1.99"}}
+
+
+@pytest.mark.parametrize("extra", ["sweep", "notebooks", "docs"])
+def test_netcdf_comes_along_where_it_has_wheels(extra: str) -> None:
+    assert required(extra, "3.14") - required(extra, "3.15") == {"h5py", "h5netcdf"}
+
+
+@pytest.mark.parametrize(
+    ("system", "tool", "command"),
+    [
+        ("linux", "pip", """'/a b/py' -m pip install "PyYAML>=6\""""),
+        ("win32", "pip", """& '/a b/py' -m pip install "PyYAML>=6\""""),
+        ("linux", "uv", """uv pip install --python '/a b/py' "PyYAML>=6\""""),
+        ("linux", "", """'/a b/py' -m ensurepip; '/a b/py' -m pip install "PyYAML>=6\""""),
+        ("emscripten", "", "a browser has only the libraries of its site, so use distlab on your computer"),
+    ],
+)
+def test_the_command_fits_the_installation(system: str, tool: str, command: str) -> None:
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(extras, "sys", SimpleNamespace(platform=system, executable="/a b/py"))
+        patch.setattr("shutil.which", {tool: tool}.get)
+        patch.setattr("importlib.util.find_spec", {tool: tool}.get)
+        assert extras.advice("yaml", "yaml") == f"(part of distlab[yaml]): {command}"
+
+
+def test_plots_warn_of_an_old_matplotlib(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("matplotlib.__version__", "3.8.4")
+    with pytest.warns(dl.DistlabWarning, match=r'3\.8\.4 is installed .* "matplotlib>=3\.9"'):
+        style.require()
 
 
 @pytest.mark.parametrize(
@@ -78,5 +112,6 @@ def test_the_doctor_names_what_is_old_or_missing(monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(importlib.metadata, "version", version)
     monkeypatch.setattr("distlab._pages.cores.available", lambda: False)
     text = " ".join(" ".join(doctor.report()[0]).split())
-    assert "extra quorums scipy 1.14.1 extra studies scipy 1.14.1 is older than 1.15: pip install" in text
-    assert "missing quickjs-ng: pip install 'distlab[notebooks]'" in text and "page core missing" in text
+    assert "extra quorums scipy 1.14.1 extra studies scipy 1.14.1 is older than 1.15: " in text
+    assert 'pip install "scipy>=1.15" extra' in text and 'pip install "quickjs-ng>=0.12" page' in text
+    assert "missing quickjs-ng: " in text and "page core missing" in text

@@ -1,6 +1,7 @@
 """Prints the packages that distlab needs to be built and to run with an extra, for `pip install -r`.
 
-Usage: tools/make/requirements.py EXTRA. The name `pages` stands for the extra `notebooks` without JupyterLab.
+Usage: tools/make/requirements.py EXTRA. The name `pages` stands for the extra `notebooks` without JupyterLab
+and netCDF.
 """
 
 import re
@@ -14,7 +15,7 @@ PROJECT = tomllib.loads((Path(__file__).resolve().parents[2] / "pyproject.toml")
 def of_extra(extra: str) -> list[str]:
     """The requirements of an extra, with those of the extras that it names."""
     if extra == "pages":
-        return [line for line in of_extra("notebooks") if not line.startswith("jupyterlab")]
+        return [line for line in of_extra("notebooks") if not line.startswith(("jupyterlab", "h5"))]
     found = []
     for line in PROJECT["project"]["optional-dependencies"][extra]:
         own = re.fullmatch(r"distlab\[(\w+)\]", line)

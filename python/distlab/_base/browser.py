@@ -96,8 +96,10 @@ def javascript(code: str) -> Callable[[str], str]:
     try:
         import quickjs
     except ImportError as error:
+        from distlab._base.extras import advice
+
         raise ImportError(
-            "captions and still frames need a JavaScript engine: pip install 'distlab[notebooks]'"
+            f"captions and still frames need a JavaScript engine {advice('quickjs', 'notebooks')}"
         ) from error
     engine = quickjs.Context()
     engine.set_memory_limit(SCRIPT_MEMORY_MAX)

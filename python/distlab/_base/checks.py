@@ -249,23 +249,23 @@ def check_budget(budget: object) -> dict[str, int]:
 
 
 def need(module: str, extra: str, *, recent: bool = False) -> ModuleType:
-    """Import an optional library. If it is missing, the error names the extra that installs it.
+    """Import an optional library. If it is missing, the error says how to install it.
 
     A version older than that of the extra may work and gets a warning; with `recent` it is an error.
     """
+    from distlab._base import extras
+
+    library = module.partition(".")[0]
     try:
         found = importlib.import_module(module)
     except ImportError as error:
-        if error.name and error.name.partition(".")[0] != module.partition(".")[0]:
+        if error.name and error.name.partition(".")[0] != library:
             raise
-        text = f'this needs {module}, which is not installed: pip install "distlab[{extra}]"'
+        text = f"this needs {module}, which is not installed {extras.advice(library, extra)}"
         raise ImportError(text, name=module) from None
-    library = module.partition(".")[0]
     version = str(getattr(sys.modules.get(library), "__version__", ""))
-    from distlab._base import extras
-
     if wanted := extras.lacking(library, version, extra):
-        text = f'{library} {wanted} or later, but {version} is installed: pip install "distlab[{extra}]"'
+        text = f"{library} {wanted} or later, but {version} is installed {extras.advice(library, extra)}"
         if recent:
             raise ImportError(f"this needs {text}", name=module)
         warn(f"distlab supports {text}")

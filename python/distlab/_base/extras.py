@@ -1,37 +1,89 @@
-"""The optional libraries by extra, each with its oldest supported version, as in pyproject.toml."""
+"""The optional libraries with their oldest supported versions, and the command that installs them."""
 
 from __future__ import annotations
 
+import functools
+import importlib.util
 import re
+import shlex
+import shutil
+import sys
+from collections.abc import Iterable
+from pathlib import Path
 
-_FRAMES = {"xarray": "2024.6", "pandas": "2.2", "tqdm": "4.60", "cloudpickle": "3.0"}
-EXTRAS = {
-    "sweep": _FRAMES,
-    "quorums": {"scipy": "1.13"},
-    "studies": {"scipy": "1.15"},
-    "caches": {"libcachesim": "0.3.5"},
-    "avro": {"fastavro": "1.14"},
-    "yaml": {"PyYAML": "6"},
-    "zstd": {"zstandard": "0.22"},
-    "otlp": {"opentelemetry-proto": "1.34"},
-    "files": {"openpyxl": "3.1", "pyarrow": "15", "h5netcdf": "1.3", "h5py": "3.10"},
-    "notebooks": {
-        "matplotlib": "3.9",
-        "ipywidgets": "8.1",
-        "anywidget": "0.9",
-        "quickjs-ng": "0.12",
-        "ipykernel": "6.29",
-        "nbclient": "0.10",
-        "nbconvert": "7.16",
-        "jupyterlab": "4.2",
-        "opentelemetry-api": "1.34",
-    },
+FOR_DEVELOPERS = ("test", "real", "docs", "dev")
+PACKAGES = {  # what to install for a module, if that is not only the package of its name
+    "yaml": ("PyYAML",),
+    "quickjs": ("quickjs-ng",),
+    "opentelemetry": ("opentelemetry-proto",),
+    "google": ("protobuf",),
+    "h5netcdf": ("h5netcdf", "h5py"),
+    "ipywidgets": ("ipywidgets", "anywidget"),
 }
+ROOT = Path(__file__).resolve().parent.parent.parent.parent  # of a checkout, if this is one
+
+
+def _requirements() -> list[str]:
+    """What pyproject.toml asks for, as the metadata of an installed package spell it."""
+    if (ROOT / "csrc/binding").is_dir() and (ROOT / "pyproject.toml").is_file():
+        import tomllib
+
+        project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+        extras = project["optional-dependencies"]
+        return [f'{line}; extra == "{extra}"' for extra, lines in extras.items() for line in lines]
+    from importlib import metadata
+
+    try:
+        return metadata.requires("distlab") or []
+    except metadata.PackageNotFoundError:  # a copy of the package's folder
+        return []
+
+
+@functools.cache
+def libraries() -> dict[str, dict[str, str]]:
+    """For each extra, the libraries that it names for every system, with their oldest versions."""
+    found: dict[str, dict[str, str]] = {}
+    for line in _requirements():
+        parts = re.fullmatch(r'([\w.-]+)>=([\d.]+); extra == "(\w+)"', line)
+        if parts and parts[3] not in FOR_DEVELOPERS:
+            found.setdefault(parts[3], {})[parts[1]] = parts[2]
+    return found
+
+
+def _oldest(package: str, extra: str) -> str:
+    tables = (libraries().get(extra, {}), *libraries().values())
+    return next((table[package] for table in tables if package in table), "")
+
+
+def _installer() -> str:
+    """The start of a command that installs into this Python; a bare `pip` may belong to another."""
+    python = shlex.quote(sys.executable)
+    if sys.platform == "win32":  # PowerShell
+        python = "'" + sys.executable.replace("'", "''") + "'"
+    call = f"& {python}" if sys.platform == "win32" else python
+    if importlib.util.find_spec("pip") is not None:
+        return f"{call} -m pip install"
+    if shutil.which("uv"):
+        return f"uv pip install --python {python}"
+    return f"{call} -m ensurepip; {call} -m pip install"
+
+
+def remedy(packages: Iterable[str], extra: str) -> str:
+    """How to get these packages. The command names them and not distlab, which no index has."""
+    if sys.platform == "emscripten":
+        return "a browser has only the libraries of its site, so use distlab on your computer"
+    wanted = (f'"{name}>={oldest}"' if (oldest := _oldest(name, extra)) else name for name in packages)
+    return " ".join((_installer(), *wanted))
+
+
+def advice(library: str, extra: str) -> str:
+    """The end of a message about a library that is missing or too old."""
+    return f"(part of distlab[{extra}]): {remedy(PACKAGES.get(library, (library,)), extra)}"
 
 
 def lacking(library: str, version: str, extra: str) -> str:
     """The version that an extra asks for, if this one of the library is older; else an empty text."""
-    wanted = (_FRAMES | EXTRAS.get(extra, {})).get({"yaml": "PyYAML"}.get(library, library), "")
+    wanted = _oldest(PACKAGES.get(library, (library,))[0], extra)
     given = _numbers(version)
     return wanted if given and (*given, 0, 0) < _numbers(wanted) else ""
 

@@ -17,9 +17,9 @@ from collections.abc import Iterable
 from types import ModuleType
 from typing import Any
 
-from distlab._base import digest
+from distlab._base import digest, extras
 
-ADVICE = 'pip install "distlab[sweep]", which includes cloudpickle, or move it to a module that you import'
+ADVICE = "move it to a module that you import, or install cloudpickle"
 
 
 class CannotSend(Exception):
@@ -34,7 +34,8 @@ class _ByName(pickle.Pickler):
             name = value.__qualname__
             if value.__module__ == "__main__" or "<" in name:
                 where = "inside a function or as a lambda" if "<" in name else "in a notebook or script"
-                raise CannotSend(f"{name.rpartition('<locals>.')[2]} is defined {where}; {ADVICE}")
+                advice = f"{ADVICE} {extras.advice('cloudpickle', 'sweep')}"
+                raise CannotSend(f"{name.rpartition('<locals>.')[2]} is defined {where}; {advice}")
         return NotImplemented
 
 

@@ -18,7 +18,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab._base import fonts, labels, measured, verbatim
 from distlab._base.aliases import FilePath, JsonObject
-from distlab._base.checks import boolean
+from distlab._base.checks import boolean, need
+from distlab._base.extras import advice
 from distlab._base.files import check_folder
 from distlab._base.units import number
 
@@ -70,7 +71,8 @@ def require() -> None:
     try:
         import matplotlib.figure  # noqa: F401
     except ImportError as error:
-        raise ImportError("plots need matplotlib: pip install 'distlab[notebooks]'") from error
+        raise ImportError(f"plots need matplotlib {advice('matplotlib', 'notebooks')}") from error
+    need("matplotlib", "notebooks")  # warns of an old version
 
 
 class Picture:

@@ -12,7 +12,7 @@ from typing import Any
 
 from distlab import _core
 from distlab._base.descriptors import describe
-from distlab._base.extras import EXTRAS, lacking
+from distlab._base.extras import lacking, libraries, remedy
 from distlab._pages import cores
 
 PACKAGE = Path(__file__).resolve().parent.parent
@@ -74,7 +74,7 @@ def report() -> tuple[list[str], bool]:
     if flags:
         facts.append(("build", str(flags)))
     lines = [f"{name:<9} {value}" for name, value in facts]
-    lines += [f"{'extra ' + extra:<16} {_extra(extra, names)}" for extra, names in EXTRAS.items()]
+    lines += [f"{'extra ' + extra:<16} {_extra(extra, names)}" for extra, names in libraries().items()]
     lines.append(f"{'page core':<16} {'installed' if cores.available() else NO_PAGE_CORE}")
     for name, value in config().items():
         if isinstance(value, Exception):
@@ -91,7 +91,7 @@ def report() -> tuple[list[str], bool]:
 def _extra(extra: str, names: Iterable[str]) -> str:
     from importlib.metadata import PackageNotFoundError, version
 
-    have, missing, old = [], [], []
+    have, missing, old = [], [], {}
     for name in names:
         try:
             found = version(name)
@@ -100,10 +100,12 @@ def _extra(extra: str, names: Iterable[str]) -> str:
             continue
         have.append(f"{name} {found}")
         if wanted := lacking(name, found, extra):
-            old.append(f"{name} {found} is older than {wanted}")
-    if missing:
-        old.insert(0, f"missing {', '.join(missing)}")
-    return f"{'; '.join(old)}: pip install 'distlab[{extra}]'" if old else ", ".join(have)
+            old[name] = f"{name} {found} is older than {wanted}"
+    faults = [f"missing {', '.join(missing)}"] if missing else []
+    faults += old.values()
+    if "h5py" in missing:
+        faults.append("only netCDF needs h5py, whose build needs HDF5 where it has no wheel")
+    return f"{'; '.join(faults)}: {remedy([*missing, *old], extra)}" if faults else ", ".join(have)
 
 
 def _stream() -> tuple[str, bool]:

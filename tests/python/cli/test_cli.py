@@ -4,6 +4,7 @@ import csv
 import io
 import json
 import os
+import shlex
 import signal
 import subprocess
 import sys
@@ -317,7 +318,7 @@ def test_doctor_notices_a_wrong_stream(inside, monkeypatch):
 
 def test_missing_extra_names_the_pip_line():
     assert doctor._extra("sweep", ("numpy", "no_such_package")) == (
-        "missing no_such_package: pip install 'distlab[sweep]'"
+        f"missing no_such_package: {shlex.quote(sys.executable)} -m pip install no_such_package"
     )
 
 

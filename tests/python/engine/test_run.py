@@ -201,7 +201,7 @@ def test_missing_extras_say_which(monkeypatch):
     for name in ("xarray", "pandas"):
         monkeypatch.setitem(sys.modules, name, None)
     run = dl.run(STATION, jobs=100)
-    with pytest.raises(ImportError, match=r'pip install "distlab\[sweep\]"'):
+    with pytest.raises(ImportError, match=r'distlab\[sweep\].* pip install "\w+>='):
         _ = run.dataset
-    with pytest.raises(ImportError, match=r'pip install "distlab\[sweep\]"'):
+    with pytest.raises(ImportError, match=r'distlab\[sweep\].* pip install "\w+>='):
         run.frame()

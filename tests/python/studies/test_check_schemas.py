@@ -254,4 +254,4 @@ def test_the_command_line_and_its_page(capsys):
 def test_without_fastavro_there_is_one_clear_error(monkeypatch, capsys):
     monkeypatch.setitem(sys.modules, "fastavro", None)
     assert main(["check-schemas", str(EXAMPLES)]) == 2
-    assert 'pip install "distlab[avro]"' in capsys.readouterr().err
+    assert 'pip install "fastavro>=' in capsys.readouterr().err

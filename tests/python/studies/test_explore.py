@@ -13,6 +13,7 @@ import pytest
 
 import distlab as dl
 import probe
+from distlab._base.extras import advice
 from distlab._inputs.literal import literal
 from distlab._live import listing
 from distlab._live.spec import settings
@@ -445,7 +446,7 @@ def test_no_pyplot_and_no_ipywidgets():
     assert out.returncode == 0, out.stderr
     assert (
         out.stdout.strip()
-        == 'this needs ipywidgets, which is not installed: pip install "distlab[notebooks]"'
+        == f"this needs ipywidgets, which is not installed {advice('ipywidgets', 'notebooks')}"
     )
 
 
