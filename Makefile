@@ -12,7 +12,7 @@ MODELS := $(shell sed -n 's/^X(dlab_\([a-z0-9]*\)_\(.*\))/\1.\2/p' csrc/app/regi
 .DELETE_ON_ERROR:
 .PHONY: run lab bench bugs soak book playground generate generate-check fingerprints properties conditions intervals scenes format clean
 
-include tools/make/core.mk tools/make/install.mk tools/make/page.mk tools/make/test.mk
+include tools/make/core.mk tools/make/install.mk tools/make/page.mk tools/make/browser.mk tools/make/test.mk
 
 # A warning of an unknown compiler is no reason to stop a user.
 run lab book playground install: export WERROR =

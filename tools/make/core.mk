@@ -15,7 +15,8 @@ FLAGS_asan = -O1 -g1 -fno-omit-frame-pointer -fsanitize=address,undefined,float-
 LINK_asan  = -no-pie $(shell $(CC) -fuse-ld=gold -Wl,--version 2>/dev/null | grep -q 'GNU gold' && echo -fuse-ld=gold)
 FLAGS_tsan = -O1 -g1 -fno-omit-frame-pointer -fsanitize=thread
 WARNINGS = -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes $(WERROR)
-FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -fPIC -pthread -pipe -Icsrc/include -Icsrc \
+PTHREAD = -pthread
+FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -fPIC $(PTHREAD) -pipe -Icsrc/include -Icsrc \
         $(FLAGS_$(VARIANT))
 
 # csrc/units.txt says which files are compiled together, and with which optimisation. setup.py reads it too.

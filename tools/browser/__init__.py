@@ -1,0 +1,1 @@
+"""Builds distlab for Pyodide, the Python of notebooks in the browser."""

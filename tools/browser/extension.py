@@ -1,0 +1,77 @@
+"""Compiles the extension for Pyodide, and packs distlab's wheel.
+
+The binding uses only Python's stable ABI. So the headers of the Python that runs this script serve, with
+the sizes of types that Pyodide reports. pyodide-build would need Pyodide's version of Python, and GitHub.
+"""
+
+import re
+import sys
+import sysconfig
+import tempfile
+from email import message_from_bytes
+from fnmatch import fnmatchcase
+from pathlib import Path
+from zipfile import ZipFile
+
+from browser import wheels
+from browser.common import ROOT, run
+from browser.distribution import Distribution
+from browser.toolchain import Emscripten
+
+# The whole core for pages stays, and does the work of the smaller ones.
+LEFT_OUT = ("*.pyi", "distlab/_live/core-*.wasm.gz")
+
+
+def files_in(folder: Path) -> dict[str, bytes]:
+    """All files below a folder, by their relative names."""
+    paths = filter(Path.is_file, folder.rglob("*"))
+    return {path.relative_to(folder).as_posix(): path.read_bytes() for path in paths}
+
+
+def pyconfig(pyodide: Distribution) -> str:
+    """The text of pyconfig.h, from the record of the build in Pyodide's standard library."""
+    with ZipFile(pyodide.folder / "python_stdlib.zip") as library:
+        name = next(name for name in library.namelist() if fnmatchcase(name, "_sysconfigdata*.py"))
+        found = re.findall(r"'((?:HAVE|SIZEOF|ALIGNOF|WITH)_\w+)': ([1-9]\d*)", library.read(name).decode())
+    return "".join(f"#define {name} {value}\n" for name, value in [("_GNU_SOURCE", "1"), *found])
+
+
+def write_headers(folder: Path, pyodide: Distribution, numpy: Path) -> None:
+    """The headers of Python and NumPy. Those that did not change keep their dates, for make."""
+    headers = files_in(Path(sysconfig.get_path("include"))) | {"pyconfig.h": pyconfig(pyodide).encode()}
+    for name, data in wheels.read(numpy).items():
+        if inner := name.partition("numpy/_core/include/")[2]:
+            headers[inner] = data
+    for name, data in headers.items():
+        path = folder / name
+        if not path.exists() or path.read_bytes() != data:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_bytes(data)
+
+
+def compile_modules(emscripten: Emscripten, pyodide: Distribution, numpy: Path, jobs: int) -> Path:
+    """The folder with _core.abi3.so and fingerprints.so. Each version of Emscripten has its own."""
+    variant = f"emscripten-{emscripten.version}"
+    folder = ROOT / "build/c" / variant
+    write_headers(folder / "include", pyodide, numpy)
+    print("compiling the core for Pyodide; the first time, this takes a few minutes")
+    make = ("make", "-s", f"-j{jobs}", f"VARIANT={variant}", "CFLAGS=", *emscripten.make_variables())
+    run("compile the core", *make, "side-modules", env=emscripten.environment | {"MAKEFLAGS": ""})
+    return folder
+
+
+def pack(folder: Path, pyodide: Distribution) -> Path:
+    """The wheel: the extension in this folder, and the files and metadata that setup.py gives every wheel."""
+    with tempfile.TemporaryDirectory() as scratch:
+        steps = ("egg_info", "--egg-base", scratch, "build_py", "--build-lib", f"{scratch}/lib")
+        run("collect the files of the package", sys.executable, "setup.py", "-q", *steps)
+        files = files_in(Path(scratch, "lib"))
+        metadata = Path(scratch, "distlab.egg-info/PKG-INFO").read_bytes()
+    files = {name: data for name, data in files.items() if not any(fnmatchcase(name, p) for p in LEFT_OUT)}
+    python = "cp" + "".join(pyodide.python.split(".")[:2])
+    wheel = folder / f"distlab-{message_from_bytes(metadata)['Version']}-{python}-abi3-{pyodide.platform}.whl"
+    files["distlab/_core.abi3.so"] = (folder / "_core.abi3.so").read_bytes()
+    files[f"{wheels.info_folder(wheel)}/METADATA"] = metadata
+    files[f"{wheels.info_folder(wheel)}/licenses/LICENSE"] = (ROOT / "LICENSE").read_bytes()
+    wheels.write(wheel, files)
+    return wheel

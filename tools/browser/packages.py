@@ -1,0 +1,128 @@
+"""Selects the packages that notebooks need, and writes a Pyodide folder with only those."""
+
+import importlib.metadata
+import json
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name, parse_wheel_filename
+
+from browser import wheels
+from browser.common import SETTINGS, BuildError, replacing, run
+from browser.distribution import DOWNLOADS, LOCK, RUNTIME, Distribution, Entry, sha256
+
+PACKAGES: dict[str, list[str]] = SETTINGS["packages"]
+PYPI = DOWNLOADS / "pypi"
+
+
+def downloaded(need: Requirement) -> Path | None:
+    """The newest wheel from PyPI that is here already and meets a requirement."""
+    found = {}
+    for path in PYPI.glob("*.whl"):
+        name, version, _, _ = parse_wheel_filename(path.name)
+        if name == canonicalize_name(need.name) and need.specifier.contains(version, prereleases=True):
+            found[version] = path
+    return found[max(found)] if found else None
+
+
+def pip_download(needs: list[Requirement], python: str, platform: str) -> None:
+    """Download wheels without their dependencies, which pip would choose for this machine."""
+    PYPI.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=PYPI) as scratch:
+        run(
+            "download packages from PyPI",
+            *(sys.executable, "-m", "pip", "download", "-qq", "--disable-pip-version-check", "--no-deps"),
+            *("--only-binary=:all:", "--python-version", python, "--platform", platform, "-d", scratch),
+            *(f"{need.name}{need.specifier}" for need in needs),
+        )
+        for path in list(Path(scratch).iterdir()):
+            name, version, _ = path.name.split("-", 2)
+            if canonicalize_name(name) in PACKAGES["without_extensions"]:
+                files = {file: data for file, data in wheels.read(path).items() if not file.endswith(".so")}
+                wheels.write(PYPI / f"{name}-{version}-py3-none-any.whl", files)
+            else:
+                path.replace(PYPI / path.name)
+
+
+class Selection:
+    """Packages with all that they depend on. With `pypi_only`, none is taken from the distribution."""
+
+    def __init__(self, pyodide: Distribution, *, pypi_only: bool) -> None:
+        self.pyodide, self.pypi_only = pyodide, pypi_only
+        self.entries: dict[str, Entry] = {}
+        self.files: dict[str, Path] = {}
+
+    def add(self, needs: list[Requirement]) -> None:
+        """Add these packages, then their dependencies."""
+        wanted: dict[str, Requirement] = {}
+        for need in needs:
+            if (name := str(canonicalize_name(need.name))) not in self.entries:
+                wanted.setdefault(name, Requirement(name)).specifier &= need.specifier
+        further, from_pypi = [], []
+        for name, need in wanted.items():
+            if name in self.pyodide.packages and not self.pypi_only:
+                self.entries[name], self.files[name] = self.pyodide.packages[name], self.pyodide.file(name)
+                further += [Requirement(other) for other in self.entries[name]["depends"]]
+            else:
+                from_pypi.append(self.pinned(need))
+        for wheel in self.download(from_pypi):
+            further += self.add_wheel(wheel)
+        for need in needs:
+            version = self.entries[canonicalize_name(need.name)]["version"]
+            if not need.specifier.contains(version, prereleases=True):
+                raise BuildError(f"notebooks need {need}, but the version for Pyodide is {version}")
+        if further:
+            self.add(further)
+
+    def pinned(self, need: Requirement) -> Requirement:
+        """What to ask PyPI for. Tests get the versions that a site would have, where PyPI has them."""
+        if need.name in PACKAGES["as_installed"]:
+            return Requirement(f"{need.name}=={importlib.metadata.version(need.name)}")
+        entry = self.pyodide.packages.get(need.name)
+        if entry and entry["file_name"].endswith("-any.whl"):
+            return Requirement(f"{need.name}=={entry['version']}")
+        return need
+
+    def download(self, needs: list[Requirement]) -> list[Path]:
+        """Their wheels from PyPI."""
+        missing: dict[str, list[Requirement]] = {}
+        for need in needs:
+            if not downloaded(need):
+                native = need.name in PACKAGES["without_extensions"]
+                platform = "manylinux_2_28_x86_64" if native else self.pyodide.platform
+                missing.setdefault(platform, []).append(need)
+        for platform, group in missing.items():
+            pip_download(group, self.pyodide.python, platform)
+        return [path for need in needs if (path := downloaded(need))]
+
+    def add_wheel(self, wheel: Path) -> list[Requirement]:
+        """Add one wheel, and return what it needs."""
+        name, version, _, _ = parse_wheel_filename(wheel.name)
+        needs = wheels.requirements(wheel, self.pyodide.python)
+        depends = {str(canonicalize_name(need.name)) for need in needs} - set(PACKAGES["left_out"])
+        if name in self.pyodide.packages:  # Pyodide drops dependencies that a browser can do without
+            depends &= set(map(canonicalize_name, self.pyodide.packages[name]["depends"]))
+        self.files[name] = wheel
+        self.entries[name] = Entry(
+            name=name,
+            version=str(version),
+            file_name=wheel.name,
+            sha256=sha256(wheel),
+            depends=sorted(depends),
+            imports=wheels.imports(wheel),
+            install_dir="site",
+            package_type="package",
+        )
+        return [need for need in needs if canonicalize_name(need.name) in depends]
+
+    def write(self, folder: Path, *others: Path) -> None:
+        """Replace the folder by one with the runtime, the packages, their lock file and the other files."""
+        lock = {"info": self.pyodide.info, "packages": self.entries}
+        with replacing(folder) as new:
+            new.mkdir()
+            for path in (*(self.pyodide.folder / name for name in RUNTIME), *self.files.values(), *others):
+                shutil.copyfile(path, new / path.name)
+            (new / LOCK).write_text(json.dumps(lock, sort_keys=True), encoding="utf-8")

@@ -1,0 +1,39 @@
+# distlab for Pyodide, the Python of notebooks in the browser; tools/browser does the work.
+# PYODIDE=FOLDER names a full distribution of Pyodide, to be used in place of downloads.
+BROWSER_BUILD = $(BIN)/python -u tools/browser --jobs $(JOBS) $(if $(PYODIDE),--pyodide '$(PYODIDE)')
+
+.PHONY: emsdk pyodide pyodide-for-tests side-modules
+emsdk: $(VENV)/.needs-docs
+	@$(BROWSER_BUILD) emsdk
+
+pyodide: $(VENV)/.docs
+	@$(BROWSER_BUILD) site
+
+pyodide-for-tests: $(VENV)/.test
+	@$(BROWSER_BUILD) tests
+
+# tools/browser calls make again for this part, with CC, AR and EMCC, and with headers in $(OUT)/include.
+ifneq ($(filter emscripten-%,$(VARIANT)),)
+FLAGS_$(VARIANT) = $(LEVEL)
+# Pyodide has no shared memory.
+PTHREAD  =
+WARNINGS =
+BINDING  = $(patsubst %.c,$(OUT)/%.o,$(wildcard csrc/binding/*.c))
+SIDE_MODULE = $(EMCC) -sSIDE_MODULE=2 -Wl,--strip-all,--compress-relocations
+
+side-modules: $(OUT)/_core.abi3.so $(OUT)/fingerprints.so
+
+$(BINDING) $(OUT)/tests/models/fingerprints.o: $(OUT)/%.o: %.c
+	@mkdir -p $(@D)
+	$(CC) $(FLAGS) -DNDEBUG -I$(OUT)/include -MMD -MP -c $< -o $@
+
+$(OUT)/_core.abi3.so: $(BINDING) $(LIBRARY)
+	$(SIDE_MODULE) -sEXPORTED_FUNCTIONS=_PyInit__core $^ -o $@
+
+# Tests load this program into Pyodide, so that it computes with the C library that notebooks have.
+$(OUT)/tests/models/fingerprints.o: FLAGS += -Dmain=fingerprints -fvisibility=default
+$(OUT)/fingerprints.so: $(OUT)/tests/models/fingerprints.o $(LIBRARY)
+	$(SIDE_MODULE) -sEXPORTED_FUNCTIONS=_fingerprints $^ -o $@
+
+-include $(BINDING:.o=.d) $(OUT)/tests/models/fingerprints.d
+endif
