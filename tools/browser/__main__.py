@@ -30,11 +30,12 @@ def build(pyodide: Distribution, jobs: int, *, tests: bool) -> None:
         names += PACKAGES["distribution_only"]
     selection.add([Requirement(name) for name in names])
     modules = extension.compile_modules(emscripten, pyodide, selection.files["numpy"], jobs)
-    wheel = extension.pack(modules, pyodide)
-    selection.add(selection.add_wheel(wheel))
+    for wheel in extension.pack(modules, pyodide):
+        selection.add(selection.add_wheel(wheel))
+        print(f"{wheel.name}: {wheel.stat().st_size / 1e6:.1f} MB")
     folder = BUILD / ("tests" if tests else "pyodide")
     selection.write(folder, *([modules / "fingerprints.so"] if tests else []))
-    print(f"{folder}: {len(selection.files)} packages; distlab has {wheel.stat().st_size / 1e6:.1f} MB")
+    print(f"wrote {folder}, with {len(selection.files)} packages")
 
 
 def main() -> int:

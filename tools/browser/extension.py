@@ -18,8 +18,8 @@ from browser.common import ROOT, run
 from browser.distribution import Distribution
 from browser.toolchain import Emscripten
 
-# The whole core for pages stays, and does the work of the smaller ones.
-LEFT_OUT = ("*.pyi", "distlab/_live/core-*.wasm.gz")
+# Only old copies of lessons and saved pages need these. `load_part` in _base/browser.py gets them then.
+PARTS = {"distlab_archive": "distlab/_archive/*.json", "distlab_page_cores": "distlab/_live/*.wasm.gz"}
 
 
 def files_in(folder: Path) -> dict[str, bytes]:
@@ -60,18 +60,30 @@ def compile_modules(emscripten: Emscripten, pyodide: Distribution, numpy: Path, 
     return folder
 
 
-def pack(folder: Path, pyodide: Distribution) -> Path:
-    """The wheel: the extension in this folder, and the files and metadata that setup.py gives every wheel."""
+def package_files() -> tuple[dict[str, bytes], bytes]:
+    """The files and the metadata that setup.py gives every wheel."""
     with tempfile.TemporaryDirectory() as scratch:
         steps = ("egg_info", "--egg-base", scratch, "build_py", "--build-lib", f"{scratch}/lib")
         run("collect the files of the package", sys.executable, "setup.py", "-q", *steps)
-        files = files_in(Path(scratch, "lib"))
-        metadata = Path(scratch, "distlab.egg-info/PKG-INFO").read_bytes()
-    files = {name: data for name, data in files.items() if not any(fnmatchcase(name, p) for p in LEFT_OUT)}
-    python = "cp" + "".join(pyodide.python.split(".")[:2])
-    wheel = folder / f"distlab-{message_from_bytes(metadata)['Version']}-{python}-abi3-{pyodide.platform}.whl"
+        return files_in(Path(scratch, "lib")), Path(scratch, "distlab.egg-info/PKG-INFO").read_bytes()
+
+
+def pack(folder: Path, pyodide: Distribution) -> list[Path]:
+    """distlab's wheel with the extension in this folder, and then the wheels of its parts."""
+    files, metadata = package_files()
+    version = message_from_bytes(metadata)["Version"]
+
+    def write(name: str, tag: str, content: dict[str, bytes], about: bytes) -> Path:
+        wheel = folder / f"{name}-{version}-{tag}.whl"
+        info, terms = wheels.info_folder(wheel), (ROOT / "LICENSE").read_bytes()
+        wheels.write(wheel, content | {f"{info}/METADATA": about, f"{info}/licenses/LICENSE": terms})
+        return wheel
+
+    parts = []
+    for part, pattern in PARTS.items():
+        if content := {name: files.pop(name) for name in list(files) if fnmatchcase(name, pattern)}:
+            about = f"Metadata-Version: 2.1\nName: {part}\nVersion: {version}\n".encode()
+            parts.append(write(part, "py3-none-any", content | {f"{part}.py": b""}, about))
     files["distlab/_core.abi3.so"] = (folder / "_core.abi3.so").read_bytes()
-    files[f"{wheels.info_folder(wheel)}/METADATA"] = metadata
-    files[f"{wheels.info_folder(wheel)}/licenses/LICENSE"] = (ROOT / "LICENSE").read_bytes()
-    wheels.write(wheel, files)
-    return wheel
+    python = "cp" + "".join(pyodide.python.split(".")[:2])
+    return [write("distlab", f"{python}-abi3-{pyodide.platform}", files, metadata), *parts]

@@ -192,6 +192,17 @@ class Libraries:
         return content
 
 
+def has_part(name: str) -> bool:
+    """Does Pyodide offer these files of distlab as a package of their own? Few notebooks need them."""
+    return ACTIVE and importlib.util.find_spec(f"distlab_{name}") is not None
+
+
+def load_part(name: str) -> None:
+    """Download such files to their usual place in the package, once."""
+    if has_part(name):
+        importlib.import_module(f"distlab_{name}")
+
+
 def load_libraries_on_import() -> None:
     """Install the finder, except in the main thread of a page, which must not wait for a download."""
     import js

@@ -18,7 +18,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
-from distlab._base import curriculum, late
+from distlab._base import browser, curriculum, late
 from distlab._base.aliases import JsonObject
 
 ARCHIVE = Path(__file__).resolve().parent.parent / "_archive"
@@ -113,6 +113,7 @@ def installed(name: str) -> list[Edition]:
 
 def files(name: str) -> list[Path]:
     """The files of a lesson in the archive, the oldest first. `name` may be a learner's text."""
+    browser.load_part("archive")
     folders = [folder for folder in ARCHIVE.iterdir() if folder.name == name]
     return sorted(path for folder in folders for path in folder.glob("[0-9]*.json"))
 

@@ -6,6 +6,7 @@ import base64
 from pathlib import Path
 
 from distlab import _core
+from distlab._base import browser
 
 HERE = Path(__file__).parent.parent / "_live"
 CORE = HERE / "core.wasm.gz"
@@ -15,7 +16,7 @@ GRAPH = "services.graph"
 
 def available() -> bool:
     """Whether this build has the core for pages."""
-    return CORE.is_file()
+    return CORE.is_file() or browser.has_part("page_cores")
 
 
 def components() -> list[str]:
@@ -31,6 +32,7 @@ def _names_a_system(settings: str) -> bool:
 
 def core_for(settings: str = "") -> Path:
     """The smallest core that has every model which this text names; the whole one if it names none."""
+    browser.load_part("page_cores")
     names = {name for name in _core.models() if name in settings}
     if DRILL in names:  # its core has only the models that the playbooks on a single model run
         own = HERE / "core-drill.wasm.gz"
