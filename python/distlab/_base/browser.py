@@ -40,6 +40,35 @@ def is_kernel(kernel: object) -> bool:
     return type(kernel).__module__.startswith("pyodide_kernel.")
 
 
+def for_page(value: Any) -> Any:
+    """Plain data in a form that reaches the page as JSON would. Pyodide turns None into `undefined`, which
+    JSON drops, and a large integer into a BigInt, which JSON refuses."""
+    if "pyodide_kernel" not in sys.modules:
+        return value
+    from pyodide.ffi import jsnull
+
+    if isinstance(value, dict):
+        return {key: for_page(part) for key, part in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [for_page(part) for part in value]
+    if isinstance(value, int) and abs(value) >= 2**53 - 1:
+        return float(str(value))
+    return jsnull if value is None else value
+
+
+def from_page(value: Any) -> Any:
+    """A message of a widget, with None where Pyodide has its own object for `null`."""
+    if not ACTIVE:
+        return value
+    from pyodide.ffi import jsnull
+
+    if isinstance(value, dict):
+        return {key: from_page(part) for key, part in value.items()}
+    if isinstance(value, list):
+        return [from_page(part) for part in value]
+    return None if value is jsnull else value
+
+
 # In place of threads
 
 
@@ -110,14 +139,26 @@ def javascript(code: str) -> Callable[[str], str]:
 # Libraries
 
 
+def _read_under_node(path: str) -> bytes:
+    import pyodide_js
+
+    folder, _, name = path.rpartition("/")
+    pyodide_js.mountNodeFS(mounted := "/distlab-packages", folder)
+    try:
+        with open(f"{mounted}/{name}", "rb") as file:
+            return file.read()
+    finally:
+        pyodide_js.FS.unmount(mounted)
+
+
 def _download(address: str) -> bytes:
     """Blocks, as an import must. Pyodide's own loader is asynchronous, and not every browser can await it."""
     import js
     from pyodide.ffi import JsException
 
+    if not hasattr(js, "XMLHttpRequest"):
+        return _read_under_node(address)
     try:
-        if not hasattr(js, "XMLHttpRequest"):  # Node.js
-            return js.process.getBuiltinModule("fs").readFileSync(address).to_bytes()
         request = js.XMLHttpRequest.new()
         request.open("GET", address, False)
         request.responseType = "arraybuffer"

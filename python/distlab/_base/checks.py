@@ -206,7 +206,7 @@ def size(name: str, value: object, high: int = 2**50) -> int:
     if isinstance(value, str):
         with naming(name):
             value = _core.quantity(value, "byte")
-    return int(real(name, value, 1, high))
+    return min(int(real(name, value, 1, high)), sys.maxsize)  # on 32 bits, more would wrap around in C
 
 
 def pieces(text: str, separator: str) -> list[str]:

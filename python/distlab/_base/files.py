@@ -21,7 +21,7 @@ from typing import Any, BinaryIO, TextIO, cast
 
 from distlab._base.checks import short
 
-CHARACTERS_MAX = 2**31
+CHARACTERS_MAX = min(2**31, sys.maxsize // 8)
 BLOCK = 2**16  # bytes or characters that are taken from an open file at a time
 REPLACE_PAUSES = (0.01, 0.04, 0.15, 0.3)  # seconds
 MARKS = (

@@ -7,13 +7,14 @@ gzip does.
 from __future__ import annotations
 
 import io
+import sys
 import zlib
 from typing import Any, BinaryIO
 
 from distlab._base.checks import need
 
 PIECE = 1024  # compressed bytes at a time; they expand to at most 32 MiB
-WINDOW_MAX = 2**31  # of zstd --long=31
+WINDOW_MAX = 2**31 if sys.maxsize > 2**31 else 2**30  # of zstd --long=31, which needs 64 bits
 
 
 class ZstdFile(io.RawIOBase):

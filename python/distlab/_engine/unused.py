@@ -292,7 +292,7 @@ def _is_flat(sweep: Sweep, axis: int) -> bool:
 
 def _table_repeats(table: np.ndarray, sweep: Sweep, axis: int) -> bool:
     """Whether a kept table has the same rows at all points along an axis."""
-    counts = np.bincount(table["point"], minlength=sweep.points).reshape(sweep.shape)
+    counts = np.bincount(table["point"].astype(np.intp), minlength=sweep.points).reshape(sweep.shape)
     if np.ptp(counts, axis=axis).any():
         return False
     order = np.argsort(np.unravel_index(table["point"], sweep.shape)[axis], kind="stable")

@@ -45,7 +45,7 @@ def places(process: ArrayLike, call: ArrayLike, ret: ArrayLike) -> tuple[np.ndar
     place = np.argsort(np.lexsort((within, phase, np.concatenate([called, returned]))))
     times = np.unique(np.column_stack([called[after[tied]], who[after[tied]]]), axis=0)[:, 0]
     most = int(np.unique(times, return_counts=True)[1].max(initial=0))
-    return place[:count], np.where(returned == NEVER, NO_EVENT, place[count:]), most
+    return place[:count], np.where(returned == NEVER, np.int64(NO_EVENT), place[count:]), most
 
 
 def with_places(rows: np.ndarray) -> tuple[np.ndarray, int]:

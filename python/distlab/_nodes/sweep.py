@@ -114,7 +114,7 @@ def _points(design: object) -> object:
         names, rows = design[0], np.asarray(design[1])
         if rows.ndim == 2 and rows.shape[1] == len(names):
             whole = [rows.dtype.kind == "f" and bool((column % 1 == 0).all()) for column in rows.T]
-            columns = [(c.astype(int) if w else c).tolist() for c, w in zip(rows.T, whole, strict=True)]
+            columns = [(c.astype(np.int64) if w else c).tolist() for c, w in zip(rows.T, whole, strict=True)]
             return [dict(zip(names, row, strict=True)) for row in zip(*columns, strict=True)]
     if isinstance(design, np.ndarray) and design.dtype.names and design.ndim == 1:
         return [dict(zip(design.dtype.names, row, strict=True)) for row in design.tolist()]

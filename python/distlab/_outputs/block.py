@@ -260,7 +260,7 @@ def _runs(shift: np.ndarray, count: np.ndarray, total: int) -> slice | np.ndarra
     """The positions 0..total with a shift for each run of `count`; a slice if they stay together."""
     if shift[0] >= 0 and (shift == shift[0]).all():
         return slice(int(shift[0]), int(shift[0]) + total)
-    return np.repeat(shift, count) + np.arange(total)
+    return np.repeat(shift, count.astype(np.intp, copy=False)) + np.arange(total)
 
 
 def compact(model, metrics, buckets):
@@ -285,7 +285,7 @@ def cut(model, block, r0, r1):
     mine[here] = True
     outputs = {}
     for name, (rows, offsets) in block.outputs.items():
-        counts = np.diff(np.asarray(offsets).astype(np.int64))
+        counts = np.diff(np.asarray(offsets).astype(np.intp))
         kept = np.concatenate([[0], np.cumsum(counts[mine.reshape(-1)])]).astype(np.uint64)
         outputs[name] = rows[np.repeat(mine.reshape(-1), counts)], kept
     failures = [f for f in block.failures if low <= f[1] < high]
@@ -430,7 +430,7 @@ def finish_tables(model, blocks, keep, reps):
         for block in blocks:
             rows, offsets = block.outputs[name]
             p0, _, r0, r1 = block.where
-            counts = np.diff(np.asarray(offsets).astype(np.int64))
+            counts = np.diff(np.asarray(offsets).astype(np.intp))
             local = np.repeat(np.arange(counts.size), counts)
             part = np.zeros(rows.size, table_dtype(rows.dtype))
             part["point"], part["rep"] = p0 + local // (r1 - r0), r0 + local % (r1 - r0)

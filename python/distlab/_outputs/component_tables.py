@@ -39,7 +39,7 @@ def decoded(
     """(rows, offset of each run) of one table, and the cells of its histograms."""
     about, (row, _, table) = model.outputs[name], name.rpartition(".")
     count = len(offsets) - 1
-    runs = np.repeat(np.arange(count), np.diff(offsets).astype(np.int64))
+    runs = np.repeat(np.arange(count), np.diff(offsets).astype(np.intp))
     service = cells.row_numbers(dotted.topology(model), row, rows, pool)[runs // (count // len(rows))]
     number = model.components[row][0].outputs.names.index(table)
     mine = (pieces["service"] == service) & (pieces["table"] == number)
@@ -47,7 +47,7 @@ def decoded(
     buckets, bases = _joined(pieces, runs, mine & pieces["cells"], count, np.dtype(np.uint64))
     for column in (column for column in about.columns if column.type == "histogram"):
         histograms = lines[column.name]
-        shift = np.repeat(bases[:-1], np.diff(starts).astype(np.int64))
+        shift = np.repeat(bases[:-1], np.diff(starts).astype(np.intp))
         histograms["at"] += np.where(histograms["used"] > 0, shift, np.uint64(0))
     return (lines, starts), buckets
 

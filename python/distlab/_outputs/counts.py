@@ -28,7 +28,7 @@ Counts: TypeAlias = Mapping[str, Array]
 def of_table(rows: Array, offsets: Array, shape: tuple[int, ...]) -> Counts:
     """The sum of each counter in each run, and the part of each service in it."""
     size, found = math.prod(shape), {}
-    runs = np.repeat(np.arange(size), np.diff(offsets).astype(np.int64))
+    runs = np.repeat(np.arange(size), np.diff(offsets).astype(np.intp))
     for counter in np.unique(rows["counter"]).tolist():
         mine, name = rows["counter"] == counter, counter.decode()
         owners, which = np.unique(rows["owner"][mine], return_inverse=True)

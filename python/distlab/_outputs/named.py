@@ -241,7 +241,7 @@ def _repeated(sweep: Sweep, output: str) -> tuple[Array, Array, Array]:
     if ((then != 0) & (then != again.fingerprints.reshape(-1))).any():
         warn(f"the table {output} comes from repeated runs, which differ from the saved ones")
     table, offsets = again.outputs[output]
-    sizes = np.diff(offsets).astype(np.int64)
+    sizes = np.diff(offsets).astype(np.intp)
     return table, again.cells.get(output, np.zeros(0, np.uint64)), np.repeat(runs, sizes)
 
 

@@ -119,7 +119,7 @@ def _simulate(result: Run | Sweep, names: Sequence[str], rows: Array, runs: Arra
 
 def _of_block(result: Run | Sweep, again: block.Block, name: str, runs: Array) -> Readings:
     rows, offsets = again.outputs[name]
-    owners = np.repeat(runs, np.diff(offsets).astype(np.int64))
+    owners = np.repeat(runs, np.diff(offsets).astype(np.intp))
     return _of_rows(result, name, rows, again.cells.get(name, NO_CELLS), owners)
 
 

@@ -302,7 +302,7 @@ def _of_array(log: Log, source: Any, unit: str | None) -> Times:
 def _spread(times: Times, counts: np.ndarray | None, name: str) -> np.ndarray:
     """Sorted times from 0 on; those that a coarse clock or a count made equal are spread over its tick."""
     rows = times.ns - times.ns.min()
-    ns = np.sort(rows if counts is None else np.repeat(rows, counts))
+    ns = np.sort(rows if counts is None else np.repeat(rows, counts.astype(np.intp)))
     if (np.diff(ns) > 0).all():
         return np.asarray(ns - ns[0])
     ticks = [(60 * NS, "whole minutes"), *TICKS] if times.minutes else list(TICKS)

@@ -298,7 +298,7 @@ def _continued(times: np.ndarray, period: int, lines: Sequence[int], name: str) 
         return times
     what = "date" if period == DAY else "year"
     for sign in (1, -1):  # oldest first, newest first
-        turns = sign * ((sign * steps < -period // 2).astype(int) - (sign * steps > period - slack))
+        turns = sign * ((sign * steps < -period // 2).astype(np.int64) - (sign * steps > period - slack))
         continued = times + np.concatenate([[0], np.cumsum(turns)]) * period
         if rises(sign * continued):
             if turns.any() and period == DAY:

@@ -9,6 +9,7 @@ from collections.abc import Callable
 import anywidget
 import traitlets
 
+from distlab._base import browser
 from distlab._base.aliases import JsonObject
 from distlab._pages.twin import view
 from distlab._stage import page
@@ -26,11 +27,11 @@ class Answering(anywidget.AnyWidget):
 
     def _simulate(self, _widget: object, request: JsonObject, _buffers: object) -> None:
         try:
-            reply, buffers = self._reply(request)
+            reply, buffers = self._reply(browser.from_page(request))
         except (Exception, KeyboardInterrupt) as error:  # noqa: BLE001 - the reader sees it
             self.send({"id": request["id"], "error": str(error) or type(error).__name__})
         else:
-            self.send({"id": request["id"]} | reply, buffers)
+            self.send({"id": request["id"]} | browser.for_page(reply), buffers)
 
     def bundle(self) -> JsonObject:
         """The widget as an output, which is empty where no widgets are shown."""

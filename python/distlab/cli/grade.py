@@ -8,7 +8,7 @@ import textwrap
 from collections import defaultdict
 from pathlib import Path
 
-from distlab._base import files
+from distlab._base import browser, files
 from distlab._base.checks import check_seed, need, real, size
 from distlab._grading import grades, limits, page, table
 from distlab.cli import lessons
@@ -76,6 +76,7 @@ def _print(found: grades.Grades) -> None:
 def command(argv: list[str]) -> int:
     """Grade a folder."""
     args = _parser().parse_args(argv)
+    browser.refuse("distlab grade")
     seed = secrets.randbelow(10**9) if args.seed is None else check_seed(args.seed)
     allowed = limits.Limits(real("--seconds", args.seconds, 1, 86_400), size("--memory", args.memory))
     stem = files.check_path(args.output).removesuffix(".csv").removesuffix(".html")

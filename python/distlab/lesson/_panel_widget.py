@@ -8,6 +8,7 @@ from collections.abc import Callable
 import anywidget
 import traitlets
 
+from distlab._base import browser
 from distlab._base.aliases import JsonObject
 from distlab._stage import page
 from distlab.lesson import _panel
@@ -29,7 +30,7 @@ class Panel(anywidget.AnyWidget):
 
     def _take(self, _widget: object, request: JsonObject, _buffers: object) -> None:
         try:
-            reply = self._reply(request["answer"])
+            reply = self._reply(browser.from_page(request["answer"]))
         except (Exception, KeyboardInterrupt) as error:  # noqa: BLE001 - the panel shows it
             reply = {"error": str(error) or type(error).__name__}
-        self.send({"id": request["id"], **reply})
+        self.send({"id": request["id"], **browser.for_page(reply)})

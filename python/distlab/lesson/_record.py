@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any
 from urllib.parse import quote
 
 from distlab import _core
-from distlab._base import front_end
+from distlab._base import browser, front_end
 from distlab._base.files import write_text
 from distlab._markup.markup import escape, style
 from distlab.lesson import _page, _store
@@ -188,7 +188,7 @@ class Record:
         line, entry = self.line, self.entry
         html = line and _page.page(f'<p class="dl-small {self._mark}" role="status">{escape(line)}</p>')
         data, about = {"text/html": html, "text/plain": line}, {KEY: entry} if entry else {}
-        display(data, metadata=about, raw=True, display_id=display_id, update=update)
+        display(data, metadata=browser.for_page(about), raw=True, display_id=display_id, update=update)
 
 
 def of_guess(poll: Poll) -> Callable[[], None]:

@@ -193,7 +193,7 @@ def miss_ratios(
         byte_miss_ratio={name: found[name][:, 1] for name in names},
         curve=curve,
         requests=len(stream),
-        keys=int(np.count_nonzero(np.bincount(stream["key"]))),
+        keys=int(np.count_nonzero(np.bincount(stream["key"].astype(np.intp)))),
         ttl=first.params["ttl"],
         source=getattr(source, "source", ""),
     )

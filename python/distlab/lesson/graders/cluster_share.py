@@ -75,7 +75,7 @@ def _simulated(rate: float) -> np.ndarray:
         keep="scraped",
         seed=varied(3),
     )
-    return np.asarray(made.tables["scraped"]["value"].astype(int).reshape(4, -1))
+    return np.asarray(made.tables["scraped"]["value"].astype(np.int64).reshape(4, -1))
 
 
 def _cases() -> Iterator[tuple[str, Counters, Counters]]:
