@@ -41,6 +41,7 @@ int dlab_py_sequence_init(PyObject *module, dlab_py_state *state);
 PyObject *dlab_py_policy_input(dlab_py_state *state, const dlab_policy_input *input, PyObject *names,
                                const void *inputs);
 int dlab_py_sequence_detach(PyObject *view);
+bool dlab_py_is_view(PyObject *object);
 
 /* policy_random.c: random numbers for Python. */
 typedef struct dlab_py_stream {

@@ -86,11 +86,15 @@ static PyObject *list_of(PyObject *self, Py_ssize_t start, Py_ssize_t step, Py_s
     return list;
 }
 
+bool dlab_py_is_view(PyObject *object)
+{
+    return PyType_GetSlot(Py_TYPE(object), Py_tp_dealloc) == DLAB_PY_SLOT(view_free);
+}
+
 /* A view as a list; any other object as it is. */
 static PyObject *plain(PyObject *object)
 {
-    const bool is_view = PyType_GetSlot(Py_TYPE(object), Py_tp_dealloc) == DLAB_PY_SLOT(view_free);
-    return is_view ? list_of(object, 0, 1, view_length(object)) : Py_NewRef(object);
+    return dlab_py_is_view(object) ? list_of(object, 0, 1, view_length(object)) : Py_NewRef(object);
 }
 
 static PyObject *view_subscript(PyObject *self, PyObject *key)

@@ -30,7 +30,7 @@ static Py_ssize_t natural(PyObject *object)
 /* The length of a list, tuple, range or input; otherwise -1. */
 static Py_ssize_t length_of(PyObject *object)
 {
-    const Py_ssize_t n = dlab_py_is_sequence(object) ? PyObject_Size(object) : -1;
+    const Py_ssize_t n = dlab_py_is_sequence(object) || dlab_py_is_view(object) ? PyObject_Size(object) : -1;
     if (n < 0) PyErr_Clear();
     return n;
 }
