@@ -235,13 +235,13 @@ class Libraries:
 
 def has_part(name: str) -> bool:
     """Does Pyodide offer these files of distlab as a package of their own? Few notebooks need them."""
-    return ACTIVE and importlib.util.find_spec(f"distlab_{name}") is not None
+    return ACTIVE and importlib.util.find_spec(name) is not None
 
 
 def load_part(name: str) -> None:
     """Download such files to their usual place in the package, once."""
     if has_part(name):
-        importlib.import_module(f"distlab_{name}")
+        importlib.import_module(name)
 
 
 def load_libraries_on_import() -> None:

@@ -113,7 +113,7 @@ def installed(name: str) -> list[Edition]:
 
 def files(name: str) -> list[Path]:
     """The files of a lesson in the archive, the oldest first. `name` may be a learner's text."""
-    browser.load_part("archive")
+    browser.load_part("distlab_archive")
     folders = [folder for folder in ARCHIVE.iterdir() if folder.name == name]
     return sorted(path for folder in folders for path in folder.glob("[0-9]*.json"))
 

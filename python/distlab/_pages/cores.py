@@ -16,7 +16,7 @@ GRAPH = "services.graph"
 
 def available() -> bool:
     """Whether this build has the core for pages."""
-    return CORE.is_file() or browser.has_part("page_cores")
+    return CORE.is_file() or browser.has_part("distlab_page_cores")
 
 
 def components() -> list[str]:
@@ -32,7 +32,7 @@ def _names_a_system(settings: str) -> bool:
 
 def core_for(settings: str = "") -> Path:
     """The smallest core that has every model which this text names; the whole one if it names none."""
-    browser.load_part("page_cores")
+    browser.load_part("distlab_page_cores")
     names = {name for name in _core.models() if name in settings}
     if DRILL in names:  # its core has only the models that the playbooks on a single model run
         own = HERE / "core-drill.wasm.gz"
