@@ -5,7 +5,8 @@
  * nothing, which is why sweeps also take tokens. */
 #include "binding/binding.h"
 
-#ifdef CLOCK_MONOTONIC_COARSE
+/* Emscripten defines the coarse clock, but cannot read it. */
+#if defined(CLOCK_MONOTONIC_COARSE) && !defined(__EMSCRIPTEN__)
 #define POLL_CLOCK CLOCK_MONOTONIC_COARSE
 #else
 #define POLL_CLOCK CLOCK_MONOTONIC
