@@ -10,7 +10,7 @@ static int enlarge_states(dlab_world *w, size_t durable_before)
     const size_t small = w->stride - w->spared, stride = dlab_world_stride(core, core->state_bytes);
     const size_t had = w->stride - durable_before, has = stride - core->durable;
     const size_t small_bytes = (core->nodes - w->first_small) * small;
-    unsigned char *state = dlab_alloc(w->ctx, (w->first_small * stride + small_bytes) / 16, 16);
+    unsigned char *state = dlab_alloc(w->ctx, w->first_small * (stride / 16) + small_bytes / 16, 16);
     if (state == NULL) return w->ctx->err.code;
     w->states = state;
     w->stride = stride;

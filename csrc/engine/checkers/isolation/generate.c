@@ -316,7 +316,7 @@ int dlab_generate_transactions(const dlab_transaction_generator *generator, dlab
     store m = { generator, modes[generator->level], rng, history, &own, .processes = generator->clients };
     m.clients = dlab_arena_alloc(&arena, clients, sizeof *m.clients, &own);
     m.slots = dlab_arena_alloc(&arena, 2 * (size_t)generator->keys, sizeof *m.slots, &own);
-    step *steps = dlab_arena_alloc(&arena, clients * ops, sizeof *steps, &own);
+    step *steps = dlab_arena_alloc(&arena, clients, ops * sizeof *steps, &own);
     for (size_t c = 0; c < clients && own.code == DLAB_OK; c++)
         m.clients[c] = (client){ .steps = steps + c * ops, .process = (int64_t)c };
     if (own.code == DLAB_OK) run(&m);

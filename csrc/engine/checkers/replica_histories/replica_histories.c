@@ -216,13 +216,13 @@ static int open(store *s)
     s->writes = dlab_alloc(ctx, ops, s->size);
     (void)dlab_buffer_reserve(&s->history->operations, s->history->memory, ops + sites * keys, &ctx->err);
     s->last = dlab_alloc(ctx, keys, sizeof *s->last);
-    s->own = dlab_alloc(ctx, clients * keys, sizeof *s->own);
+    s->own = dlab_alloc(ctx, clients, keys * sizeof *s->own);
     s->process = dlab_alloc(ctx, clients, sizeof *s->process);
     s->follows = dlab_alloc(ctx, clients * sites, sizeof *s->follows);
     s->ranks = dlab_alloc(ctx, clients, sizeof *s->ranks);
     if (s->truth != NULL) {
-        s->known = dlab_alloc(ctx, clients * clients, sizeof *s->known);
-        s->known_with = dlab_alloc(ctx, ops * clients, sizeof *s->known_with);
+        s->known = dlab_alloc(ctx, clients, clients * sizeof *s->known);
+        s->known_with = dlab_alloc(ctx, ops, clients * sizeof *s->known_with);
         s->truth->overtaken = dlab_alloc(ctx, ops, sizeof *s->truth->overtaken);
         s->truth->count = ops;
     }

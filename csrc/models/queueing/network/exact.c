@@ -123,7 +123,7 @@ int dlab_queueing_network_mva(const dlab_queueing_network_layout *net, int extra
     if (net->classes == 1) return mva_of_one(net, extra, out, ctx);
     const int64_t size = lattice_of(net, extra, jobs, stride);
     if (size < 0) return dlab_fail(&ctx->err, DLAB_ERANGE, "the classes have more than 1e9 populations");
-    double *queue = dlab_alloc(ctx, (size_t)(size * net->stations), sizeof *queue);
+    double *queue = dlab_alloc(ctx, (size_t)size, (size_t)net->stations * sizeof *queue);
     if (queue == NULL) return ctx->err.code;
     for (int64_t i = 1; i < size; i++) {
         for (int r = 0; ++n[r] > jobs[r]; r++) n[r] = 0;
