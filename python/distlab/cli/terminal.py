@@ -51,6 +51,15 @@ class Parser(argparse.ArgumentParser):
 
     def parse_known_args(self, args: Any = None, namespace: Any = None) -> Any:
         """As argparse does it; a flag that counts once is not repeated silently."""
+        self._tell_repeated(args)
+        return super().parse_known_args(args, namespace)
+
+    def parse_known_intermixed_args(self, args: Any = None, namespace: Any = None) -> Any:
+        """The same: in newer versions of Python, this does not call `parse_known_args`."""
+        self._tell_repeated(args)
+        return super().parse_known_intermixed_args(args, namespace)
+
+    def _tell_repeated(self, args: Sequence[object] | None) -> None:
         words = [str(word).partition("=")[0] for word in args or ()]
         stores = [a for a in self._actions if isinstance(a, argparse._StoreAction)]
         single = {s for a in stores for s in a.option_strings}
@@ -58,7 +67,6 @@ class Parser(argparse.ArgumentParser):
             if flag not in self._told:
                 self._told.add(flag)
                 _complain(f"warning: {flag} is given more than once; only the last one counts", 0)
-        return super().parse_known_args(args, namespace)
 
     def read(
         self, argv: Sequence[str], command: str, hint: Callable[[str], str] | None = None
