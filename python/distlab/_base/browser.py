@@ -244,6 +244,15 @@ def load_part(name: str) -> None:
         importlib.import_module(name)
 
 
+def offered_version(name: str) -> str:
+    """The version of a package that an import would load; empty if there is none."""
+    if not ACTIVE:
+        return ""
+    import pyodide_js
+
+    return getattr(getattr(pyodide_js.lockfile.packages, name.lower(), None), "version", "")
+
+
 def load_libraries_on_import() -> None:
     """Install the finder, except in the main thread of a page, which must not wait for a download."""
     import js

@@ -25,7 +25,9 @@ import numpy as np
 from distlab._base.stand_in import link_of
 
 DEPTH_MAX = 100
-LIBRARIES = tuple({sysconfig.get_path(name) + os.sep for name in ("stdlib", "purelib", "platlib")})
+# In Pyodide, these paths begin with two slashes, and the standard library is in a zip file beside its folder.
+_FOLDERS = [re.sub("^//", "/", sysconfig.get_path(name)) for name in ("stdlib", "purelib", "platlib")]
+LIBRARIES = tuple({folder + os.sep for folder in (*_FOLDERS, os.path.dirname(enum.__file__))})
 PLAIN = (type(None), bool, int, float, complex, str, bytes, range, type(...), np.generic)
 STORED_AS = {  # modules that nodes may use, under the names that the digests in stored files contain
     "distlab._inputs.named_distributions": "distlab._inputs.laws",

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from distlab import _core
+from distlab._base import browser
 from distlab._base.descriptors import describe
 from distlab._base.extras import lacking, libraries, remedy
 from distlab._pages import cores
@@ -96,6 +97,8 @@ def _extra(extra: str, names: Iterable[str]) -> str:
         try:
             found = version(name)
         except PackageNotFoundError:
+            found = browser.offered_version(name)
+        if not found:
             missing.append(name)
             continue
         have.append(f"{name} {found}")
