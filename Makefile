@@ -1,5 +1,5 @@
 # The two commands: `make run` (first lessons as pages) and `make test` (every check of a change).
-# Further: make lab, book, playground, test MODEL=..., test-release, test-sanitizers, bench, real, soak,
+# Further: make lab, book, site, playground, test MODEL=..., test-release, test-sanitizers, bench, real, soak,
 # properties, intervals, install PREFIX=..., uninstall PREFIX=..., generate, fingerprints, pictures, format, clean.
 PYTHON ?= python3
 VENV   ?= .venv
@@ -10,12 +10,12 @@ MODELS := $(shell sed -n 's/^X(dlab_\([a-z0-9]*\)_\(.*\))/\1.\2/p' csrc/app/regi
 
 .DEFAULT_GOAL = run
 .DELETE_ON_ERROR:
-.PHONY: run lab bench bugs soak book playground generate generate-check fingerprints properties conditions intervals scenes format clean
+.PHONY: run lab bench bugs soak book site playground generate generate-check fingerprints properties conditions intervals scenes format clean
 
 include tools/make/core.mk tools/make/install.mk tools/make/page.mk tools/make/browser.mk tools/make/test.mk
 
 # A warning of an unknown compiler is no reason to stop a user.
-run lab book playground install: export WERROR =
+run lab book site pyodide playground install: export WERROR =
 PROGRESS = $(PYTHON) tools/make/progress.py
 
 run: system-packages
@@ -29,6 +29,10 @@ lab: $(VENV)/.notebooks
 # The site, which works offline; lessons that did not change are not executed again.
 book: $(VENV)/.docs
 	$(BIN)/python site build/book
+
+# The same site, in which every lesson also opens as a notebook. It needs Emscripten: `make emsdk` installs that.
+site: pyodide
+	$(BIN)/python site --pyodide build/browser/pyodide build/book
 
 # All models and a checker for histories as web pages, for any web server or a folder on disk.
 playground: $(VENV)/.notebooks

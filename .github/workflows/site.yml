@@ -1,4 +1,4 @@
-# Builds the site with `make book`, and publishes it on GitHub Pages. See docs/site.md.
+# Builds the site with `make site`, and publishes it on GitHub Pages. See docs/site.md.
 name: site
 
 on:
@@ -22,8 +22,10 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      # It installs the system packages that it lacks, and the compiler for WebAssembly.
-      - run: make book
+      # The Emscripten that Pyodide names, for the notebooks.
+      - run: make emsdk
+      # It installs the system packages that it lacks, the compiler for the pages' core, and Pyodide.
+      - run: make site
       - uses: actions/upload-pages-artifact@v5
         with:
           path: build/book

@@ -48,4 +48,4 @@ def test_the_site_is_built_without_the_right_to_publish():
     assert [step["uses"].partition("@")[0] for step in publish["steps"]] == ["actions/deploy-pages"]
     command, folder = build["steps"][-2]["run"], build["steps"][-1]["with"]["path"]
     recipe = (ROOT / "Makefile").read_text().partition(f"\n{command.removeprefix('make ')}:")[2]
-    assert recipe.partition("\n\n")[0].endswith(f"python site {folder}")
+    assert recipe.partition("\n\n")[0].endswith(f"python site --pyodide build/browser/pyodide {folder}")

@@ -2,6 +2,7 @@
 
 site     build/browser/pyodide, with Pyodide's own Emscripten and packages
 tests    build/browser/tests, from npm, PyPI and conda-forge alone; not for publishing
+check    only looks for the Emscripten and gets the packages that `site` needs
 emsdk    installs Pyodide's Emscripten in build/browser
 """
 
@@ -19,8 +20,8 @@ from browser.distribution import Distribution
 from browser.packages import PACKAGES, Selection
 
 
-def build(pyodide: Distribution, jobs: int, *, tests: bool) -> None:
-    """Write the folder. All that can be missing is looked for before the long compilation."""
+def gather(pyodide: Distribution, *, tests: bool) -> tuple[toolchain.Emscripten, Selection]:
+    """The compiler, and all packages but distlab."""
     emscripten = (toolchain.for_tests if tests else toolchain.for_site)(pyodide.emscripten)
     selection = Selection(pyodide, pypi_only=tests and not pyodide.is_local)
     names = PACKAGES["notebooks"] + (PACKAGES["tests"] if tests else [])
@@ -29,6 +30,12 @@ def build(pyodide: Distribution, jobs: int, *, tests: bool) -> None:
     else:
         names += PACKAGES["distribution_only"]
     selection.add([Requirement(name) for name in names])
+    return emscripten, selection
+
+
+def build(pyodide: Distribution, jobs: int, *, tests: bool) -> None:
+    """Compile distlab, and write the folder."""
+    emscripten, selection = gather(pyodide, tests=tests)
     modules = extension.compile_modules(emscripten, pyodide, selection.files["numpy"], jobs)
     for wheel in extension.pack(modules, pyodide):
         selection.add(selection.add_wheel(wheel))
@@ -41,7 +48,7 @@ def build(pyodide: Distribution, jobs: int, *, tests: bool) -> None:
 def main() -> int:
     """Parse the arguments and build."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("goal", choices=["site", "tests", "emsdk"])
+    parser.add_argument("goal", choices=["site", "tests", "check", "emsdk"])
     parser.add_argument("--pyodide", type=Path, metavar="FOLDER", help="a full distribution of Pyodide")
     parser.add_argument("--jobs", type=int, default=1, help="how many compilers run at once")
     args = parser.parse_args()
@@ -49,6 +56,8 @@ def main() -> int:
         pyodide = Distribution(args.pyodide and args.pyodide.expanduser())
         if args.goal == "emsdk":
             toolchain.install_emsdk(pyodide.emscripten)
+        elif args.goal == "check":
+            gather(pyodide, tests=False)
         else:
             build(pyodide, args.jobs, tests=args.goal == "tests")
     except BuildError as error:

@@ -13,7 +13,7 @@ from browser.common import BUILD, SETTINGS, BuildError, replacing, run
 
 LOCK = "pyodide-lock.json"
 RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip")
-DOWNLOADS = BUILD / "downloads" / SETTINGS["pyodide"]
+DOWNLOADS: Path = BUILD / "downloads" / SETTINGS["pyodide"]
 TIMEOUT_SECONDS = 60
 
 

@@ -1,15 +1,24 @@
 # distlab for Pyodide, the Python of notebooks in the browser; tools/browser does the work.
 # PYODIDE=FOLDER names a full distribution of Pyodide, to be used in place of downloads.
 BROWSER_BUILD = $(BIN)/python -u tools/browser --jobs $(JOBS) $(if $(PYODIDE),--pyodide '$(PYODIDE)')
+# `make test-release` builds for Pyodide if it can get a compiler. A strict run fails without one.
+TESTS_PYODIDE = $(or $(filter 1,$(DISTLAB_STRICT)),$(wildcard build/browser/emsdk-*),\
+                  $(shell command -v emcc || command -v micromamba))
 
 .PHONY: emsdk pyodide pyodide-for-tests side-modules
 emsdk: $(VENV)/.needs-docs
+	@tools/make/prepare.sh $(PYTHON) browser
 	@$(BROWSER_BUILD) emsdk
 
-pyodide: $(VENV)/.docs
+# The first step fails early, before minutes of compiling, if Emscripten or a package is missing.
+pyodide: $(VENV)/.needs-docs
+	@tools/make/prepare.sh $(PYTHON) browser
+	@$(BROWSER_BUILD) check
+	@$(MAKE) -s --no-print-directory $(VENV)/.docs
 	@$(BROWSER_BUILD) site
 
 pyodide-for-tests: $(VENV)/.test
+	@tools/make/prepare.sh $(PYTHON) browser
 	@$(BROWSER_BUILD) tests
 
 # tools/browser calls make again for this part, with CC, AR and EMCC, and with headers in $(OUT)/include.

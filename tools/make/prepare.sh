@@ -3,7 +3,7 @@
 # strict run (CI) Chromium with its driver, Firefox, and clang with its fuzzer;
 # for the experiments on real programs, Java and Maven.
 # Installs missing Debian packages when it may, otherwise asks for them in one line.
-# Usage: tools/make/prepare.sh PYTHON [tests|real]
+# Usage: tools/make/prepare.sh PYTHON [tests|real|browser]
 set -eu
 python=$1
 want=${2:-}
@@ -20,7 +20,6 @@ sys.exit(not os.path.exists(os.path.join(sysconfig.get_paths()["include"], "Pyth
 if [ "$want" = tests ]; then
     printf '#include <stdarg.h>\n#include <stddef.h>\n#include <setjmp.h>\n#include <stdint.h>\n#include <cmocka.h>\n' |
         "${CC:-cc}" -E -x c - >/dev/null 2>&1 || missing="$missing libcmocka-dev"
-    command -v npm >/dev/null 2>&1 || missing="$missing nodejs npm"
     command -v cmake >/dev/null 2>&1 || missing="$missing cmake"
     command -v pkg-config >/dev/null 2>&1 || missing="$missing pkg-config"
 fi
@@ -29,6 +28,9 @@ if [ "$want" = tests ] && [ "${DISTLAB_STRICT:-}" = 1 ]; then
     command -v chromedriver >/dev/null 2>&1 || missing="$missing chromium-driver"
     command -v firefox-esr >/dev/null 2>&1 || command -v firefox >/dev/null 2>&1 || missing="$missing firefox-esr"
     command -v clang >/dev/null 2>&1 || missing="$missing clang"
+fi
+if [ "$want" = tests ] || [ "$want" = browser ]; then
+    command -v npm >/dev/null 2>&1 || missing="$missing nodejs npm"
 fi
 if [ "$want" = real ]; then
     command -v javac >/dev/null 2>&1 || missing="$missing default-jdk-headless"

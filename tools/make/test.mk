@@ -47,9 +47,10 @@ test:
 	$(MAKE) check-python
 endif
 
-# The source distribution, the wheel, the second compiler, the book, and the compilers of other systems.
+# The source distribution, the wheel, the second compiler, the book, Pyodide, and the compilers of other systems.
 test-release: $(VENV)/.test
 	@tools/make/prepare.sh $(PYTHON) tests
+	@$(if $(TESTS_PYODIDE),$(BROWSER_BUILD) tests,echo 'no tests in Pyodide: they need `make emsdk` or micromamba')
 	$(PYTEST) $(SAMPLE:%=--sample=%) -m release $(shell grep -rl --include='test_*.py' 'mark\.release' tests)
 	$(MAKE) -s -j$(JOBS) --no-print-directory check-ports
 
