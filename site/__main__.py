@@ -1,4 +1,4 @@
-"""The book: `make book`, or `python site FOLDER [--lessons L00.01 ...]`.
+"""The book: `make book`, or `python site FOLDER [--lessons L00.01 ...] [--pyodide FOLDER]`.
 
 A front page with scenario cards (front.py), pages of docs/, a page for each model and its source, the
 Python interface, and every ready lesson, executed; with a gallery, a skill map, topics and terms made from
@@ -21,6 +21,7 @@ import api
 import contents
 import front
 import lesson_pages
+import lite
 import shelf
 
 from distlab._base.descriptors import describe
@@ -97,7 +98,7 @@ def manual(source: Path) -> None:
     (source / "manual.md").write_text(text, encoding="utf-8")
 
 
-def assemble(work: Path, cache: Path, wanted: list[str] | None) -> int:
+def assemble(work: Path, cache: Path, wanted: list[str] | None, has_notebooks: bool) -> int:
     """Write the source of the book; returns how many lessons were executed."""
     import distlab
     from distlab.lesson import _sources
@@ -120,8 +121,9 @@ def assemble(work: Path, cache: Path, wanted: list[str] | None) -> int:
     executed = kept.fill(entries)
     shutil.rmtree(work / "downloads", ignore_errors=True)
     (work / "downloads").mkdir()
+    by_id = {entry["id"]: entry for entry in entries}
     for entry in entries:
-        lesson_pages.write(kept.place(entry), entry, {other["id"]: other for other in entries}, work)
+        lesson_pages.write(kept.place(entry), entry, by_id, work, has_notebooks)
         if entry in kept.extras:  # the gallery shows guesses, and an extra has none
             continue
         first = shelf.cover if "teaches" in entry else shelf.picture
@@ -158,11 +160,13 @@ def main() -> int:
     parser.add_argument("folder", type=Path, help="where the pages go")
     parser.add_argument("--lessons", nargs="*", metavar="ID", help="only the notebooks with these ids")
     parser.add_argument("--cache", type=Path, help="executed lessons (default: FOLDER-cache)")
+    parser.add_argument("--pyodide", type=Path, help="Pyodide with distlab, for notebooks in the browser")
     args = parser.parse_args()
     folder = args.folder.resolve()
     work = folder.with_name(folder.name + "-work")
     cache = (args.cache or folder.with_name(folder.name + "-cache")).resolve()
-    executed = assemble(work, cache, args.lessons)
+    lite.write(folder, args.pyodide)
+    executed = assemble(work, cache, args.lessons, args.pyodide is not None)
     command = [sys.executable, "-m", "sphinx", "-q", "-W", "--keep-going", "-j", "2"]
     command += ["-d", work / "doctrees", work / "source", folder]
     done = subprocess.run([str(word) for word in command], check=False)

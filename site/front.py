@@ -14,6 +14,7 @@ from typing import Any
 import card_page
 import contents
 import course
+import lite
 from card import Card, cards
 from card_page import tile, tiles
 
@@ -93,6 +94,17 @@ def _course(curriculum: dict[str, Any]) -> str:
     )
 
 
+def _blank_notebook(folder: Path) -> str:
+    """The way to a notebook, if the site has them."""
+    if not (folder / lite.HOME).is_dir():
+        return ""
+    return (
+        '<h2 id="notebook">Your own experiment</h2><p class="lead">Python and all models run in your '
+        f"browser, with nothing to install. {lite.UNTESTED}</p>"
+        f'<p><a class="dl-button" href="{lite.address(lite.BLANK)}">Open a blank notebook</a></p>'
+    )
+
+
 def load_curriculum() -> dict[str, Any]:
     """curriculum.toml, with what each lesson says about itself, and the syllabus.
 
@@ -129,7 +141,7 @@ def write(folder: Path, anchors: Sequence[str] = ()) -> None:
         "<b>click the leader to crash it.</b></p>"
         f'{card_page.scene_place(TITLE)}<h2 id="scenarios">Scenarios</h2>'
         '<p class="lead">Each is a simulation that you can steer, with a few controls and a task.</p>'
-        f'{tiles(shown, "wide")}{_course(curriculum)}<h2 id="tools">The tools</h2>'
+        f'{tiles(shown, "wide")}{_course(curriculum)}{_blank_notebook(folder)}<h2 id="tools">The tools</h2>'
         f'<p class="lead">The same engine answers questions about your own system.</p>{tiles(tools)}</main>'
         + card_page.stage(cluster(), site, "", PLAIN, "door.openDoor", page.embedded(list(anchors)))
     )

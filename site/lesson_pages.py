@@ -9,6 +9,8 @@ from html import escape
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+import lite
+
 from distlab.lesson import _course_page, _export, _page
 
 if TYPE_CHECKING:
@@ -19,6 +21,8 @@ if TYPE_CHECKING:
 LINK = re.compile(r"\[([^\]]+)\]\(([\w./-]+\.ipynb)?(#[^)\s]+)?\)")
 ATTACHED = re.compile(r"!\[([^\]]*)\]\(attachment:([^)]+)\)")
 HEADING = re.compile(r"^```(?s:.*?)^```|^#+ (.+)", re.MULTILINE)  # a comment in a block of code is none
+DOWNLOAD = re.compile(r'(<p class="dl-take">)(<a download.*?</a>).*?</p>')
+NEEDS_KERNEL = re.compile(r"open this lesson as a notebook|In a notebook(?= you play)")
 # Sections that all lessons of 0.2.0 had, and what begins the part that has replaced each.
 FORMER_SECTIONS = {
     "how-it-works": '<div class="distlab-scene',
@@ -30,7 +34,7 @@ FORMER_SECTIONS = {
 }
 
 
-def write(executed: Path, entry: JsonObject, book: Mapping[str, JsonObject], work: Path) -> None:
+def write(executed: Path, entry: JsonObject, book: Mapping[str, JsonObject], work: Path, has_notebooks: bool) -> None:
     """Write the source of a page. The files that it offers go where Sphinx copies them to its side."""
     import nbformat
 
@@ -40,6 +44,8 @@ def write(executed: Path, entry: JsonObject, book: Mapping[str, JsonObject], wor
     download.write_bytes((work / "notebooks" / entry["path"]).read_bytes())
     notebook = _export.described(nbformat.read(executed, as_version=4))
     _course_page.CoursePage(entry, book, "../../install.html").complete(notebook, download.parent)
+    if has_notebooks:
+        offer_notebook(notebook, f"../../{lite.address(entry['path'])}")
     paths = {other["path"] for other in book.values()}
     for cell in notebook.cells:
         if cell.cell_type == "markdown":
@@ -47,6 +53,16 @@ def write(executed: Path, entry: JsonObject, book: Mapping[str, JsonObject], wor
         elif _export.HIDDEN in cell.metadata.get("tags", []):
             cell.metadata["tags"].append("remove-input")
     nbformat.write(notebook, target)
+
+
+def offer_notebook(page: NotebookNode, address: str) -> None:
+    """Link to the notebook in the browser: beside the download, and wherever the page asks for a kernel."""
+    button = f'<a class="dl-open" href="{address}">Open as a notebook</a>'
+    note = f'It <a href="../../browser.html">runs in your browser</a>. {lite.UNTESTED}'
+    for data in (output.get("data", {}) for cell in page.cells for output in cell.get("outputs", [])):
+        if "text/html" in data:
+            html = DOWNLOAD.sub(rf"\1{button} \2 <span>{note}</span></p>", data["text/html"])
+            data["text/html"] = NEEDS_KERNEL.sub(rf"<a href='{address}'>\g<0></a>", html)
 
 
 def linked(text: str, start: str, paths: Collection[str]) -> str:

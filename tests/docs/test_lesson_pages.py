@@ -12,7 +12,7 @@ from bs4 import BeautifulSoup
 import distlab
 from accessibility import overhang, pretend
 from distlab._base import curriculum
-from distlab.lesson import _course_page, _offline
+from distlab.lesson import _adversary, _course_page, _offline
 
 ROOT = Path(__file__).resolve().parents[2]
 ENTRY = curriculum.lessons(ROOT / "notebooks")["L06.03"]
@@ -99,3 +99,16 @@ def test_the_book_keeps_links_folds_and_former_anchors():
     )
     found = lesson_pages.with_former_anchors('<section id="break-it"><section id="task-a-rule">')
     assert found == '<section id="break-it"><span id="task"></span><section id="task-a-rule">'
+
+
+def test_with_notebooks_a_page_links_to_its_own_wherever_it_asks_for_a_kernel(tmp_path):
+    import lesson_pages
+
+    node = nbformat.read(NOTEBOOK, 4)
+    _course_page.CoursePage(ENTRY, {}).complete(node, tmp_path)
+    node.cells.append(_course_page._cell("game", _adversary.NEEDS_KERNEL))
+    lesson_pages.offer_notebook(node, "there")
+    html = "".join(out.data["text/html"] for cell in node.cells for out in cell.get("outputs", []))
+    soup = BeautifulSoup(html, "html.parser")
+    assert [a.text for a in soup.select("[href=there]")] == ["Open as a notebook", "open this lesson as a notebook"]
+    assert soup.select_one("a[download]")["href"] == NOTEBOOK.name

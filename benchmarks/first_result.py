@@ -1,0 +1,74 @@
+"""Bytes and seconds until the first lesson has its first result, in Chromium and in a kernel on this machine.
+
+`python benchmarks/first_result.py build/book`, after `make site`. The browser's cache is empty, and the
+server is local, so the seconds leave out the network. The native time leaves out JupyterLab and its browser.
+"""
+
+import gzip
+import os
+import sys
+import tempfile
+import time
+from collections.abc import Iterable
+from pathlib import Path
+
+import nbformat
+from nbclient import NotebookClient
+
+ROOT = Path(__file__).resolve().parents[1]
+sys.path[:0] = [str(ROOT / "site"), str(ROOT / "tests/support")]
+import lite
+
+import jupyter_driving as lab
+import lite_driving
+
+LESSON = "00_start_here/01_run_sweep_plot.ipynb"
+
+
+def megabytes(paths: Iterable[Path]) -> float:
+    """What a server sends that compresses all but archives."""
+    files = [(path.read_bytes(), path.suffix in (".whl", ".zip")) for path in paths if path.is_file()]
+    return sum(len(data if is_archive else gzip.compress(data, 6)) for data, is_archive in files) / 1e6
+
+
+def in_browser(site: Path, cells: Iterable[int]) -> list[tuple[float, float]]:
+    """Seconds and megabytes from the click until each of these cells has run."""
+    found = []
+    with lite_driving.serving(site) as server, lab.chromium() as driver:
+        began = time.monotonic()
+        driver.get(server.address + lite.address(LESSON))
+        lite_driving.press(driver, "run")
+        for k in cells:
+            script = f"return {lite_driving.PANEL}.model.cells.get({k}).executionCount"
+            lab.until(lambda script=script: driver.execute_script(script), text=f"cell {k}")
+            found.append((time.monotonic() - began, set(server.asked)))
+        if errors := lab.errors(lite_driving.shown(driver)):
+            raise SystemExit("\n".join(errors))
+    return [(seconds, megabytes(asked)) for seconds, asked in found]
+
+
+def natively(notebook: nbformat.NotebookNode) -> dict[int, float]:
+    """Seconds from the start of the kernel until each cell has run."""
+    found, began = {}, time.monotonic()
+
+    def note(cell_index: int, **_: object) -> None:
+        found[cell_index] = time.monotonic() - began
+
+    with tempfile.TemporaryDirectory() as folder:
+        client = NotebookClient(notebook, on_cell_executed=note)
+        client.execute(cwd=folder, env=os.environ | {"DISTLAB_LIVE": "1"})
+    return found
+
+
+def main(site: Path) -> None:
+    notebook = nbformat.read(site / lite.HOME / "files" / LESSON, 4)
+    code = {k: cell.source for k, cell in enumerate(notebook.cells) if cell.cell_type == "code"}
+    scene, plot = (next(k for k in code if words in code[k]) for words in ("# Scene", "guess=guess"))
+    cells = {scene: "first scene", plot: "first plot", max(code): "whole lesson"}
+    native = natively(notebook)
+    for k, (seconds, size) in zip(cells, in_browser(site, cells), strict=True):
+        print(f"{cells[k]:12} {size:5.1f} MB {seconds:5.1f} s, natively {native[k]:4.1f} s")
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]).resolve())

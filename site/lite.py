@@ -1,0 +1,169 @@
+"""The lessons as notebooks that run in the browser. `python site/lite.py FOLDER PYODIDE` writes only these.
+
+This is JupyterLite's Notebook, with a folder of Pyodide that has distlab, and with the extension in
+notebook/. That adds the bar, says what is loading, and saves each change.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import importlib.metadata
+import json
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from distlab._base.aliases import JsonObject
+from distlab._markup import look
+from distlab.cli import copies, start_page
+
+SCRIPTS = Path(__file__).resolve().parent / "notebook"
+HOME = "notebook"  # in the site. Browsers keep a learner's work under this address, so it must not change.
+OWN = "extensions/distlab"
+BLANK = "blank.ipynb"
+UNTESTED = "Plots with Pyodide's own matplotlib are untested."
+EXTENSIONS = ("jupyterlite-pyodide-kernel", "jupyterlab-widgets", "anywidget")
+# What every lesson needs. Pyodide fetches these while it starts, and all others when they are imported.
+PRELOADED = ("micropip", "ipython", "jedi", "comm", "distlab", "ipywidgets", "anywidget", "matplotlib")
+STARTING_LINES = {
+    "markdown": [
+        "# Your own experiment\n\nShift+Enter runs a cell. `dl.models()` lists the models, and "
+        f"`help(dl.consensus.raft)` explains one. [The lessons]({start_page.FILE}) run here too."
+    ],
+    "code": [
+        'import distlab as dl\n\ndl.show("consensus.raft")  # click a server to crash it',
+        'load = dl.sweep("queueing.station", arrival_rate=[50, 70, 90], service="exponential(10ms)", '
+        'reps=10, seed=1)\ndl.show(load, y="latency_mean")  # click a point to watch one of its runs',
+        "",
+    ],
+}
+SETTINGS = {
+    "@jupyterlab/docmanager-extension:plugin": {"autosave": False},  # work.js saves
+    "@jupyterlab/notebook-extension:tracker": {"autoStartDefaultKernel": True},
+    "@jupyterlab/notebook-extension:panel": {"toolbar": [{"name": "interrupt", "disabled": True}]},
+    "@jupyter-notebook/application-extension:top": {"visible": "no"},
+    "@jupyter-notebook/notebook-extension:scroll-output": {"autoScrollOutputs": False},
+}
+CONTROLS = """<p id="dl-status" role="status">Loading Jupyter…</p><span id="dl-actions" hidden>
+<button id="dl-run">Run all</button>
+<button id="dl-stop" title="Restart Python. Your cells and answers stay.">Stop</button>
+<button id="dl-download" title="Save this notebook with your answers as a file">Download</button>
+<button id="dl-fresh" title="Start again. Your copy is kept under another name." hidden>Fresh copy</button>
+</span>"""
+# A page that was opened from a disk cannot load a module, so this part is inside it.
+START = f"""<script>import("../{OWN}/main.js").then((main) => main.start()).catch((error) => {{
+  const fromDisk = "Notebooks need a web server. Run “python -m http.server -b 127.0.0.1” in the site’s "
+    + "folder, and open the address that it prints.";
+  const failed = `Jupyter could not be loaded: ${{error.message}}. Reload the page to try again.`;
+  const textContent = location.protocol === "file:" ? fromDisk : failed;
+  Object.assign(document.getElementById("dl-status"), {{ textContent, className: "failed" }});
+}});</script>"""
+
+
+def address(path: str) -> str:
+    """Where a notebook opens, from the top of the site."""
+    return f"{HOME}/notebooks/index.html?path={path}"
+
+
+def packages(pyodide: Path) -> set[str]:
+    """What this folder of Pyodide can load."""
+    lock = pyodide / "pyodide-lock.json"
+    found = set(json.loads(lock.read_bytes())["packages"]) if lock.is_file() else set()
+    if lacking := sorted(set(PRELOADED) - found - {"matplotlib"}):
+        raise SystemExit(f"{pyodide} lacks {', '.join(lacking)}: expected the folder that `make site` builds")
+    return found
+
+
+def _write_notebooks(folder: Path) -> None:
+    """All lessons and the blank notebook, each with a digest by which work.js notices a new version."""
+    copies.copy_notebooks(str(folder))
+    (folder / copies.LIST).unlink()
+    cells = [
+        {"cell_type": kind, "id": f"{kind}-{k}", "metadata": {}, "source": source}
+        | ({"execution_count": None, "outputs": []} if kind == "code" else {})
+        for kind, sources in STARTING_LINES.items()
+        for k, source in enumerate(sources)
+    ]
+    blank = json.loads((folder / start_page.FILE).read_bytes()) | {"cells": cells}
+    del blank["metadata"]["distlab"]
+    (folder / BLANK).write_text(json.dumps(blank), encoding="utf-8")
+    for path in folder.rglob("*.ipynb"):
+        notebook = json.loads(path.read_bytes())
+        notebook["metadata"]["distlab_original"] = hashlib.sha256(path.read_bytes()).hexdigest()[:16]
+        path.write_text(json.dumps(notebook), encoding="utf-8")
+
+
+def _extension(package: str) -> str:
+    """The folder of a package's extension. Other installed extensions stay out of the site."""
+    files = importlib.metadata.files(package) or []
+    found = next(file for file in files if "labextensions" in file.parts and file.name == "package.json")
+    return str(Path(found.locate()).resolve().parent)
+
+
+def _build(home: Path, work: Path) -> None:
+    _write_notebooks(work / "files")
+    build = {
+        "apps": ["notebooks", "tree", "edit", "consoles"],
+        "federated_extensions": [_extension(package) for package in EXTENSIONS],
+        "ignore_sys_prefix": True,
+        "no_sourcemaps": True,
+        "output_dir": str(home),
+    }
+    (work / "jupyter_lite_config.json").write_text(json.dumps({"LiteBuildConfig": build}), encoding="utf-8")
+    command = [sys.executable, "-m", "jupyterlite_core", "build"]
+    done = subprocess.run(command, cwd=work, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise SystemExit(f"JupyterLite could not be built:\n{done.stdout[-2000:]}{done.stderr}")
+
+
+def _configure(folder: Path, settings: JsonObject) -> None:
+    path = folder / "jupyter-lite.json"
+    whole = json.loads(path.read_bytes())
+    whole["jupyter-config-data"] |= settings
+    path.write_text(json.dumps(whole), encoding="utf-8")
+
+
+def _with_bar(page: str) -> str:
+    """JupyterLite's page, which main.js now starts."""
+    bar = look.bar(home="../../index.html").replace(look.SWITCH, CONTROLS + look.SWITCH)
+    style = f"<style>{look.style()}{look.compact(SCRIPTS / 'bar.css')}</style>"
+    parts = re.fullmatch(r"(.*)<script>.*?config-utils.*?</script>(.*)(</head>.*<body.*?>)(.*)", page, re.S)
+    if parts is None:
+        raise SystemExit("JupyterLite's page has changed: expected the version that `make site` installs")
+    return parts[1] + parts[2] + style + parts[3] + bar + START + parts[4]
+
+
+def write(folder: Path, pyodide: Path | None) -> None:
+    """Put the notebooks into a site. Without Pyodide, only those of an earlier build are removed."""
+    home = folder.resolve() / HOME
+    shutil.rmtree(home, ignore_errors=True)
+    if pyodide is None:
+        return
+    available = packages(pyodide)
+    if "matplotlib" not in available:
+        print(f"The notebooks cannot draw plots, because {pyodide} has no matplotlib.")
+    with tempfile.TemporaryDirectory() as work:
+        _build(home, Path(work))
+    shutil.copytree(pyodide, home / "pyodide")
+    shutil.copytree(SCRIPTS, home / OWN)
+    (home / OWN / "entry.js").write_text("// Jupyter loads this file. main.js has defined the extension.\n")
+    kernel = {
+        "pyodideUrl": f"./{OWN}/runtime.js",
+        "disablePyPIFallback": True,
+        "loadPyodideOptions": {"packages": [name for name in PRELOADED if name in available]},
+    }
+    plugins = {"@jupyterlite/pyodide-kernel-extension:kernel": kernel}
+    _configure(home, {"appUrl": "./tree", "exposeAppInBrowser": True, "litePluginSettings": plugins})
+    own = [{"name": "distlab", "load": "entry.js", "extension": "./extension"}]
+    settings = {"federated_extensions": own, "settingsOverrides": SETTINGS, "defaultKernelName": "python3"}
+    _configure(home / "notebooks", settings)
+    page = home / "notebooks/index.html"
+    page.write_text(_with_bar(page.read_text(encoding="utf-8")), encoding="utf-8")
+
+
+if __name__ == "__main__":
+    write(Path(sys.argv[1]), Path(sys.argv[2]))
+    print(f"serve {sys.argv[1]}, and open {address(start_page.FILE)}")

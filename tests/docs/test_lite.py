@@ -1,0 +1,171 @@
+"""The site's notebooks in Chromium. Nothing here needs matplotlib, which no registry has for Pyodide.
+
+Python takes long to start, so one test follows a learner from the first click to their grade.
+"""
+
+import json
+import os
+import shutil
+import sys
+from pathlib import Path
+
+import nbformat
+import pytest
+
+import jupyter_driving as lab
+from distlab._base import syllabus
+from distlab.lesson import _record
+from handing_in import graded
+from jupyter_driving import until
+from lite_driving import PANEL, download, press, run_all, says, serving, shown
+from making import ROOT
+
+sys.path.insert(0, str(ROOT / "site"))
+import lite
+
+pytestmark = [pytest.mark.browser, pytest.mark.release]
+LESSON = [
+    'lesson = dl.lesson.start("queues", edition=1)',
+    """guess = lesson.guess("What does the latency do?", outcomes={"up": "It grows", "down": "It falls"},
+    right="up", replies={"up": "Yes.", "down": "No."})""",
+    """def fast(rate):
+    run = dl.run("queueing.station", arrival_rate=rate, service="exponential(10ms)", jobs=5000, seed=1)
+    return dl.lesson.Finding(dl.lesson.Goal("Latency", run.latency_mean, "s", at_most=0.03))
+form = lesson.find_number("rate", "Stay fast.", label="Rate", values=[40, 90], grader=fast)""",
+    """def persistent(rule):
+    run = dl.run("services.graph", retry=rule, error_probability=0.3, jobs=500, seed=1)
+    return dl.lesson.Finding(dl.lesson.Goal("It retries", run.attempts_per_request > 1.1))
+task = lesson.write_rule("retry", "Retry once.", grader=persistent)""",
+    'dl.explore("queueing.station", arrival_rate=80, service="exponential(10ms)", jobs=2000)',
+]
+ANSWER = """class Once:
+    def retry(self, attempt):
+        return 0 if attempt < 2 else None
+task.answer(Once)"""
+ADD = f"{PANEL}.model.sharedModel.addCell({{cell_type: 'code', source: arguments[0]}});"
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    pytest.importorskip("jupyterlite_pyodide_kernel")
+    pyodide = Path(os.environ.get("DISTLAB_PYODIDE") or ROOT / "build/browser/tests")
+    if not pyodide.is_dir():
+        pytest.skip("no Pyodide: see make pyodide-for-tests")
+    folder = tmp_path_factory.mktemp("site")
+    lite.write(folder, pyodide)
+    return folder
+
+
+@pytest.fixture
+def server(site):
+    with serving(site) as server:
+        yield server
+
+
+@pytest.fixture
+def browser():
+    if not shutil.which("chromedriver"):
+        pytest.skip("optional: no chromium")
+    with lab.chromium() as driver:  # it finds no other host
+        yield driver
+
+
+def records(notebook):
+    found = (output.metadata.get(_record.KEY) for output in lab.outputs(notebook, "metadata"))
+    return {entry["task"]: entry for entry in found if entry}
+
+
+def view(browser, selector, member):
+    """The widget's element, once it has this member."""
+    host = lab.one(browser, f"{selector}:not([data-twin])")
+    script = f"arguments[0].scrollIntoView(); return Boolean(arguments[0].{member})"
+    until(lambda: browser.execute_script(script, host), text=member)
+    return host
+
+
+def steer(browser):
+    """Crash a server, choose a point of the sweep, and move a slider."""
+    scene = view(browser, ".distlab-scene", "player")
+    browser.execute_script("arguments[0].player.transport.seek(1.2)", scene)
+    browser.execute_script("arguments[0].click()", lab.one(scene.shadow_root, '.targets [value="0"]'))
+    until(lambda: "earlier events are unchanged" in lab.one(scene.shadow_root, ".note").text, text="the crash")
+    browser.execute_script("arguments[0].player.transport.pause()", scene)
+    linked = view(browser, ".distlab-linked", "view?.linked?.shown?.length")
+    for key, point in [("\ue010", 2), ("\ue011", 0)]:  # End and Home
+        lab.one(linked.shadow_root, "[role=application]").send_keys(key, "\n")
+        is_playing = f"return arguments[0].view.linked.shown[0].run.point === {point}"
+        until(lambda script=is_playing: browser.execute_script(script, linked), text="the run")
+    lab.in_explorer(browser, "#dl-arrival_rate + *").send_keys("\ue014")  # the right arrow
+    until(lambda: "arrival_rate=81," in lab.in_explorer(browser, ".dl-code").text, text="the slider")
+
+
+def answer(browser):
+    lab.submit(browser, until(lambda: lab.in_panels(browser, "form.dl-poll"), text="the guess")[0])
+    (form,) = until(lambda: lab.in_panels(browser, "form:not(.dl-poll)"), text="the task")
+    lab.submit(browser, form)
+    until(lambda: lab.in_panels(browser, "form + .judged .verdict"), text="the verdict")
+    assert not lab.in_panels(browser, ".lost")
+
+
+def test_every_notebook_of_the_course_is_there_unchanged(site):
+    for entry in syllabus.notebooks(ROOT / "notebooks").values():
+        here, there = (top / entry["path"] for top in (site / lite.HOME / "files", ROOT / "notebooks"))
+        assert json.loads(here.read_bytes())["cells"] == json.loads(there.read_bytes())["cells"]
+
+
+def test_a_learner_works_reloads_and_hands_in(site, server, browser, tmp_path):
+    original = site / lite.HOME / "files" / lite.BLANK
+    notebook = nbformat.read(original, 4)
+    notebook.cells += map(nbformat.v4.new_code_cell, LESSON)
+    nbformat.write(notebook, original)
+    browser.get(server.address + lite.address(lite.BLANK))
+    says(browser, "Choose Run all to begin")
+    browser.execute_script(ADD, ANSWER)
+    assert not lab.errors(run_all(browser))
+    steer(browser)
+    answer(browser)
+    before = records(shown(browser))
+    assert set(before) == {_record.GUESS, "rate", "retry"}
+
+    browser.execute_script(f"{ADD} document.getElementById('dl-status').remove(); location.reload()", "6 * 7")
+    says(browser, "This is your saved copy")
+    assert shown(browser).cells[-1].source == "6 * 7" and records(shown(browser)) == before
+
+    browser.execute_script(f"{PANEL}.sessionContext.session.kernel.requestExecute({{code: 'while 1: pass'}})")
+    until(lambda: not lab.is_kernel_idle(browser), text="the endless loop")
+    press(browser, "stop")
+    again = run_all(browser)
+    assert not lab.errors(again) and records(again) == before
+    assert again.cells[-1].outputs[0].data["text/plain"] == "42"
+
+    handed_in = nbformat.read(download(browser, tmp_path / "in/ada"), 4)
+    nbformat.validate(handed_in)
+    assert handed_in.metadata.kernelspec.name == "python3"
+    row = graded(tmp_path / "in", "--lessons", str(original))["ada"]
+    assert (row["queues rate"], row["queues retry"]) == ("right", "right")
+    assert [row["queues guess"]] == before[_record.GUESS]["first"]["choice"]
+
+
+def test_without_python_the_bar_says_so_and_copies_and_links_work(server, browser):
+    server.withheld.append("pyodide.asm.wasm")
+    browser.get(server.address + lite.address("start.ipynb"))
+    says(browser, "Could not load Python")
+    original = shown(browser).cells
+    browser.execute_script(ADD, "mine")
+    press(browser, "fresh")
+    question = browser.switch_to.alert
+    aside = question.text.partition("“")[2].partition("”")[0]
+    question.accept()
+    count = f"return window.jupyterapp && {PANEL}?.model.cells.length"
+    until(lambda: browser.execute_script(count) == len(original), text="the fresh copy")
+    kept = browser.execute_script("return jupyterapp.serviceManager.contents.get(arguments[0], {content: true})", aside)
+    assert kept["content"]["cells"][-1]["source"] == "mine"
+
+    lab.one(browser, ".jp-RenderedMarkdown blockquote a[data-commandlinker-command]").click()
+    browser.switch_to.window(until(lambda: browser.window_handles[1:], text="the lesson's tab")[0])
+    assert any('"L00.01"' in cell.source for cell in shown(browser).cells)
+
+
+def test_from_a_disk_the_page_asks_for_a_server(site, browser):
+    browser.get(f"{site.as_uri()}/{lite.address(lite.BLANK)}")
+    says(browser, "Notebooks need a web server")
