@@ -34,7 +34,9 @@ FORMER_SECTIONS = {
 }
 
 
-def write(executed: Path, entry: JsonObject, book: Mapping[str, JsonObject], work: Path, has_notebooks: bool) -> None:
+def write(
+    executed: Path, entry: JsonObject, book: Mapping[str, JsonObject], work: Path, has_notebooks: bool
+) -> None:
     """Write the source of a page. The files that it offers go where Sphinx copies them to its side."""
     import nbformat
 

@@ -47,6 +47,7 @@ SETTINGS = {
     "@jupyter-notebook/application-extension:top": {"visible": "no"},
     "@jupyter-notebook/notebook-extension:scroll-output": {"autoScrollOutputs": False},
 }
+TRUST_BADGE = "@jupyter-notebook/notebook-extension:trusted"  # says "Not Trusted" until all cells have run
 CONTROLS = """<p id="dl-status" role="status">Loading Jupyter…</p><span id="dl-actions" hidden>
 <button id="dl-run">Run all</button>
 <button id="dl-stop" title="Restart Python. Your cells and answers stay.">Stop</button>
@@ -153,13 +154,16 @@ def write(folder: Path, pyodide: Path | None) -> None:
     kernel = {
         "pyodideUrl": f"./{OWN}/runtime.js",
         "disablePyPIFallback": True,
-        "loadPyodideOptions": {"packages": [name for name in PRELOADED if name in available]},
+        "loadPyodideOptions": {
+            "packages": [name for name in PRELOADED if name in available],
+            "env": {"PYTHONHASHSEED": "0"},
+        },
     }
     plugins = {"@jupyterlite/pyodide-kernel-extension:kernel": kernel}
     _configure(home, {"appUrl": "./tree", "exposeAppInBrowser": True, "litePluginSettings": plugins})
     own = [{"name": "distlab", "load": "entry.js", "extension": "./extension"}]
     settings = {"federated_extensions": own, "settingsOverrides": SETTINGS, "defaultKernelName": "python3"}
-    _configure(home / "notebooks", settings)
+    _configure(home / "notebooks", settings | {"disabledExtensions": [TRUST_BADGE]})
     page = home / "notebooks/index.html"
     page.write_text(_with_bar(page.read_text(encoding="utf-8")), encoding="utf-8")
 

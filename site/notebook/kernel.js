@@ -31,14 +31,17 @@ async function follow(kernel) {
   say("failed", "");
   show();
   kernel._worker.addEventListener("error", () => otherwise && sayNotLoaded("Python"));
-  kernel._worker.addEventListener("message", (/** @type {MessageEvent<{progress?: Progress}>} */ { data }) => {
-    if (!data.progress) return;
-    const { name, state } = data.progress;
-    if (state === "loading") pending.push(name);
-    else pending.splice(pending.indexOf(name), 1);
-    if (state === "failed") sayNotLoaded(name);
-    show();
-  });
+  kernel._worker.addEventListener(
+    "message",
+    (/** @type {MessageEvent<{progress?: Progress}>} */ { data }) => {
+      if (!data.progress) return;
+      const { name, state } = data.progress;
+      if (state === "loading") pending.push(name);
+      else pending.splice(pending.indexOf(name), 1);
+      if (state === "failed") sayNotLoaded(name);
+      show();
+    },
+  );
   try {
     await kernel.ready;
     otherwise = "";
@@ -56,7 +59,10 @@ async function awaitDrive(drive) {
   const workers = navigator.serviceWorker;
   if (workers) await drive.ready.catch(() => {});
   if (!drive.enabled) {
-    say("warned", "Python cannot keep answers here (private window, or no HTTPS). Download before you leave.");
+    say(
+      "warned",
+      "Python cannot keep answers here (private window, or no HTTPS). Download before you leave.",
+    );
   } else if (!workers.controller) {
     await new Promise((done) => workers.addEventListener("controllerchange", done));
   }

@@ -51,7 +51,6 @@ function offerRunning({ commands }, session) {
   let available = session.ready;
   part("run").onclick = async () => {
     say("running", "Running the cells…");
-    say("ready", `Ready. ${KEPT}`);
     await available;
     await commands.execute("notebook:run-all-cells").finally(() => say("running", ""));
   };
@@ -63,6 +62,7 @@ function offerRunning({ commands }, session) {
     available = session.restartKernel();
   };
   commands.commandExecuted.connect((_, { id }) => {
+    if (/[:-]run\b/.test(id)) say("ready", `Ready. ${KEPT}`);
     if (id.includes("interrupt")) say("ready", "A running cell cannot be interrupted. Stop ends it.");
   });
 }
@@ -72,13 +72,18 @@ async function attend(app) {
   const { shell, serviceManager } = app;
   const path = new URLSearchParams(location.search).get("path");
   if (!path) return location.replace("?path=start.ipynb");
-  serviceManager.contents.get(path).catch(() => say("failed", `There is no notebook “${path}”. See File ▸ Open.`));
+  serviceManager.contents
+    .get(path)
+    .catch(() => say("failed", `There is no notebook “${path}”. See File ▸ Open.`));
   while (!shell.currentWidget) await new Promise((done) => shell.currentChanged.connect(() => done(null)));
   const { context, sessionContext } = shell.currentWidget;
   await context.ready;
   const work = new Work(context);
   const hasRun = work.notebook.cells.some((cell) => cell.outputs?.length);
-  say("ready", hasRun ? "This is your saved copy. Choose Run all to go on." : `Choose Run all to begin. ${KEPT}`);
+  say(
+    "ready",
+    hasRun ? "This is your saved copy. Choose Run all to go on." : `Choose Run all to begin. ${KEPT}`,
+  );
   offerRunning(app, sessionContext);
   part("download").onclick = () => work.download();
   part("fresh").onclick = () => work.startAgain(serviceManager.contents).catch(sayError);
@@ -98,7 +103,9 @@ function sayError(error) {
 /** @param {Shared} shared Jupyter's modules, by name and version */
 async function plugin(shared) {
   const load = async (/** @type {string} */ name) => (await Object.values(shared[name])[0].get())();
-  const [services, utilities] = await Promise.all(["@jupyterlite/services", "@jupyterlite/apputils"].map(load));
+  const [services, utilities] = await Promise.all(
+    ["@jupyterlite/services", "@jupyterlite/apputils"].map(load),
+  );
   return {
     id: "distlab:bar",
     autoStart: true,
@@ -119,7 +126,8 @@ async function plugin(shared) {
 
 export async function start() {
   say("loading", "Loading Jupyter…");
-  const onError = (/** @type {Event} */ event) => event.target instanceof HTMLScriptElement && sayNotLoaded("Jupyter");
+  const onError = (/** @type {Event} */ event) =>
+    event.target instanceof HTMLScriptElement && sayNotLoaded("Jupyter");
   addEventListener("error", onError, { capture: true });
   // A reload with Shift bypasses the service worker, through which Python reaches its files.
   const workers = navigator.serviceWorker;

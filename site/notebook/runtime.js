@@ -11,7 +11,9 @@ const FOLDER = new URL("../../pyodide/", import.meta.url).href;
  */
 function report(address, state) {
   const file = address.slice(FOLDER.length);
-  postMessage({ progress: { name: /^(pyodide|python_stdlib)/.test(file) ? "Python" : file.split("-")[0], state } });
+  postMessage({
+    progress: { name: /^(pyodide|python_stdlib)/.test(file) ? "Python" : file.split("-")[0], state },
+  });
 }
 
 function watchFetch() {

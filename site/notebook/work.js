@@ -91,7 +91,9 @@ export class Work {
     const kept = JSON.parse(localStorage.getItem(this.#key) ?? "null");
     if (!kept) return;
     const { notebook } = this;
-    const cells = kept.flatMap((one) => (typeof one === "string" ? notebook.cells.filter(({ id }) => id === one) : one));
+    const cells = kept.flatMap((one) =>
+      typeof one === "string" ? notebook.cells.filter(({ id }) => id === one) : one,
+    );
     this.context.model.fromJSON({ ...notebook, cells });
     if (!this.#isChanged) localStorage.removeItem(this.#key);
   }
@@ -120,7 +122,8 @@ export class Work {
     const { path } = this.context;
     const time = new Date().toLocaleString("sv").replaceAll(":", "."); // 2026-01-31 17.05.00
     const aside = path.replace(/\.ipynb$/, ` (${time}).ipynb`);
-    if (!confirm(`Start again from the site's version? Your copy stays under File ▸ Open, as “${aside}”.`)) return;
+    if (!confirm(`Start again from the site's version? Your copy stays under File ▸ Open, as “${aside}”.`))
+      return;
     await files.save(aside, { type: "notebook", format: "json", content: this.notebook });
     this.#isDiscarded = true;
     await this.#saving;

@@ -110,5 +110,8 @@ def test_with_notebooks_a_page_links_to_its_own_wherever_it_asks_for_a_kernel(tm
     lesson_pages.offer_notebook(node, "there")
     html = "".join(out.data["text/html"] for cell in node.cells for out in cell.get("outputs", []))
     soup = BeautifulSoup(html, "html.parser")
-    assert [a.text for a in soup.select("[href=there]")] == ["Open as a notebook", "open this lesson as a notebook"]
+    assert [a.text for a in soup.select("[href=there]")] == [
+        "Open as a notebook",
+        "open this lesson as a notebook",
+    ]
     assert soup.select_one("a[download]")["href"] == NOTEBOOK.name

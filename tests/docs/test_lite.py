@@ -37,6 +37,7 @@ form = lesson.find_number("rate", "Stay fast.", label="Rate", values=[40, 90], g
     return dl.lesson.Finding(dl.lesson.Goal("It retries", run.attempts_per_request > 1.1))
 task = lesson.write_rule("retry", "Retry once.", grader=persistent)""",
     'dl.explore("queueing.station", arrival_rate=80, service="exponential(10ms)", jobs=2000)',
+    '__import__("fastavro").__name__',  # the kernel does not see this import, so distlab has to load it
 ]
 ANSWER = """class Once:
     def retry(self, attempt):
@@ -88,8 +89,10 @@ def steer(browser):
     scene = view(browser, ".distlab-scene", "player")
     browser.execute_script("arguments[0].player.transport.seek(1.2)", scene)
     browser.execute_script("arguments[0].click()", lab.one(scene.shadow_root, '.targets [value="0"]'))
-    until(lambda: "earlier events are unchanged" in lab.one(scene.shadow_root, ".note").text, text="the crash")
-    browser.execute_script("arguments[0].player.transport.pause()", scene)
+    until(
+        lambda: "earlier events are unchanged" in lab.one(scene.shadow_root, ".note").text, text="the crash"
+    )
+    browser.execute_script("arguments[0].player.transport.seek(1.2)", scene)
     linked = view(browser, ".distlab-linked", "view?.linked?.shown?.length")
     for key, point in [("\ue010", 2), ("\ue011", 0)]:  # End and Home
         lab.one(linked.shadow_root, "[role=application]").send_keys(key, "\n")
@@ -158,7 +161,9 @@ def test_without_python_the_bar_says_so_and_copies_and_links_work(server, browse
     question.accept()
     count = f"return window.jupyterapp && {PANEL}?.model.cells.length"
     until(lambda: browser.execute_script(count) == len(original), text="the fresh copy")
-    kept = browser.execute_script("return jupyterapp.serviceManager.contents.get(arguments[0], {content: true})", aside)
+    kept = browser.execute_script(
+        "return jupyterapp.serviceManager.contents.get(arguments[0], {content: true})", aside
+    )
     assert kept["content"]["cells"][-1]["source"] == "mine"
 
     lab.one(browser, ".jp-RenderedMarkdown blockquote a[data-commandlinker-command]").click()

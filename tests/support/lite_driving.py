@@ -43,7 +43,9 @@ def says(driver, words):
     """Wait until the bar says this. Any other failure that it reports ends the wait."""
 
     def is_said():
-        script = "const line = document.getElementById('dl-status'); return [line?.innerText, line?.className]"
+        script = (
+            "const line = document.getElementById('dl-status'); return [line?.innerText, line?.className]"
+        )
         text, kind = driver.execute_script(script)
         assert kind != "failed" or words in text, text
         return words in (text or "")
