@@ -30,13 +30,17 @@ EXTENSIONS = ("jupyterlite-pyodide-kernel", "jupyterlab-widgets", "anywidget")
 PRELOADED = ("micropip", "ipython", "jedi", "comm", "distlab", "ipywidgets", "anywidget", "matplotlib")
 STARTING_LINES = {
     "markdown": [
-        "# Your own experiment\n\nShift+Enter runs a cell. `dl.models()` lists the models, and "
-        f"`help(dl.consensus.raft)` explains one. [The lessons]({start_page.FILE}) run here too."
+        (
+            "# Your own experiment\n\nShift+Enter runs a cell. `dl.models()` lists the models, and "
+            f"`help(dl.consensus.raft)` explains one. [The lessons]({start_page.FILE}) run here too."
+        )
     ],
     "code": [
         'import distlab as dl\n\ndl.show("consensus.raft")  # click a server to crash it',
-        'load = dl.sweep("queueing.station", arrival_rate=[50, 70, 90], service="exponential(10ms)", '
-        'reps=10, seed=1)\ndl.show(load, y="latency_mean")  # click a point to watch one of its runs',
+        (
+            'load = dl.sweep("queueing.station", arrival_rate=[50, 70, 90], service="exponential(10ms)", '
+            'reps=10, seed=1)\ndl.show(load, y="latency_mean")  # click a point to watch one of its runs'
+        ),
         "",
     ],
 }
@@ -47,7 +51,7 @@ SETTINGS = {
     "@jupyter-notebook/application-extension:top": {"visible": "no"},
     "@jupyter-notebook/notebook-extension:scroll-output": {"autoScrollOutputs": False},
 }
-TRUST_BADGE = "@jupyter-notebook/notebook-extension:trusted"  # says "Not Trusted" until all cells have run
+TRUST_BADGE = "@jupyter-notebook/notebook-extension:trusted"  # says "Not Trusted" before the first run
 CONTROLS = """<p id="dl-status" role="status">Loading Jupyter…</p><span id="dl-actions" hidden>
 <button id="dl-run">Run all</button>
 <button id="dl-stop" title="Restart Python. Your cells and answers stay.">Stop</button>
@@ -131,7 +135,9 @@ def _with_bar(page: str) -> str:
     """JupyterLite's page, which main.js now starts."""
     bar = look.bar(home="../../index.html").replace(look.SWITCH, CONTROLS + look.SWITCH)
     style = f"<style>{look.style()}{look.compact(SCRIPTS / 'bar.css')}</style>"
-    parts = re.fullmatch(r"(.*)<script>.*?config-utils.*?</script>(.*)(</head>.*<body.*?>)(.*)", page, re.S)
+    parts = re.fullmatch(
+        r"(.*)<script>.*?config-utils.*?</script>(.*)(</head>.*<body.*?>)(.*)", page, re.DOTALL
+    )
     if parts is None:
         raise SystemExit("JupyterLite's page has changed: expected the version that `make site` installs")
     return parts[1] + parts[2] + style + parts[3] + bar + START + parts[4]

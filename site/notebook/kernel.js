@@ -11,7 +11,7 @@ import { say, sayNotLoaded } from "./status.js";
  * @property {{kernelspecs: Record<string, object>}} specs
  * @property {Map<string, Factory>} factories
  * @property {(kind: {spec: object, create: Factory}) => void} register
- * @typedef {{ready: Promise<void>, enabled: boolean}} Drive the service worker through which Python writes files
+ * @typedef {{ready: Promise<void>, enabled: boolean}} Drive the service worker that keeps files
  */
 
 const LARGE = ["Python", "distlab", "numpy", "matplotlib", "pandas", "scipy"];

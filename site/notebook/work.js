@@ -15,7 +15,9 @@ import { say } from "./status.js";
  * @property {Promise<void>} ready
  * @property {Convertible & {dirty: boolean, contentChanged: Signal}} model
  * @property {() => Promise<void>} save
- * @typedef {{save: (path: string, file: object) => Promise<object>, delete: (path: string) => Promise<void>}} Files
+ * @typedef {object} Files
+ * @property {(path: string, file: object) => Promise<object>} save
+ * @property {(path: string) => Promise<void>} delete
  */
 
 const DELAY = 700; // ms from a change to its save

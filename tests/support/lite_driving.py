@@ -27,7 +27,7 @@ class Files(http.server.SimpleHTTPRequestHandler):
 
 @contextlib.contextmanager
 def serving(folder):
-    """A server with its `address`, the files that were `asked` for, and parts of names that are `withheld`."""
+    """A server with its `address`, the files `asked` for, and parts of names that are `withheld`."""
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Files) as server:
         server.socket.listen(64)
         server.folder, server.asked, server.withheld = folder, set(), []
