@@ -39,7 +39,8 @@ def in_browser(site: Path, cells: Iterable[int]) -> list[tuple[float, float]]:
         driver.get(server.address + lite.address(LESSON))
         lite_driving.press(driver, "run")
         for k in cells:
-            script = f"return {lite_driving.PANEL}.model.cells.get({k}).executionCount"
+            has_failed = "document.querySelector('[data-mime-type*=stderr] .ansi-red-fg')"
+            script = f"return {lite_driving.PANEL}.model.cells.get({k}).executionCount || {has_failed}"
             lab.until(lambda script=script: driver.execute_script(script), text=f"cell {k}")
             found.append((time.monotonic() - began, set(server.asked)))
         if errors := lab.errors(lite_driving.shown(driver)):

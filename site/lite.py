@@ -27,7 +27,7 @@ BLANK = "blank.ipynb"
 UNTESTED = "Plots with Pyodide's own matplotlib are untested."
 EXTENSIONS = ("jupyterlite-pyodide-kernel", "jupyterlab-widgets", "anywidget")
 # What every lesson needs. Pyodide fetches these while it starts, and all others when they are imported.
-PRELOADED = ("micropip", "ipython", "jedi", "comm", "distlab", "ipywidgets", "anywidget", "matplotlib")
+PRELOADED = ("micropip", "ipython", "comm", "distlab", "ipywidgets", "anywidget", "matplotlib")
 STARTING_LINES = {
     "markdown": [
         (
@@ -51,7 +51,12 @@ SETTINGS = {
     "@jupyter-notebook/application-extension:top": {"visible": "no"},
     "@jupyter-notebook/notebook-extension:scroll-output": {"autoScrollOutputs": False},
 }
-TRUST_BADGE = "@jupyter-notebook/notebook-extension:trusted"  # says "Not Trusted" before the first run
+# One says "Not Trusted" before the first run, and the other asks for icons that JupyterLite lacks.
+DISABLED = [f"@jupyter-notebook/notebook-extension:{name}" for name in ("trusted", "tab-icon")]
+# A link between notebooks leads to the list of files, which would load all of Jupyter before it goes on.
+ONWARD = """<script>
+if (location.search.endsWith(".ipynb")) location.replace(`../notebooks/index.html${location.search}`);
+</script>"""
 CONTROLS = """<p id="dl-status" role="status">Loading Jupyter…</p><span id="dl-actions" hidden>
 <button id="dl-run">Run all</button>
 <button id="dl-stop" title="Restart Python. Your cells and answers stay.">Stop</button>
@@ -160,18 +165,19 @@ def write(folder: Path, pyodide: Path | None) -> None:
     kernel = {
         "pyodideUrl": f"./{OWN}/runtime.js",
         "disablePyPIFallback": True,
-        "loadPyodideOptions": {
-            "packages": [name for name in PRELOADED if name in available],
-            "env": {"PYTHONHASHSEED": "0"},
-        },
+        "loadPyodideOptions": {"packages": [name for name in PRELOADED if name in available]},
     }
     plugins = {"@jupyterlite/pyodide-kernel-extension:kernel": kernel}
     _configure(home, {"appUrl": "./tree", "exposeAppInBrowser": True, "litePluginSettings": plugins})
     own = [{"name": "distlab", "load": "entry.js", "extension": "./extension"}]
     settings = {"federated_extensions": own, "settingsOverrides": SETTINGS, "defaultKernelName": "python3"}
-    _configure(home / "notebooks", settings | {"disabledExtensions": [TRUST_BADGE]})
+    _configure(home / "notebooks", settings | {"disabledExtensions": DISABLED})
     page = home / "notebooks/index.html"
     page.write_text(_with_bar(page.read_text(encoding="utf-8")), encoding="utf-8")
+    page = home / "tree/index.html"
+    page.write_text(
+        page.read_text(encoding="utf-8").replace("</title>", f"</title>{ONWARD}"), encoding="utf-8"
+    )
 
 
 if __name__ == "__main__":

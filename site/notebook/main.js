@@ -11,7 +11,8 @@ import { Work } from "./work.js";
 /** @import {Context, Files, Signal} from "./work.js" */
 /**
  * @typedef {{ready: Promise<void>, restartKernel: () => Promise<void>}} Session
- * @typedef {{context: Context, sessionContext: Session}} Panel
+ * @typedef {{context: Context, sessionContext: Session, content: {widgets: object[]}}} Panel
+ * @typedef {{runCells: (notebook: object, cells: object[], session: Session) => Promise<boolean>}} Actions
  * @typedef {{connect: (slot: (sender: object, command: {id: string}) => void) => void}} Executed
  * @typedef {object} App
  * @property {{execute: (id: string, args?: object) => Promise<unknown>, commandExecuted: Executed}} commands
@@ -45,14 +46,17 @@ function fitIn(app) {
 
 /**
  * @param {App} app
- * @param {Session} session
+ * @param {Panel} panel
+ * @param {Actions} actions
  */
-function offerRunning({ commands }, session) {
+function offerRunning({ commands }, { content, sessionContext: session }, actions) {
   let available = session.ready;
   part("run").onclick = async () => {
     say("running", "Running the cells…");
+    say("ready", `Ready. ${KEPT}`);
     await available;
-    await commands.execute("notebook:run-all-cells").finally(() => say("running", ""));
+    // Jupyter's own command would scroll to the end, past the guess.
+    await actions.runCells(content, [...content.widgets], session).finally(() => say("running", ""));
   };
   // Interrupting a worker takes shared memory, and so headers that a static site cannot send.
   part("stop").onclick = () => {
@@ -67,8 +71,11 @@ function offerRunning({ commands }, session) {
   });
 }
 
-/** @param {App} app */
-async function attend(app) {
+/**
+ * @param {App} app
+ * @param {Actions} actions
+ */
+async function attend(app, actions) {
   const { shell, serviceManager } = app;
   const path = new URLSearchParams(location.search).get("path");
   if (!path) return location.replace("?path=start.ipynb");
@@ -76,7 +83,8 @@ async function attend(app) {
     .get(path)
     .catch(() => say("failed", `There is no notebook “${path}”. See File ▸ Open.`));
   while (!shell.currentWidget) await new Promise((done) => shell.currentChanged.connect(() => done(null)));
-  const { context, sessionContext } = shell.currentWidget;
+  const panel = shell.currentWidget;
+  const { context } = panel;
   await context.ready;
   const work = new Work(context);
   const hasRun = work.notebook.cells.some((cell) => cell.outputs?.length);
@@ -84,7 +92,7 @@ async function attend(app) {
     "ready",
     hasRun ? "This is your saved copy. Choose Run all to go on." : `Choose Run all to begin. ${KEPT}`,
   );
-  offerRunning(app, sessionContext);
+  offerRunning(app, panel, actions);
   part("download").onclick = () => work.download();
   part("fresh").onclick = () => work.startAgain(serviceManager.contents).catch(sayError);
   part("actions").hidden = false;
@@ -106,6 +114,7 @@ async function plugin(shared) {
   const [services, utilities] = await Promise.all(
     ["@jupyterlite/services", "@jupyterlite/apputils"].map(load),
   );
+  const actions = /** @type {Actions} */ ((await load("@jupyterlab/notebook")).NotebookActions);
   return {
     id: "distlab:bar",
     autoStart: true,
@@ -119,7 +128,7 @@ async function plugin(shared) {
       await app.activatePlugin("@jupyterlite/pyodide-kernel-extension:kernel");
       registerKernel(kernels, drive);
       fitIn(app);
-      attend(app).catch(sayError);
+      attend(app, actions).catch(sayError);
     },
   };
 }

@@ -62,10 +62,15 @@ function watchRequests() {
   };
 }
 
-/** @param {object} options */
+/** @param {{packages: string[]}} options */
 export async function loadPyodide(options) {
   watchFetch();
   watchRequests();
   const real = await import(`${FOLDER}pyodide.mjs`);
-  return real.loadPyodide({ ...options, indexURL: FOLDER });
+  const env = { PYTHONHASHSEED: "0", PYTHONSTARTUP: "/tmp/startup.py" };
+  const pyodide = await real.loadPyodide({ ...options, env, indexURL: FOLDER });
+  // Jedi would add 1.7 MB, and IPython completes names without it. The kernel installs what this list lacks.
+  options.packages.push("jedi");
+  pyodide.FS.writeFile(env.PYTHONSTARTUP, "get_ipython().Completer.use_jedi = False");
+  return pyodide;
 }

@@ -13,6 +13,7 @@ import nbformat
 import pytest
 
 import jupyter_driving as lab
+from accessibility import pretend
 from distlab._base import syllabus
 from distlab.lesson import _record
 from handing_in import graded
@@ -36,13 +37,14 @@ form = lesson.find_number("rate", "Stay fast.", label="Rate", values=[40, 90], g
     run = dl.run("services.graph", retry=rule, error_probability=0.3, jobs=500, seed=1)
     return dl.lesson.Finding(dl.lesson.Goal("It retries", run.attempts_per_request > 1.1))
 task = lesson.write_rule("retry", "Retry once.", grader=persistent)""",
-    'dl.explore("queueing.station", arrival_rate=80, service="exponential(10ms)", jobs=2000)',
+    'dl.explore("queueing.station", service="exponential(10ms)", jobs=2000)',
     '__import__("fastavro").__name__',  # the kernel does not see this import, so distlab has to load it
-]
-ANSWER = """class Once:
+    """class Once:
     def retry(self, attempt):
-        return 0 if attempt < 2 else None
-task.answer(Once)"""
+        return None
+task.answer(Once)""",
+]
+ANSWER = LESSON[-1].replace("None", "0 if attempt < 2 else None")
 ADD = f"{PANEL}.model.sharedModel.addCell({{cell_type: 'code', source: arguments[0]}});"
 
 
@@ -68,6 +70,7 @@ def browser():
     if not shutil.which("chromedriver"):
         pytest.skip("optional: no chromium")
     with lab.chromium() as driver:  # it finds no other host
+        pretend(driver, 1100, dark=False, still=True)
         yield driver
 
 
@@ -93,13 +96,13 @@ def steer(browser):
         lambda: "earlier events are unchanged" in lab.one(scene.shadow_root, ".note").text, text="the crash"
     )
     browser.execute_script("arguments[0].player.transport.seek(1.2)", scene)
-    linked = view(browser, ".distlab-linked", "view?.linked?.shown?.length")
-    for key, point in [("\ue010", 2), ("\ue011", 0)]:  # End and Home
-        lab.one(linked.shadow_root, "[role=application]").send_keys(key, "\n")
-        is_playing = f"return arguments[0].view.linked.shown[0].run.point === {point}"
-        until(lambda script=is_playing: browser.execute_script(script, linked), text="the run")
-    lab.in_explorer(browser, "#dl-arrival_rate + *").send_keys("\ue014")  # the right arrow
-    until(lambda: "arrival_rate=81," in lab.in_explorer(browser, ".dl-code").text, text="the slider")
+    linked = view(browser, ".distlab-linked", "shadowRoot").shadow_root
+    lab.one(linked, "[role=application]").send_keys("\ue010\n")  # End chooses the last point
+    until(lambda: "Repetition" in lab.one(linked, ".dl-which").text, text="its run")
+    assert not lab.one(linked, ".dl-warning").text
+    view(browser, ".dlab-live", "shadowRoot")
+    lab.in_explorer(browser, "#dl-servers + *").send_keys("\ue014")  # the right arrow
+    until(lambda: "servers=2" in lab.in_explorer(browser, ".dl-code").text, text="the slider")
 
 
 def answer(browser):
@@ -123,7 +126,7 @@ def test_a_learner_works_reloads_and_hands_in(site, server, browser, tmp_path):
     nbformat.write(notebook, original)
     browser.get(server.address + lite.address(lite.BLANK))
     says(browser, "Choose Run all to begin")
-    browser.execute_script(ADD, ANSWER)
+    browser.execute_script(f"{PANEL}.model.sharedModel.cells.at(-1).setSource(arguments[0])", ANSWER)
     assert not lab.errors(run_all(browser))
     steer(browser)
     answer(browser)
@@ -166,7 +169,7 @@ def test_without_python_the_bar_says_so_and_copies_and_links_work(server, browse
     )
     assert kept["content"]["cells"][-1]["source"] == "mine"
 
-    lab.one(browser, ".jp-RenderedMarkdown blockquote a[data-commandlinker-command]").click()
+    lab.one(browser, ".jp-RenderedMarkdown blockquote a[href*='/files/']").click()
     browser.switch_to.window(until(lambda: browser.window_handles[1:], text="the lesson's tab")[0])
     assert any('"L00.01"' in cell.source for cell in shown(browser).cells)
 
