@@ -5,7 +5,7 @@
 
 import { registerKernel } from "./kernel.js";
 import { part, say, sayNotLoaded } from "./status.js";
-import { Work } from "./work.js";
+import { restoreUnsaved, Work } from "./work.js";
 
 /** @import {Drive, KernelSpecs} from "./kernel.js" */
 /** @import {Context, Files, Signal} from "./work.js" */
@@ -17,12 +17,13 @@ import { Work } from "./work.js";
  * @typedef {object} App
  * @property {{execute: (id: string, args?: object) => Promise<unknown>, commandExecuted: Executed}} commands
  * @property {{currentWidget: Panel | null, currentChanged: Signal, update: () => void}} shell
- * @property {{contents: Files & {get: (path: string) => Promise<object>}}} serviceManager
+ * @property {{contents: Files}} serviceManager
  * @property {Promise<void>} restored
  * @property {(id: string) => Promise<void>} activatePlugin
  * @typedef {Record<string, Record<string, {get: () => Promise<() => Record<string, object>>}>>} Shared
  */
 
+const path = new URLSearchParams(location.search).get("path");
 const KEPT = "Your work is saved in this browser only.";
 
 /**
@@ -77,7 +78,6 @@ function offerRunning({ commands }, { content, sessionContext: session }, action
  */
 async function attend(app, actions) {
   const { shell, serviceManager } = app;
-  const path = new URLSearchParams(location.search).get("path");
   if (!path) return location.replace("?path=start.ipynb");
   serviceManager.contents
     .get(path)
@@ -99,7 +99,7 @@ async function attend(app, actions) {
   const original = await work.original();
   part("fresh").hidden = !original;
   if (original && original.metadata.distlab_original !== work.notebook.metadata.distlab_original) {
-    say("warned", "The site has another version of this notebook. Go on with yours, or choose Fresh copy.");
+    say("old", "The site has another version of this notebook. Go on with yours, or choose Fresh copy.");
   }
 }
 
@@ -127,6 +127,7 @@ async function plugin(shared) {
     async activate(app, kernels, drive) {
       await app.activatePlugin("@jupyterlite/pyodide-kernel-extension:kernel");
       registerKernel(kernels, drive);
+      if (path) await restoreUnsaved(app.serviceManager.contents, path).catch(sayError);
       fitIn(app);
       attend(app, actions).catch(sayError);
     },

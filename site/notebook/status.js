@@ -1,6 +1,6 @@
 /* The line in the bar. Of all that there is to say, it shows the most urgent. */
 
-const TOPICS = /** @type {const} */ (["unsaved", "failed", "loading", "running", "warned", "ready"]);
+const TOPICS = /** @type {const} */ (["unsaved", "failed", "loading", "running", "warned", "old", "ready"]);
 /** @type {Map<string, string>} */
 const said = new Map();
 

@@ -9,13 +9,13 @@ import { say } from "./status.js";
  * @typedef {{connect: (slot: () => void) => void}} Signal
  * @typedef {{id: string, source: string, outputs?: object[]}} Cell
  * @typedef {{cells: Cell[], metadata: {distlab_original?: string}}} Notebook
- * @typedef {{toJSON: () => Notebook, fromJSON: (notebook: Notebook) => void}} Convertible
  * @typedef {object} Context Jupyter's open document
  * @property {string} path
  * @property {Promise<void>} ready
- * @property {Convertible & {dirty: boolean, contentChanged: Signal}} model
+ * @property {{toJSON: () => Notebook, dirty: boolean, contentChanged: Signal}} model
  * @property {() => Promise<void>} save
  * @typedef {object} Files
+ * @property {(path: string, how?: object) => Promise<{content: Notebook}>} get
  * @property {(path: string, file: object) => Promise<object>} save
  * @property {(path: string) => Promise<void>} delete
  */
@@ -24,6 +24,25 @@ const DELAY = 700; // ms from a change to its save
 
 /** @param {Cell} cell */
 const text = (cell) => JSON.stringify(cell);
+
+/** @param {string} path */
+const keyOf = (path) => `distlab unsaved ${new URL(".", location.href).pathname}${path}`;
+
+/**
+ * Complete the last save, before Jupyter opens the notebook.
+ * @param {Files} files
+ * @param {string} path
+ */
+export async function restoreUnsaved(files, path) {
+  /** @type {(Cell | string)[] | null} a cell that was saved is only named */
+  const kept = JSON.parse(localStorage.getItem(keyOf(path)) ?? "null");
+  if (!kept) return;
+  const { content } = await files.get(path, { content: true, format: "json" });
+  const saved = (/** @type {string} */ id) => content.cells.filter((cell) => cell.id === id);
+  const cells = kept.flatMap((one) => (typeof one === "string" ? saved(one) : one));
+  await files.save(path, { type: "notebook", format: "json", content: { ...content, cells } });
+  localStorage.removeItem(keyOf(path));
+}
 
 export class Work {
   #timer = 0;
@@ -43,7 +62,6 @@ export class Work {
       if (this.#keepUnsaved()) context.model.dirty = false;
     };
     addEventListener("beforeunload", leave, { capture: true });
-    this.#restoreUnsaved();
   }
 
   get notebook() {
@@ -51,7 +69,7 @@ export class Work {
   }
 
   get #key() {
-    return `distlab unsaved ${new URL(".", location.href).pathname}${this.context.path}`;
+    return keyOf(this.context.path);
   }
 
   /** A notebook that was only read is not saved, and so follows the updates of the site. */
@@ -79,25 +97,16 @@ export class Work {
   /** Returns whether the page can close without a loss. */
   #keepUnsaved() {
     if (!this.#isChanged) return true;
-    const cells = this.notebook.cells.map((cell) => (this.saved.includes(text(cell)) ? cell.id : cell));
+    // Only cells with outputs are large. Before the first save, the file may have other ids, or none.
+    const isSaved = (/** @type {Cell} */ cell) =>
+      cell.id && cell.outputs?.length && this.saved.includes(text(cell));
+    const cells = this.notebook.cells.map((cell) => (isSaved(cell) ? cell.id : cell));
     try {
       localStorage.setItem(this.#key, JSON.stringify(cells));
       return true;
     } catch {
       return false;
     }
-  }
-
-  #restoreUnsaved() {
-    /** @type {(Cell | string)[] | null} */
-    const kept = JSON.parse(localStorage.getItem(this.#key) ?? "null");
-    if (!kept) return;
-    const { notebook } = this;
-    const cells = kept.flatMap((one) =>
-      typeof one === "string" ? notebook.cells.filter(({ id }) => id === one) : one,
-    );
-    this.context.model.fromJSON({ ...notebook, cells });
-    if (!this.#isChanged) localStorage.removeItem(this.#key);
   }
 
   /** Offer what is on the page as a file, even if it could not be saved. */

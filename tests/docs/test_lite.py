@@ -133,14 +133,16 @@ def test_a_learner_works_reloads_and_hands_in(site, server, browser, tmp_path):
     before = records(shown(browser))
     assert set(before) == {_record.GUESS, "rate", "retry"}
 
+    notebook.metadata.distlab_original = "the site is updated"
+    nbformat.write(notebook, original)
     browser.execute_script(f"{ADD} document.getElementById('dl-status').remove(); location.reload()", "6 * 7")
-    says(browser, "This is your saved copy")
+    says(browser, "another version")
     assert shown(browser).cells[-1].source == "6 * 7" and records(shown(browser)) == before
 
     browser.execute_script(f"{PANEL}.sessionContext.session.kernel.requestExecute({{code: 'while 1: pass'}})")
     until(lambda: not lab.is_kernel_idle(browser), text="the endless loop")
     press(browser, "stop")
-    again = run_all(browser)
+    again = run_all(browser, then="another version")
     assert not lab.errors(again) and records(again) == before
     assert again.cells[-1].outputs[0].data["text/plain"] == "42"
 

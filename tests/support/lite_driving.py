@@ -63,9 +63,9 @@ def shown(driver):
     return nbformat.reads(driver.execute_script(f"return {PANEL}.model.toString()"), 4)
 
 
-def run_all(driver):
+def run_all(driver, then="Ready."):
     press(driver, "run")
-    says(driver, "Ready.")
+    says(driver, then)
     assert not css(driver, ".jp-Dialog")
     return shown(driver)
 
