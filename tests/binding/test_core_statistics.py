@@ -1,6 +1,7 @@
 """The binding: distributions outside any model, and statistics."""
 
 import math
+import sys
 
 import numpy as np
 import pytest
@@ -61,7 +62,7 @@ def test_distribution_functions_refuse():
     with pytest.raises(ValueError):
         _core.distribution_moments(mixture)
     with pytest.raises((MemoryError, ValueError)):
-        _core.distribution_sample(good, 2**60, 1)
+        _core.distribution_sample(good, sys.maxsize // 8 + 1, 1)
 
 
 X = np.array([1.0, 2, 3, 4, 10])
@@ -125,7 +126,7 @@ def test_bootstrap_quantile_batches_and_warmup():
         lambda: _core.row_keys(-1, 1, 1, True),
         lambda: _core.row_keys(1, -1, 1, True),
         lambda: _core.row_keys(2**64, 1, 1, True),
-        lambda: _core.row_keys(1, 2**31, 2**33, True),
+        lambda: _core.row_keys(1, 2**30, (sys.maxsize + 1) // 2**29, True),
     ],
 )
 def test_statistics_refuse_values(call):

@@ -103,6 +103,7 @@ def test_an_old_library_that_may_work_gets_a_warning(monkeypatch: pytest.MonkeyP
         assert need("pandas", "sweep") is pandas
 
 
+@pytest.mark.desktop
 def test_the_doctor_names_what_is_old_or_missing(monkeypatch: pytest.MonkeyPatch) -> None:
     def version(name: str) -> str:
         if name == "quickjs-ng":

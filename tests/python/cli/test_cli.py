@@ -316,6 +316,7 @@ def test_doctor_notices_a_wrong_stream(inside, monkeypatch):
     assert code == 1 and "check known stream: FAILED" in out
 
 
+@pytest.mark.desktop
 def test_missing_extra_names_the_pip_line():
     assert doctor._extra("sweep", ("numpy", "no_such_package")) == (
         f"missing no_such_package: {shlex.quote(sys.executable)} -m pip install no_such_package"

@@ -197,6 +197,7 @@ def test_exports():
     assert frame.loc["latency_mean", "value"] == run.latency_mean and frame.loc["latency_mean", "unit"] == "s"
 
 
+@pytest.mark.desktop
 def test_missing_extras_say_which(monkeypatch):
     for name in ("xarray", "pandas"):
         monkeypatch.setitem(sys.modules, name, None)

@@ -112,6 +112,8 @@ def test_a_row_of_it_runs_again_bit_for_bit(kind: str, name: str) -> None:
         released = {*known["columns"], *(metric["name"] for metric in known["metrics"])}
         compared = [name for name in then.dtype.names if name in released]
         compared = [column for column in compared if not is_corrected(name, column)]
+        if sys.maxsize < 2**32 and "peak_memory" in compared:  # stored with pointers of 64 bits
+            compared.remove("peak_memory")
         assert compared
         for column in compared:
             now, before = one.array[column], then[column]

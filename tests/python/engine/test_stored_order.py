@@ -30,6 +30,8 @@ def test_every_member_of_every_struct_keeps_its_name(model):
 
 @pytest.mark.parametrize("name", SWEEPS)
 def test_files_of_format_2_and_of_today_open_whole(name, tmp_path):
+    if name == "check.linearizability" and np.intp().itemsize < 8:
+        pytest.skip("the stored peak_memory counts pointers of 64 bits")
     made, old = dl.sweep(name, reps=2, seed=3, **SWEEPS[name]), dl.load(STORED / f"sweeps_2/{name}.npz")
     for opened in (old, dl.load(old.save(tmp_path / "again.npz")), dl.load(made.save(tmp_path / "new.npz"))):
         for column in set(made.array.dtype.names) - set(opened.unrecorded):

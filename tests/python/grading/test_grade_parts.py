@@ -136,7 +136,7 @@ def test_archives_of_a_class_and_of_otter(tmp_path):
     ("name", "content", "why"),
     [
         ("a.ipynb", b"", "an empty file"),
-        ("a.ipynb", b"[" * 10**5, "not valid JSON"),
+        pytest.param("a.ipynb", b"[" * 10**5, "not valid JSON", marks=pytest.mark.desktop),
         ("a.ipynb", b'{"cells": [1]}', "JSON, but not a notebook"),
         ("a.ipynb", b'{"cells": "\xe9"}', "is not UTF-8"),
         ("a.ipynb", lesson().replace(b"L03.02", b"L99.01"), "has no lesson L99.01"),

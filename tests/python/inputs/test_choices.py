@@ -22,7 +22,7 @@ MESSAGES = "lab.messages"
 
 
 @pytest.fixture(autouse=True, scope="module")
-def messages():
+def registered():
     dl.register(probe.address("probe_messages"))
 
 

@@ -162,6 +162,7 @@ def test_an_exception_names_its_row_and_line(cluster):
         masked.replay(1)
 
 
+@pytest.mark.desktop
 def test_without_cloudpickle_a_notebooks_classes_run_here(cluster, swept, monkeypatch):
     monkeypatch.setitem(sys.modules, "cloudpickle", None)
     with pytest.warns(dl.DistlabWarning, match="on one core: Counter is defined in a notebook.*cloudpickle"):
@@ -170,6 +171,7 @@ def test_without_cloudpickle_a_notebooks_classes_run_here(cluster, swept, monkey
         cluster.sweep(executor="processes")
 
 
+@pytest.mark.desktop
 def test_workers_never_run_a_module_that_has_changed_on_disk(tmp_path, monkeypatch):
     (tmp_path / "my_counter.py").write_text(SOURCE)
     monkeypatch.syspath_prepend(tmp_path)

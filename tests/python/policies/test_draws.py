@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 import subprocess
+import sys
 from collections.abc import Callable
 from pathlib import Path
 from random import Random
@@ -64,6 +65,8 @@ def test_only_points_without_draws_are_exact(rare: dl.Policy, tmp_path: Path) ->
 @pytest.fixture
 def stored_call() -> dict[str, object]:
     """The call behind stored/random_policy.*, in which the policy is rarely@34790c84d."""
+    if sys.version_info[:2] != (3, 11):
+        pytest.skip("optional: the stored digest is that of the bytecode of Python 3.11")
     names: dict[str, Callable[..., object] | str] = {"__name__": "stored"}
     source = "def rarely(random, extra=1):\n    return 30 + extra * (random.random() < 1e-9)\n"
     exec(source, names)  # noqa: S102

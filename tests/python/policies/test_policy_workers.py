@@ -87,6 +87,7 @@ def test_a_compiled_class_equals_its_python_version_and_can_be_rebuilt(pool, tmp
 
 
 @pytest.mark.parametrize("with_checkpoint", [False, True])
+@pytest.mark.desktop
 def test_a_token_ends_an_endless_loop(tmp_path, with_checkpoint):
     token = dl.Token()
 

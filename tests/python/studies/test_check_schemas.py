@@ -203,7 +203,7 @@ def test_an_error_of_fastavro_does_not_print_schemas():
 @pytest.mark.parametrize(
     ("schema", "words"),
     [
-        ('{"type": "record",\n}', "line 2, column 1"),
+        ('{"type": "record"\n]', "line 2, column 1"),
         (record(a="Missing"), "R.a: unknown type 'Missing'"),
         (record(a=[None, "int"]), "in quotes"),
         (record(a=["int", "int"]), "branch int twice"),
@@ -211,7 +211,7 @@ def test_an_error_of_fastavro_does_not_print_schemas():
         (record(a="R"), "contains itself"),
         (record() | {"namespace": 5}, "must be a string"),
         ({"type": "object"}, "JSON Schema"),
-        ("[" * 100_000, "nested too deeply"),
+        pytest.param("[" * 100_000, "nested too deeply", marks=pytest.mark.desktop),
     ],
     ids=range(9),
 )
@@ -251,6 +251,7 @@ def test_the_command_line_and_its_page(capsys):
     assert main(["check-schemas", str(EXAMPLES / "order_v1.avsc")]) == 3
 
 
+@pytest.mark.desktop
 def test_without_fastavro_there_is_one_clear_error(monkeypatch, capsys):
     monkeypatch.setitem(sys.modules, "fastavro", None)
     assert main(["check-schemas", str(EXAMPLES)]) == 2

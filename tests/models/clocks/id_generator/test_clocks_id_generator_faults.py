@@ -39,7 +39,7 @@ def test_requests_go_to_the_generators_that_are_up_or_wait_for_one():
 def test_a_crash_leaves_a_gap_in_a_cached_sequence(kind, gaps):
     plan = f"kind={kind}, node=0, time=0.25s, duration=0.1s"
     run = dl.run(MODEL, **ONE, scheme="sequence", sequence_cache=1000, faults=plan, keep="events")
-    assert (np.diff(np.sort(run.table("events")["id"].astype(int))) > 1).sum() == gaps
+    assert (np.diff(np.sort(run.table("events")["id"].astype(np.int64))) > 1).sum() == gaps
 
 
 @pytest.mark.parametrize("kind", ["crash", "pause"])

@@ -19,7 +19,7 @@ def test_the_series_counts_the_steps():
     step = next(c for c in dl.models()[MODEL].outputs["steps"].columns if c.name == "step")
     for column, name in (("throughput", "acknowledge"), ("skip_rate", "skip")):
         times = steps["time"][steps["step"] == step.choices.index(name)]
-        counts = np.bincount(np.round(times * 1e9).astype(int) // 500_000_000)
+        counts = np.bincount((np.round(times * 1e9) // 500_000_000).astype(int))
         assert series[column] * 0.5 == pytest.approx(counts[:4])
     assert series["offered"] == pytest.approx(1000)
 

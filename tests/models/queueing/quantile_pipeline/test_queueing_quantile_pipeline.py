@@ -177,7 +177,9 @@ def test_sorted_values_lie_in_the_band() -> None:
 
 
 # What users wait in a freeze, in ns: known without drawing anything.
-WAITS = np.concatenate([np.full(10_000, 10**6), 100 * 10**9 + 10**6 - np.arange(10_000) * 10**7])
+WAITS = np.concatenate(
+    [np.full(10_000, 10**6), 100 * 10**9 + 10**6 - np.arange(10_000, dtype=np.int64) * 10**7]
+)
 
 
 @pytest.mark.parametrize("quantile", [0.25, 0.6, 0.9, 0.999])

@@ -88,7 +88,7 @@ class Codel:
 
 def serve_by_codel(arrivals, works, target, interval):
     """(starts, -1 where dropped; times of drops) of one server whose line is a CoDel queue."""
-    line, starts = Codel(target, interval), np.full(len(works), -1)
+    line, starts = Codel(target, interval), np.full(len(works), -1, np.int64)
     free_at = coming = 0
     idle = True
     while coming < len(works) or not idle:
@@ -178,7 +178,7 @@ def test_a_held_up_client_does_not_start_jobs_whose_deadline_has_passed():
     jobs = by_number(station(load="paced", clients=1, arrival_rate=50, interarrival="1", service="30ms",
                              deadline="100ms", drop_late=True, jobs=1000, warmup_fraction=0))  # fmt: skip
     arrival = ns(jobs["arrival"])
-    late = arrival - (arrival[0] + 20_000_000 * np.arange(1000))
+    late = arrival - (arrival[0] + 20_000_000 * np.arange(1000, dtype=np.int64))
     np.testing.assert_array_equal(jobs["outcome"] == DROPPED, late > 100_000_000)
     np.testing.assert_array_equal(jobs["outcome"] == SERVED, late <= 100_000_000)
     assert 200 < np.sum(late > 100_000_000) < 400

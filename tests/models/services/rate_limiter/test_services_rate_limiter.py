@@ -56,7 +56,7 @@ def test_gcra_stays_a_token_bucket_in_a_long_overload() -> None:
     bucket, gcra = (decisions(limiter=name, **long) for name in ("token_bucket", "gcra"))
     np.testing.assert_array_equal(bucket["wait"], gcra["wait"])
     thousandths, exact = 50_000, []
-    for gap in np.diff(np.rint(gcra["time"] * SECOND).astype(int), prepend=0).tolist():
+    for gap in np.diff(np.rint(gcra["time"] * SECOND).astype(np.int64), prepend=0).tolist():
         thousandths = min(50_000, thousandths + 3 * gap)
         exact.append(thousandths >= 1000)
         thousandths -= 1000 * exact[-1]
