@@ -5,7 +5,7 @@ BROWSER_BUILD = $(BIN)/python -u tools/browser --jobs $(JOBS) $(if $(PYODIDE),--
 TESTS_PYODIDE = $(or $(filter 1,$(DISTLAB_STRICT)),$(wildcard build/browser/emsdk-*),\
                   $(shell command -v emcc || command -v micromamba))
 
-.PHONY: emsdk pyodide pyodide-for-tests side-modules
+.PHONY: emsdk pyodide pyodide-for-tests check-pyodide side-modules
 emsdk: $(VENV)/.needs-docs
 	@tools/make/prepare.sh $(PYTHON) browser
 	@$(BROWSER_BUILD) emsdk
@@ -20,6 +20,12 @@ pyodide: $(VENV)/.needs-docs
 pyodide-for-tests: $(VENV)/.test
 	@tools/make/prepare.sh $(PYTHON) browser
 	@$(BROWSER_BUILD) tests
+
+# All lessons and labs in Pyodide under Node, or those of LESSONS='notebooks/03*/*.ipynb'.
+check-pyodide: $(if $(PYODIDE),pyodide-for-tests)
+	$(if $(PYODIDE),,$(error lessons need matplotlib: name a full distribution with PYODIDE=FOLDER))
+	node tools/browser/run.mjs build/browser/tests --with ipython --with pytest \
+	    tests/webassembly/run_lessons.py $(LESSONS)
 
 # tools/browser calls make again for this part, with CC, AR and EMCC, and with headers in $(OUT)/include.
 ifneq ($(filter emscripten-%,$(VARIANT)),)

@@ -1,0 +1,119 @@
+"""Tests of distlab/_base/browser.py and of 32 bits, which test_pyodide.py runs in Pyodide."""
+
+import asyncio
+import importlib
+import importlib.util
+import sys
+import time
+from types import SimpleNamespace
+
+import js
+import numpy as np
+import pyodide_js
+import pytest
+from pyodide.ffi import to_js
+
+import distlab as dl
+from distlab._base import browser, digest, editions
+from distlab._pages import cores
+from distlab._studies.explore.latest import Latest
+from distlab.cli import doctor, grade
+
+STATION = "queueing.station"
+
+
+class Echo(dl.Node):
+    def on_echo(self, message):
+        self.reply(message, "echo_ok", echo=message["echo"])
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        lambda: dl.sweep(STATION, reps=2, executor="processes"),
+        lambda: dl.Program("node"),
+        lambda: dl.policy(f"{dl._core.__file__}:Mine"),
+        lambda: grade.command(["."]),
+    ],
+)
+def test_what_cannot_work_says_so(call):
+    with pytest.raises(OSError, match="which a browser lacks; install distlab on your computer"):
+        call()
+
+
+def test_threads_and_checkpoints_give_the_same_rows(tmp_path):
+    plain = dl.sweep(STATION, reps=5)
+    for how in ({"threads": 4}, {"checkpoint": tmp_path / "rows"}, {"checkpoint": tmp_path / "rows"}):
+        assert np.array_equal(dl.sweep(STATION, reps=5, **how)._fingerprints, plain._fingerprints)
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_cluster_is_swept_in_this_process():
+    assert dl.Cluster([Echo], workload="echo", duration=0.2).sweep(reps=2)["is_valid"] == 1
+
+
+def test_a_limit_of_memory_does_not_wrap_around():
+    assert dl.run(STATION, budget={"memory": 2**32 + 1}).fingerprint == dl.run(STATION).fingerprint
+
+
+def test_progress_is_told_during_a_sweep():
+    def slow():
+        time.sleep(0.002)
+
+    told = []
+    small = {"jobs": 40, "error_probability": 1, "reps": 4}
+    with pytest.warns(dl.DistlabWarning, match="time.sleep"):
+        dl.sweep("services.graph", retry=slow, progress=lambda done, _: told.append(done), **small)
+    assert min(told) < 4
+
+
+def test_libraries_are_not_taken_for_the_code_of_the_user():
+    assert digest.in_library("numpy") and asyncio.__file__.startswith(digest.LIBRARIES)
+
+
+def test_doctor_counts_what_an_import_would_load():
+    lines, healthy = doctor.report()
+    assert healthy and [line.split()[2] for line in lines if line.startswith("extra avro")] == ["fastavro"]
+
+
+def test_only_the_latest_request_runs_and_only_once(monkeypatch):
+    due, done = [], []
+    loop = SimpleNamespace(call_later=lambda _, call: due.append(call))
+    monkeypatch.setattr(asyncio, "get_event_loop", lambda: loop)
+    latest = Latest(lambda request, _: done.append(request))
+    latest.ask(1)
+    latest.ask(2)
+    assert not done and latest.wait() and done == [2]
+    latest.ask(3)
+    for call in due:
+        call()
+    assert done == [2, 3] and latest.idle
+
+
+def test_scripts_do_not_share_their_names():
+    one, other = (browser.javascript(f"const own = '{word}'") for word in "ab")
+    assert (one("own"), other("own"), js.eval("typeof own")) == ("a", "b", "undefined")
+
+
+def test_data_reach_the_page_and_come_back(monkeypatch):
+    monkeypatch.setitem(sys.modules, "pyodide_kernel", None)
+    data = {"first": None, "last": [{"limit": None}, 2**60, True, "text"]}
+    saved = js.JSON.stringify(to_js(browser.for_page(data)))
+    assert browser.from_page(js.JSON.parse(saved).to_py()) == data
+
+
+def test_a_library_is_loaded_with_its_dependencies_when_it_is_imported(monkeypatch):
+    assert importlib.util.find_spec("stack_data") and not hasattr(pyodide_js.loadedPackages, "asttokens")
+    with pytest.raises(ModuleNotFoundError):
+        exec(compile("import stack_data", "site-packages/probing.py", "exec"), {})  # noqa: S102
+    with monkeypatch.context() as patch, pytest.raises(OSError, match="wrong checksum"):
+        patch.setattr(browser, "_download", lambda _: b"")
+        importlib.import_module("stack_data")
+    assert importlib.import_module("stack_data.core").Source
+    assert hasattr(pyodide_js.loadedPackages, "asttokens")
+
+
+def test_old_editions_and_the_cores_for_pages_load_on_demand():
+    assert cores.available() and not cores.CORE.exists() and not (editions.ARCHIVE / "L16.04").exists()
+    assert cores.core_for("consensus.raft").name == "core-consensus.wasm.gz"
+    assert editions.archived("L16.04")
