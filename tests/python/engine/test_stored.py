@@ -42,6 +42,8 @@ CORRECTED = {
 
 
 def is_corrected(name: str, place: str) -> bool:
+    if sys.maxsize < 2**32 and "peak_memory" in place.split(": ")[0]:  # stored with pointers of 64 bits
+        return True
     return name in CORRECTED and re.search(CORRECTED[name], place.split(": ")[0]) is not None
 
 
@@ -112,8 +114,6 @@ def test_a_row_of_it_runs_again_bit_for_bit(kind: str, name: str) -> None:
         released = {*known["columns"], *(metric["name"] for metric in known["metrics"])}
         compared = [name for name in then.dtype.names if name in released]
         compared = [column for column in compared if not is_corrected(name, column)]
-        if sys.maxsize < 2**32 and "peak_memory" in compared:  # stored with pointers of 64 bits
-            compared.remove("peak_memory")
         assert compared
         for column in compared:
             now, before = one.array[column], then[column]

@@ -295,7 +295,7 @@ def unpaused(t, begins, ends):
     """Time less the pauses so far: the clock of the servers."""
     k = np.searchsorted(begins, t, side="right") - 1
     inside = np.where(k >= 0, np.minimum(t, ends[k]) - begins[k], 0)
-    return t - (np.maximum(k, 0) * PAUSE + inside)
+    return t - (np.maximum(k, 0) * np.int64(PAUSE) + inside)
 
 
 @pytest.mark.parametrize("servers", [1, 3])
