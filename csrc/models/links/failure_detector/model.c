@@ -143,8 +143,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
+    /* The crash comes up to one interval after the duration. */
     const double beats = p->duration / p->heartbeat_interval,
-                 troubles = fmax(fmax(p->pause.rate, p->link_cut.rate), p->gray.rate) * p->duration;
+                 length = fmax(p->duration, p->heartbeat_interval),
+                 troubles = fmax(fmax(p->pause.rate, p->link_cut.rate), p->gray.rate) * length;
     if (p->client_observers > p->observers)
         return dlab_fail(err, DLAB_EINVAL, "client_observers = %lld must be at most observers = %lld",
                          (long long)p->client_observers, (long long)p->observers);

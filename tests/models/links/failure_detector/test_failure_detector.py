@@ -176,3 +176,8 @@ def test_metrics_are_those_of_the_table():
 def test_what_cannot_be_is_refused(wrong, text):
     with pytest.raises(ValueError, match=text):
         dl.run(DETECTOR, **wrong)
+
+
+def test_the_limit_on_pauses_counts_an_interval_that_outlasts_the_duration():
+    with pytest.raises(ValueError, match="pauses, cuts or gray failures in a run"):
+        dl.run("links.failure_detector", pause_rate=100, pause=1e-4, heartbeat_interval=1e6)
