@@ -38,6 +38,8 @@ def claim_collisions():
 
 def claim_thread_pool():
     """The second line has lost the id, because the pool's thread has a context of its own."""
+    if sys.platform == "emscripten":  # the cell says that it cannot run
+        return
     request_id.set("7f3a9c")
     with ThreadPoolExecutor() as threads:
         assert threads.submit(request_id.get).result() == "none"

@@ -76,7 +76,7 @@ def claim_slow_scan():
     for seed in range(2):
         drawn = dl.run(MODEL, **catalogue | dict(request_count=10_000), keep="stream", seed=seed)
         keys = drawn.table("stream")["key"].astype(int)
-        favourites, orders = np.argsort(-np.bincount(keys))[:200], 10**6 + np.arange(5000)
+        favourites, orders = np.argsort(-np.bincount(keys.astype(np.intp)))[:200], 10**6 + np.arange(5000)
         kept = []
         for scan in (orders, np.column_stack([keys[5000:], orders]).ravel()):
             order = np.concatenate([keys[:5000], scan, favourites])
