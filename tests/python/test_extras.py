@@ -64,7 +64,7 @@ def test_the_command_fits_the_installation(system: str, tool: str, command: str)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(extras, "sys", SimpleNamespace(platform=system, executable="/a b/py"))
         patch.setattr("shutil.which", {tool: tool}.get)
-        patch.setattr("importlib.util.find_spec", {tool: tool}.get)
+        patch.setattr(extras, "PathFinder", SimpleNamespace(find_spec={tool: tool}.get))
         assert extras.advice("yaml", "yaml") == f"(part of distlab[yaml]): {command}"
 
 

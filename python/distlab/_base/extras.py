@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import functools
-import importlib.util
 import re
 import shlex
 import shutil
 import sys
 from collections.abc import Iterable
+from importlib.machinery import PathFinder
 from pathlib import Path
 
-FOR_DEVELOPERS = ("test", "real", "docs", "dev")
+FOR_DEVELOPERS = ("test", "real", "docs", "site", "dev")
 PACKAGES = {  # what to install for a module, if that is not only the package of its name
     "yaml": ("PyYAML",),
     "quickjs": ("quickjs-ng",),
@@ -61,7 +61,7 @@ def _installer() -> str:
     if sys.platform == "win32":  # PowerShell
         python = "'" + sys.executable.replace("'", "''") + "'"
     call = f"& {python}" if sys.platform == "win32" else python
-    if importlib.util.find_spec("pip") is not None:
+    if PathFinder.find_spec("pip"):  # the finder of setuptools switches itself off when asked for pip
         return f"{call} -m pip install"
     if shutil.which("uv"):
         return f"uv pip install --python {python}"
