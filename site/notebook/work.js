@@ -13,9 +13,10 @@ import { say } from "./status.js";
  * @property {string} path
  * @property {Promise<void>} ready
  * @property {{toJSON: () => Notebook, dirty: boolean, contentChanged: Signal}} model
+ * @property {{last_modified: string}} contentsModel the file as this tab has last read or written it
  * @property {() => Promise<void>} save
  * @typedef {object} Files
- * @property {(path: string, how?: object) => Promise<{content: Notebook}>} get
+ * @property {(path: string, how?: object) => Promise<{content: Notebook, last_modified: string}>} get
  * @property {(path: string, file: object) => Promise<object>} save
  * @property {(path: string) => Promise<void>} delete
  */
@@ -28,6 +29,12 @@ const text = (cell) => JSON.stringify(cell);
 /** @param {string} path */
 const keyOf = (path) => `distlab unsaved ${new URL(".", location.href).pathname}${path}`;
 
+/** @param {string} path */
+function withTime(path) {
+  const time = new Date().toLocaleString("sv").replaceAll(":", "."); // 2026-01-31 17.05.00
+  return path.replace(/\.ipynb$/, ` (${time}).ipynb`);
+}
+
 /**
  * Complete the last save, before Jupyter opens the notebook.
  * @param {Files} files
@@ -37,7 +44,12 @@ export async function restoreUnsaved(files, path) {
   /** @type {(Cell | string)[] | null} a cell that was saved is only named */
   const kept = JSON.parse(localStorage.getItem(keyOf(path)) ?? "null");
   if (!kept) return;
-  const { content } = await files.get(path, { content: true, format: "json" });
+  const { content, last_modified } = await files.get(path, { content: true, format: "json" });
+  if (last_modified !== localStorage.getItem(`${keyOf(path)} since`)) {
+    const aside = withTime(path); // it may hold the work of another tab
+    await files.save(aside, { type: "notebook", format: "json", content });
+    say("old", `This notebook had two versions. The other is under File ▸ Open, as “${aside}”.`);
+  }
   const saved = (/** @type {string} */ id) => content.cells.filter((cell) => cell.id === id);
   const cells = kept.flatMap((one) => (typeof one === "string" ? saved(one) : one));
   await files.save(path, { type: "notebook", format: "json", content: { ...content, cells } });
@@ -102,6 +114,7 @@ export class Work {
       cell.id && cell.outputs?.length && this.saved.includes(text(cell));
     const cells = this.notebook.cells.map((cell) => (isSaved(cell) ? cell.id : cell));
     try {
+      localStorage.setItem(`${this.#key} since`, this.context.contentsModel.last_modified);
       localStorage.setItem(this.#key, JSON.stringify(cells));
       return true;
     } catch {
@@ -131,8 +144,7 @@ export class Work {
    */
   async startAgain(files) {
     const { path } = this.context;
-    const time = new Date().toLocaleString("sv").replaceAll(":", "."); // 2026-01-31 17.05.00
-    const aside = path.replace(/\.ipynb$/, ` (${time}).ipynb`);
+    const aside = withTime(path);
     if (!confirm(`Start again from the site's version? Your copy stays under File ▸ Open, as “${aside}”.`))
       return;
     await files.save(aside, { type: "notebook", format: "json", content: this.notebook });
