@@ -176,6 +176,23 @@ def test_without_python_the_bar_says_so_and_copies_and_links_work(server, browse
     assert any('"L00.01"' in cell.source for cell in shown(browser).cells)
 
 
+def test_a_stale_tab_does_not_overwrite_what_another_has_saved(server, browser):
+    server.withheld.append("pyodide.asm.wasm")
+    browser.get(server.address + lite.address("start.ipynb"))
+    says(browser, "Could not load Python")
+    files = "jupyterapp.serviceManager.contents"
+    theirs = shown(browser)
+    theirs.cells.append(nbformat.v4.new_code_cell("theirs"))
+    file = {"type": "notebook", "format": "json", "content": theirs}
+    browser.execute_script(f"return {files}.save('start.ipynb', arguments[0])", file)
+    browser.execute_script(f"{ADD} document.getElementById('dl-status').remove(); location.reload()", "mine")
+    says(browser, "Could not load Python")
+    assert shown(browser).cells[-1].source == "mine"
+    read = f"return {files}.get(arguments[0], {{content: true}}).then((file) => file.content)"
+    (aside,) = (one["path"] for one in browser.execute_script(read, "") if one["path"].startswith("start ("))
+    assert browser.execute_script(read, aside)["cells"][-1]["source"] == "theirs"
+
+
 def test_from_a_disk_the_page_asks_for_a_server(site, browser):
     browser.get(f"{site.as_uri()}/{lite.address(lite.BLANK)}")
     says(browser, "Notebooks need a web server")

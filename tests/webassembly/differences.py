@@ -47,6 +47,12 @@ def test_threads_and_checkpoints_give_the_same_rows(tmp_path):
         assert np.array_equal(dl.sweep(STATION, reps=5, **how)._fingerprints, plain._fingerprints)
 
 
+def test_a_checkpoint_in_jupyterlite_says_when_it_is_stored(tmp_path, monkeypatch):
+    monkeypatch.setitem(sys.modules, "pyodide_kernel", None)
+    with pytest.warns(dl.DistlabWarning, match="only when its sweep ends"):
+        dl.sweep(STATION, reps=2, checkpoint=tmp_path / "rows")
+
+
 @pytest.mark.filterwarnings("error")
 def test_a_cluster_is_swept_in_this_process():
     assert dl.Cluster([Echo], workload="echo", duration=0.2).sweep(reps=2)["is_valid"] == 1

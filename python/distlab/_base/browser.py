@@ -40,6 +40,11 @@ def is_kernel(kernel: object) -> bool:
     return type(kernel).__module__.startswith("pyodide_kernel.")
 
 
+def stores_only_closed_files() -> bool:
+    """Is an open file lost when Python is ended? JupyterLite keeps it in memory until it is closed."""
+    return "pyodide_kernel" in sys.modules
+
+
 def for_page(value: Any) -> Any:
     """Plain data in a form that reaches the page as JSON would. Pyodide turns None into `undefined`, which
     JSON drops, and a large integer into a BigInt, which JSON refuses."""

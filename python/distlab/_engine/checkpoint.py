@@ -33,7 +33,8 @@ import sqlite3
 import numpy as np
 
 from distlab import _core
-from distlab._base import digest, policy_text
+from distlab._base import browser, digest, policy_text
+from distlab._base.checks import warn
 from distlab._engine import evidence, format1, tasks
 from distlab._engine.checkpoint_file import MARK, SWEEP_TABLE, TASKS_TABLE, File, check_path, sum_of
 from distlab._inputs import provenance
@@ -118,6 +119,10 @@ class Checkpoint(File):
         super().__init__(check_path(path))
         self.job, self.plan, self.call = job, plan, _call_of(job)
         self.origin, self._blocks = None, []
+        if browser.stores_only_closed_files():
+            warn(
+                "a browser stores a checkpoint only when its sweep ends: Stop or a reload loses the new rows"
+            )
 
     def __enter__(self):
         super().__enter__()
