@@ -16,7 +16,7 @@ from distlab import _core
 from distlab._base import notices
 from distlab._base.checks import warn
 from distlab._base.notices import Notice, does_not_apply
-from distlab._inputs import cells, dotted
+from distlab._inputs import dotted
 from distlab._inputs.params import decode
 from distlab._outputs import account
 
@@ -84,6 +84,8 @@ def _fixed_in_axes(plan: Plan) -> Iterator[str]:
     rows = plan.rows.reshape(-1)
     for origin in plan.presets:
         if origin.settings is None and origin.product.model == plan.model.name:
+            from distlab._inputs import cells  # a plain sweep does not need it
+
             for name, value in origin.product.parameters({}).items():
                 if name in plan.varied and name != "system":
                     different, field = rows[cells.distinct(rows[name])[0]], plan.model.field(name)
