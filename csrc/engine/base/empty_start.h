@@ -16,14 +16,20 @@ typedef struct dlab_empty_start {
     double warmup, measured; /* numbers of jobs */
 } dlab_empty_start;
 
+/* The relaxation time, in jobs. */
+static inline double dlab_empty_start_relaxation(dlab_empty_start q)
+{
+    const double idle = 1 - q.utilisation;
+    return q.utilisation * q.utilisation * q.variability / (idle * idle);
+}
+
 /* The share by which the measured mean wait is expected to fall short of that in the steady state. */
 static inline double dlab_empty_start_bias(dlab_empty_start q)
 {
     enum { POINTS = 32 };
-    const double idle = 1 - q.utilisation;
-    const double relaxation = q.utilisation * q.utilisation * q.variability / (idle * idle); /* jobs */
+    const double relaxation = dlab_empty_start_relaxation(q);
     double sum = 0;
-    if (!(idle > 0 && relaxation > 0 && isfinite(relaxation))) return 0;
+    if (!(q.utilisation < 1 && relaxation > 0 && isfinite(relaxation))) return 0;
     for (int i = 0; i < POINTS; i++) {
         const double t = (q.warmup + q.measured * (i + 0.5) / POINTS) / relaxation, root = sqrt(t);
         sum += 2 * (1 + t) * dlab_normal_cdf(-root) - root * exp(-t / 2) * M_SQRT2 / sqrt(M_PI);
@@ -35,8 +41,11 @@ static inline double dlab_empty_start_bias(dlab_empty_start q)
  * longer. */
 static inline bool dlab_empty_start_warn(dlab_empty_start q, const char *remedy, char *text, size_t size)
 {
+    const double tolerated = 0.1;
+    /* Over all time, the shortfall adds up to half the relaxation time. That bound is quicker to compute. */
+    if (dlab_empty_start_relaxation(q) / 2 < tolerated * q.measured) return false;
     const double bias = dlab_empty_start_bias(q);
-    return bias > 0.1 &&
+    return bias > tolerated &&
            snprintf(text, size,
                     "at a utilisation of %.3g, a queue that starts empty does not settle in this "
                     "run, and waits are about %.0f %% too short: raise %s",
