@@ -121,11 +121,14 @@ def _is_same(one: JsonObject, other: JsonObject) -> bool:
     return bool(earlier["first"] == later["first"] and earlier["time"] <= later["time"])
 
 
+def _share_an_id(known: list[JsonObject], brought: list[JsonObject]) -> bool:
+    return any("id" in one and _is_same(one, other) for one in known for other in brought)
+
+
 def _is_same_work(known: list[JsonObject], brought: list[JsonObject]) -> bool:
     """Are these the answers of one person? An id proves it. Without one, all shared questions must agree."""
-    pairs = [(one, other) for one in known for other in _merged(brought) if _key_of(one) == _key_of(other)]
-    same = [one for one, other in pairs if _is_same(one, other)]
-    return any("id" in one for one in same) or 0 < len(same) == len(pairs)
+    same = [_is_same(one, other) for one in known for other in brought if _key_of(one) == _key_of(other)]
+    return _share_an_id(known, brought) or (bool(same) and all(same))
 
 
 def _merged(entries: Iterable[JsonObject]) -> list[JsonObject]:
@@ -153,14 +156,6 @@ def _brought(lesson: Activities, notebook: Path, side: Path) -> list[JsonObject]
     return sorted(found, key=lambda one: one["time"])
 
 
-def _unproven(known: list[JsonObject], brought: list[JsonObject]) -> list[str]:
-    """The tasks whose answers a notebook gains although the records may fit together only by chance."""
-    if not brought or any("id" in one and _is_same(one, other) for one in known for other in brought):
-        return []
-    held = _merged(brought)
-    return [one["task"] for one in _merged([*known, *brought]) if one not in held]
-
-
 def resume(lesson: Activities) -> None:
     """Take over the answers of the saved notebook, before a save can drop those whose cells have not run."""
     edition = _edition_of(lesson)
@@ -169,15 +164,17 @@ def resume(lesson: Activities) -> None:
     is_beside = os.path.realpath(shared.parent.parent) == os.path.realpath(notebook.parent)
     name = notebook.name if is_beside else str(notebook)  # their folder may be moved or renamed
     brought, own = _brought(lesson, notebook, shared), f"{edition}.{editions.digest(name)}"
+    held = _merged(brought)
     for side in (own, edition):
         known = _stored(_side_file(side))
-        if known and (not brought or _is_same_work(known, brought)):
+        if known and (not brought or _is_same_work(known, held)):
             break
     else:
         known = []
     entries = _merged([*known, *brought])
     is_stale = bool(known) and side != _sides.get(edition, edition)
-    if gained := _unproven(known, brought):
+    gained = [one["task"] for one in entries if one not in held]
+    if brought and gained and not _share_an_id(known, brought):  # the records may fit together by chance
         warn(
             f"{notebook.name} takes over answers that were given in this folder: {', '.join(gained)}. "
             "An earlier version did not record whose they are. If the notebook is somebody else's, "
