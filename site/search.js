@@ -23,17 +23,18 @@ const DECLARATIONS_MAX = 10;
 // As in `dl.find`, a whole name counts more, and a model and its lessons gain from each other.
 const WHOLE_NAME = 0.6;
 const SHARED = 0.25;
-const RELATED = 0.6; // as in _find/index.py; the names of parameters and metrics weigh less
 
 /** @extends {TextSearch<Page>} */
 export class SiteSearch extends TextSearch {
   /**
    * @param {Page[]} pages
    * @param {Vocabulary} vocabulary
+   * @param {number} related the weight of a related name; those of parameters and metrics weigh less
    */
-  constructor(pages, vocabulary) {
+  constructor(pages, vocabulary, related) {
     const described = pages.filter((page) => page.kind !== "C");
     super(described, vocabulary, (page) => page.places);
+    this.related = related;
     this.declarations = pages.filter((page) => page.kind === "C" && page.address);
   }
 
@@ -43,7 +44,7 @@ export class SiteSearch extends TextSearch {
     const each = words.split(" ");
     const shorter = each.length > 2 ? [each.slice(1).join(" "), each.slice(0, -1).join(" ")] : [];
     const named = texts.filter(({ weight, text }) =>
-      [words, ...(weight >= RELATED ? shorter : [])].some((name) => `|${text}|`.includes(`| ${name} |`)),
+      [words, ...(weight < this.related ? [] : shorter)].some((name) => `|${text}|`.includes(`| ${name} |`)),
     );
     return super.score(texts, words) + WHOLE_NAME * Math.max(0, ...named.map((one) => one.weight));
   }
@@ -99,13 +100,13 @@ export class SiteSearch extends TextSearch {
   }
 }
 
-/** @type {(pages: Page[], vocabulary: Vocabulary) => void} */
-export function showBest(pages, vocabulary) {
+/** @type {(pages: Page[], vocabulary: Vocabulary, related: number) => void} */
+export function showBest(pages, vocabulary, related) {
   const query = new URLSearchParams(location.search).get("q");
   if (!query) return;
   /** @type {(tag: string, properties: object) => HTMLElement} */
   const element = (tag, properties) => Object.assign(document.createElement(tag), properties);
-  for (const { kind, address, title, about } of new SiteSearch(pages, vocabulary).best(query)) {
+  for (const { kind, address, title, about } of new SiteSearch(pages, vocabulary, related).best(query)) {
     const item = element("li", {});
     item.append(
       element("span", { textContent: kind }),

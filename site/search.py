@@ -139,7 +139,7 @@ def pages(manual: addresses.Manual) -> list[Page]:
 
 
 def arguments(listed: list[Page]) -> str:
-    """The pages and the vocabulary, as JavaScript."""
+    """Those of `SiteSearch`, as JavaScript."""
     packed = []
     for page in listed:
         places = defaultdict(list)
@@ -147,7 +147,7 @@ def arguments(listed: list[Page]) -> str:
             places[round(weight, 2)].append(text)
         about = textwrap.shorten(page.about, ABOUT_MAX, placeholder=" …")
         packed.append(page._asdict() | {"about": about, "places": list(places.items())})
-    return json.dumps([packed, listing.vocabulary()], separators=(",", ":"))[1:-1]
+    return json.dumps([packed, listing.vocabulary(), RELATED], separators=(",", ":"))[1:-1]
 
 
 def write(folder: Path, manual: addresses.Manual) -> None:
