@@ -139,7 +139,8 @@ in-place: $(VENV)/.needs-test
 	@$(MAKE) -s -j$(JOBS) --no-print-directory lib
 	$(BIN)/python setup.py -q build_ext --inplace
 
-INSTALL_DISTLAB = rm -rf build/lib* build/bdist* && $(PIP) --no-build-isolation --no-deps . && touch $@
+INSTALL_DISTLAB = rm -rf build/lib* build/bdist* && \
+    DIST_EXTRA_CONFIG=tools/make/install.cfg $(PIP) --no-build-isolation --no-deps . && touch $@
 
 # Installing keeps only one core busy. Meanwhile, another compiles the modules that the lessons will import.
 FIRST_IMPORTS = import ipykernel.kernelapp, matplotlib.figure, pandas, nbclient, nbconvert

@@ -4,6 +4,7 @@ Usage: tools/lessons/pages.py FOLDER [LESSON.ipynb...]
 """
 
 import concurrent.futures
+import gc
 import os
 import re
 import shutil
@@ -67,6 +68,7 @@ def execute(notebook, folder, written):
 def main():
     from distlab._markup import reading
 
+    gc.set_threshold(100_000)  # the imports make many objects, and hardly any garbage
     folder = Path(sys.argv[1] if len(sys.argv) > 1 else "build/pages")
     notebooks = [Path(p).resolve() for p in sys.argv[2:]] or starters()
     folder.mkdir(parents=True, exist_ok=True)

@@ -7,7 +7,10 @@ BUILD    = build/c
 OUT      = $(BUILD)/$(VARIANT)
 LIBRARY  = $(OUT)/libdistlab.a
 
-FLAGS_release = $(LEVEL)
+# x86-64 processors reorder instructions themselves, so gcc need not spend time on that. setup.py does the same.
+UNSCHEDULED := $(shell $(CC) -Werror -fno-schedule-insns2 -dM -E -x c /dev/null 2>/dev/null | \
+                 grep -q __x86_64__ && echo -fno-schedule-insns2)
+FLAGS_release = $(LEVEL) $(UNSCHEDULED)
 FLAGS_asan = -O1 -g1 -fno-omit-frame-pointer -fsanitize=address,undefined,float-cast-overflow \
              -fno-sanitize-recover=undefined -fno-pic
 # The checks for undefined behaviour bring so many pointers that relocating them would slow every link and start.
