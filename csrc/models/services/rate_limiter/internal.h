@@ -129,6 +129,9 @@ void dlab_rate_limiter_show_refills(simulation *s, int64_t now);
 void dlab_rate_limiter_show_request(simulation *s, int64_t now, const limit *l, int64_t meant, int64_t node,
                                     dlab_quota_decision d, bool by_single);
 
+/* Warn if the warm-up is too short for limiters that start full. */
+void dlab_rate_limiter_warn_of_start(const params *p, const dlab_pool *pool, dlab_warnings *to);
+
 /* Set values[0] to the admitted rate and values[1] to the rejected share; NaN where no closed form holds. */
 int dlab_rate_limiter_expect(const params *p, double *values, dlab_ctx *ctx);
 

@@ -175,6 +175,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     else if (quota > 0 && quota < 0.9 * wanted)
         dlab_warn(to, "each window's limit of %.3g requests is rounded down to %g: use a longer rate_window",
                   wanted, quota);
+    dlab_rate_limiter_warn_of_start(params_, pool, to);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

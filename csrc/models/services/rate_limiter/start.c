@@ -1,0 +1,146 @@
+/* Limiters start full. Under steady load, estimate how far that moves the measured admitted rate from the
+ * rate of the long run, and warn if it is noticeable. A run without a warm-up asks to see the start, and gets
+ * no warning. The estimate ignores faults, and treats nodes that gossip as one limiter. */
+#include <distlab/real.h>
+
+#include "models/services/rate_limiter/internal.h"
+
+static const double NOTICEABLE = 0.02, NEGLIGIBLE = 0.005; /* shares of the admitted rate */
+
+/* Requests per second: those admitted in the long run, and how many more in the measured time. */
+typedef struct admissions {
+    double steady, extra;
+} admissions;
+
+typedef struct measurement {
+    double from, length; /* s */
+    double scv;          /* of the time between two requests */
+} measurement;
+
+/* The mean of max(0, X - t), where X is a constant plus an exponential time. */
+static double time_beyond(double mean, double deviation, double t)
+{
+    return t <= mean - deviation ? mean - t : deviation * dlab_exp((mean - t) / deviation - 1);
+}
+
+/* The tokens are taken as a Brownian motion between 0 and rate_burst, with this variance per second. Its
+ * rejections reach their steady rate after a random delay. The mean of that delay is exact, and its deviation
+ * joins the limits for no drift and for a strong drift. */
+static admissions of_bucket(const dlab_rate_limit *rule, double rate, double variance, measurement m)
+{
+    const double burst = rule->rate_burst, excess = rate - rule->rate_limit;
+    const double drift = fmax(fabs(excess) * burst / variance, 1e-3), tail = dlab_exp(-2 * drift);
+    const double rejected = fmin(rate, fmax(excess, 0) + variance / burst * drift * tail / (1 - tail));
+    const double scale = burst * burst / variance;
+    const double mean = scale * ((1 + tail) / (1 - tail) - 1 / drift) / drift;
+    const double deviation = scale / sqrt(22.5 + drift * drift * drift);
+    const double delay =
+        time_beyond(mean, deviation, m.from) - time_beyond(mean, deviation, m.from + m.length);
+    return (admissions){ rate - rejected, rejected * delay / m.length };
+}
+
+/* An overloaded window admits all requests until its quota is used up. A sliding_window does so only once,
+ * and then admits evenly. */
+static double admitted_until(const dlab_rate_limit *rule, double rate, double t)
+{
+    const double quota = (double)dlab_rate_limit_quota(rule), windows = t / rule->rate_window;
+    if (rule->limiter == DLAB_LIMITER_SLIDING_WINDOW && windows >= 1) return quota * windows;
+    return quota * floor(windows) + fmin(quota, rate * rule->rate_window * (windows - floor(windows)));
+}
+
+static admissions of_window(const dlab_rate_limit *rule, double rate, measurement m)
+{
+    const double most = (double)dlab_rate_limit_quota(rule) / rule->rate_window;
+    if (rate <= most) return (admissions){ rate, 0 };
+    const double count = admitted_until(rule, rate, m.from + m.length) - admitted_until(rule, rate, m.from);
+    return (admissions){ most, count / m.length - most };
+}
+
+/* The tokens that a request takes on average: more than one if leases expire with tokens left. */
+static double tokens_per_request(const params *p, double rate)
+{
+    const dlab_quota_params *q = &p->quota;
+    if (q->coordination != DLAB_QUOTA_LEASED) return 1;
+    const double even = (1 - p->pinned_share) / (double)q->nodes, first = even + p->pinned_share;
+    const double batch = (double)q->lease_tokens, requests = rate * (q->lease + q->central_rtt);
+    return first * fmax(1, batch / (1 + first * requests)) +
+           (1 - first) * fmax(1, batch / (1 + even * requests));
+}
+
+/* One limiter, which gets this share of the requests at random. */
+static admissions of_limiter(const params *p, double share, measurement m)
+{
+    if (share <= 0) return (admissions){ 0 };
+    const dlab_rate_limit rule = dlab_quota_node_rule(&p->quota);
+    const double cost = tokens_per_request(p, share * p->arrival_rate), rate = cost * share * p->arrival_rate;
+    const double variance = rate * fmax(1 + share * (m.scv - 1), 1e-6);
+    const admissions tokens =
+        dlab_rate_limit_quota(&rule) > 0 ? of_window(&rule, rate, m) : of_bucket(&rule, rate, variance, m);
+    return (admissions){ tokens.steady / cost, tokens.extra / cost };
+}
+
+/* How many ranks from this one on have nearly equal shares. Taking them together keeps the sum short. */
+static int64_t similar_ranks(const dlab_zipf *ranks, int64_t first)
+{
+    const int64_t left = ranks->n - first, wanted = 1 + first / 4;
+    return left < wanted || (first > 0 && ranks->s == 0) ? left : wanted;
+}
+
+/* The extra admissions of all limiters, as a share of those in the long run. */
+static double start_bias(const params *p, measurement m)
+{
+    const bool apart = p->quota.coordination == DLAB_QUOTA_LOCAL || p->quota.coordination == DLAB_QUOTA_SPLIT;
+    dlab_zipf nodes, tenants;
+    dlab_error err = { 0 };
+    if (dlab_zipf_init(&nodes, apart ? p->quota.nodes : 1, p->node_zipf, &err) ||
+        dlab_zipf_init(&tenants, limit_count(p), p->tenant_zipf, &err))
+        return 0;
+    const double top_node = (1 - p->pinned_share) * dlab_zipf_share(&nodes, 0);
+    const double top_tenant = dlab_zipf_share(&tenants, 0);
+    admissions sum = { 0 };
+    for (int64_t i = 0; i < nodes.n; i += similar_ranks(&nodes, i)) {
+        const double node_count = (double)similar_ranks(&nodes, i), pinned = i == 0 ? p->pinned_share : 0;
+        const double node = top_node * dlab_pow((double)i + (node_count + 1) / 2, -nodes.s) + pinned;
+        for (int64_t k = 0; k < tenants.n; k += similar_ranks(&tenants, k)) {
+            const double tenant_count = (double)similar_ranks(&tenants, k);
+            const double tenant = top_tenant * dlab_pow((double)k + (tenant_count + 1) / 2, -tenants.s);
+            const admissions one = of_limiter(p, node * tenant, m);
+            sum.steady += node_count * tenant_count * one.steady;
+            sum.extra += node_count * tenant_count * one.extra;
+        }
+    }
+    return sum.steady > 0 ? sum.extra / sum.steady : 0;
+}
+
+static void warn_of_full_bucket(const params *p, measurement m, dlab_warnings *to)
+{
+    if (!(start_bias(p, m) > NOTICEABLE)) return;
+    while (start_bias(p, m) > NEGLIGIBLE) m.from *= 1.25;
+    const double warmup = ceil(1.5 * m.from); /* with a margin for the errors of the estimate */
+    dlab_warn(to,
+              "the bucket starts full and its tokens outlast the warm-up, so admitted is higher than in the "
+              "long run: raise warmup to %.0f s and duration to %.0f s",
+              warmup, ceil(warmup + m.length));
+}
+
+static void warn_of_first_window(const params *p, measurement m, dlab_warnings *to)
+{
+    const double window = p->quota.limit.rate_window, bias = start_bias(p, m);
+    if (m.from >= window || !(fabs(bias) > NOTICEABLE)) return;
+    dlab_warn(to,
+              "the first rate_window starts unused and outlasts the warm-up, so admitted is %s than in the "
+              "long run: raise warmup to %.10g s and duration to %.10g s",
+              bias > 0 ? "higher" : "lower", 2 * window, (4 + ceil(m.length / window)) * window);
+}
+
+void dlab_rate_limiter_warn_of_start(const params *p, const dlab_pool *pool, dlab_warnings *to)
+{
+    const dlab_workload *w = &p->workload;
+    if (p->quota.limit.limiter == DLAB_LIMITER_NONE || dlab_quota_has_policy(&p->quota) ||
+        dlab_ns(p->warmup) == 0 || w->profile != DLAB_PROFILE_STEADY || w->arrival_times.count > 0)
+        return;
+    const measurement m = { p->warmup, p->duration - p->warmup,
+                            dlab_distribution_scv(&w->interarrival, pool) };
+    if (dlab_rate_limit_quota(&p->quota.limit) > 0) warn_of_first_window(p, m, to);
+    else warn_of_full_bucket(p, m, to);
+}

@@ -1,0 +1,43 @@
+"""The warning about limiters that start full, against long runs."""
+
+import re
+from typing import Any
+
+import pytest
+
+import distlab as dl
+
+pytestmark = pytest.mark.filterwarnings("error")
+
+OVERLOAD = {"arrival_rate": 20, "rate_limit": 10, "coordination": "central"}
+BIASED = [
+    {"arrival_rate": 120, "rate_limit": 100},
+    {"arrival_rate": 10, "coordination": "split"},
+    {"arrival_rate": 200, "coordination": "local"},
+    {"arrival_rate": 7, "coordination": "leased"},
+    {"arrival_rate": 7, "coordination": "split", "pinned_share": 0.3},
+    {"arrival_rate": 100, "per_tenant": True, "tenant_zipf": 1},
+    {"coordination": "gossip", "limiter": "gcra"},
+    {"limiter": "leaky_bucket"},
+    *({"limiter": name, "rate_window": 60} for name in ("fixed_window", "sliding_window", "sliding_log")),
+]
+
+
+def admitted(**how: Any) -> float:
+    return float(dl.sweep("services.rate_limiter", **OVERLOAD | {"reps": 150} | how).mean("admitted"))
+
+
+@pytest.mark.parametrize("how", BIASED, ids=str)
+def test_the_named_warm_up_gives_the_rate_of_the_long_run(how: dict[str, Any]) -> None:
+    steady = admitted(**how, warmup=600, duration=3000, reps=2)
+    with pytest.warns(dl.DistlabWarning, match="admitted is higher") as caught:
+        assert admitted(**how) > 1.02 * steady
+    warmup, duration = map(float, re.findall(r"to (\d+) s", str(caught[0].message)))
+    assert admitted(**how, warmup=warmup, duration=duration) == pytest.approx(steady, rel=0.03)
+
+
+@pytest.mark.parametrize(
+    "how", [{"arrival_rate": 5}, {"arrival_rate": 200}, {"duration": 1000}, {"warmup": 0}], ids=str
+)
+def test_a_start_that_is_harmless_or_asked_for_gives_no_warning(how: dict[str, Any]) -> None:
+    admitted(**how, reps=2)
