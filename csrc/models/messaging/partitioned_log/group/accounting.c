@@ -347,6 +347,7 @@ void dlab_consumers_finish(void *self)
     dlab_cut_short(w->log->ctx, has_hot_backlog(w), "with a backlog in a hot partition",
                    "consumer_wait and end_to_end");
     dlab_consumers_account_for_poison(w);
+    dlab_consumers_account_for_roll(w);
     if (m->records_skipped > 0 && w->p->commit != DLAB_COMMIT_BEFORE)
         dlab_log_break(w->log, DLAB_LOG_NOTHING_SKIPPED);
     m->final_lag = w->lag;

@@ -130,7 +130,8 @@ typedef struct group_run {
     int64_t redrive_left; /* dead letters that the redrive has yet to try; -1: it has not begun */
     dlab_scaler scaler;
     dlab_scaling scaling;
-    pending_fetch *fetches; /* by consumer and broker; NULL without fetch_wait */
+    int64_t added_before_change; /* consumers that the autoscaler has added, less those removed */
+    pending_fetch *fetches;      /* by consumer and broker; NULL without fetch_wait */
 } group_run;
 
 /* With fetch_wait (fetches.c): call when a partition's owner has changed, and when it has new records. */
@@ -213,6 +214,9 @@ void dlab_consumers_take(group_run *w, const dlab_consumers_step *step);
 
 /* At the end of a run, say which poison rows of group_plan have hit a record. */
 void dlab_consumers_account_for_poison(const group_run *w);
+
+/* At the end of a run, warn of a rolling restart that has begun and is not complete. */
+void dlab_consumers_account_for_roll(const group_run *w);
 
 /* The process of a consumer has crashed or shut down: cancel its events, and schedule its restart. */
 void dlab_consumers_ended(group_run *w, uint32_t c);

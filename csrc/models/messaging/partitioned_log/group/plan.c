@@ -172,3 +172,23 @@ void dlab_consumers_account_for_poison(const group_run *w)
                    (int)i, s->target < 0 ? "" : " of that partition", s->time);
     }
 }
+
+void dlab_consumers_account_for_roll(const group_run *w)
+{
+    const dlab_consumers_params *p = w->p;
+    const double end = dlab_seconds(w->log->end_ns);
+    /* A change after the end of the run has a warning of its own. */
+    if (p->group_change != DLAB_CHANGE_ROLL || p->change_at < 0 || p->change_at > end) return;
+    const int count = (int)(p->consumers + w->added_before_change);
+    const double first = p->change_at + fmax(p->consumer_restart, 0);
+    int done = 0;
+    while (done < count && first + done * p->roll_interval < end) done++;
+
+    /* The last consumer also has to get its partitions back, which can take two rebalances. */
+    const double rejoin = p->initial_rebalance_delay + 2 * (dlab_consumers_heartbeat(p) + p->assign_cost);
+    dlab_happened(w->log->ctx, "roll_interval", done < count,
+                  "the run ends at %g s, when the rolling restart has %s %d of %d consumers: raise %s %.0f s",
+                  end, p->consumer_restart < 0 ? "stopped" : "restarted", done, count,
+                  w->log->port != NULL ? "jobs until the run lasts" : "duration to",
+                  ceil(first + (count - 1) * p->roll_interval + rejoin));
+}
