@@ -87,23 +87,38 @@ def table(sweep: Sweep) -> str:
     moved = [default_column(sweep, dim).name for dim in sweep.dims[:2]]
     names = list(dict.fromkeys([names[0], *moved, *names]))[:COLUMNS_MAX]
     names = list(dict.fromkeys([*names[:2], *shown_counters(part), *names[2:]]))
-    columns, hidden = _inputs(sweep, spots)
-    for name in names:
-        head = units.with_unit(name, units.field_unit(sweep.column(name)))
-        wider = [*columns, [head, *cells.texts(part, name, range(len(spots)))]]
-        if name == names[0] or sum(max(map(len, column)) + 2 for column in wider) <= WIDTH + 2:
-            columns = wider
+    inputs, hidden = _inputs(sweep, spots)
+    fitting, constant = _fitting(part, inputs, names), []
+    if set(moved) - set(fitting) and len(spots) > 1 and len(set(fitting[names[0]][1:])) == 1:
+        # A headline that is the same in every row gives its room to what the axes change.
+        without = _fitting(part, inputs, names[1:])
+        if set(moved) & set(without) - set(fitting):
+            head, value, *_ = fitting[names[0]]
+            fitting, constant = without, [f"in every row: {head} = {value}"]
+    columns = [*inputs, *fitting.values()]
     notes = [f"{len(spots)} of {sweep.points} points"] if len(spots) < sweep.points else []
     if not sweep.model.exact and sweep.reps > 1:
         notes.append(f"{100 * sweep.confidence:g} % intervals")
     notes.append(f'frame() has all {len(sweep.model.columns)} columns, and mean("NAME") gives any one')
     more = textwrap.wrap(f"also varied: {', '.join(hidden)}", WIDTH) if hidden else []
     rows = text_table(zip(*columns, strict=True), width=max(WIDTH, (CELL_MAX + 2) * len(columns)))
-    heads = [column[0].partition(" ")[0] for column in columns]
+    rows = "\n".join([rows, *constant])
+    heads = [names[0], *(column[0].partition(" ")[0] for column in columns)]
     names = [name for name in names if name in heads]
     more += _unseen(sweep, names if len(spots) == sweep.points else [])
     more += limits.remarks(part, names) + omitted.remarks(sweep, names)
     return "\n".join([repr(sweep)[1:].removesuffix(">"), rows, "; ".join(notes), *more, *sweep.remarks])
+
+
+def _fitting(part: Sweep, inputs: list[list[str]], names: list[str]) -> dict[str, list[str]]:
+    """A heading and a text for each point, of the first column and of the others that have room."""
+    found: dict[str, list[str]] = {}
+    for name in names:
+        head = units.with_unit(name, units.field_unit(part.column(name)))
+        texts = [head, *cells.texts(part, name, range(part.points))]
+        if not found or sum(max(map(len, one)) + 2 for one in (*inputs, *found.values(), texts)) <= WIDTH + 2:
+            found[name] = texts
+    return found
 
 
 def _inputs(sweep: Sweep, spots: list[int]) -> tuple[list[list[str]], list[str]]:
