@@ -65,6 +65,7 @@ class Content:
             found = [_with_names(one) for one in found]
         self.x_title, self.x = self._x_axis(found)
         self.y_title, self.y = self._y_axis(found)
+        self._subject = _listed(found) if self.y_title == units.quantity_name(None) else self.y_title
         self.series = _on_one_axis([self._shown(one) for one in series.with_own_measurements(found)])
         self.column = next((one.column for one in found if one.column is not NO_COLUMN), NO_COLUMN)
         is_slight = self.choice is not None and self.choice.slight and len(entries) == 1
@@ -207,7 +208,7 @@ class Content:
     def title(self, both: bool = False) -> str:
         """What is shown: "Goodput against arrival rate". both: the second dimension has an axis too."""
         request, first = self.request, self.series[0]
-        what = units.split_label(self.y.label)[0] if request.ylabel else self.y_title
+        what = units.split_label(self.y.label)[0] if request.ylabel else self._subject
         along = units.in_sentence(units.split_label(self.x.label)[0] if request.xlabel else self.x_title)
         if self.over_time:
             return f"{what} during the run" if what.endswith("time") else f"{what} over time"
@@ -246,6 +247,14 @@ def _titles(columns: Sequence[Column]) -> tuple[str, list[str]]:
     if len({title.rpartition(": ")[2] for title in titles}) == 1:  # of several services
         return titles[0].rpartition(": ")[2], [title.rpartition(": ")[0] or "overall" for title in titles]
     return "Share" if all(column.share for column in columns) else units.quantity_name(first.unit), titles
+
+
+def _listed(found: Sequence[Series]) -> str:
+    """For the title, columns that have no quantity in common: "Keys moved and largest load"."""
+    first, *rest = dict.fromkeys(units.column_title(s.column) for s in found if s.column is not NO_COLUMN)
+    if len(rest) > 1:
+        return f"{first} and {len(rest)} other metrics"
+    return " and ".join([first, *map(units.in_sentence, rest)])
 
 
 def _with_names(one: Series) -> Series:

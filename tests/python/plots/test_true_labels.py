@@ -5,6 +5,8 @@ import pytest
 
 import distlab as dl
 from distlab._plots import captions
+from distlab._plots.content import Content
+from distlab._plots.request import Request
 
 
 @pytest.mark.parametrize(
@@ -67,3 +69,9 @@ def test_the_colour_bar_of_a_share_over_time_is_in_per_cent(model, kept, column,
     bar = picture.figure.axes[-1]
     assert bar.get_ylim() == (0, 1)
     assert (bar.get_yticklabels()[-1].get_text() == "100\u202f%") == is_share
+
+
+def test_a_title_names_columns_that_have_no_quantity_in_common():
+    sweep = dl.sweep("sharding.hash_placement", keys=500, algorithm=["modulo", "ring"], reps=2)
+    title = Content(sweep, Request(y=["moved", "load_max_after"])).title()
+    assert title == "Keys moved when nodes change and busiest node afterwards, by algorithm"
