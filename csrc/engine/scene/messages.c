@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "engine/scene/internal.h"
+#include "engine/scene/shutdown.h"
 
 enum { FAULTS_MAX = 4096, CUTS_MAX = 1 << 16 }; /* rows; with more, the window ends early */
 
@@ -153,4 +154,11 @@ void dlab_scene_own_fault(dlab_scene *s, int64_t time, uint32_t actor, const cha
         s->own_faults_left--;
         dlab_scene_fault(s, time, id, DLAB_NOBODY, DLAB_NOBODY, "%s actor=%u", kind, actor);
     }
+}
+
+void dlab_scene_shutdown(dlab_scene *s, int64_t time, uint32_t actor)
+{
+    if (!s->keeps_own_faults) return;
+    dlab_scene_own_fault(s, time, actor, "shutdown", true);
+    dlab_scene_own_fault(s, time, actor, "shutdown", false);
 }

@@ -10,6 +10,7 @@ from distlab._inputs.model import Model
 from distlab._plots.marks import FaultSpan
 from distlab._stage.recording import Recording
 
+SHUTDOWN = "shutdown"
 OWN_MAX = 40  # of a kind; more of a model's own faults would hide the lines, and the faults of the plan
 
 
@@ -61,10 +62,21 @@ def _begun_apart(some: Iterable[FaultSpan], others: Sequence[FaultSpan]) -> list
     return [span for span in some if round(span.begin, 6) not in begun]
 
 
+def _with_shutdowns(some: Iterable[FaultSpan], own: Sequence[FaultSpan]) -> list[FaultSpan]:
+    """A mark of dlab_scene_shutdown in `own` is no further fault: it renames the crash at its time."""
+    clean = {("crash", span.begin, span.node) for span in own if span.name == SHUTDOWN}
+    return [
+        span._replace(name=SHUTDOWN) if (span.name, span.begin, span.node) in clean else span
+        for span in some
+        if span.name != SHUTDOWN
+    ]
+
+
 def joined(recording: Recording, given: Sequence[FaultSpan]) -> list[FaultSpan]:
     """Each fault once: those of the plan, those `given` by parameters, and all others of the model."""
-    found = recorded(recording)
-    own = _begun_apart(_own(recording), found)
+    own = list(_own(recording))
+    found = _with_shutdowns(recorded(recording), own)
+    own = _begun_apart(_with_shutdowns(own, own), found)
     for span in _begun_apart(given, found):
         alike = [one for one in own if span.name.endswith(one.name)]
         later = [one for one in alike if one.begin > span.begin - 1e-6]

@@ -1,6 +1,7 @@
 /* What a scene shows of a consumer group: its coordinator, who reads each partition, how far, and what is
  * committed. */
 #include "engine/containers/text.h"
+#include "engine/scene/shutdown.h"
 #include "models/messaging/partitioned_log/group/internal.h"
 
 enum { PARTITIONS_NAMED = 3, CONSUMERS_LINKED = 5, UNPROCESSED_STEP = 10 };
@@ -56,6 +57,7 @@ void dlab_consumers_show(group_run *w, uint32_t c)
 void dlab_consumers_show_shutdown(const group_run *w, uint32_t c)
 {
     dlab_scene_state(w->log->ctx->scene, dlab_log_now(w->log), w->first_node + c, "status=absent");
+    dlab_scene_shutdown(w->log->ctx->scene, dlab_log_now(w->log), w->first_node + c);
 }
 
 /* The records that no consumer has processed, in steps. Unlike the lag, they do not wait for a commit. */

@@ -5,6 +5,7 @@
 
 #include <distlab/disk.h>
 
+#include "engine/scene/shutdown.h"
 #include "models/messaging/partitioned_log/log/internal.h"
 
 static const double SLOWEST = 1e12; /* overlapping faults multiply */
@@ -164,6 +165,7 @@ static void stop(cluster *c, uint32_t number, int32_t keep, bool planned)
     broker *b = &c->brokers[number];
     if (dlab_node_faults_count(&b->faults, DLAB_FAULT_CRASH, true))
         dlab_log_trace(&c->log, DLAB_TRACE_CRASH, 0, number, (uint32_t)keep, 0);
+    if (planned && recording(c)) dlab_scene_shutdown(c->log.ctx->scene, now(c), number);
     if (planned && is_reachable(b)) set_fenced(c, number, true);
     for (uint32_t n = 0; seek_partition(c, number, &n); n++) {
         partition *p = &c->partitions[n];
