@@ -1,5 +1,5 @@
 /* What a run of a graph enters in its account: services that no request reaches, interventions and
- * faults that come too late, and breakers whose openings cannot be seen. */
+ * faults that come too late, breakers whose openings cannot be seen, and rate limiters that have not settled. */
 #include <string.h>
 
 #include <distlab/checksum.h>
@@ -8,6 +8,8 @@
 #include "engine/frame/account.h"
 
 static const double CALLS_BY_CHANCE = 20; /* a service that expects fewer may get none by chance */
+static const double BEYOND_LIMIT = 1.02;  /* a limiter that passes more than this times its rate warns */
+enum { INSPECTED_JOBS = 1000 };           /* a run with fewer is meant for inspection, not for averages */
 
 /* Rows of different topologies are one service if they have the same number and name. */
 static uint64_t item_of_service(const graph *g, size_t row)
@@ -40,6 +42,27 @@ static void account_for_interventions(graph *g, int64_t end)
     }
 }
 
+/* A burst of load, or a run without a warm-up, asks to see a transient. */
+static bool wants_steady_state(const dlab_call_graph *what)
+{
+    return what->requests >= INSPECTED_JOBS && what->skip > 0 && what->options.crowd == 0 &&
+           what->workload->profile == DLAB_PROFILE_STEADY && what->workload->arrival_times.count == 0 &&
+           what->interventions.count == 0;
+}
+
+/* A limiter starts full, so in a short run it can pass more than its rate. */
+static void account_for_limiter(graph *g, size_t row)
+{
+    const service *s = &g->services[row];
+    if (s->passed == 0 || dlab_policy_is_set(s->limiter.policy) || !wants_steady_state(&g->what)) return;
+    const char *name = g->what.services[row].name.text;
+    const double seconds = dlab_seconds(g->until - g->from), limit = s->has->limit.rate_limit;
+    dlab_happened(g->ctx, "rate_limit", (double)s->passed > BEYOND_LIMIT * limit * seconds + 1,
+                  "%s%sthe limiter passes %.3g calls a second with rate_limit = %g, because the run is short "
+                  "against its burst or window: raise jobs",
+                  name, *name != '\0' ? ": " : "", (double)s->passed / seconds, limit);
+}
+
 int dlab_call_graph_account(graph *g, int64_t end)
 {
     double calls[DLAB_SERVICES_MAX] = { 0 }; /* for each request */
@@ -50,6 +73,7 @@ int dlab_call_graph_account(graph *g, int64_t end)
     for (const service *s = g->services; DLAB_POLICIES && s < g->services + g->what.count; s++)
         if (s->failed_circuit != NULL && !s->circuit_refused)
             dlab_circuit_warn_of_no_refusal(s->failed_circuit);
+    for (size_t i = 0; i < g->what.count; i++) account_for_limiter(g, i);
     account_for_interventions(g, end);
     dlab_faults_close(&g->faults, end);
     return error_of(g);

@@ -100,6 +100,7 @@ int dlab_call_graph_route(graph *g, job *j, int64_t *wait)
         *wait = dlab_policy_is_set(s->limiter.policy) ? dlab_call_graph_ask_limiter(g, j)
                                                       : dlab_limiter_decide(&s->limiter, now_of(g));
         if (*wait < 0) return DLAB_CALL_REJECTED;
+        s->passed += g->counting;
     }
 
     s->arrived++;

@@ -285,6 +285,7 @@ typedef struct service {
     double flagged_off;         /* share of calls that a feature flag leaves out */
     dlab_rng admit_rng;
     usage at_start, at_interval;
+    int64_t passed; /* attempts that got past the rate limiter in the measured time */
     dlab_service_total *total;
     dlab_service_interval *load;
     struct component *component; /* NULL: it is a plain service */

@@ -41,3 +41,11 @@ def test_the_named_warm_up_gives_the_rate_of_the_long_run(how: dict[str, Any]) -
 )
 def test_a_start_that_is_harmless_or_asked_for_gives_no_warning(how: dict[str, Any]) -> None:
     admitted(**how, reps=2)
+
+
+@pytest.mark.parametrize("how", [{"limiter": "token_bucket"}, {"limiter": "fixed_window", "rate_window": 30}])
+def test_a_graph_warns_until_its_limiter_keeps_the_rate(how: dict[str, Any]) -> None:
+    load = how | {"arrival_rate": 80, "rate_limit": 60, "workers": 4}
+    with pytest.warns(dl.DistlabWarning, match="the limiter passes .* with rate_limit = 60.*raise jobs"):
+        assert dl.run("services.graph", **load, jobs=1000).success_ratio > 0.77
+    assert dl.run("services.graph", **load, jobs=100_000).success_ratio == pytest.approx(60 / 80, abs=0.01)
