@@ -1,5 +1,5 @@
 /* What a run of a graph enters in its account: services that no request reaches, interventions and
- * faults that come too late, breakers whose openings cannot be seen, and rate limiters that have not settled. */
+ * faults that come too late, breakers whose openings cannot be seen, and unsettled rate limiters. */
 #include <string.h>
 
 #include <distlab/checksum.h>

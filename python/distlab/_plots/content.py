@@ -65,7 +65,7 @@ class Content:
             found = [_with_names(one) for one in found]
         self.x_title, self.x = self._x_axis(found)
         self.y_title, self.y = self._y_axis(found)
-        self._subject = _listed(found) if self.y_title == units.quantity_name(None) else self.y_title
+        self._topic = _listed(found) if self.y_title == units.quantity_name(None) else self.y_title
         self.series = _on_one_axis([self._shown(one) for one in series.with_own_measurements(found)])
         self.column = next((one.column for one in found if one.column is not NO_COLUMN), NO_COLUMN)
         is_slight = self.choice is not None and self.choice.slight and len(entries) == 1
@@ -208,7 +208,7 @@ class Content:
     def title(self, both: bool = False) -> str:
         """What is shown: "Goodput against arrival rate". both: the second dimension has an axis too."""
         request, first = self.request, self.series[0]
-        what = units.split_label(self.y.label)[0] if request.ylabel else self._subject
+        what = units.split_label(self.y.label)[0] if request.ylabel else self._topic
         along = units.in_sentence(units.split_label(self.x.label)[0] if request.xlabel else self.x_title)
         if self.over_time:
             return f"{what} during the run" if what.endswith("time") else f"{what} over time"
