@@ -18,7 +18,7 @@ static bool may_crash(const pipeline *s, uint32_t role)
     return (s->p->crashing >> role & 1u) != 0 && !(s->calls && role == OUTBOX_SINK);
 }
 
-static dlab_node_state state_of(const pipeline *s, uint32_t node)
+static APART dlab_node_state state_of(const pipeline *s, uint32_t node)
 {
     return node < s->fault_nodes ? dlab_timeline_state(s->timeline, node, now(s)) : DLAB_HEALTHY_NODE;
 }
@@ -82,7 +82,7 @@ static int64_t wait_for_stores(const pipeline *s, uint32_t step)
     return broker ? wait_for(s, s->broker_node, publishes) : 0;
 }
 
-bool dlab_outbox_postpones(pipeline *s, const dlab_event *e)
+APART bool dlab_outbox_postpones(pipeline *s, const dlab_event *e)
 {
     if (e->kind == EVENT_ARRIVAL || e->kind == EVENT_CRASH || e->kind == EVENT_OUTAGE) return false;
     reader *r = e->kind == EVENT_BEGIN || e->kind <= STEP_REPLY ? NULL : &s->readers[e->node];

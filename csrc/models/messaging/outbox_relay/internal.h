@@ -8,6 +8,9 @@
 #include "engine/scene/scene.h"
 #include "models/messaging/outbox_relay/outbox_relay.h"
 
+/* For rare steps. A component inlines all others into its loop, which is slow to compile. */
+#define APART __attribute__((noinline))
+
 /* The value of a row is the number of the change that wrote it, from 1, or one of these. */
 enum { VALUE_ORIGINAL = 0, VALUE_ABSENT = -1, VALUE_GARBLED = -2 };
 enum { EVENT_ARRIVAL = STEP_COUNT, EVENT_BEGIN, EVENT_CRASH, EVENT_RESTART, EVENT_OUTAGE, EVENT_CALL_ENDED };

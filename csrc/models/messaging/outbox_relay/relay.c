@@ -65,7 +65,7 @@ static uint32_t first_key(const pipeline *s, uint32_t chunk)
 }
 
 /* Copy the next chunk if there is one, or wait for changes. */
-static void copy_or_wait(pipeline *s, reader *r)
+static APART void copy_or_wait(pipeline *s, reader *r)
 {
     const uint32_t chunk = s->snapshot.next;
     if (chunk < s->snapshot.chunks) {
@@ -118,7 +118,7 @@ static void copy_chunk(pipeline *s, const reader *r)
     }
 }
 
-static void copy(pipeline *s, reader *r)
+static APART void copy(pipeline *s, reader *r)
 {
     const attempt a = dlab_outbox_attempt(s);
     if (a.stored) copy_chunk(s, r);

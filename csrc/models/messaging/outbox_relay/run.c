@@ -49,7 +49,7 @@ static void schedule_crash(pipeline *s, reader *r, int64_t from_ns)
     schedule(s, wait_ns, EVENT_CRASH, (uint32_t)(r - s->readers), 0);
 }
 
-static void stop(pipeline *s, reader *r, uint32_t step)
+static APART void stop(pipeline *s, reader *r, uint32_t step)
 {
     dlab_outbox_crashed(s, r->node, step);
     if (recording(s)) dlab_outbox_show_stop(s, r);
@@ -82,7 +82,7 @@ static void schedule_outage(pipeline *s, reader *r, int64_t from)
 }
 
 /* The restart is due at once, and is postponed like every step of a node that is down. */
-void dlab_outbox_begin_outage(pipeline *s, reader *r)
+APART void dlab_outbox_begin_outage(pipeline *s, reader *r)
 {
     if (r->down) return;
     stop(s, r, STEP_NONE);
@@ -100,7 +100,7 @@ static void trace_node(pipeline *s, int32_t type, uint32_t role, uint32_t node)
     dlab_outbox_trace(s, (dlab_trace_row){ .type = type, .label = role, .node = node, .peer = -1 });
 }
 
-static void start(pipeline *s, reader *r, int32_t type)
+static APART void start(pipeline *s, reader *r, int32_t type)
 {
     trace_node(s, type, r->role, r->node);
     r->down = false;
@@ -155,7 +155,7 @@ static bool simulate(pipeline *s)
 }
 
 /* In a trace the nodes are the database, the writers, the relays, the broker and the tasks. */
-void dlab_outbox_start(pipeline *s)
+APART void dlab_outbox_start(pipeline *s)
 {
     const dlab_outbox_params *p = s->p;
     const double poll = p->pattern == OUTBOX_POLLING ? p->poll_interval : p->cdc_poll;

@@ -92,7 +92,7 @@ static void commit(pipeline *s, int32_t number)
     unlock(s, number);
 }
 
-void dlab_outbox_writer_give_up(pipeline *s, int32_t number)
+APART void dlab_outbox_writer_give_up(pipeline *s, int32_t number)
 {
     dlab_retry_call_drop(s->retries, (size_t)number);
     unlock(s, number);
