@@ -25,9 +25,10 @@ PAGE_OBJECTS = $(PAGE_SINGLES) $(PAGE_UNITS)
 page-core: $(PAGE_CORE)
 
 # -O2 makes code a tenth larger and up to a tenth faster; the cores of drills and systems have no space for the last lines.
-PAGE_SMALL = page/% \
+PAGE_SMALL = page/% %/unit-O1.o \
              $(addprefix csrc/,app/% $(addprefix engine/,frame/% base/closed_forms% base/distribution% checkers/% explorer/% history/%) \
-               components/contrast/% components/generated_histories/% \
+               components/contrast/% components/generated_histories/% components/scaler/% components/fault_timeline/% \
+               $(addprefix engine/,protocol/trial% sim/world_faults% sim/world_outputs% sim/world_trace% sim/disk%) \
                engine/scene/% $(addprefix models/,check/% lab/% replication/%) \
                $(addprefix engine/base/,estimator% intervals% numerics% quadrature% quantity% statistics% words%) \
                $(addprefix engine/,sim/faults% sim/trace% sim/core_check% sim/atlas% protocol/protocol_check%) \
