@@ -114,7 +114,10 @@ def test_ctrl_c_ends_an_endless_loop(where):
 
     with heard(), pytest.raises(KeyboardInterrupt):
         dl.sweep(GRAPH, retry=endless, errors="mask", executor=where, threads=1, **SMALL)
-    assert set(multiprocessing.active_children()) <= before
+    # The pool's thread may have reaped a worker without having noted it yet, so ask the system.
+    for worker in set(multiprocessing.active_children()) - before:
+        with pytest.raises(ProcessLookupError):
+            os.kill(worker.pid, 0)
 
 
 @pytest.mark.filterwarnings("ignore:slow uses time.sleep")
