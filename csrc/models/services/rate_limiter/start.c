@@ -1,6 +1,8 @@
 /* Limiters start full. Under steady load, estimate how far that moves the measured admitted rate from the
  * rate of the long run, and warn if it is noticeable. A run without a warm-up asks to see the start, and gets
  * no warning. The estimate ignores faults, and treats nodes that gossip as one limiter. */
+#include <distlab/closed_forms.h>
+#include <distlab/numerics.h>
 #include <distlab/real.h>
 
 #include "models/services/rate_limiter/internal.h"
@@ -39,21 +41,46 @@ static admissions of_bucket(const dlab_rate_limit *rule, double rate, double var
     return (admissions){ rate - rejected, rejected * delay / m.length };
 }
 
-/* An overloaded window admits all requests until its quota is used up. A sliding_window does so only once,
- * and then admits evenly. */
-static double admitted_until(const dlab_rate_limit *rule, double rate, double t)
+/* The mean of min(N, most) for a Poisson count N. */
+static double mean_up_to(int64_t most, double mean)
 {
-    const double quota = (double)dlab_rate_limit_quota(rule), windows = t / rule->rate_window;
-    if (rule->limiter == DLAB_LIMITER_SLIDING_WINDOW && windows >= 1) return quota * windows;
-    return quota * floor(windows) + fmin(quota, rate * rule->rate_window * (windows - floor(windows)));
+    return mean * dlab_poisson_cdf(most - 1, mean) + (double)most * dlab_poisson_tail(most, mean);
 }
 
-static admissions of_window(const dlab_rate_limit *rule, double rate, measurement m)
+/* A window admits all requests until its quota is used up. A fixed window repeats this for ever, and a sliding
+ * one goes on evenly. An overloaded log repeats it until the waits for the next request have blurred the pattern. */
+static double admitted_until(const dlab_rate_limit *rule, double rate, double steady, double t)
 {
-    const double most = (double)dlab_rate_limit_quota(rule) / rule->rate_window;
-    if (rate <= most) return (admissions){ rate, 0 };
-    const double count = admitted_until(rule, rate, m.from + m.length) - admitted_until(rule, rate, m.from);
-    return (admissions){ most, count / m.length - most };
+    const int64_t quota = dlab_rate_limit_quota(rule);
+    const double window = rule->rate_window, first = mean_up_to(quota, rate * fmin(t, window));
+    if (t <= window) return first;
+    if (rule->limiter == DLAB_LIMITER_FIXED_WINDOW)
+        return first * floor(t / window) + mean_up_to(quota, rate * (t - window * floor(t / window)));
+    if (rule->limiter == DLAB_LIMITER_SLIDING_WINDOW || rate * window <= (double)quota)
+        return first + steady * (t - window);
+    const double period = (double)quota / steady, cycles = floor(t / period), phase = t - cycles * period;
+    const double blur = 2 * M_PI * (1 - window / period), pattern = dlab_exp(-cycles * blur * blur / 2);
+    const double lead = mean_up_to(quota, rate * phase) - steady * phase;
+    const double mean_lead = (double)quota / 2 * (1 - (double)(quota + 1) / (rate * period));
+    return steady * t + pattern * lead + (1 - pattern) * mean_lead;
+}
+
+/* A log is Erlang's loss system. Requests are taken as a Poisson process. The nodes take a `stock` of tokens at the start, which the rest of the first window then lacks. */
+static admissions of_window(const dlab_rate_limit *rule, double rate, double stock, measurement m)
+{
+    const int64_t quota = dlab_rate_limit_quota(rule);
+    const double offered = rate * rule->rate_window;
+    const double steady = rule->limiter == DLAB_LIMITER_FIXED_WINDOW
+                              ? mean_up_to(quota, offered) / rule->rate_window
+                              : rate * (1 - dlab_erlang_b(quota, offered));
+    const double count =
+        admitted_until(rule, rate, steady, m.from + m.length) - admitted_until(rule, rate, steady, m.from);
+    const double early = rate * m.from, late = fmin(offered, rate * (m.from + m.length));
+    const double lacking = early >= late
+                               ? 0
+                               : mean_up_to(quota, late) - mean_up_to(quota, early) -
+                                     (mean_up_to(quota, late + stock) - mean_up_to(quota, early + stock));
+    return (admissions){ steady, (count - lacking) / m.length - steady };
 }
 
 /* The tokens that a request takes on average: more than one if leases expire with tokens left. */
@@ -63,8 +90,15 @@ static double tokens_per_request(const params *p, double rate)
     if (q->coordination != DLAB_QUOTA_LEASED) return 1;
     const double even = (1 - p->pinned_share) / (double)q->nodes, first = even + p->pinned_share;
     const double batch = (double)q->lease_tokens, requests = rate * (q->lease + q->central_rtt);
-    return first * fmax(1, batch / (1 + first * requests)) +
-           (1 - first) * fmax(1, batch / (1 + even * requests));
+    return first * batch / (1 + mean_up_to(q->lease_tokens - 1, first * requests)) +
+           (1 - first) * batch / (1 + mean_up_to(q->lease_tokens - 1, even * requests));
+}
+
+/* The tokens that nodes hold on average, if they lease this many a second. */
+static double leased_stock(const dlab_quota_params *q, double rate)
+{
+    if (q->coordination != DLAB_QUOTA_LEASED) return 0;
+    return fmin((double)(q->nodes * (q->lease_tokens - 1)), rate * q->lease) / 2;
 }
 
 /* One limiter, which gets this share of the requests at random. */
@@ -74,8 +108,9 @@ static admissions of_limiter(const params *p, double share, measurement m)
     const dlab_rate_limit rule = dlab_quota_node_rule(&p->quota);
     const double cost = tokens_per_request(p, share * p->arrival_rate), rate = cost * share * p->arrival_rate;
     const double variance = rate * fmax(1 + share * (m.scv - 1), 1e-6);
-    const admissions tokens =
-        dlab_rate_limit_quota(&rule) > 0 ? of_window(&rule, rate, m) : of_bucket(&rule, rate, variance, m);
+    const admissions tokens = dlab_rate_limit_quota(&rule) > 0
+                                  ? of_window(&rule, rate, leased_stock(&p->quota, rate), m)
+                                  : of_bucket(&rule, rate, variance, m);
     return (admissions){ tokens.steady / cost, tokens.extra / cost };
 }
 
@@ -123,14 +158,19 @@ static void warn_of_full_bucket(const params *p, measurement m, dlab_warnings *t
               warmup, ceil(warmup + m.length));
 }
 
-static void warn_of_first_window(const params *p, measurement m, dlab_warnings *to)
+static void warn_of_few_windows(const params *p, measurement m, dlab_warnings *to)
 {
-    const double window = p->quota.limit.rate_window, bias = start_bias(p, m);
-    if (m.from >= window || !(fabs(bias) > NOTICEABLE)) return;
+    const double window = p->quota.limit.rate_window, enough = 1 / NOTICEABLE; /* one window more or less */
+    if (m.length >= enough * window) return;
+    const double bias = start_bias(p, m);
+    if (!(fabs(bias) > NOTICEABLE)) return;
+    const double skipped = fmax(2, ceil(m.from / window));
+    const double measured =
+        p->quota.limit.limiter == DLAB_LIMITER_SLIDING_LOG ? enough + 1 : 2 + ceil(m.length / window);
     dlab_warn(to,
-              "the first rate_window starts unused and outlasts the warm-up, so admitted is %s than in the "
-              "long run: raise warmup to %.10g s and duration to %.10g s",
-              bias > 0 ? "higher" : "lower", 2 * window, (4 + ceil(m.length / window)) * window);
+              "the run is short against rate_window, so admitted is probably %s than in the "
+              "long run: set warmup to %.10g s and duration to %.10g s",
+              bias > 0 ? "higher" : "lower", skipped * window, (skipped + measured) * window);
 }
 
 void dlab_rate_limiter_warn_of_start(const params *p, const dlab_pool *pool, dlab_warnings *to)
@@ -141,6 +181,6 @@ void dlab_rate_limiter_warn_of_start(const params *p, const dlab_pool *pool, dla
         return;
     const measurement m = { p->warmup, p->duration - p->warmup,
                             dlab_distribution_scv(&w->interarrival, pool) };
-    if (dlab_rate_limit_quota(&p->quota.limit) > 0) warn_of_first_window(p, m, to);
+    if (dlab_rate_limit_quota(&p->quota.limit) > 0) warn_of_few_windows(p, m, to);
     else warn_of_full_bucket(p, m, to);
 }

@@ -20,6 +20,8 @@ BIASED = [
     {"coordination": "gossip", "limiter": "gcra"},
     {"limiter": "leaky_bucket"},
     *({"limiter": name, "rate_window": 60} for name in ("fixed_window", "sliding_window", "sliding_log")),
+    {"limiter": "sliding_log", "rate_window": 60, "arrival_rate": 10, "coordination": "split"},
+    {"limiter": "sliding_log", "arrival_rate": 200, "coordination": "split"},
 ]
 
 
@@ -30,10 +32,16 @@ def admitted(**how: Any) -> float:
 @pytest.mark.parametrize("how", BIASED, ids=str)
 def test_the_named_warm_up_gives_the_rate_of_the_long_run(how: dict[str, Any]) -> None:
     steady = admitted(**how, warmup=600, duration=3000, reps=2)
-    with pytest.warns(dl.DistlabWarning, match="admitted is higher") as caught:
+    with pytest.warns(dl.DistlabWarning, match="admitted is (probably )?higher") as caught:
         assert admitted(**how) > 1.02 * steady
     warmup, duration = map(float, re.findall(r"to (\d+) s", str(caught[0].message)))
     assert admitted(**how, warmup=warmup, duration=duration) == pytest.approx(steady, rel=0.03)
+
+
+@pytest.mark.parametrize("limiter", ["fixed_window", "sliding_log"])
+def test_a_part_of_a_later_window_warns(limiter: str) -> None:
+    with pytest.warns(dl.DistlabWarning, match="admitted is probably lower"):
+        assert admitted(limiter=limiter, rate_window=60, warmup=100, duration=120) < 1
 
 
 @pytest.mark.parametrize(
