@@ -30,3 +30,33 @@ def test_the_lines_of_find_complete_the_restart() -> None:
     for hit in hits:
         assert "rolling_restart" in hit.line
         eval(hit.line)
+
+
+def scaled_to(count: int, **how: object) -> dl.Run:
+    plan = dl.table([{"time": 10, "change": "consumers", "value": count}])
+    return dl.run(
+        LOG, **ROLL | {"group_plan": plan, "change_at": 50, "duration": 400, "partitions": 12} | how
+    )
+
+
+@pytest.mark.parametrize("change", ["leave", "crash", "restart", "rolling_restart", "join", "outage"])
+@pytest.mark.parametrize("count", [2, 9])
+def test_a_change_meets_the_group_that_the_plan_has_made(change: str, count: int) -> None:
+    def moves(run: dl.Run) -> tuple[int, int]:
+        rows = run.tables["ownership"]
+        late = rows[rows["time"] >= 50]
+        return len(late), len(set(late["consumer"]))
+
+    for seed in range(4):
+        how = {"group_change": change, "seed": seed, "keep": "ownership"}
+        assert moves(scaled_to(count, **how)) == moves(scaled_to(count, consumers=count, **how))
+
+
+def test_the_consumers_are_those_of_the_plan() -> None:
+    with pytest.warns(dl.DistlabWarning, match="restarted 2 of 9 consumers"):
+        scaled_to(9, duration=100)
+
+
+def test_a_change_of_a_removed_consumer_warns() -> None:
+    with pytest.warns(dl.DistlabWarning, match="hits no consumer: at 50 s, the group has been scaled to 2"):
+        scaled_to(2, group_change="restart", changed_consumer=4)

@@ -63,7 +63,6 @@ void dlab_consumers_autoscale(group_run *w)
                                                 .served = (double)w->m->consumed,
                                                 .waiting = (double)w->lag });
     dlab_port_show_scaling(w->log->ctx->port, now, before, (uint32_t)s->ready);
-    if (dlab_seconds(now) < w->p->change_at) w->added_before_change = s->ready - w->p->consumers;
     for (uint32_t c = before; c < s->ready; c++) {
         w->consumers[c].retired = w->group.members[c].closing = false; /* it may not have left yet */
         after(w, 0, START, c, 0);

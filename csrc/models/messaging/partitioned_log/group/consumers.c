@@ -1,5 +1,6 @@
 /* Starts, crashes, heartbeats and sessions of consumers. Only heartbeats that change something are simulated,
  * so a stable group costs nothing while it is idle. */
+#include "engine/frame/account.h"
 #include "models/messaging/partitioned_log/group/internal.h"
 
 /* In a group that is no larger, all consumers react to every change. */
@@ -129,11 +130,18 @@ static void end_initial_delay(group_run *w)
 static void change(group_run *w)
 {
     const dlab_consumers_params *p = w->p;
-    const uint32_t count = (uint32_t)(autoscaled(w) ? w->scaling.ready : p->consumers);
-    if (count == 0) return;
-    const uint32_t one =
-        p->changed_consumer < 0 ? (uint32_t)dlab_rng_below(&w->rng, count) : (uint32_t)p->changed_consumer;
-    if (!autoscaled(w)) w->consumers[one].retired = p->group_change == DLAB_CHANGE_LEAVE;
+    const uint32_t count = w->size_at_change = autoscaled(w) ? (uint32_t)w->scaling.ready : w->planned_size;
+    const uint32_t one = p->changed_consumer < 0 && count > 0 ? (uint32_t)dlab_rng_below(&w->rng, count)
+                                                              : (uint32_t)p->changed_consumer;
+    const bool joins = p->group_change == DLAB_CHANGE_JOIN;
+    const bool all = p->group_change == DLAB_CHANGE_ROLL || p->group_change == DLAB_CHANGE_OUTAGE;
+    const bool hits = joins || (all ? count > 0 : one < count);
+    dlab_asked(w->log->ctx, "group_change", dlab_item_at(0, p->change_at), hits,
+               "group_change hits no consumer: at %g s, the group has been scaled to %u", p->change_at,
+               count);
+    if (!hits) return;
+    if (joins) w->consumers[count].retired = w->group.members[count].closing = false;
+    if (p->group_change == DLAB_CHANGE_LEAVE) w->consumers[one].retired = true;
     w->outage = p->group_change == DLAB_CHANGE_OUTAGE;
     switch (p->group_change) {
     case DLAB_CHANGE_CRASH: dlab_consumers_crash(w, one); break;
@@ -309,6 +317,7 @@ int dlab_consumers_open(dlab_topic *log, const dlab_consumers_params *p, bool un
                       .has_callees = dlab_log_has_callees(log),
                       .uncaught_errors = uncaught_errors,
                       .redrive_left = -1,
+                      .planned_size = (uint32_t)p->consumers,
                       .scaler = scaler };
     if (w->has_callees) w->settings.dependency_outage = 0;
     if (dlab_group_open_index(&w->group, ctx)) return ctx->err.code;

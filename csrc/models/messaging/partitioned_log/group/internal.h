@@ -130,8 +130,9 @@ typedef struct group_run {
     int64_t redrive_left; /* dead letters that the redrive has yet to try; -1: it has not begun */
     dlab_scaler scaler;
     dlab_scaling scaling;
-    int64_t added_before_change; /* consumers that the autoscaler has added, less those removed */
-    pending_fetch *fetches;      /* by consumer and broker; NULL without fetch_wait */
+    uint32_t planned_size; /* `consumers`, until group_plan sets another number */
+    uint32_t size_at_change;
+    pending_fetch *fetches; /* by consumer and broker; NULL without fetch_wait */
 } group_run;
 
 /* With fetch_wait (fetches.c): call when a partition's owner has changed, and when it has new records. */

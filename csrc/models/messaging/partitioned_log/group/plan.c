@@ -37,9 +37,11 @@ uint32_t dlab_consumers_most(const dlab_consumers_params *p, const dlab_pool *po
 {
     size_t count;
     const dlab_consumers_step *steps = dlab_consumers_steps(p, pool, &count);
-    double most = (double)(p->consumers + (p->change_at >= 0 && p->group_change == DLAB_CHANGE_JOIN));
+    const bool joins = p->change_at >= 0 && p->group_change == DLAB_CHANGE_JOIN;
+    double most = (double)(p->consumers + joins);
     for (size_t i = 0; i < count; i++)
-        if (steps[i].change == DLAB_PLAN_CONSUMERS) most = fmax(most, steps[i].value);
+        if (steps[i].change == DLAB_PLAN_CONSUMERS)
+            most = fmax(most, steps[i].value + (joins && steps[i].time <= p->change_at));
     return (uint32_t)most;
 }
 
@@ -94,6 +96,7 @@ int dlab_consumers_check_plan(const dlab_consumers_params *p, const dlab_log_par
 
 static void scale(group_run *w, uint32_t count)
 {
+    w->planned_size = count;
     for (uint32_t c = 0; c < w->group.rules.consumers; c++) {
         w->consumers[c].retired = c >= count;
         if ((c < count) != w->group.members[c].running) after(w, 0, c < count ? START : STOP, c, 0);
@@ -177,9 +180,8 @@ void dlab_consumers_account_for_roll(const group_run *w)
 {
     const dlab_consumers_params *p = w->p;
     const double end = dlab_seconds(w->log->end_ns);
-    /* A change after the end of the run has a warning of its own. */
-    if (p->group_change != DLAB_CHANGE_ROLL || p->change_at < 0 || p->change_at > end) return;
-    const int count = (int)(p->consumers + w->added_before_change);
+    if (p->group_change != DLAB_CHANGE_ROLL) return;
+    const int count = (int)w->size_at_change;
     const double first = p->change_at + fmax(p->consumer_restart, 0);
     int done = 0;
     while (done < count && first + done * p->roll_interval < end) done++;
