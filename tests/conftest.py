@@ -24,7 +24,7 @@ STRICT = os.environ.get("DISTLAB_STRICT") == "1"
 # Files of few and long tests. They go to the workers first, so that no worker ends alone with one of them.
 LONG = (
     "test_open_lessons", "test_notebooks", "test_edits", "test_labs", "test_project", "test_grade_apart",
-    "test_browser", "test_package", "test_book", "test_write_a_protocol", "test_new_model",
+    "test_pyodide", "test_browser", "test_package", "test_book", "test_write_a_protocol", "test_new_model",
     "test_one_line", "test_stubs", "test_page_core", "test_diagram_browser", "test_fuzz_history",
     "test_manual", "test_design_guides", "test_protocol_guides",
     "test_scenes", "test_front_ends", "test_recorded_answers", "test_stage_browser", "test_properties",
