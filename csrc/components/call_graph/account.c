@@ -9,7 +9,6 @@
 
 static const double CALLS_BY_CHANCE = 20; /* a service that expects fewer may get none by chance */
 static const double BEYOND_LIMIT = 1.02;  /* a limiter that passes more than this times its rate warns */
-enum { INSPECTED_JOBS = 1000 };           /* a run with fewer is meant for inspection, not for averages */
 
 /* Rows of different topologies are one service if they have the same number and name. */
 static uint64_t item_of_service(const graph *g, size_t row)
@@ -45,7 +44,7 @@ static void account_for_interventions(graph *g, int64_t end)
 /* A burst of load, or a run without a warm-up, asks to see a transient. */
 static bool wants_steady_state(const dlab_call_graph *what)
 {
-    return what->requests >= INSPECTED_JOBS && what->skip > 0 && what->options.crowd == 0 &&
+    return what->requests >= DLAB_INSPECTED_JOBS && what->skip > 0 && what->options.crowd == 0 &&
            what->workload->profile == DLAB_PROFILE_STEADY && what->workload->arrival_times.count == 0 &&
            what->interventions.count == 0;
 }

@@ -266,6 +266,8 @@ typedef struct dlab_graph_bugs {
     bool retry_does_not_hold_worker, rejection_is_free, dimmer_saves_nothing;
 } dlab_graph_bugs;
 
+enum { DLAB_INSPECTED_JOBS = 1000 }; /* a run with fewer is meant for inspection, not for averages */
+
 typedef struct dlab_call_graph {
     const dlab_workload *workload;
     const dlab_service_row *services; /* requests from outside go to row 0 */

@@ -3,8 +3,6 @@
 #include "components/call_graph/internal.h"
 #include "engine/containers/index.h"
 
-#define APART __attribute__((noinline))
-
 static double seconds_since(const graph *g, int64_t time) { return dlab_policy_seconds(now_of(g) - time); }
 
 static double time_left(const graph *g, int64_t deadline)
@@ -42,13 +40,13 @@ static inline dlab_retry_inputs retry_inputs(const graph *g, const job *j, int s
                                 .low_priority = has_low_priority(j) };
 }
 
-APART void dlab_call_graph_tell_retry(graph *g, const job *j, int status, bool retryable)
+__attribute__((noinline)) void dlab_call_graph_tell_retry(graph *g, const job *j, int status, bool retryable)
 {
     dlab_retry_inputs inputs = retry_inputs(g, j, status, retryable);
     dlab_retrier_record(&j->call->edge->retrier, &inputs);
 }
 
-APART int64_t dlab_call_graph_ask_retry(graph *g, const job *j, int status)
+__attribute__((noinline)) int64_t dlab_call_graph_ask_retry(graph *g, const job *j, int status)
 {
     edge *e = j->call->edge;
     dlab_retry_inputs inputs = retry_inputs(g, j, status, status != DLAB_CALL_OK);
@@ -69,7 +67,7 @@ static inline dlab_guard_inputs guard_inputs(const graph *g, const job *j, int s
     return inputs;
 }
 
-APART bool dlab_call_graph_ask_breaker(graph *g, job *j, dlab_circuit *circuit)
+__attribute__((noinline)) bool dlab_call_graph_ask_breaker(graph *g, job *j, dlab_circuit *circuit)
 {
     dlab_guard_inputs inputs = guard_inputs(g, j, DLAB_CALL_OK);
     const bool allowed = dlab_circuit_ask(circuit, &inputs);
@@ -78,26 +76,27 @@ APART bool dlab_call_graph_ask_breaker(graph *g, job *j, dlab_circuit *circuit)
     return allowed;
 }
 
-APART void dlab_call_graph_tell_breaker(graph *g, const job *j, dlab_circuit *circuit, int status)
+__attribute__((noinline)) void dlab_call_graph_tell_breaker(graph *g, const job *j, dlab_circuit *circuit,
+                                                            int status)
 {
     dlab_guard_inputs inputs = guard_inputs(g, j, status);
     if (status != DLAB_CALL_OK && status != DLAB_CALL_CANCELLED) j->service->failed_circuit = circuit;
     dlab_circuit_record(circuit, &inputs);
 }
 
-APART bool dlab_call_graph_ask_bulkhead(graph *g, const job *j)
+__attribute__((noinline)) bool dlab_call_graph_ask_bulkhead(graph *g, const job *j)
 {
     dlab_guard_inputs inputs = guard_inputs(g, j, DLAB_CALL_OK);
     return dlab_compartment_ask(&j->call->edge->compartment, &inputs);
 }
 
-APART void dlab_call_graph_tell_bulkhead(graph *g, const job *j, int status)
+__attribute__((noinline)) void dlab_call_graph_tell_bulkhead(graph *g, const job *j, int status)
 {
     dlab_guard_inputs inputs = guard_inputs(g, j, status);
     dlab_compartment_record(&j->call->edge->compartment, &inputs);
 }
 
-APART int64_t dlab_call_graph_ask_limiter(graph *g, const job *j)
+__attribute__((noinline)) int64_t dlab_call_graph_ask_limiter(graph *g, const job *j)
 {
     dlab_guard_inputs inputs = guard_inputs(g, j, DLAB_CALL_OK);
     inputs.tenant = g->system != NULL ? j->item.user : client_of(j);
@@ -105,14 +104,14 @@ APART int64_t dlab_call_graph_ask_limiter(graph *g, const job *j)
 }
 
 /* Only the requests of a system have keys. Elsewhere, the calls of one job share a key that never recurs. */
-APART int32_t dlab_call_graph_ask_balancer(graph *g, const job *j, int32_t avoid)
+__attribute__((noinline)) int32_t dlab_call_graph_ask_balancer(graph *g, const job *j, int32_t avoid)
 {
     const uint64_t key = g->system != NULL ? j->item.key : j->call->caller->serial;
     return dlab_balancer_pick_own(j->call->edge->balancer, dlab_hash_mix(g->ctx->key + key), avoid,
                                   j->attempt, now_of(g), &j->service->route_rng);
 }
 
-APART void dlab_call_graph_tell_balancer(graph *g, const job *j, int status)
+__attribute__((noinline)) void dlab_call_graph_tell_balancer(graph *g, const job *j, int status)
 {
     dlab_balancer_end_own(j->call->edge->balancer, j->replica->number, policy_error(status),
                           now_of(g) - j->sent, now_of(g));
@@ -133,7 +132,7 @@ static inline dlab_guard_inputs admission_inputs(const graph *g, const job *j, i
     return inputs;
 }
 
-APART bool dlab_call_graph_ask_admit(graph *g, job *j)
+__attribute__((noinline)) bool dlab_call_graph_ask_admit(graph *g, job *j)
 {
     replica *r = j->replica;
     j->waited = -1;
@@ -144,7 +143,7 @@ APART bool dlab_call_graph_ask_admit(graph *g, job *j)
     return j->admitted;
 }
 
-APART bool dlab_call_graph_ask_drop(graph *g, const job *j)
+__attribute__((noinline)) bool dlab_call_graph_ask_drop(graph *g, const job *j)
 {
     dlab_guard_inputs inputs = admission_inputs(g, j, DLAB_CALL_OK);
     inputs.waiting--;
@@ -152,7 +151,7 @@ APART bool dlab_call_graph_ask_drop(graph *g, const job *j)
     return dlab_shedder_ask_drop(&j->replica->shedder, &inputs);
 }
 
-APART void dlab_call_graph_tell_left(graph *g, job *j, int status)
+__attribute__((noinline)) void dlab_call_graph_tell_left(graph *g, job *j, int status)
 {
     const bool crashed = j->replica->crashed;
     dlab_guard_inputs inputs = admission_inputs(g, j, crashed ? DLAB_CALL_UNAVAILABLE : status);
@@ -162,7 +161,7 @@ APART void dlab_call_graph_tell_left(graph *g, job *j, int status)
     dlab_shedder_record(&j->replica->shedder, &inputs);
 }
 
-APART void dlab_call_graph_tell_served(graph *g, job *j, int status)
+__attribute__((noinline)) void dlab_call_graph_tell_served(graph *g, job *j, int status)
 {
     const service *s = j->service;
     const int32_t k = j->replica->number;

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "engine/scene/internal.h"
-#include "engine/scene/shutdown.h"
 
 enum { FAULTS_MAX = 4096, CUTS_MAX = 1 << 16 }; /* rows; with more, the window ends early */
 

@@ -88,10 +88,11 @@ def table(sweep: Sweep) -> str:
     names = list(dict.fromkeys([names[0], *moved, *names]))[:COLUMNS_MAX]
     names = list(dict.fromkeys([*names[:2], *shown_counters(part), *names[2:]]))
     inputs, hidden = _inputs(sweep, spots)
-    fitting, constant = _fitting(part, inputs, names), []
+    texts = {name: _column(part, name) for name in names}
+    fitting, constant = _fitting(inputs, texts), []
     if set(moved) - set(fitting) and len(spots) > 1 and len(set(fitting[names[0]][1:])) == 1:
         # A headline that is the same in every row gives its room to what the axes change.
-        without = _fitting(part, inputs, names[1:])
+        without = _fitting(inputs, {name: texts[name] for name in names[1:]})
         if set(moved) & set(without) - set(fitting):
             head, value, *_ = fitting[names[0]]
             fitting, constant = without, [f"in every row: {head} = {value}"]
@@ -103,19 +104,22 @@ def table(sweep: Sweep) -> str:
     more = textwrap.wrap(f"also varied: {', '.join(hidden)}", WIDTH) if hidden else []
     rows = text_table(zip(*columns, strict=True), width=max(WIDTH, (CELL_MAX + 2) * len(columns)))
     rows = "\n".join([rows, *constant])
-    heads = [names[0], *(column[0].partition(" ")[0] for column in columns)]
-    names = [name for name in names if name in heads]
+    names = list(dict.fromkeys([names[0], *fitting]))
     more += _unseen(sweep, names if len(spots) == sweep.points else [])
     more += limits.remarks(part, names) + omitted.remarks(sweep, names)
     return "\n".join([repr(sweep)[1:].removesuffix(">"), rows, "; ".join(notes), *more, *sweep.remarks])
 
 
-def _fitting(part: Sweep, inputs: list[list[str]], names: list[str]) -> dict[str, list[str]]:
-    """A heading and a text for each point, of the first column and of the others that have room."""
+def _column(part: Sweep, name: str) -> list[str]:
+    """A heading and a text for each point."""
+    head = units.with_unit(name, units.field_unit(part.column(name)))
+    return [head, *cells.texts(part, name, range(part.points))]
+
+
+def _fitting(inputs: list[list[str]], columns: dict[str, list[str]]) -> dict[str, list[str]]:
+    """The first column, and the others that have room."""
     found: dict[str, list[str]] = {}
-    for name in names:
-        head = units.with_unit(name, units.field_unit(part.column(name)))
-        texts = [head, *cells.texts(part, name, range(part.points))]
+    for name, texts in columns.items():
         if not found or sum(max(map(len, one)) + 2 for one in (*inputs, *found.values(), texts)) <= WIDTH + 2:
             found[name] = texts
     return found

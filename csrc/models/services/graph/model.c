@@ -290,8 +290,7 @@ static void show_load(const params *p, const dlab_call_graph *graph, dlab_ctx *c
     dlab_scene_state(ctx->scene, 0, DLAB_NOBODY, "load=%g heaviest=%zu", highest, heaviest);
 }
 
-/* Warn if a service under open load is still far from its steady state after the warm-up. Runs of a few jobs
- * are meant for inspection, not for averages, and get no warning. */
+/* Warn if a service under open load is still far from its steady state after the warm-up. */
 static bool warn_of_start(const params *p, const dlab_call_graph *graph, const dlab_pool *pool, char *text,
                           size_t size)
 {
@@ -299,7 +298,7 @@ static bool warn_of_start(const params *p, const dlab_call_graph *graph, const d
     flow f = { .graph = graph, .pool = pool };
     dlab_empty_start worst = { 0 };
     const char *name = "";
-    if (p->jobs < 1000 || !open_flow(&f, p)) return false;
+    if (p->jobs < DLAB_INSPECTED_JOBS || !open_flow(&f, p)) return false;
     for (size_t i = 0; i < graph->count; i++) {
         const dlab_service_row *s = &graph->services[i];
         const double share = calls_to_service(&f, i) / (double)s->has.replicas,

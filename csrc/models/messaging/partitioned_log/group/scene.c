@@ -1,7 +1,6 @@
 /* What a scene shows of a consumer group: its coordinator, who reads each partition, how far, and what is
  * committed. */
 #include "engine/containers/text.h"
-#include "engine/scene/shutdown.h"
 #include "models/messaging/partitioned_log/group/internal.h"
 
 enum { PARTITIONS_NAMED = 3, CONSUMERS_LINKED = 5, UNPROCESSED_STEP = 10 };

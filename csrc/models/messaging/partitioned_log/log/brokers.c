@@ -5,7 +5,6 @@
 
 #include <distlab/disk.h>
 
-#include "engine/scene/shutdown.h"
 #include "models/messaging/partitioned_log/log/internal.h"
 
 static const double SLOWEST = 1e12; /* overlapping faults multiply */
