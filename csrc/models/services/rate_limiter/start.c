@@ -27,10 +27,11 @@ static double time_beyond(double mean, double deviation, double t)
 
 /* The tokens are taken as a Brownian motion between 0 and rate_burst, with this variance per second. Its
  * rejections reach their steady rate after a random delay. The mean of that delay is exact, and its deviation
- * joins the limits for no drift and for a strong drift. */
-static admissions of_bucket(const dlab_rate_limit *rule, double rate, double variance, measurement m)
+ * joins the limits for no drift and for a strong drift. The nodes take their `stock` of tokens at once. */
+static admissions of_bucket(const dlab_rate_limit *rule, double rate, double variance, double stock,
+                            measurement m)
 {
-    const double burst = rule->rate_burst, excess = rate - rule->rate_limit;
+    const double burst = fmax(rule->rate_burst - stock, 1), excess = rate - rule->rate_limit;
     const double drift = fmax(fabs(excess) * burst / variance, 1e-3), tail = dlab_exp(-2 * drift);
     const double rejected = fmin(rate, fmax(excess, 0) + variance / burst * drift * tail / (1 - tail));
     const double scale = burst * burst / variance;
@@ -47,8 +48,9 @@ static double mean_up_to(int64_t most, double mean)
     return mean * dlab_poisson_cdf(most - 1, mean) + (double)most * dlab_poisson_tail(most, mean);
 }
 
-/* A window admits all requests until its quota is used up. A fixed window repeats this for ever, and a sliding
- * one goes on evenly. An overloaded log repeats it until the waits for the next request have blurred the pattern. */
+/* A window admits all requests until its quota is used up. A fixed window repeats this for ever, and a
+ * sliding one goes on evenly. An overloaded log repeats it until the waits for the next request have
+ * blurred the pattern. */
 static double admitted_until(const dlab_rate_limit *rule, double rate, double steady, double t)
 {
     const int64_t quota = dlab_rate_limit_quota(rule);
@@ -65,14 +67,16 @@ static double admitted_until(const dlab_rate_limit *rule, double rate, double st
     return steady * t + pattern * lead + (1 - pattern) * mean_lead;
 }
 
-/* A log is Erlang's loss system. Requests are taken as a Poisson process. The nodes take a `stock` of tokens at the start, which the rest of the first window then lacks. */
+/* A log is Erlang's loss system. Requests are taken as a Poisson process. The nodes take a `stock` of
+ * tokens at the start, which the rest of the first window then lacks. */
 static admissions of_window(const dlab_rate_limit *rule, double rate, double stock, measurement m)
 {
     const int64_t quota = dlab_rate_limit_quota(rule);
     const double offered = rate * rule->rate_window;
-    const double steady = rule->limiter == DLAB_LIMITER_FIXED_WINDOW
+    const double loss = dlab_erlang_b(quota, offered); /* NaN for a quota so large that all windows agree */
+    const double steady = rule->limiter == DLAB_LIMITER_FIXED_WINDOW || isnan(loss)
                               ? mean_up_to(quota, offered) / rule->rate_window
-                              : rate * (1 - dlab_erlang_b(quota, offered));
+                              : rate * (1 - loss);
     const double count =
         admitted_until(rule, rate, steady, m.from + m.length) - admitted_until(rule, rate, steady, m.from);
     const double early = rate * m.from, late = fmin(offered, rate * (m.from + m.length));
@@ -108,9 +112,9 @@ static admissions of_limiter(const params *p, double share, measurement m)
     const dlab_rate_limit rule = dlab_quota_node_rule(&p->quota);
     const double cost = tokens_per_request(p, share * p->arrival_rate), rate = cost * share * p->arrival_rate;
     const double variance = rate * fmax(1 + share * (m.scv - 1), 1e-6);
-    const admissions tokens = dlab_rate_limit_quota(&rule) > 0
-                                  ? of_window(&rule, rate, leased_stock(&p->quota, rate), m)
-                                  : of_bucket(&rule, rate, variance, m);
+    const double stock = leased_stock(&p->quota, fmin(rate, rule.rate_limit));
+    const admissions tokens = dlab_rate_limit_quota(&rule) > 0 ? of_window(&rule, rate, stock, m)
+                                                               : of_bucket(&rule, rate, variance, stock, m);
     return (admissions){ tokens.steady / cost, tokens.extra / cost };
 }
 

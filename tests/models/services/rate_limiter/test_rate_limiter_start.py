@@ -57,3 +57,8 @@ def test_a_graph_warns_until_its_limiter_keeps_the_rate(how: dict[str, Any]) -> 
     with pytest.warns(dl.DistlabWarning, match="the limiter passes .* with rate_limit = 60.*raise jobs"):
         assert dl.run("services.graph", **load, jobs=1000).success_ratio > 0.77
     assert dl.run("services.graph", **load, jobs=100_000).success_ratio == pytest.approx(60 / 80, abs=0.01)
+
+
+def test_a_quota_of_many_millions_warns() -> None:
+    with pytest.warns(dl.DistlabWarning, match="admitted is probably higher"):
+        admitted(limiter="sliding_window", rate_window=86400, rate_limit=200, arrival_rate=400, reps=2)
