@@ -118,7 +118,8 @@ DLAB_SCENE_CALL void dlab_scene_heal(dlab_scene *s, int64_t time, uint64_t id);
 DLAB_SCENE_CALL
 void dlab_scene_own_fault(dlab_scene *s, int64_t time, uint32_t actor, const char *kind, bool begins);
 
-/* The crash of this actor at this time is a clean shutdown. Traces and fault plans call every end of a process a crash, so only plots record this. */
+/* The crash of this actor at this time is a clean shutdown. Traces and fault plans call every end of a
+ * process a crash, so only plots record this. */
 DLAB_SCENE_CALL void dlab_scene_shutdown(dlab_scene *s, int64_t time, uint32_t actor);
 
 #endif

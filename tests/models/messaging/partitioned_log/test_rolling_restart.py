@@ -1,4 +1,6 @@
-"""A rolling restart that the end of the run cuts short."""
+"""Changes of a group that has been scaled, and a rolling restart that the end of the run cuts short."""
+
+import warnings
 
 import pytest
 
@@ -42,14 +44,13 @@ def scaled_to(count: int, **how: object) -> dl.Run:
 @pytest.mark.parametrize("change", ["leave", "crash", "restart", "rolling_restart", "join", "outage"])
 @pytest.mark.parametrize("count", [2, 9])
 def test_a_change_meets_the_group_that_the_plan_has_made(change: str, count: int) -> None:
-    def moves(run: dl.Run) -> tuple[int, int]:
-        rows = run.tables["ownership"]
-        late = rows[rows["time"] >= 50]
-        return len(late), len(set(late["consumer"]))
-
+    stops = {"rolling_restart": count, "outage": count, "join": 0}.get(change, 1)
+    owners = count + {"leave": -1, "join": 1}.get(change, 0)
     for seed in range(4):
-        how = {"group_change": change, "seed": seed, "keep": "ownership"}
-        assert moves(scaled_to(count, **how)) == moves(scaled_to(count, consumers=count, **how))
+        run = scaled_to(count, group_change=change, seed=seed, keep="ownership", trace=True)
+        rows = run.tables["ownership"]
+        assert len(run.trace.chosen(start=50, kinds="crash")) == stops
+        assert len(set(rows["consumer"][rows["end"] >= 400])) == owners
 
 
 def test_the_consumers_are_those_of_the_plan() -> None:
@@ -60,3 +61,19 @@ def test_the_consumers_are_those_of_the_plan() -> None:
 def test_a_change_of_a_removed_consumer_warns() -> None:
     with pytest.warns(dl.DistlabWarning, match="hits no consumer: at 50 s, the group has been scaled to 2"):
         scaled_to(2, group_change="restart", changed_consumer=4)
+
+
+def test_consumers_that_are_removed_meanwhile_need_no_restart() -> None:
+    assert scaled_to(2, change_at=5, duration=80)["rebalances"] > 0
+
+
+def test_a_consumer_that_still_finishes_its_batch_has_not_restarted() -> None:
+    with pytest.warns(dl.DistlabWarning, match="restarted 0 of 6 consumers"):
+        dl.run(LOG, **ROLL, service=dl.constant(40), change_at=10, duration=30)
+
+
+def test_busy_consumers_stay_if_the_plan_wants_them_again() -> None:
+    plan = dl.table([{"time": t, "change": "consumers", "value": n} for t, n in ((10, 2), (11, 4))])
+    how = {"consumers": 4, "partitions": 4, "arrival_rate": 5, "service": dl.constant(20), "poll_records": 1}
+    with warnings.catch_warnings(action="ignore"):
+        assert dl.run(LOG, **how, group_plan=plan, duration=60)["partitions_moved"] == 0

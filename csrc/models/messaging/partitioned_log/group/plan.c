@@ -41,7 +41,7 @@ uint32_t dlab_consumers_most(const dlab_consumers_params *p, const dlab_pool *po
     double most = (double)(p->consumers + joins);
     for (size_t i = 0; i < count; i++)
         if (steps[i].change == DLAB_PLAN_CONSUMERS)
-            most = fmax(most, steps[i].value + (joins && steps[i].time <= p->change_at));
+            most = fmax(most, steps[i].value + (joins && steps[i].time < p->change_at));
     return (uint32_t)most;
 }
 
@@ -98,6 +98,8 @@ static void scale(group_run *w, uint32_t count)
 {
     w->planned_size = count;
     for (uint32_t c = 0; c < w->group.rules.consumers; c++) {
+        if (c < count && w->consumers[c].retired)
+            w->group.members[c].closing = false; /* it may not have left yet */
         w->consumers[c].retired = c >= count;
         if ((c < count) != w->group.members[c].running) after(w, 0, c < count ? START : STOP, c, 0);
     }
@@ -181,16 +183,17 @@ void dlab_consumers_account_for_roll(const group_run *w)
     const dlab_consumers_params *p = w->p;
     const double end = dlab_seconds(w->log->end_ns);
     if (p->group_change != DLAB_CHANGE_ROLL) return;
-    const int count = (int)w->size_at_change;
     const double first = p->change_at + fmax(p->consumer_restart, 0);
-    int done = 0;
-    while (done < count && first + done * p->roll_interval < end) done++;
+    int count = 0, done = 0;
+    for (uint32_t c = 0; c < w->size_at_change && !w->consumers[c].retired; c++, count++)
+        if (first + c * p->roll_interval < end && !w->group.members[c].closing) done++;
 
     /* The last consumer also has to get its partitions back, which can take two rebalances. */
     const double rejoin = p->initial_rebalance_delay + 2 * (dlab_consumers_heartbeat(p) + p->assign_cost);
-    dlab_happened(w->log->ctx, "roll_interval", done < count,
-                  "the run ends at %g s, when the rolling restart has %s %d of %d consumers: raise %s %.0f s",
-                  end, p->consumer_restart < 0 ? "stopped" : "restarted", done, count,
-                  w->log->port != NULL ? "jobs until the run lasts" : "duration to",
-                  ceil(first + (count - 1) * p->roll_interval + rejoin));
+    dlab_happened(
+        w->log->ctx, "roll_interval", done < count,
+        "the run ends at %g s, when the rolling restart has %s %d of %d consumers: raise %s %.0f s or more",
+        end, p->consumer_restart < 0 ? "stopped" : "restarted", done, count,
+        w->log->port != NULL ? "jobs until the run lasts" : "duration to",
+        ceil(fmax(end, first + (count - 1) * p->roll_interval) + rejoin));
 }
