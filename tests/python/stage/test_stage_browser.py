@@ -8,7 +8,9 @@ import pytest
 import distlab as dl
 from distlab._pages import cores
 from distlab._stage import design as designs
+from distlab._stage.page import block
 from distlab._stage.walk import Walk
+from jupyter_driving import until
 
 pytestmark = pytest.mark.browser
 RAFT = "consensus.raft"
@@ -152,6 +154,26 @@ def test_a_notebooks_output_plays_without_a_kernel(driver, raft, tmp_path):
     path.write_text(f'<meta charset="utf-8">{raft._repr_html_() * 2}', encoding="utf-8")
     driver.get(path.as_uri())
     assert driver.execute_async_script(CAPTIONS) == [raft.moments[0].caption] * 2
+
+
+def test_a_cleared_output_leaves_memory(driver, raft, tmp_path):
+    path, walk = tmp_path / "a.html", Walk(raft)
+    walk.add(walk.events[-1], "A step.", "A step.")
+    outputs = block(walk.payload()) + raft._repr_html_()
+    path.write_text(f'<meta charset="utf-8">{outputs}', encoding="utf-8")
+    driver.get(path.as_uri())
+    driver.execute_async_script(CAPTIONS)
+    driver.execute_async_script("""
+        const hosts = [...document.querySelectorAll(".distlab-scene")];
+        window.sessions = hosts.map((host) => new WeakRef(host.player.session));
+        for (const host of hosts.splice(0)) host.remove();
+        requestAnimationFrame(() => requestAnimationFrame(arguments[0]));""")
+
+    def are_freed():
+        driver.execute_cdp_cmd("HeapProfiler.collectGarbage", {})
+        return driver.execute_script("return sessions.map((one) => !one.deref())") == [True, True]
+
+    until(are_freed, text="the recordings are freed")
 
 
 def test_players_of_two_releases_in_a_notebook_leave_each_others_scenes_alone(driver, raft, tmp_path):

@@ -4,6 +4,7 @@ import { Player } from "./player.js";
 import { unpackRecording } from "./recording.js";
 import { Session } from "./session.js";
 import { pageSimulator } from "./simulator.js";
+import { weakListener } from "./weak.js";
 
 /** @import {Payload, Simulator} from "./session.js" */
 /**
@@ -28,8 +29,11 @@ function isDark() {
 }
 
 /** @param {HTMLElement} theme */
+const applyTheme = (theme) => theme.classList.toggle("dark", isDark());
+
+/** @param {HTMLElement} theme */
 export function followTheme(theme) {
-  const follow = () => theme.classList.toggle("dark", isDark());
+  const follow = weakListener(theme, applyTheme);
   follow();
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", follow);
   for (const element of [document.body, document.documentElement])

@@ -2,9 +2,17 @@
 
 import { stripLines } from "./strip.js";
 import { each, toSvg } from "./svg.js";
+import { weakListener } from "./weak.js";
 
 /** @import {Session} from "./session.js" */
 /** @import {Transport} from "./transport.js" */
+
+/** @param {StepList} list */
+function drawForPrint({ steps, session, strip }) {
+  const times = steps.map(({ time }) => time);
+  // A page can end between two pictures, but it would cut through a single tall one.
+  strip.innerHTML = each(stripLines(session.first, times, session.payload.view, 3), toSvg);
+}
 
 export class StepList {
   /**
@@ -23,14 +31,10 @@ export class StepList {
         root.querySelector(".view")?.scrollIntoView({ block: "nearest" });
       });
     });
-    const strip = Object.assign(document.createElement("div"), { className: "strip" });
-    root.querySelector(".card")?.after(this.list, strip);
+    this.strip = Object.assign(document.createElement("div"), { className: "strip" });
+    root.querySelector(".card")?.after(this.list, this.strip);
     root.classList.add("walk");
-    addEventListener("beforeprint", () => {
-      const times = this.steps.map(({ time }) => time);
-      // A page can end between two pictures, but it would cut through a single tall one.
-      strip.innerHTML = each(stripLines(session.first, times, session.payload.view, 3), toSvg);
-    });
+    addEventListener("beforeprint", weakListener(this, drawForPrint));
   }
 
   /**
