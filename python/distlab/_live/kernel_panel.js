@@ -1,6 +1,6 @@
 /* A panel as an anywidget. The kernel holds its state and simulates; explore/widget.py is the other side. */
 
-import { askKernel } from "../_stage/player/kernel.js";
+import { askKernel, reconnectIfLate } from "../_stage/player/kernel.js";
 import { entryOfFigure } from "./entry.js";
 import { Panel } from "./panel.js";
 import { theStage } from "./stage.js";
@@ -110,6 +110,7 @@ class KernelPanel extends Panel {
 
 /** @param {string} css */
 export const panelWidget = (css) => ({
+  initialize: reconnectIfLate,
   /** @param {{model: PanelModel, el: HTMLElement}} view */
   async render({ model, el }) {
     const { themedRoot } = await theStage();

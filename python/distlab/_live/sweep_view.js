@@ -1,6 +1,6 @@
 /* Results of Python in the linked view. _stage/linked.py writes the data, and answers in a kernel. */
 
-import { askKernel } from "../_stage/player/kernel.js";
+import { askKernel, reconnectIfLate } from "../_stage/player/kernel.js";
 import { unpacked } from "../_stage/player/packed.js";
 import { LinkedChart } from "./linked.js";
 import { safely } from "./numbers.js";
@@ -215,6 +215,7 @@ export function mountSweeps(css) {
 
 /** @param {string} css */
 export const sweepWidget = (css) => ({
+  initialize: reconnectIfLate,
   /** @param {{model: WidgetModel<SweepReply>, el: HTMLElement}} shown */
   async render({ model, el }) {
     el.innerHTML = `<div class="distlab-linked"></div>${model.get("hiding")}`;

@@ -36,6 +36,11 @@ LESSON = "L03.07"  # it has walks, a guess, a live figure and a task with a form
 TOOLS = ['import distlab as dl\ndl.show("consensus.raft")', 'dl.Drill("partition", seed=3)']
 TWINS = "[...document.querySelectorAll('.distlab-twin, [data-twin]')].filter(one => one.checkVisibility())"
 DEAD = r"Error displaying|Loading widget|javascript error|Box\(children|plays in a trusted notebook"
+# As on a busy page: the module of each widget loads later than anywidget waits for it.
+LATE_MODULES = """
+const create = URL.createObjectURL, wait = "await new Promise((done) => setTimeout(done, 2500));";
+URL.createObjectURL = (blob) => create(blob.type === "text/javascript" ? new Blob([wait, blob], blob) : blob);
+"""
 
 pytestmark = [pytest.mark.browser, pytest.mark.release]
 both_forms = pytest.mark.parametrize("form", ["open", "sealed"])
@@ -65,8 +70,10 @@ def server(browser, folder):
         yield address
 
 
-def run_all(driver, address, name):
+def run_all(driver, address, name, is_late=False):
     opened_alone(driver, address, name)
+    if is_late:
+        driver.execute_script(LATE_MODULES)
     do(driver, "notebook:run-all-cells")
     until(lambda: idle(driver), text="all cells")
 
@@ -169,6 +176,19 @@ def test_notebook_7_has_the_lessons_the_stage_and_a_drill(server, browser, folde
     assert "This opens when" not in page and "Committed" in page
     until(lambda: in_panels(browser, ".guessed .result[open] img", within="main"), text="the result")
     assert not has_dead_widget(browser)
+
+
+def test_widgets_that_load_late_still_hear_the_kernel(server, browser, folder):
+    disable(folder)
+    run_all(browser, server, with_tools(folder, LESSON, "open", "late.ipynb").name, is_late=True)
+    until(lambda: in_panels(browser, "form:not(.dl-poll)"), text="the task")
+    answer_the_panels(browser)
+    picture, handle = in_explorer(browser, ".pg-chart:has(svg)"), in_explorer(browser, "[type=range]")
+    before = picture.get_attribute("innerHTML")
+    browser.execute_script("arguments[0].scrollIntoView({block: 'center'})", handle)
+    is_at_end = float(handle.get_property("value")) == float(handle.get_property("max"))
+    handle.send_keys("\ue011" if is_at_end else "\ue010")  # Home, End
+    until(lambda: picture.get_attribute("innerHTML") != before, text="another curve")
 
 
 @pytest.mark.parametrize("lacking", ["anywidget", "@jupyter-widgets/jupyterlab-manager"])

@@ -1,4 +1,4 @@
-/* A request from a widget to its kernel. */
+/* The connection of a widget to its kernel. */
 
 /**
  * The part of anywidget's model that is used here.
@@ -48,5 +48,20 @@ export function askKernel(model, request, { patience, source, onReply }) {
       stopWaiting();
       reject(new Error(`The kernel no longer has this output. Run the ${source} again.`));
     }
+  });
+}
+
+/**
+ * The `initialize` hook of a widget. If a busy page needs over 2 s to load a widget's module, anywidget 0.11
+ * still draws it, but rejects every message of the kernel from then on. In that case, give the messages
+ * straight to ipywidgets, and ask for the state that was missed.
+ * @param {{model: {get: (name: string) => string, set: (name: string, value: string) => any}}} widget
+ */
+export function reconnectIfLate({ model }) {
+  const inner = model.set("_anywidget_id", model.get("_anywidget_id")); // Backbone returns its model
+  inner?._handle_comm_msg?.({ content: { data: {} } })?.catch(() => {
+    const base = Object.getPrototypeOf(Object.getPrototypeOf(inner));
+    inner.comm?.on_msg(base._handle_comm_msg.bind(inner));
+    inner.comm?.send({ method: "request_state" }, {});
   });
 }

@@ -1,6 +1,6 @@
 /* The player as an anywidget, whose kernel simulates. widget.py is the other side. */
 
-import { askKernel } from "./kernel.js";
+import { askKernel, reconnectIfLate } from "./kernel.js";
 import { mount } from "./mount.js";
 import { kernelSimulator } from "./simulator.js";
 
@@ -12,6 +12,7 @@ const PATIENCE = 60_000; // ms
 
 /** @param {string} css */
 export const widgetOf = (css) => ({
+  initialize: reconnectIfLate,
   /** @param {{model: SceneModel, el: HTMLElement}} view */
   async render({ model, el }) {
     const host = el.appendChild(Object.assign(document.createElement("div"), { className: "distlab-scene" }));

@@ -1,7 +1,7 @@
 /* The panels of a lesson: a guess, its result, a task, a verdict. In a notebook the kernel answers them; on a
  * page they answer themselves. _panel.py is the other side. */
 
-import { askKernel } from "../../_stage/player/kernel.js";
+import { askKernel, reconnectIfLate } from "../../_stage/player/kernel.js";
 import { enliven, setStatus } from "./fields.js";
 import { askGuess, lockGuess, showGuess } from "./guess.js";
 import { askTask, offeredStage, showVerdict, storedGrader } from "./task.js";
@@ -125,6 +125,7 @@ const kernelGrader = (model, host) => async (answer) => {
 
 /** @param {string} css */
 export const panelWidget = (css) => ({
+  initialize: reconnectIfLate,
   /** @param {{model: PanelModel, el: HTMLElement}} view */
   render({ model, el }) {
     const host = el.appendChild(Object.assign(document.createElement("div"), { className: "distlab-panel" }));
