@@ -207,6 +207,11 @@ dlab_envelope dlab_quota_envelope(const dlab_quota_params *p)
     return e;
 }
 
+double dlab_capped_poisson(int64_t most, double mean)
+{
+    return mean * dlab_poisson_cdf(most - 1, mean) + (double)most * dlab_poisson_tail(most, mean);
+}
+
 static bool is_whole(double x) { return fabs(x - round(x)) < 1e-9; }
 
 /* A token bucket's deficit is the work in an M/D/1/K queue, and a sliding log is M/D/c/c. Both start empty,
@@ -225,8 +230,7 @@ double dlab_quota_admitted(const dlab_rate_limit *rule, double arrival_rate, dou
         return from < (double)quota * window ? NAN : arrival_rate * (1 - dlab_erlang_b(quota, mean));
     case DLAB_LIMITER_FIXED_WINDOW:
         if (!is_whole(from / window) || !is_whole(to / window)) return NAN;
-        return (mean * dlab_poisson_cdf(quota - 1, mean) + (double)quota * dlab_poisson_tail(quota, mean)) /
-               window;
+        return dlab_capped_poisson(quota, mean) / window;
     default: {
         const double settles =
             fmin(2 * burst / fabs(arrival_rate - rule->rate_limit), burst * burst / rule->rate_limit);

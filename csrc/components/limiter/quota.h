@@ -107,6 +107,9 @@ dlab_rate_limit dlab_quota_node_rule(const dlab_quota_params *p);
 /* What all nodes together guarantee, whatever the arrivals are. */
 dlab_envelope dlab_quota_envelope(const dlab_quota_params *p);
 
+/* The mean of min(N, most) for a Poisson count N. */
+double dlab_capped_poisson(int64_t most, double mean);
+
 /* The requests per second that one limiter admits from Poisson arrivals between two times (s); NaN if no
  * closed form holds. */
 double dlab_quota_admitted(const dlab_rate_limit *rule, double arrival_rate, double from, double to);

@@ -42,27 +42,22 @@ static admissions of_bucket(const dlab_rate_limit *rule, double rate, double var
     return (admissions){ rate - rejected, rejected * delay / m.length };
 }
 
-/* The mean of min(N, most) for a Poisson count N. */
-static double mean_up_to(int64_t most, double mean)
-{
-    return mean * dlab_poisson_cdf(most - 1, mean) + (double)most * dlab_poisson_tail(most, mean);
-}
-
 /* A window admits all requests until its quota is used up. A fixed window repeats this for ever, and a
  * sliding one goes on evenly. An overloaded log repeats it until the waits for the next request have
  * blurred the pattern. */
 static double admitted_until(const dlab_rate_limit *rule, double rate, double steady, double t)
 {
     const int64_t quota = dlab_rate_limit_quota(rule);
-    const double window = rule->rate_window, first = mean_up_to(quota, rate * fmin(t, window));
+    const double window = rule->rate_window, first = dlab_capped_poisson(quota, rate * fmin(t, window));
     if (t <= window) return first;
     if (rule->limiter == DLAB_LIMITER_FIXED_WINDOW)
-        return first * floor(t / window) + mean_up_to(quota, rate * (t - window * floor(t / window)));
+        return first * floor(t / window) +
+               dlab_capped_poisson(quota, rate * (t - window * floor(t / window)));
     if (rule->limiter == DLAB_LIMITER_SLIDING_WINDOW || rate * window <= (double)quota)
         return first + steady * (t - window);
     const double period = (double)quota / steady, cycles = floor(t / period), phase = t - cycles * period;
     const double blur = 2 * M_PI * (1 - window / period), pattern = dlab_exp(-cycles * blur * blur / 2);
-    const double lead = mean_up_to(quota, rate * phase) - steady * phase;
+    const double lead = dlab_capped_poisson(quota, rate * phase) - steady * phase;
     const double mean_lead = (double)quota / 2 * (1 - (double)(quota + 1) / (rate * period));
     return steady * t + pattern * lead + (1 - pattern) * mean_lead;
 }
@@ -73,17 +68,18 @@ static admissions of_window(const dlab_rate_limit *rule, double rate, double sto
 {
     const int64_t quota = dlab_rate_limit_quota(rule);
     const double offered = rate * rule->rate_window;
-    const double loss = dlab_erlang_b(quota, offered); /* NaN for a quota so large that all windows agree */
-    const double steady = rule->limiter == DLAB_LIMITER_FIXED_WINDOW || isnan(loss)
-                              ? mean_up_to(quota, offered) / rule->rate_window
-                              : rate * (1 - loss);
+    /* Erlang B is NaN for a quota so large that all windows agree. */
+    const double loss = rule->limiter == DLAB_LIMITER_FIXED_WINDOW ? NAN : dlab_erlang_b(quota, offered);
+    const double steady =
+        isnan(loss) ? dlab_capped_poisson(quota, offered) / rule->rate_window : rate * (1 - loss);
     const double count =
         admitted_until(rule, rate, steady, m.from + m.length) - admitted_until(rule, rate, steady, m.from);
     const double early = rate * m.from, late = fmin(offered, rate * (m.from + m.length));
-    const double lacking = early >= late
-                               ? 0
-                               : mean_up_to(quota, late) - mean_up_to(quota, early) -
-                                     (mean_up_to(quota, late + stock) - mean_up_to(quota, early + stock));
+    const double lacking =
+        stock == 0 || early >= late
+            ? 0
+            : dlab_capped_poisson(quota, late) - dlab_capped_poisson(quota, early) -
+                  (dlab_capped_poisson(quota, late + stock) - dlab_capped_poisson(quota, early + stock));
     return (admissions){ steady, (count - lacking) / m.length - steady };
 }
 
@@ -94,8 +90,8 @@ static double tokens_per_request(const params *p, double rate)
     if (q->coordination != DLAB_QUOTA_LEASED) return 1;
     const double even = (1 - p->pinned_share) / (double)q->nodes, first = even + p->pinned_share;
     const double batch = (double)q->lease_tokens, requests = rate * (q->lease + q->central_rtt);
-    return first * batch / (1 + mean_up_to(q->lease_tokens - 1, first * requests)) +
-           (1 - first) * batch / (1 + mean_up_to(q->lease_tokens - 1, even * requests));
+    return first * batch / (1 + dlab_capped_poisson(q->lease_tokens - 1, first * requests)) +
+           (1 - first) * batch / (1 + dlab_capped_poisson(q->lease_tokens - 1, even * requests));
 }
 
 /* The tokens that nodes hold on average, if they lease this many a second. */

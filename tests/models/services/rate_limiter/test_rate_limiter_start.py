@@ -32,7 +32,9 @@ def admitted(**how: Any) -> float:
 @pytest.mark.parametrize("how", BIASED, ids=str)
 def test_the_named_warm_up_gives_the_rate_of_the_long_run(how: dict[str, Any]) -> None:
     steady = admitted(**how, warmup=600, duration=3000, reps=2)
-    with pytest.warns(dl.DistlabWarning, match="admitted is (probably )?higher") as caught:
+    has_window = how.get("limiter") in {"fixed_window", "sliding_window", "sliding_log"}
+    words = "rate_window, so admitted is probably higher" if has_window else "bucket starts full.* is higher"
+    with pytest.warns(dl.DistlabWarning, match=words) as caught:
         assert admitted(**how) > 1.02 * steady
     warmup, duration = map(float, re.findall(r"to (\d+) s", str(caught[0].message)))
     assert admitted(**how, warmup=warmup, duration=duration) == pytest.approx(steady, rel=0.03)
