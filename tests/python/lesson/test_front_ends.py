@@ -122,6 +122,17 @@ def playing(driver, selector=".distlab-scene", within=None):
     return host
 
 
+def drag_for_another_curve(driver):
+    from selenium.webdriver import ActionChains
+
+    picture, handle = in_explorer(driver, ".pg-chart:has(svg)"), in_explorer(driver, "[type=range]")
+    before = picture.get_attribute("innerHTML")
+    driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", handle)
+    is_at_end = float(handle.get_property("value")) == float(handle.get_property("max"))
+    ActionChains(driver).drag_and_drop_by_offset(handle, -150 if is_at_end else 150, 0).perform()
+    until(lambda: picture.get_attribute("innerHTML") != before, text="another curve")
+
+
 def exported(driver, path, *words):
     """Open what nbconvert makes of a notebook, and wait for its players; returns the HTML."""
     env = {name: value for name, value in environment(path.parent).items() if not name.startswith("DISTLAB_")}
@@ -136,18 +147,11 @@ def exported(driver, path, *words):
 
 @both_forms
 def test_notebook_7_has_the_lessons_the_stage_and_a_drill(server, browser, folder, form):
-    from selenium.webdriver import ActionChains
-
     disable(folder)
     path = with_tools(folder, LESSON, form, f"notebook_7_{form}.ipynb")
     run_all(browser, server, path.name)
     answer_the_panels(browser)
-    picture, handle = in_explorer(browser, ".pg-chart:has(svg)"), in_explorer(browser, "[type=range]")
-    before = picture.get_attribute("innerHTML")
-    browser.execute_script("arguments[0].scrollIntoView({block: 'center'})", handle)
-    is_at_end = float(handle.get_property("value")) == float(handle.get_property("max"))
-    ActionChains(browser).drag_and_drop_by_offset(handle, -150 if is_at_end else 150, 0).perform()
-    until(lambda: picture.get_attribute("innerHTML") != before, text="another curve")
+    drag_for_another_curve(browser)
     until(lambda: not browser.execute_script(f"return {TWINS}.length"), text="nothing is shown twice")
     last_but_one = css(browser, ".jp-CodeCell")[-2]
     browser.execute_script("arguments[0].scrollIntoView()", last_but_one)
@@ -183,12 +187,7 @@ def test_widgets_that_load_late_still_hear_the_kernel(server, browser, folder):
     run_all(browser, server, with_tools(folder, LESSON, "open", "late.ipynb").name, is_late=True)
     until(lambda: in_panels(browser, "form:not(.dl-poll)"), text="the task")
     answer_the_panels(browser)
-    picture, handle = in_explorer(browser, ".pg-chart:has(svg)"), in_explorer(browser, "[type=range]")
-    before = picture.get_attribute("innerHTML")
-    browser.execute_script("arguments[0].scrollIntoView({block: 'center'})", handle)
-    is_at_end = float(handle.get_property("value")) == float(handle.get_property("max"))
-    handle.send_keys("\ue011" if is_at_end else "\ue010")  # Home, End
-    until(lambda: picture.get_attribute("innerHTML") != before, text="another curve")
+    drag_for_another_curve(browser)
 
 
 @pytest.mark.parametrize("lacking", ["anywidget", "@jupyter-widgets/jupyterlab-manager"])
