@@ -77,3 +77,21 @@ def test_busy_consumers_stay_if_the_plan_wants_them_again() -> None:
     how = {"consumers": 4, "partitions": 4, "arrival_rate": 5, "service": dl.constant(20), "poll_records": 1}
     with warnings.catch_warnings(action="ignore"):
         assert dl.run(LOG, **how, group_plan=plan, duration=60)["partitions_moved"] == 0
+
+
+def test_a_plan_that_scales_at_the_time_of_the_change_warns() -> None:
+    with pytest.warns(dl.DistlabWarning, match="at change_at = 10 s, and so may undo group_change"):
+        scaled_to(6, group_change="join", change_at=10)
+
+
+@pytest.mark.parametrize(
+    "how",
+    [{"assignor": "range"}, {"assignor": "cooperative_sticky"}, {"group_protocol": "server_side"}],
+    ids=str,
+)
+def test_a_run_warns_until_the_last_rebalance_is_over(how: dict[str, str]) -> None:
+    roll = ROLL | how | {"consumers": 4, "partitions": 12, "change_at": 50, "heal_time": 0}
+    over = max(dl.run(LOG, **roll, duration=400, keep="ownership").tables["ownership"]["start"])
+    with pytest.warns(dl.DistlabWarning, match="restarted 4 of 4 consumers but the group still rebalances"):
+        dl.run(LOG, **roll, duration=over - 0.1)
+    dl.run(LOG, **roll, duration=over + 0.1)

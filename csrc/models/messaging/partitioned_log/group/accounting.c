@@ -339,6 +339,7 @@ void dlab_consumers_finish(void *self)
     dlab_consumers_count(w, end);
     take_sample(w, end);
     if (w->log->ctx->err.code || dlab_intervals_close(&w->intervals, end)) return;
+    dlab_consumers_account_for_roll(w); /* while partitions still have their owners */
     for (uint32_t p = 0; p < w->log->partitions; p++) {
         end_ownership(w, p, end);
         count_pause(w, &w->progress[p], end);
@@ -347,7 +348,6 @@ void dlab_consumers_finish(void *self)
     dlab_cut_short(w->log->ctx, has_hot_backlog(w), "with a backlog in a hot partition",
                    "consumer_wait and end_to_end");
     dlab_consumers_account_for_poison(w);
-    dlab_consumers_account_for_roll(w);
     if (m->records_skipped > 0 && w->p->commit != DLAB_COMMIT_BEFORE)
         dlab_log_break(w->log, DLAB_LOG_NOTHING_SKIPPED);
     m->final_lag = w->lag;

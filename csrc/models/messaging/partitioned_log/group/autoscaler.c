@@ -64,7 +64,7 @@ void dlab_consumers_autoscale(group_run *w)
                                                 .waiting = (double)w->lag });
     dlab_port_show_scaling(w->log->ctx->port, now, before, (uint32_t)s->ready);
     for (uint32_t c = before; c < s->ready; c++) {
-        w->consumers[c].retired = w->group.members[c].closing = false; /* it may not have left yet */
+        reinstate(w, c);
         after(w, 0, START, c, 0);
     }
     for (uint32_t c = (uint32_t)s->ready; c < before; c++) {

@@ -140,7 +140,7 @@ static void change(group_run *w)
                "group_change hits no consumer: at %g s, the group has been scaled to %u", p->change_at,
                count);
     if (!hits) return;
-    if (joins) w->consumers[count].retired = w->group.members[count].closing = false;
+    if (joins) reinstate(w, count);
     if (p->group_change == DLAB_CHANGE_LEAVE) w->consumers[one].retired = true;
     w->outage = p->group_change == DLAB_CHANGE_OUTAGE;
     switch (p->group_change) {

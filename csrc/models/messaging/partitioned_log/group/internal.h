@@ -207,6 +207,12 @@ void dlab_consumers_open_autoscaler(group_run *w);
 void dlab_consumers_autoscale(group_run *w);
 static inline bool autoscaled(const group_run *w) { return w->scaler.autoscaler != DLAB_SCALER_NONE; }
 
+/* Take back a consumer that was removed. It may not have left yet. */
+static inline void reinstate(group_run *w, uint32_t c)
+{
+    w->consumers[c].retired = w->group.members[c].closing = false;
+}
+
 /* The largest number of consumers that the run has at any time. */
 uint32_t dlab_consumers_most(const dlab_consumers_params *p, const dlab_pool *pool);
 

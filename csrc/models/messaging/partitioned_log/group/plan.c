@@ -96,11 +96,15 @@ int dlab_consumers_check_plan(const dlab_consumers_params *p, const dlab_log_par
 
 static void scale(group_run *w, uint32_t count)
 {
+    const dlab_consumers_params *p = w->p;
+    dlab_happened(
+        w->log->ctx, "change_at", p->change_at >= 0 && dlab_ns(p->change_at) == dlab_log_now(w->log),
+        "group_plan sets consumers at change_at = %g s, and so may undo group_change: use different times",
+        p->change_at);
     w->planned_size = count;
     for (uint32_t c = 0; c < w->group.rules.consumers; c++) {
-        if (c < count && w->consumers[c].retired)
-            w->group.members[c].closing = false; /* it may not have left yet */
-        w->consumers[c].retired = c >= count;
+        if (c >= count) w->consumers[c].retired = true;
+        else if (w->consumers[c].retired) reinstate(w, c);
         if ((c < count) != w->group.members[c].running) after(w, 0, c < count ? START : STOP, c, 0);
     }
 }
@@ -178,6 +182,18 @@ void dlab_consumers_account_for_poison(const group_run *w)
     }
 }
 
+static bool is_rebalancing(const group_run *w)
+{
+    const dlab_group *g = &w->group;
+    for (uint32_t c = 0; c < g->rules.consumers; c++)
+        if (g->members[c].running && !g->members[c].enrolled) return true;
+    for (uint32_t p = 0; p < w->log->partitions; p++)
+        if (!w->progress[p].owned || w->progress[p].since_ns > w->log->end_ns ||
+            w->progress[p].owner != g->target[p] / DLAB_GROUP_SESSIONS)
+            return true;
+    return g->barrier->rebalancing;
+}
+
 void dlab_consumers_account_for_roll(const group_run *w)
 {
     const dlab_consumers_params *p = w->p;
@@ -190,10 +206,13 @@ void dlab_consumers_account_for_roll(const group_run *w)
 
     /* The last consumer also has to get its partitions back, which can take two rebalances. */
     const double rejoin = p->initial_rebalance_delay + 2 * (dlab_consumers_heartbeat(p) + p->assign_cost);
+    const double last = first + (count - 1) * p->roll_interval;
+    const bool rejoining = count > 0 && done == count && p->consumer_restart >= 0 &&
+                           end < last + rejoin + p->poll_interval && is_rebalancing(w);
     dlab_happened(
-        w->log->ctx, "roll_interval", done < count,
-        "the run ends at %g s, when the rolling restart has %s %d of %d consumers: raise %s %.0f s or more",
+        w->log->ctx, "roll_interval", done < count || rejoining,
+        "the run ends at %g s, when the rolling restart has %s %d of %d consumers%s: raise %s %.0f s or more",
         end, p->consumer_restart < 0 ? "stopped" : "restarted", done, count,
-        w->log->port != NULL ? "jobs until the run lasts" : "duration to",
-        ceil(fmax(end, first + (count - 1) * p->roll_interval) + rejoin));
+        rejoining ? " but the group still rebalances" : "",
+        w->log->port != NULL ? "jobs until the run lasts" : "duration to", ceil(fmax(end, last) + rejoin));
 }
