@@ -1,10 +1,11 @@
 /* What a run of a graph enters in its account: services that no request reaches, interventions and
- * faults that come too late, breakers whose openings cannot be seen, and unsettled rate limiters. */
+ * faults that come too late, breakers whose openings cannot be seen, and unsettled limiters and budgets. */
 #include <string.h>
 
 #include <distlab/checksum.h>
 
 #include "components/call_graph/composition.h"
+#include "components/retry/debt.h"
 #include "engine/frame/account.h"
 
 static const double CALLS_BY_CHANCE = 20; /* a service that expects fewer may get none by chance */
@@ -75,5 +76,9 @@ int dlab_call_graph_account(graph *g, int64_t end)
     for (size_t i = 0; i < g->what.count; i++) account_for_limiter(g, i);
     account_for_interventions(g, end);
     dlab_faults_close(&g->faults, end);
+    for (const service *s = g->services; s < g->services + g->what.count; s++)
+        if (s->debt != 0 && wants_steady_state(&g->what))
+            dlab_account_for_debt(g->ctx, g->what.services[s->number].name.text, s->debt,
+                                  (double)(s->sent - s->originals), "jobs");
     return error_of(g);
 }

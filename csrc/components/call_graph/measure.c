@@ -1,5 +1,6 @@
 /* The metrics of a run, its time series, and the final check that no job was lost. */
 #include "components/call_graph/internal.h"
+#include "components/retry/debt.h"
 
 static int64_t earlier(int64_t a, int64_t b) { return a < b ? a : b; }
 
@@ -137,6 +138,11 @@ void dlab_call_graph_set_measuring(graph *g, bool counting)
         paid += level_area(&s->running, now_of(g)) + level_area(&s->starting, now_of(g));
     }
     g->out->replica_time += (counting ? -paid : paid) * 1e-9;
+    for (const edge *e = g->last_opened; e != NULL; e = e->earlier) {
+        const double hedges = isinf(e->callee->has->hedge_budget) ? 0 : e->hedges_owed;
+        const double debt = hedges + dlab_retrier_debt(&e->retrier, now_of(g));
+        e->callee->debt += counting ? -debt : debt;
+    }
 }
 
 static bool is_above(dlab_ratio a, dlab_ratio b) { return b.den == 0 || a.num * b.den > b.num * a.den; }

@@ -286,6 +286,7 @@ typedef struct service {
     dlab_rng admit_rng;
     usage at_start, at_interval;
     int64_t passed; /* attempts that got past the rate limiter in the measured time */
+    double debt;    /* the change in the measured time of what its callers owe their budgets, in attempts */
     dlab_service_total *total;
     dlab_service_interval *load;
     struct component *component; /* NULL: it is a plain service */

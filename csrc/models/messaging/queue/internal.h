@@ -146,6 +146,8 @@ typedef struct subscription {
 typedef struct producer {
     dlab_retrier retrier;
     int64_t upstream;
+    double first_debt, last_debt; /* with a retry budget: at both ends of the measured time */
+    int64_t retries;              /* and the retries in between */
 } producer;
 
 typedef struct load_row {
@@ -337,6 +339,9 @@ void dlab_queue_produce(queue_run *q);
 /* Send CONFIRM or REFUSE for one attempt to the producer of a message. */
 void dlab_queue_answer(queue_run *q, message *m, uint32_t attempt, uint32_t kind);
 void dlab_queue_producer_step(queue_run *q, const dlab_event *e);
+
+/* At the end of a run with a warm-up and steady load, warn of retry budgets that have not settled. */
+void dlab_queue_account_for_budgets(const queue_run *q);
 
 /* store.c */
 

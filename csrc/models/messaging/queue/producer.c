@@ -1,4 +1,5 @@
 /* The steps of a producer: publish, wait for the confirmation, and retry. See queue.h. */
+#include "components/retry/debt.h"
 #include "models/messaging/queue/internal.h"
 
 void dlab_queue_publish(queue_run *q, message *m)
@@ -82,6 +83,28 @@ static __attribute__((noinline)) int64_t ask_policy(queue_run *q, const message 
     return dlab_retry_call_ask(q->retries, m->id, &inputs, &q->retry_rng);
 }
 
+static void measure_debt(const queue_run *q, producer *from, bool retries)
+{
+    if (dlab_retry_is_own(q->retries) || now(q) >= q->until) return;
+    from->last_debt = dlab_retrier_debt(&from->retrier, now(q));
+    if (now(q) < q->from) from->first_debt = from->last_debt;
+    else from->retries += retries;
+}
+
+void dlab_queue_account_for_budgets(const queue_run *q)
+{
+    const dlab_queue_settings *p = q->p;
+    if (q->ctx->port != NULL || q->from == 0 || p->initial_messages > 0 ||
+        p->workload.profile != DLAB_PROFILE_STEADY || p->workload.arrival_times.count > 0)
+        return;
+    double change = 0, retries = 0;
+    for (const producer *from = q->producers; from < q->producers + p->producers; from++) {
+        change += from->last_debt - from->first_debt;
+        retries += (double)from->retries;
+    }
+    dlab_account_for_debt(q->ctx, "", change, retries, "warmup and duration");
+}
+
 /* `kind` is CONFIRM, REFUSE or TIMEOUT. */
 static void end_attempt(queue_run *q, message *m, uint32_t kind)
 {
@@ -90,6 +113,8 @@ static void end_attempt(queue_run *q, message *m, uint32_t kind)
                              ? ask_policy(q, m, kind)
                              : dlab_retrier_end(&q->producers[m->producer].retrier, m->attempt, success,
                                                 now(q), &q->retry_rng);
+    if (q->p->retry.retry_budget != DLAB_RETRY_BUDGET_NONE)
+        measure_debt(q, &q->producers[m->producer], wait >= 0);
     cancel(q, &m->timeout);
     m->awaited = false;
     if (wait < 0) end_message(q, m, success);

@@ -159,6 +159,7 @@ int dlab_queue_run(const dlab_queue_settings *p, dlab_queue_bugs bugs, dlab_queu
     for (uint32_t k = 0; q->subscriptions != NULL && k < q->subscription_count; k++)
         dlab_rows_free(&q->subscriptions[k].ready, ctx->arena.memory);
     dlab_faults_close(&q->faults, q->scheduler.now);
+    if (!ctx->err.code) dlab_queue_account_for_budgets(q);
     dlab_scheduler_close(&q->scheduler);
     return ctx->err.code;
 }

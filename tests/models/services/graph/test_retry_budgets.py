@@ -14,7 +14,7 @@ FAILS = 0.3
 def retries(**budget: Any) -> float:
     """Retries for each request."""
     call: Any = {"jobs": 40_000, "workers": 1000, "timeout": None, "backoff": None, "max_attempts": 4}
-    return float(dl.run("services.graph", error_probability=FAILS, **call, **budget).attempts_per_request) - 1
+    return float(dl.run("services.graph", error_probability=FAILS, **call | budget).attempts_per_request) - 1
 
 
 @pytest.mark.parametrize(("cost", "credit"), [(1, 0.1), (4, 0.2)])
@@ -42,3 +42,36 @@ def test_the_help_of_every_model_names_the_refund() -> None:
     for fields in every:
         assert "successful retry" in fields["retry_cost"].doc
         assert "first attempt" in fields["retry_credit"].doc
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize(
+    ("budget", "steady"),
+    [
+        ({"retry_budget": "throttle", "retry_tokens": 1000}, 0),
+        ({"retry_budget": "throttle", "state_per": "caller", "clients": 100}, 0),
+        ({"retry_budget": "quota", "retry_tokens": 500, "retry_cost": 5}, (1 - FAILS) * 0.1 / (FAILS * 5)),
+        ({"retry_budget": "rate", "arrival_rate": 500}, 0.2 + 10 / 500),
+    ],
+    ids=str,
+)
+def test_a_run_warns_while_it_lives_on_a_full_budget(budget: dict[str, Any], steady: float) -> None:
+    with pytest.warns(dl.DistlabWarning, match="starts full.*may allow fewer of them: raise jobs"):
+        assert retries(**budget, jobs=1000) > steady + 0.05
+    assert retries(**budget, jobs=100_000) == pytest.approx(steady, abs=0.005)
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_full_hedging_budget_warns() -> None:
+    hedged: Any = {"hedge_after": "20ms", "hedge_budget": 0.05, "replicas": 2, "workers": 1000}
+    with pytest.warns(dl.DistlabWarning, match="starts full"):
+        assert dl.run("services.graph", **hedged, jobs=1000).extra_load > 0.08
+    assert dl.run("services.graph", **hedged, jobs=20_000).extra_load == pytest.approx(0.05, rel=0.01)
+
+
+@pytest.mark.filterwarnings("error")
+def test_the_full_budget_of_a_producer_warns() -> None:
+    lossy: Any = {"confirm_loss": FAILS, "retry_budget": "throttle", "retry_tokens": 1000, "arrival_rate": 20}
+    with pytest.warns(dl.DistlabWarning, match="starts full.*raise warmup and duration"):
+        dl.run("messaging.queue", **lossy, warmup=5, duration=60)
+    dl.run("messaging.queue", **lossy, warmup=2000, duration=2100)
