@@ -79,9 +79,24 @@ def test_busy_consumers_stay_if_the_plan_wants_them_again() -> None:
         assert dl.run(LOG, **how, group_plan=plan, duration=60)["partitions_moved"] == 0
 
 
-def test_a_plan_that_scales_at_the_time_of_the_change_warns() -> None:
-    with pytest.warns(dl.DistlabWarning, match="at change_at = 10 s, and so may undo group_change"):
-        scaled_to(6, group_change="join", change_at=10)
+@pytest.mark.parametrize(
+    ("change", "at"), [("join", 10), ("leave", 10), ("outage", 9), ("restart", 9), ("crash", 9)]
+)
+def test_a_plan_that_undoes_the_change_warns(change: str, at: float) -> None:
+    with pytest.warns(dl.DistlabWarning, match="sets consumers at 10 s, which undoes group_change"):
+        scaled_to(6, group_change=change, change_at=at)
+    scaled_to(6, group_change=change, change_at=11)
+
+
+def test_a_later_rebalance_is_not_blamed_on_the_restart() -> None:
+    dl.run(
+        LOG,
+        **ROLL,
+        change_at=20,
+        duration=300.01,
+        heal_time=0,
+        group_plan="time=300, change=consumers, value=3",
+    )
 
 
 @pytest.mark.parametrize(

@@ -63,6 +63,7 @@ void dlab_consumers_autoscale(group_run *w)
                                                 .served = (double)w->m->consumed,
                                                 .waiting = (double)w->lag });
     dlab_port_show_scaling(w->log->ctx->port, now, before, (uint32_t)s->ready);
+    if (s->ready != before) dlab_consumers_note_if_stable(w);
     for (uint32_t c = before; c < s->ready; c++) {
         reinstate(w, c);
         after(w, 0, START, c, 0);

@@ -86,6 +86,7 @@ void dlab_consumers_ended(group_run *w, uint32_t c)
 void dlab_consumers_crash(group_run *w, uint32_t c)
 {
     if (!w->group.members[c].running) return;
+    dlab_consumers_note_if_stable(w);
     w->m->consumer_crashes++;
     w->disturbed = true;
     dlab_group_crash(&w->group, c);
@@ -109,6 +110,7 @@ static void deadline(group_run *w, uint32_t c)
     w->disturbed = true;
     dlab_ratio_add(&w->m->late_polls, 1, 1);
     note(w, DLAB_LOG_POLL_LATE, c, 0, 0);
+    dlab_consumers_note_if_stable(w);
     dlab_group_overdue(&w->group, c);
 }
 

@@ -132,6 +132,7 @@ typedef struct group_run {
     dlab_scaling scaling;
     uint32_t planned_size; /* `consumers`, until group_plan sets another number */
     uint32_t size_at_change;
+    int64_t stable_ns;      /* see dlab_consumers_note_if_stable */
     pending_fetch *fetches; /* by consumer and broker; NULL without fetch_wait */
 } group_run;
 
@@ -221,6 +222,9 @@ void dlab_consumers_take(group_run *w, const dlab_consumers_step *step);
 
 /* At the end of a run, say which poison rows of group_plan have hit a record. */
 void dlab_consumers_account_for_poison(const group_run *w);
+
+/* Call before anything else that can cause a rebalance, so that a rolling restart is not blamed for it. */
+void dlab_consumers_note_if_stable(group_run *w);
 
 /* At the end of a run, warn of a rolling restart that has begun and is not complete. */
 void dlab_consumers_account_for_roll(const group_run *w);

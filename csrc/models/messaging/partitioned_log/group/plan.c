@@ -94,13 +94,34 @@ int dlab_consumers_check_plan(const dlab_consumers_params *p, const dlab_log_par
     return DLAB_OK;
 }
 
-static void scale(group_run *w, uint32_t count)
+/* Has group_change stopped this consumer, and does it still wait for consumer_restart? */
+static bool is_held_down(const group_run *w, uint32_t c)
 {
     const dlab_consumers_params *p = w->p;
+    const double stopped = p->change_at + (p->group_change == DLAB_CHANGE_ROLL ? c * p->roll_interval : 0);
+    const int64_t since = dlab_log_now(w->log) - dlab_ns(stopped);
+    return !w->consumers[c].retired && !w->group.members[c].running && p->consumer_restart > 0 &&
+           since >= 0 && since < dlab_ns(p->consumer_restart);
+}
+
+/* Would scaling to this size cut a downtime short, or reverse a change in the moment in which it is made? */
+static bool undoes_change(const group_run *w, uint32_t count)
+{
+    const dlab_consumers_params *p = w->p;
+    const bool at_once = p->change_at >= 0 && dlab_ns(p->change_at) == dlab_log_now(w->log);
+    if (p->group_change == DLAB_CHANGE_JOIN) return at_once && count <= w->size_at_change;
+    for (uint32_t c = 0; c < count && c < w->size_at_change; c++)
+        if (p->group_change == DLAB_CHANGE_LEAVE ? at_once && w->consumers[c].retired : is_held_down(w, c))
+            return true;
+    return false;
+}
+
+static void scale(group_run *w, uint32_t count)
+{
     dlab_happened(
-        w->log->ctx, "change_at", p->change_at >= 0 && dlab_ns(p->change_at) == dlab_log_now(w->log),
-        "group_plan sets consumers at change_at = %g s, and so may undo group_change: use different times",
-        p->change_at);
+        w->log->ctx, "change_at", undoes_change(w, count),
+        "group_plan sets consumers at %g s, which undoes group_change: move that row before change_at",
+        dlab_seconds(dlab_log_now(w->log)));
     w->planned_size = count;
     for (uint32_t c = 0; c < w->group.rules.consumers; c++) {
         if (c >= count) w->consumers[c].retired = true;
@@ -141,6 +162,7 @@ static target_range targets_of(const group_run *w, const dlab_consumers_step *s)
 void dlab_consumers_take(group_run *w, const dlab_consumers_step *s)
 {
     const target_range targets = targets_of(w, s);
+    dlab_consumers_note_if_stable(w);
     dlab_log_trace(w->log, DLAB_TRACE_NOTE, DLAB_LOG_PLAN_STEP, dlab_log_coordinator_node(w->log),
                    (uint32_t)s->change, (uint64_t)(s->target + 1));
     if (dlab_step(w->log->ctx, 1 + target_count(w, s) / 16)) return;
@@ -186,12 +208,17 @@ static bool is_rebalancing(const group_run *w)
 {
     const dlab_group *g = &w->group;
     for (uint32_t c = 0; c < g->rules.consumers; c++)
-        if (g->members[c].running && !g->members[c].enrolled) return true;
+        if (g->members[c].running && (g->members[c].closing || !g->members[c].enrolled)) return true;
     for (uint32_t p = 0; p < w->log->partitions; p++)
         if (!w->progress[p].owned || w->progress[p].since_ns > w->log->end_ns ||
             w->progress[p].owner != g->target[p] / DLAB_GROUP_SESSIONS)
             return true;
     return g->barrier->rebalancing;
+}
+
+void dlab_consumers_note_if_stable(group_run *w)
+{
+    if (w->p->group_change == DLAB_CHANGE_ROLL && !is_rebalancing(w)) w->stable_ns = dlab_log_now(w->log);
 }
 
 void dlab_consumers_account_for_roll(const group_run *w)
@@ -208,7 +235,7 @@ void dlab_consumers_account_for_roll(const group_run *w)
     const double rejoin = p->initial_rebalance_delay + 2 * (dlab_consumers_heartbeat(p) + p->assign_cost);
     const double last = first + (count - 1) * p->roll_interval;
     const bool rejoining = count > 0 && done == count && p->consumer_restart >= 0 &&
-                           end < last + rejoin + p->poll_interval && is_rebalancing(w);
+                           dlab_seconds(w->stable_ns) <= last && is_rebalancing(w);
     dlab_happened(
         w->log->ctx, "roll_interval", done < count || rejoining,
         "the run ends at %g s, when the rolling restart has %s %d of %d consumers%s: raise %s %.0f s or more",
