@@ -63,6 +63,15 @@ static void account_for_limiter(graph *g, size_t row)
                   name, *name != '\0' ? ": " : "", (double)s->passed / seconds, limit);
 }
 
+static void account_for_budgets(graph *g, size_t row)
+{
+    const service *s = &g->services[row];
+    if (!wants_steady_state(&g->what)) return;
+    const char *name = g->what.services[row].name.text;
+    dlab_account_for_debt(g->ctx, &s->is->retry, s->retries, name, "jobs");
+    dlab_account_for_debt(g->ctx, NULL, s->hedges, name, "jobs");
+}
+
 int dlab_call_graph_account(graph *g, int64_t end)
 {
     double calls[DLAB_SERVICES_MAX] = { 0 }; /* for each request */
@@ -76,9 +85,6 @@ int dlab_call_graph_account(graph *g, int64_t end)
     for (size_t i = 0; i < g->what.count; i++) account_for_limiter(g, i);
     account_for_interventions(g, end);
     dlab_faults_close(&g->faults, end);
-    for (const service *s = g->services; s < g->services + g->what.count; s++)
-        if (s->debt != 0 && wants_steady_state(&g->what))
-            dlab_account_for_debt(g->ctx, g->what.services[s->number].name.text, s->debt,
-                                  (double)(s->sent - s->originals), "jobs");
+    for (size_t i = 0; i < g->what.count; i++) account_for_budgets(g, i);
     return error_of(g);
 }

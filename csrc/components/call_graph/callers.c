@@ -104,6 +104,7 @@ static void restart_edge(graph *g, edge *e)
 {
     e->idle = true;
     e->hedges_owed = 0;
+    if (g->counting) e->callee->retries.unearned += dlab_retrier_debt(&e->retrier, now_of(g));
     dlab_retrier_restart(&e->retrier);
     dlab_compartment_restart(&e->compartment, now_of(g));
     dlab_throttler_restart(&e->throttler);

@@ -85,6 +85,7 @@ static inline int next_try(graph *g, call *c)
     c->tries++;
     if (RARELY(c->edge->callee->budgeted)) {
         if (DLAB_POLICIES && c->tries == 1) c->began = now_of(g);
+        if (c->tries > 1) c->edge->callee->retries.all += g->counting;
         dlab_retrier_begin(&c->edge->retrier, c->tries, now_of(g));
     }
     return send_attempt(g, c, c->tries > 1 ? REPEATED : 0);
@@ -104,6 +105,8 @@ static int hedge(graph *g, call *c)
     stop_timer(g, &c->timer);
     c->copies++;
     c->edge->hedges_owed++;
+    c->edge->callee->hedges.all += g->counting;
+    c->edge->callee->hedges.unearned += g->counting;
     g->out->extra_load.num += c->caller->traits & MEASURED;
     return send_attempt(g, c, REPEATED);
 }
@@ -277,6 +280,7 @@ static __attribute__((noinline)) int set_limits(graph *g, call *c)
     const job *j = c->caller;
     if (e->callee->hedge_after != NEVER) {
         e->hedges_owed = fmax(e->hedges_owed - e->callee->has->hedge_budget, 0);
+        if (g->counting) e->callee->hedges.unearned -= e->callee->has->hedge_budget;
         g->out->extra_load.den += j->traits & MEASURED;
     }
     if (e->callee->deadline != NEVER) c->deadline = now_of(g) + e->callee->deadline;

@@ -139,9 +139,8 @@ void dlab_call_graph_set_measuring(graph *g, bool counting)
     }
     g->out->replica_time += (counting ? -paid : paid) * 1e-9;
     for (const edge *e = g->last_opened; e != NULL; e = e->earlier) {
-        const double hedges = isinf(e->callee->has->hedge_budget) ? 0 : e->hedges_owed;
-        const double debt = hedges + dlab_retrier_debt(&e->retrier, now_of(g));
-        e->callee->debt += counting ? -debt : debt;
+        const double debt = dlab_retrier_debt(&e->retrier, now_of(g));
+        e->callee->retries.unearned += counting ? -debt : debt;
     }
 }
 

@@ -10,6 +10,7 @@
 #define DISTLAB_CALL_GRAPH_STATE_H
 #include <distlab/intervals.h>
 
+#include "components/retry/debt.h"
 #include "components/call_graph/call_graph.h"
 #include "engine/containers/pool.h"
 #include "engine/scene/scene.h"
@@ -286,7 +287,7 @@ typedef struct service {
     dlab_rng admit_rng;
     usage at_start, at_interval;
     int64_t passed; /* attempts that got past the rate limiter in the measured time */
-    double debt;    /* the change in the measured time of what its callers owe their budgets, in attempts */
+    dlab_spending retries, hedges;
     dlab_service_total *total;
     dlab_service_interval *load;
     struct component *component; /* NULL: it is a plain service */

@@ -3,8 +3,8 @@
 
 #include "engine/frame/account.h"
 
-static const double NOTICEABLE_DEBT = 0.05; /* as a share of the repeated attempts */
-static const double DEBT_BY_CHANCE = 10;    /* attempts; besides two standard deviations of their count */
+static const double NOTICEABLE_DEBT = 0.02; /* as a share of the repeated attempts */
+static const double DEBT_BY_CHANCE = 10;    /* attempts; or the standard deviation of their count */
 
 double dlab_retrier_debt(const dlab_retrier *r, int64_t now)
 {
@@ -14,17 +14,22 @@ double dlab_retrier_debt(const dlab_retrier *r, int64_t now)
         for (int i = 0; i < DLAB_RETRY_SLOTS; i++) balance += r->credit[i];
         return fmax(-balance, 0);
     }
+    if (!dlab_retry_has_bucket(rule) || rule->retry_cost == 0) return 0;
     const double lowest = rule->retry_budget == DLAB_RETRY_BUDGET_THROTTLE ? rule->retry_tokens / 2 : 0;
-    return rule->retry_cost > 0 ? (rule->retry_tokens - fmax(r->tokens, lowest)) / rule->retry_cost : 0;
+    return (rule->retry_tokens - fmax(r->tokens, lowest) - r->spilled) / rule->retry_cost;
 }
 
-void dlab_account_for_debt(dlab_ctx *ctx, const char *service, double change, double repeated,
+void dlab_account_for_debt(dlab_ctx *ctx, const dlab_retry *rule, dlab_spending spent, const char *service,
                            const char *length)
 {
-    if (ctx->account == NULL || ctx->account->disturbed || repeated == 0) return;
-    const double by_chance = fmax(DEBT_BY_CHANCE, 2 * sqrt(repeated));
-    dlab_happened(ctx, "retry_budget", fabs(change) > fmax(by_chance, NOTICEABLE_DEBT * repeated),
-                  "%s%sthe budget for retries or hedging starts full and has not settled, so a long run may "
-                  "allow %s of them: raise %s",
-                  service, *service != '\0' ? ": " : "", change > 0 ? "fewer" : "more", length);
+    if (ctx->account == NULL || ctx->account->disturbed || spent.all == 0) return;
+    /* Retries that were taken from a window during the warm-up are missing afterwards. */
+    const bool has_window = rule != NULL && rule->retry_budget == DLAB_RETRY_BUDGET_RATE;
+    const double bias = has_window ? fabs(spent.unearned) : spent.unearned;
+    const double by_chance = fmax(DEBT_BY_CHANCE, sqrt(spent.all));
+    const char *budget = rule != NULL ? "retry_budget" : "hedge_budget";
+    dlab_happened(ctx, budget, bias > fmax(by_chance, NOTICEABLE_DEBT * spent.all),
+                  "%s%s%s starts full and has not settled, so a long run may allow %s attempts: raise %s",
+                  service, *service != '\0' ? ": " : "", budget, has_window ? "more or fewer" : "fewer",
+                  length);
 }

@@ -3,12 +3,22 @@
 #define DISTLAB_RETRY_DEBT_H
 #include <distlab/retry.h>
 
-/* The retries that a budget has paid for and not earned back by now, ns. */
+static inline bool dlab_retry_has_bucket(const dlab_retry *rule)
+{
+    return rule->retry_budget == DLAB_RETRY_BUDGET_THROTTLE || rule->retry_budget == DLAB_RETRY_BUDGET_QUOTA;
+}
+
+/* What the callers of one service have taken from their budgets in the measured time, in attempts. */
+typedef struct dlab_spending {
+    double all, unearned;
+} dlab_spending;
+
+/* The retries that a budget has paid for by now (ns), less those that it has earned. */
 double dlab_retrier_debt(const dlab_retrier *r, int64_t now);
 
-/* Warn if the debt of a service's callers has changed noticeably in the measured time, in which they repeated
- * this many attempts. `service` may be empty, and `length` is the parameter that makes the run longer. */
-void dlab_account_for_debt(dlab_ctx *ctx, const char *service, double change, double repeated,
+/* Warn if the unearned part is noticeable. `rule` is NULL for hedged copies, and `service` may be empty.
+ * `length` names what makes the run longer. */
+void dlab_account_for_debt(dlab_ctx *ctx, const dlab_retry *rule, dlab_spending spent, const char *service,
                            const char *length);
 
 #endif

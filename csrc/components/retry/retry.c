@@ -3,6 +3,7 @@
 
 #include <distlab/vocabulary.h>
 
+#include "components/retry/debt.h"
 #include "components/retry/policy.h"
 
 const char *const dlab_retry_rules[] = { "backoff", NULL };
@@ -112,10 +113,14 @@ void dlab_retrier_begin(dlab_retrier *r, int64_t k, int64_t now)
 static void settle(dlab_retrier *r, int64_t k, bool success)
 {
     const dlab_retry *rule = r->rule;
+    if (!dlab_retry_has_bucket(rule)) return;
     const bool returns = rule->retry_budget == DLAB_RETRY_BUDGET_QUOTA && k > 1;
     if (success) r->tokens += returns ? rule->retry_cost : rule->retry_credit;
     else if (rule->retry_budget == DLAB_RETRY_BUDGET_THROTTLE) r->tokens -= rule->retry_cost;
-    if (r->tokens > rule->retry_tokens) r->tokens = rule->retry_tokens;
+    if (r->tokens > rule->retry_tokens) {
+        r->spilled += r->tokens - rule->retry_tokens;
+        r->tokens = rule->retry_tokens;
+    }
     if (r->tokens < 0) r->tokens = 0;
 }
 

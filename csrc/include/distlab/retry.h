@@ -93,9 +93,12 @@ typedef struct dlab_retrier {
     const dlab_retry *rule;
     dlab_sampler wait;
     double tokens;
-    int64_t calls;                   /* attempts under way */
-    int64_t retries;                 /* retries under way or waiting for their back-off */
-    double credit[DLAB_RETRY_SLOTS]; /* rate: of each of the last seconds */
+    int64_t calls;   /* attempts under way */
+    int64_t retries; /* retries under way or waiting for their back-off */
+    union {
+        double credit[DLAB_RETRY_SLOTS]; /* rate: of each of the last seconds */
+        double spilled; /* throttle, quota: tokens that were earned while the bucket was full */
+    };
     int64_t second;
     dlab_policy *policy; /* NULL: the built-in rule */
 } dlab_retrier;

@@ -97,12 +97,15 @@ void dlab_queue_account_for_budgets(const queue_run *q)
     if (q->ctx->port != NULL || q->from == 0 || p->initial_messages > 0 ||
         p->workload.profile != DLAB_PROFILE_STEADY || p->workload.arrival_times.count > 0)
         return;
-    double change = 0, retries = 0;
+    if (p->dependency_outage > 0 || p->stuck_time > 0 || p->broker_crash_rate > 0 ||
+        isfinite(p->broker_crash_at))
+        return;
+    dlab_spending spent = { 0 };
     for (const producer *from = q->producers; from < q->producers + p->producers; from++) {
-        change += from->last_debt - from->first_debt;
-        retries += (double)from->retries;
+        spent.unearned += from->last_debt - from->first_debt;
+        spent.all += (double)from->retries;
     }
-    dlab_account_for_debt(q->ctx, "", change, retries, "warmup and duration");
+    dlab_account_for_debt(q->ctx, &p->retry, spent, "", "warmup and duration");
 }
 
 /* `kind` is CONFIRM, REFUSE or TIMEOUT. */

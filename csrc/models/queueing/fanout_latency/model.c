@@ -120,8 +120,8 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
         dlab_warn(to, "%s", text);
     if (wanted > 1.01 * p->hedge_budget)
         dlab_warn(to,
-                  "%.3g %% of the calls would get a copy, but hedge_budget allows %.3g %%; None lifts "
-                  "the limit",
+                  "%.3g %% of the calls would get a copy, but hedge_budget allows %.3g %% once its first "
+                  "tokens are spent; None lifts the limit",
                   100 * wanted, 100 * p->hedge_budget);
 }
 

@@ -56,7 +56,7 @@ def test_the_help_of_every_model_names_the_refund() -> None:
     ids=str,
 )
 def test_a_run_warns_while_it_lives_on_a_full_budget(budget: dict[str, Any], steady: float) -> None:
-    with pytest.warns(dl.DistlabWarning, match="starts full.*may allow fewer of them: raise jobs"):
+    with pytest.warns(dl.DistlabWarning, match="starts full.*fewer attempts: raise jobs"):
         assert retries(**budget, jobs=1000) > steady + 0.05
     assert retries(**budget, jobs=100_000) == pytest.approx(steady, abs=0.005)
 
@@ -64,7 +64,7 @@ def test_a_run_warns_while_it_lives_on_a_full_budget(budget: dict[str, Any], ste
 @pytest.mark.filterwarnings("error")
 def test_a_full_hedging_budget_warns() -> None:
     hedged: Any = {"hedge_after": "20ms", "hedge_budget": 0.05, "replicas": 2, "workers": 1000}
-    with pytest.warns(dl.DistlabWarning, match="starts full"):
+    with pytest.warns(dl.DistlabWarning, match="hedge_budget starts full"):
         assert dl.run("services.graph", **hedged, jobs=1000).extra_load > 0.08
     assert dl.run("services.graph", **hedged, jobs=20_000).extra_load == pytest.approx(0.05, rel=0.01)
 
@@ -75,3 +75,18 @@ def test_the_full_budget_of_a_producer_warns() -> None:
     with pytest.warns(dl.DistlabWarning, match="starts full.*raise warmup and duration"):
         dl.run("messaging.queue", **lossy, warmup=5, duration=60)
     dl.run("messaging.queue", **lossy, warmup=2000, duration=2100)
+    dl.run("messaging.queue", **lossy, warmup=5, duration=60, broker_crash_at=55)
+
+
+@pytest.mark.filterwarnings("error")
+def test_many_callers_that_earn_more_than_they_spend_get_no_warning() -> None:
+    own: Any = {"retry_budget": "throttle", "state_per": "caller", "clients": 1000}
+    run = dl.run("services.graph", **own, error_probability=0.02, jobs=10_000)
+    assert run.attempts_per_request == pytest.approx(1 / 0.98, abs=0.005)
+
+
+def test_the_retries_of_a_caller_do_not_hide_the_budget_of_its_callee() -> None:
+    caller = "name=a, calls=b, error_probability=0.7, max_attempts=5"
+    callee = "name=b, error_probability=0.1, retry_budget=throttle, retry_tokens=1000"
+    with pytest.warns(dl.DistlabWarning, match="b: retry_budget starts full"):
+        dl.run("services.graph", topology=f"{caller}; {callee}", jobs=30_000, workers=1000)
