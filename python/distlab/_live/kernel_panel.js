@@ -126,6 +126,7 @@ export const panelWidget = (css) => ({
     return () => {
       for (const [event, listener] of listeners) model.off(event, listener);
       panel.leave();
+      host.remove(); // ipywidgets keeps a removed view and its element
     };
   },
 });

@@ -223,6 +223,9 @@ export const sweepWidget = (css) => ({
     const view = await mountSweep(host, model.get("data"), css, (what) =>
       askKernel(model, what, { patience: KERNEL_PATIENCE, source: "cell" }),
     );
-    return () => view.linked.clear();
+    return () => {
+      view.linked.clear();
+      host.remove(); // ipywidgets keeps a removed view and its element
+    };
   },
 });

@@ -190,6 +190,27 @@ def test_widgets_that_load_late_still_hear_the_kernel(server, browser, folder):
     drag_for_another_curve(browser)
 
 
+def test_cleared_widgets_leave_memory(server, browser, folder):
+    linked = 'dl.show(dl.sweep("queueing.station", arrival_rate=[20, 50], reps=3), y="latency_mean")'
+    notebook(folder / "cleared.ipynb", [TOOLS[0], linked, 'dl.explore("queueing.station")'])
+    disable(folder)
+    run_all(browser, server, "cleared.ipynb")
+    remember = """
+        const hosts = [...document.querySelectorAll(".distlab-scene, .distlab-linked, .dlab-live")];
+        const shown = hosts.filter((host) => !host.closest(".distlab-twin, [data-twin]"))
+            .map((host) => host.player?.session ?? host.view ?? host.panel).filter(Boolean);
+        window.views = shown.map((one) => new WeakRef(one));
+        return views.length;"""
+    until(lambda: browser.execute_script(remember) >= 3, text="the widgets")
+    do(browser, "notebook:clear-all-cell-outputs")
+
+    def are_freed():
+        browser.execute_cdp_cmd("HeapProfiler.collectGarbage", {})
+        return browser.execute_script("return views.every((one) => !one.deref())")
+
+    until(are_freed, text="the widgets are freed")
+
+
 @pytest.mark.parametrize("lacking", ["anywidget", "@jupyter-widgets/jupyterlab-manager"])
 def test_a_front_end_that_cannot_draw_the_guess_says_what_to_type(server, browser, folder, lacking):
     name = f"without_{lacking[-7:]}.ipynb"

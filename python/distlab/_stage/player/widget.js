@@ -30,6 +30,7 @@ export const widgetOf = (css) => ({
     el.append(Object.assign(document.createElement("style"), { textContent }));
     return () => {
       model.off("change:payload", reopen);
+      host.remove(); // ipywidgets keeps a removed view and its element
       player.then((last) => last.close());
     };
   },
