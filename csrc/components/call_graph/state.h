@@ -10,8 +10,8 @@
 #define DISTLAB_CALL_GRAPH_STATE_H
 #include <distlab/intervals.h>
 
-#include "components/retry/debt.h"
 #include "components/call_graph/call_graph.h"
+#include "components/retry/debt.h"
 #include "engine/containers/pool.h"
 #include "engine/scene/scene.h"
 #include "engine/sim/scheduler_inline.h"

@@ -4,7 +4,7 @@
 #include "engine/frame/account.h"
 
 static const double NOTICEABLE_DEBT = 0.02; /* as a share of the repeated attempts */
-static const double DEBT_BY_CHANCE = 10;    /* attempts; or the standard deviation of their count */
+static const double DEBT_BY_CHANCE = 10;    /* attempts, or the root of their count if that is more */
 
 double dlab_retrier_debt(const dlab_retrier *r, int64_t now)
 {

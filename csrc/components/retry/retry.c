@@ -120,6 +120,7 @@ static void settle(dlab_retrier *r, int64_t k, bool success)
     if (r->tokens > rule->retry_tokens) {
         r->spilled += r->tokens - rule->retry_tokens;
         r->tokens = rule->retry_tokens;
+        r->second = -1; /* if the rule becomes `rate`, credit_now clears the slot that `spilled` shares */
     }
     if (r->tokens < 0) r->tokens = 0;
 }

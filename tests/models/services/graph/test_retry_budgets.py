@@ -90,3 +90,13 @@ def test_the_retries_of_a_caller_do_not_hide_the_budget_of_its_callee() -> None:
     callee = "name=b, error_probability=0.1, retry_budget=throttle, retry_tokens=1000"
     with pytest.warns(dl.DistlabWarning, match="b: retry_budget starts full"):
         dl.run("services.graph", topology=f"{caller}; {callee}", jobs=30_000, workers=1000)
+
+
+def test_an_intervention_replaces_a_bucket_with_all_that_it_has_earned() -> None:
+    strict: Any = {
+        "interventions": "time=5, setting=retry_share, value=0.01",
+        "arrival_rate": 200,
+        "jobs": 2000,
+    }
+    ample = retries(**strict, retry_budget="throttle", retry_tokens=1000, retry_credit=5)
+    assert ample == retries(**strict)
