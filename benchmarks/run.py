@@ -43,6 +43,7 @@ import sliders
 import stage
 import staleness
 import startup
+import stopping
 import sweeps
 import waiting
 import whole_systems
@@ -63,6 +64,7 @@ BENCHMARKS = {
     "short_rows": sweeps.short_rows,
     "million_rows": sweeps.million_rows,
     "startup": startup.startup,
+    "stopping": stopping.measure,
     "page": page.measure,
     "stage": stage.measure,
     "closed_forms": closed_forms.closed_forms,

@@ -4,7 +4,7 @@ import subprocess
 import sys
 from functools import partial
 
-from harness import compared, interleaved, show, timed
+from harness import compared, interleaved, report, show, timed
 
 FIRST = {  # each simulates for about a millisecond
     "a station": "dl.run('queueing.station', jobs=10_000)",
@@ -12,6 +12,11 @@ FIRST = {  # each simulates for about a millisecond
     "a partitioned log": "dl.run('messaging.partitioned_log', duration=1)",
     "a sweep": "dl.sweep('queueing.station', arrival_rate=[50, 90], jobs=1000)['latency_p99']",
 }
+IMPORT_TIME = """
+import time, numpy
+start = time.process_time()
+import distlab
+print(1e3 * (time.process_time() - start))"""
 
 
 def process(code: str) -> float:
@@ -27,3 +32,5 @@ def startup() -> None:
         show(
             f"start to the first result, {name} / import numpy", compared(times, numpy), "<= 1.35", "ms", 1e3
         )
+    imports = [float(subprocess.check_output([sys.executable, "-c", IMPORT_TIME])) for _ in range(5)]
+    report("import distlab, after NumPy", imports, "<= 15", "ms")

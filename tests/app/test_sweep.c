@@ -200,13 +200,6 @@ static void a_mask_keeps_the_other_rows(void **state)
     drop(&o);
 }
 
-static double now_s(void)
-{
-    struct timespec t;
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (double)t.tv_sec + 1e-9 * (double)t.tv_nsec;
-}
-
 static void *cancel_soon(void *arg)
 {
     const struct timespec pause = { .tv_nsec = 30000000 };
@@ -223,11 +216,9 @@ static void a_token_stops_endless_runs(void **state)
     pthread_t other;
     p.endless = true;
     assert_int_equal(pthread_create(&other, NULL, cancel_soon, &token), 0);
-    const double start = now_s();
     outcome o = run_rows(&(dlab_sweep){ .threads = 3, .token = &token }, &toy, &p, 1, 20);
     assert_int_equal(o.err.code, DLAB_ESTOP);
     assert_non_null(strstr(o.err.text, "stopped after"));
-    assert_true(now_s() - start < 60); /* it ended; the test does not time it */
     (void)pthread_join(other, NULL);
     drop(&o);
 }

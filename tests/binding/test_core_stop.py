@@ -16,12 +16,22 @@ from interrupts import heard
 from probe import NAME, class_rows, keys, params, sweep
 
 LONG = {"jobs": 100_000_000}  # about a second
-ATTEMPTS = 5
 
 
 @pytest.fixture(autouse=True)
 def registered():
     probe.register()
+
+
+def endless_sweep(**options):
+    """Each row outlasts the timeout of a test, unless it is stopped. `make bench` times the stopping."""
+    station = _core.describe("queueing.station")
+    methods = next(field["choices"] for field in station["params"] if field["name"] == "method")
+    rows = np.zeros(8, station["params_dtype"])
+    rows[...] = _core.defaults("queueing.station")
+    rows["jobs"] = 10**10
+    rows["method"] = methods.index("events")
+    return _core.sweep("queueing.station", rows, keys(8), steps_max=10**15, **options)
 
 
 def test_token():
@@ -42,25 +52,14 @@ def test_token():
 
 @pytest.mark.parametrize("threads", [1, 2])
 @pytest.mark.parametrize("mask", [False, True])
+@pytest.mark.timeout(120)
 def test_cancel_from_another_thread(threads, mask):
-    """Within 100 ms; a busy machine may spoil an attempt or two, never all of them."""
-
-    def attempt():
-        token, when = _core.Token(), []
-
-        def cancel():
-            when.append(time.perf_counter())
-            token.cancel()
-
-        timer = threading.Timer(0.15, cancel)
-        timer.start()
-        with pytest.raises(_core.Cancelled):
-            sweep(params(8, **LONG), threads=threads, token=token, mask_errors=mask)
-        took = time.perf_counter() - when[0]
-        timer.join()
-        return took
-
-    assert any(attempt() < 0.1 for _ in range(ATTEMPTS))
+    token = _core.Token()
+    timer = threading.Timer(0.05, token.cancel)
+    timer.start()
+    with pytest.raises(_core.Cancelled):
+        endless_sweep(threads=threads, token=token, mask_errors=mask)
+    timer.join()
 
 
 def test_sweep_in_a_thread_is_cancelled():
@@ -83,20 +82,16 @@ def test_sweep_in_a_thread_is_cancelled():
 
 @pytest.mark.interrupt
 @pytest.mark.skipif(sys.platform == "win32", reason="needs interval timers")
+@pytest.mark.timeout(120)
 def test_keyboard_interrupt():
-    def attempt():
-        old = signal.signal(signal.SIGALRM, lambda *_: signal.raise_signal(signal.SIGINT))
-        signal.setitimer(signal.ITIMER_REAL, 0.15)
-        start = time.perf_counter()
-        try:
-            with heard(), pytest.raises(KeyboardInterrupt):
-                sweep(params(8, **LONG), threads=2, mask_errors=True)
-        finally:
-            signal.setitimer(signal.ITIMER_REAL, 0)
-            signal.signal(signal.SIGALRM, old)
-        return time.perf_counter() - start
-
-    assert any(attempt() < 0.65 for _ in range(ATTEMPTS))  # 500 ms after the alarm
+    old = signal.signal(signal.SIGALRM, lambda *_: signal.raise_signal(signal.SIGINT))
+    try:
+        with heard(), pytest.raises(KeyboardInterrupt):
+            signal.setitimer(signal.ITIMER_REAL, 0.05)
+            endless_sweep(threads=2, mask_errors=True)
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.signal(signal.SIGALRM, old)
 
 
 def test_theory_is_interrupted():

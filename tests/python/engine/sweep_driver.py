@@ -97,7 +97,7 @@ def run_driver(given):
         try:
             print(digest(dl.sweep(STATION, executor=Noted(pool, log), **given)), flush=True)
         except KeyboardInterrupt:
-            print(time.monotonic(), flush=True)
+            print("interrupted", flush=True)
             os._exit(130)
         except (OSError, ValueError) as error:
             print(f"{type(error).__name__}: {error}", flush=True)

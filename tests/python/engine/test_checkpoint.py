@@ -203,7 +203,7 @@ def test_an_interrupt_loses_nothing_that_is_finished(tmp_path, kind):
         while sum(what == "done" for _, what, _ in lines_of(log)) < 5:
             time.sleep(0.01)
         os.kill(child.pid, signal.SIGINT)
-        assert float(child.stdout.readline()) > 0
+        assert child.stdout.readline().strip() == "interrupted"
     finally:
         end(child)
     finished = set(cells(where for _, what, where in lines_of(log) if what == "done"))

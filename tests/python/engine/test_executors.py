@@ -341,30 +341,25 @@ def test_progress_and_tokens(threads):
 @pytest.mark.interrupt
 @pytest.mark.parametrize("kind", ["threads", "processes", "fork", "loky"])
 def test_an_interrupt_stops_all_workers(tmp_path, kind):
-    """SIGINT to the driver alone: workers idle and the driver back within 500 ms (best of five)."""
+    """SIGINT to the driver alone: it returns, and the workers leave their tasks. `make bench` times that."""
     if kind == "loky":
         pytest.importorskip("loky")
-    best = np.inf
-    for attempt in range(5):
-        log = tmp_path / f"log{attempt}"
-        child = start(executor=kind, log=str(log), jobs=10**9, method="events", reps=8)
-        try:
-            while sum(what == "begin" for _, what, _ in lines_of(log)) < 2:
-                time.sleep(0.01)
-            time.sleep(0.1)
-            sent = time.monotonic()
-            os.kill(child.pid, signal.SIGINT)
-            back = float(child.stdout.readline())
-            time.sleep(max(0.0, sent + 0.5 - time.monotonic()))
-            lines = lines_of(log)
-            left = [at for at, what, _ in lines if what == "left"]
-            busy = sum(what == "begin" for _, what, _ in lines) - len(left)
-            best = min(best, max([back, *left]) - sent if busy == 0 else np.inf)
-        finally:
-            end(child)
-        if best <= 0.5:
-            break
-    assert best <= 0.5
+    log = tmp_path / "log"
+
+    def count(*events):
+        return sum(what in events for _, what, _ in lines_of(log))
+
+    child = start(executor=kind, log=str(log), jobs=10**9, method="events", reps=8)
+    try:
+        while count("begin") < 2:
+            time.sleep(0.01)
+        os.kill(child.pid, signal.SIGINT)
+        assert child.stdout.readline().strip() == "interrupted"
+        while count("left", "done") < count("begin"):
+            time.sleep(0.01)
+        assert count("done") == 0
+    finally:
+        end(child)
 
 
 def end(child):

@@ -40,13 +40,15 @@ print({HEAVY})"""
     assert second == "[]"
 
 
-def test_start_up_costs_next_to_nothing():
+def test_start_up_does_next_to_nothing():
+    """It makes some hundred calls, most of them to find its modules. `make bench` has the time."""
     code = """
-import time, numpy
-start = time.process_time()
+import sys, numpy
+events = []
+sys.setprofile(lambda frame, event, argument: events.append(event))
 import distlab
-print(time.process_time() - start)"""
-    assert min(float(fresh(code)) for _ in range(3)) < 0.015
+print(events.count("call"))"""
+    assert int(fresh(code)) < 3000
 
 
 def test_columns_in_every_way():

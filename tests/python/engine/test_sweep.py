@@ -2,7 +2,6 @@
 
 import signal
 import threading
-import time
 import warnings
 
 import numpy as np
@@ -10,6 +9,7 @@ import pytest
 
 import distlab as dl
 import probe
+from distlab import _core
 
 STATION = "queueing.station"
 FEW = {"jobs": 300, "reps": 3}
@@ -266,10 +266,8 @@ def test_a_token_stops_a_sweep():
     token = dl.Token()
     timer = threading.Timer(0.2, token.cancel)
     timer.start()
-    start = time.perf_counter()
     with pytest.raises(dl.Cancelled):
-        dl.sweep(STATION, jobs=10**8, reps=50, token=token)
-    assert time.perf_counter() - start < 2
+        dl.sweep(STATION, jobs=10**8, reps=5000, token=token)  # hours of work
     with pytest.raises(TypeError, match="token"):
         sweep(token=3)
 
@@ -314,13 +312,18 @@ def test_no_warning_without_reason():
         sweep(arrival_rate=[10, 50])
 
 
-def test_kept_rows_are_refused_before_they_are_made():
-    start = time.perf_counter()
+def test_kept_rows_are_refused_before_they_are_made(monkeypatch):
+    run_rows = _core.sweep
+
+    def run_only_a_trial(model, rows, keys, **options):
+        assert len(keys) < 10
+        return run_rows(model, rows, keys, **options)
+
+    monkeypatch.setattr(_core, "sweep", run_only_a_trial)
     with pytest.raises(dl.BudgetError, match=r"jobs.*keep_max = 1 GiB.*increase keep_max"):
         dl.sweep(STATION, keep="jobs", jobs=500_000, reps=2000)
     with pytest.raises(ValueError, match=r"repetitions or output tables.*budget="):
         dl.sweep(STATION, keep="jobs", jobs=500_000, reps=200, keep_max="1TiB", budget={"total": "1GiB"})
-    assert time.perf_counter() - start < 5
     few, many = (dl.estimate(STATION, jobs=n, reps=100, keep="jobs").bytes for n in (1000, 100_000))
     assert many > 50 * few
 
@@ -340,15 +343,13 @@ def test_planning_a_large_sweep_hears_an_interrupt():
 
     before = signal.signal(signal.SIGALRM, stop)
     rates = np.linspace(1, 90, 2_000_000)
-    start = time.perf_counter()
     signal.setitimer(signal.ITIMER_REAL, 0.3)
     try:
         with pytest.raises(KeyboardInterrupt):
-            dl.sweep(STATION, arrival_rate=rates, jobs=10, reps=1)
+            dl.sweep(STATION, arrival_rate=rates, jobs=10**6, reps=1)  # hours of work
     finally:
         signal.setitimer(signal.ITIMER_REAL, 0)
         signal.signal(signal.SIGALRM, before)
-    assert time.perf_counter() - start < 1
 
 
 def test_names_and_mistakes_of_mapped_axes():
