@@ -1,5 +1,5 @@
-# The two commands: `make run` (first lessons as pages) and `make test` (every check of a change).
-# Further: make lab, book, site, playground, test MODEL=..., test-release, test-sanitizers, bench, real, soak,
+# The two commands: `make run` (first lessons as pages) and `make test` (the quick tests).
+# Further: make lab, book, site, playground, check, test MODEL=..., test-slow, test-whole, costs, bench, real, soak,
 # properties, intervals, install PREFIX=..., uninstall PREFIX=..., generate, fingerprints, pictures, format, clean.
 PYTHON ?= python3
 VENV   ?= .venv
@@ -12,7 +12,8 @@ MODELS := $(shell sed -n 's/^X(dlab_\([a-z0-9]*\)_\(.*\))/\1.\2/p' csrc/app/regi
 .DELETE_ON_ERROR:
 .PHONY: run lab bench bugs soak book site playground generate generate-check fingerprints properties conditions intervals scenes format clean
 
-include tools/make/core.mk tools/make/install.mk tools/make/page.mk tools/make/browser.mk tools/make/test.mk
+include tools/make/core.mk tools/make/install.mk tools/make/page.mk tools/make/browser.mk
+include tools/make/c_tests.mk tools/make/test.mk tools/make/test_tools.mk
 
 # A warning of an unknown compiler is no reason to stop a user.
 run lab book site pyodide playground install: export WERROR =
@@ -111,7 +112,7 @@ format: $(VENV)/.needs-test
 # Python compiles a module when it is first imported, and keeps the result: most that pip installs never are.
 unexport PYTHONDONTWRITEBYTECODE
 PIP    = $(BIN)/pip install -q --disable-pip-version-check --no-compile
-INPUTS = pyproject.toml setup.py $(shell find csrc python notebooks -type f -name '*.[chjpit]*' \
+INPUTS = pyproject.toml setup.py $(shell find csrc python notebooks -type f -name '*.[chjpitz]*' \
            -not -path '*/__pycache__/*' -not -name '*.so' -not -path '*/.ipynb_checkpoints/*')
 
 .PHONY: system-packages
@@ -125,14 +126,19 @@ $(BIN)/python: | system-packages
 .PRECIOUS: $(VENV)/.needs-%
 $(VENV)/.needs-%: pyproject.toml | $(BIN)/python
 	@$(BIN)/python tools/make/requirements.py $* > $@.txt
-	$(PIP) -r $@.txt
+	$(PIP) $(if $(filter test real,$*),$(PINNED)) -r $@.txt
 	@touch $@
+
+# Only the tests have pinned versions. `make test CONSTRAINTS=` goes without, for a Python that they do not support.
+export CONSTRAINTS ?= tests/constraints.txt
+PINNED = $(CONSTRAINTS:%=-c %)
+$(VENV)/.needs-test $(VENV)/.needs-real $(VENV)/.quick $(VENV)/.test: $(CONSTRAINTS)
 
 # One job for all of that: otherwise make would start every compiler before it came back to pip.
 needs-%:
 	@$(MAKE) -s --no-print-directory $(VENV)/.needs-$*
 
-# The extension, linked in the tree: that takes seconds, while installing it would build the cores for pages as well.
+# The extension, linked in the tree: that takes seconds, while installing it would build the core for pages as well.
 IN_PLACE = PYTHONPATH=$(CURDIR)/python
 .PHONY: in-place
 in-place: $(VENV)/.needs-test
@@ -146,6 +152,12 @@ INSTALL_DISTLAB = rm -rf build/lib* build/bdist* && \
 FIRST_IMPORTS = import ipykernel.kernelapp, matplotlib.figure, pandas, nbclient, nbconvert
 $(VENV)/.pages: $(INPUTS) | system-packages
 	@$(MAKE) -s -j$$(($(JOBS) + 1)) --no-print-directory needs-pages lib
+	$(BIN)/python -c '$(FIRST_IMPORTS)' & $(INSTALL_DISTLAB) && wait
+
+# The quick tests do not need the core for pages.
+$(VENV)/.quick: $(INPUTS) | system-packages
+	@echo 'installing packages and building'
+	@$(MAKE) -s -j$$(($(JOBS) + 1)) --no-print-directory needs-test javascript-tools lib
 	$(BIN)/python -c '$(FIRST_IMPORTS)' & $(INSTALL_DISTLAB) && wait
 
 $(VENV)/.notebooks $(VENV)/.docs $(VENV)/.test: $(VENV)/.%: $(INPUTS) $(wildcard page/*) | system-packages

@@ -2,37 +2,28 @@
 
 With DISTLAB_STRICT=1 (as in CI) a skipped test is a failure unless its reason begins with "optional:".
 Tests that send SIGINT begin with it ignored, as they do in a suite that runs in the background.
-`make test` ends with a table of its stages and slowest files, above the closing line of pytest.
+The options that choose tests are explained in the modules of tests/support that implement them.
 """
 
 import gc
 import os
 import signal
 import sys
-import time
-from collections import Counter
 from pathlib import Path
 
 import pytest
 
+import c_programs
+import changes
+import costs
 import one_model
-import sampling
+import resuming
+import tiers
 from browsing import driver, firefox  # noqa: F401, fixtures
 
-BEGAN = time.monotonic()
 STRICT = os.environ.get("DISTLAB_STRICT") == "1"
-# Files of few and long tests. They go to the workers first, so that no worker ends alone with one of them.
-LONG = (
-    "test_open_lessons", "test_notebooks", "test_edits", "test_labs", "test_project", "test_grade_apart",
-    "test_pyodide", "test_browser", "test_package", "test_book", "test_write_a_protocol", "test_new_model",
-    "test_one_line", "test_stubs", "test_page_core", "test_diagram_browser", "test_fuzz_history",
-    "test_manual", "test_design_guides", "test_protocol_guides",
-    "test_scenes", "test_front_ends", "test_recorded_answers", "test_stage_browser", "test_properties",
-    "test_front_page", "test_course", "test_grade_class", "test_old_copies", "test_thresholds",
-)  # fmt: skip
 
 # What `make test` has set for itself is not for the makes and pytests that tests start.
-TIMES = os.environ.pop("DISTLAB_TIMES", None)
 for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "PYTHON"):
     os.environ.pop(name, None)
 # No test gains by threads for linear algebra, which spin in every process that imports NumPy.
@@ -45,25 +36,51 @@ def pytest_addoption(parser):
     parser.addoption(
         "--model", metavar="NAME", help="of the walks in tests/models, run only this model's cases"
     )
-    parser.addoption(
-        "--sample", type=int, metavar="N", help="of the walks with the mark `sampled`, run only sample N"
-    )
+    tier_names = ", ".join([*tiers.TIERS, "parts", "all"])
+    parser.addoption("--tier", metavar="A,B", help=f"run these tiers, with their C tests: {tier_names}")
+    parser.addoption("--changed-since", metavar="COMMIT", help="run what the changed files concern")
+    parser.addoption("--resume", type=Path, metavar="FILE", help="note passed tests, and do not repeat them")
+    parser.addoption("--record-costs", action="store_true", help=f"store the times in {costs.RECORD}")
 
 
 def pytest_configure(config):
+    tiers.requested(config)  # refuses a wrong name before any worker starts
+    if config.option.changed_since is not None:
+        files = changes.changed_files(config.rootpath, config.option.changed_since)
+        config.pluginmanager.register(changes.Selection(config.rootpath, files), "changes")
+    if config.option.resume and not hasattr(config, "workerinput"):
+        config.pluginmanager.register(resuming.Journal(config.option.resume))
+    if config.option.record_costs:
+        config.pluginmanager.register(costs.Recorder())
     config.option.loadscopereorder = False  # xdist would begin with the files that have the most tests
     gc.set_threshold(200_000)  # collecting makes millions of objects, and hardly any cycle of garbage
 
 
-@pytest.hookimpl(trylast=True)
+def pytest_collect_file(file_path, parent):
+    """C tests may have to build for minutes, so they run only with `--tier` or when they are named."""
+    if file_path.match("test_*.c") and (parent.config.option.tier or parent.session.isinitpath(file_path)):
+        return c_programs.Program.from_parent(parent, path=file_path)
+    return None
+
+
+@pytest.hookimpl(wrapper=True)
 def pytest_collection_modifyitems(config, items):
-    one_model.select(config, items)
-    sampling.select(config, items)
-    if not hasattr(config, "workerinput"):
-        return
-    tests = Counter(item.path for item in items)
-    rank = {name: place for place, name in enumerate(LONG)}
-    items.sort(key=lambda item: (rank.get(item.path.stem, len(LONG)), -tests[item.path], item.path))
+    tiers.assign(config, items)  # before -k and -m take cases out of the walks
+    yield
+    requested = tiers.requested(config)
+    kept = [item for item in items if item.stash[tiers.TIER] in requested]
+    if config.option.model:
+        kept = [item for item in kept if one_model.is_kept(item, config.option.model)]
+    if selection := config.pluginmanager.get_plugin("changes"):
+        chosen = selection.choose(kept)
+        kept = [item for item in kept if item in chosen]
+    if config.option.resume:
+        passed = resuming.passed_before(config.option.resume)
+        kept = [item for item in kept if item.nodeid not in passed]
+    config.hook.pytest_deselected(items=list(set(items) - set(kept)))
+    items[:] = kept
+    if hasattr(config, "workerinput"):
+        tiers.sort_longest_files_first(items)
 
 
 def pytest_collection_finish():
@@ -93,32 +110,3 @@ def _in_the_background(request):
     before = signal.signal(signal.SIGINT, signal.SIG_IGN)
     yield
     signal.signal(signal.SIGINT, before)
-
-
-def noted_times() -> tuple[list[tuple[str, float]], Counter]:
-    """Seconds of stages and of C tests, from the lines "SECONDS KIND: LABEL" of tools/make/timed.sh."""
-    stages: list[tuple[str, float]] = []
-    tests: Counter = Counter()
-    for line in Path(TIMES).read_text().splitlines():
-        seconds, kind, label = line.split(maxsplit=2)
-        if kind == "stage:":
-            stages.append((label, float(seconds)))
-        else:
-            tests[label] = float(seconds)
-    return stages, tests
-
-
-@pytest.hookimpl(hookwrapper=True, tryfirst=True)
-def pytest_terminal_summary(terminalreporter, config):
-    yield
-    if not TIMES:
-        return
-    stages, tests = noted_times()
-    for reports in terminalreporter.stats.values():
-        for report in reports:
-            if isinstance(report, pytest.TestReport):
-                tests[report.nodeid.removeprefix("tests/").partition("::")[0]] += report.duration
-    stages.append(("Python tests", time.monotonic() - BEGAN))
-    terminalreporter.section("seconds of each stage and of the slowest files of tests")
-    for label, seconds in [*stages, ("", None), *tests.most_common(20)]:
-        terminalreporter.write_line(f"{seconds:8.1f}  {label}" if label else "")

@@ -1,5 +1,9 @@
 """The intervals of every model hold the truth as often as they say. `make intervals` tries harder."""
 
+import subprocess
+import sys
+from pathlib import Path
+
 import covering
 import numpy as np
 import pytest
@@ -30,3 +34,12 @@ def test_a_queue_that_stands_for_mm1_loses_no_request(queue):
     model, settings, _ = covering.QUEUES[queue]
     sweep = covering.quietly(model, reps=2, **settings(0.98))
     assert "success_ratio" not in sweep.model.metrics or sweep["success_ratio"] > 0.999
+
+
+@pytest.mark.tier("whole")
+@pytest.mark.timeout(7200)
+def test_each_kind_of_interval_covers_in_large_populations():
+    """This is `make intervals`."""
+    command = [sys.executable, Path(__file__).parent]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr

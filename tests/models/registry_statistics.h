@@ -18,14 +18,12 @@ static const dlab_model *const *walked = dlab_models;
 
 /* Only a tenth of the runs. They give the sanitizers something to watch, but prove no statistics. */
 static bool sampled;
-static size_t sample_number;
 
-/* The runs of one setting: all `reps`, or the tenth that the sample names. */
+/* The runs of one setting: all `reps`, or the first tenth. */
 static outcome run_sample(const dlab_model *m, const void *params, size_t reps)
 {
     const size_t count = sampled ? (reps + SAMPLE_DIVISOR - 1) / SAMPLE_DIVISOR : reps;
-    const size_t first = (reps - count) * (sample_number % SAMPLE_DIVISOR) / (SAMPLE_DIVISOR - 1);
-    return run_rows_from(&(dlab_sweep){ 0 }, m, params, 1, first, count);
+    return run_rows(&(dlab_sweep){ 0 }, m, params, 1, count);
 }
 
 static void *defaults(const dlab_model *m)

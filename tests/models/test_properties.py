@@ -19,11 +19,9 @@ import plans
 SETTINGS = 8  # of each model: the first of those that `make properties` tries
 
 
-@pytest.mark.slow
-@pytest.mark.reads_model_option
-def test_random_settings_of_every_model(pytestconfig):
-    only = filter(None, [pytestconfig.getoption("model")])
-    words = [sys.executable, FOLDER, "--seed", "1", "--settings", str(SETTINGS), *only]
+@pytest.mark.parametrize("name", [model.name for model in dl.models() if model.built_in])
+def test_random_settings_of_every_model(name):
+    words = [sys.executable, FOLDER, "--seed", "1", "--settings", str(SETTINGS), name]
     done = subprocess.run(words, capture_output=True, text=True, check=False)
     assert done.returncode == 0 and done.stdout.endswith("faults: none\n"), done.stdout + done.stderr
 

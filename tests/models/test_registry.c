@@ -1,8 +1,8 @@
 /* The registry walk: what every model promises, asked of every model, so that none escapes and a new one
  * is tested before its author writes a test. Runs are small: the step budget is part of what is tested.
  *
- * test_registry [MODEL [whole | sample [N] | statistics]]. `make test` runs `sample` under the sanitizers,
- * which cuts the statistical tests to the N-th tenth of their runs, and `statistics`, which is these tests in
+ * test_registry [MODEL [whole | sample | statistics]]. The tiers run `sample` under the sanitizers,
+ * which cuts the statistical tests to a tenth of their runs, and `statistics`, which is these tests in
  * full, with the optimised library. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -293,7 +293,6 @@ int main(int argc, char **argv)
     const char *const part = argc > 2 ? argv[2] : "whole";
     const bool only_statistics = strcmp(part, "statistics") == 0;
     sampled = strcmp(part, "sample") == 0;
-    sample_number = argc > 3 ? strtoul(argv[3], NULL, 10) : 0;
     if (!sampled && !only_statistics && strcmp(part, "whole") != 0)
         (void)dlab_fail(&err, DLAB_EINVAL, "expected whole, sample or statistics, got '%s'", part);
     if (err.code) {

@@ -77,13 +77,13 @@ def edits_of(code: Sequence[Statement]) -> Iterator[Edit]:
             yield Edit(kind, f"{ast.unparse(old)} → {ast.unparse(new)} in `{line}`", one, after)
 
 
-def chosen(edits: Sequence[Edit], sample: int | None) -> list[Edit]:
-    """One number and one list; consecutive samples go through them all."""
-    if sample is None:
+def chosen(edits: Sequence[Edit], every_edit: bool) -> list[Edit]:
+    """All edits, or always the same number and the same list."""
+    if every_edit:
         return list(edits)
     mixed = random.Random(0).sample(edits, len(edits))
     kinds = [[one for one in mixed if one.kind == kind] for kind in ("number", "list")]
-    return [kind[sample % len(kind)] for kind in kinds if kind]
+    return [kind[0] for kind in kinds if kind]
 
 
 def to_run(code: Sequence[Statement], edit: Edit) -> list[tuple[Statement, bool]]:
@@ -199,12 +199,12 @@ def _raise(*_: object, **__: object) -> None:
     raise  # noqa: PLE0704
 
 
-def faults(path: str, sample: int | None, limits: Mapping[str, float]) -> list[str]:
+def faults(path: str, every_edit: bool, limits: Mapping[str, float]) -> list[str]:
     """The warnings of fast mode, and the edits after which the lesson neither draws nor is refused."""
     cells = nbformat.read(path, 4).cells
     visible = code_of(cell for cell in cells if not cell.metadata.get("tags"))
     code, reader = code_of(cells), Reader(limits)
-    edits = chosen(list(edits_of(visible)), sample)
+    edits = chosen(list(edits_of(visible)), every_edit)
     style.Picture.png = _small_png
     with mock.patch.object(get_ipython(), "showtraceback", _raise):
         with (

@@ -15,13 +15,21 @@ from test_open_lessons import every_lesson, faults_of
 SHORT = {"duration": 90}
 
 
-@every_lesson
-def test_edits(nursery: Nursery, path: Path, tmp_path: Path, pytestconfig: pytest.Config) -> None:
-    call = (
-        f"edits.faults({str(path)!r}, {pytestconfig.getoption('sample')}, {lesson_of(path).get('fast', {})})"
-    )
-    if found := faults_of(nursery, tmp_path, call):
+def try_edits(nursery: Nursery, path: Path, folder: Path, every_edit: bool) -> None:
+    call = f"edits.faults({str(path)!r}, {every_edit}, {lesson_of(path).get('fast', {})})"
+    if found := faults_of(nursery, folder, call):
         pytest.fail(found, pytrace=False)
+
+
+@every_lesson
+def test_edits(nursery: Nursery, path: Path, tmp_path: Path) -> None:
+    try_edits(nursery, path, tmp_path, every_edit=False)
+
+
+@pytest.mark.tier("whole")
+@every_lesson
+def test_every_edit(nursery: Nursery, path: Path, tmp_path: Path) -> None:
+    try_edits(nursery, path, tmp_path, every_edit=True)
 
 
 def test_edits_tell_brittle_code_from_a_refusal(nursery: Nursery, tmp_path: Path) -> None:
@@ -32,7 +40,7 @@ loads.sel(arrival_rate=int("10"))
 loads.mean("latency_mean")[2]
 """
     nbformat.write(nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(code)]), tmp_path / "a.ipynb")
-    found = faults_of(nursery, tmp_path, "edits.faults('a.ipynb', None, {})")
+    found = faults_of(nursery, tmp_path, "edits.faults('a.ipynb', True, {})")
     assert re.findall(r"→ (.*?) in `", found) == ["[20, 30]", "[10, 20]"], found
 
 
@@ -48,5 +56,5 @@ dl.sweep("messaging.stream_processor", event_rate=20, lateness=100, duration=300
 """
     cells = [nbformat.v4.new_markdown_cell(text), nbformat.v4.new_code_cell(code)]
     nbformat.write(nbformat.v4.new_notebook(cells=cells), tmp_path / "a.ipynb")
-    found = faults_of(nursery, tmp_path, f"edits.faults('a.ipynb', 0, {limits})")
+    found = faults_of(nursery, tmp_path, f"edits.faults('a.ipynb', False, {limits})")
     assert found.startswith("in fast mode") if warns else not found

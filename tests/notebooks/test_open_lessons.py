@@ -21,6 +21,13 @@ from lesson_warnings import unexplained
 from test_notebooks import FOLDER, NOTEBOOKS, checked_source, lesson_of, run_cells
 
 every_lesson = pytest.mark.parametrize("path", NOTEBOOKS, ids=[path.stem for path in NOTEBOOKS])
+# `make test` runs these lessons, which use different models and kinds of task. CI runs all.
+QUICK = ("L00.01", "L00.03", "L01.02", "L02.06", "L03.02", "L04.05", "L05.01", "L06.01", "L07.01", "L10.04")
+
+
+def in_its_tier(path: Path):
+    tier = "quick" if lesson_of(path)["id"] in QUICK else "ci"
+    return pytest.param(path, id=path.stem, marks=pytest.mark.tier(tier))
 
 
 def faults_of(
@@ -47,7 +54,7 @@ def test_source(path: Path) -> None:
     assert (entry["minutes"], entry.get("core_minutes")) == minutes, "run: python tools/lessons count"
 
 
-@every_lesson
+@pytest.mark.parametrize("path", [in_its_tier(path) for path in NOTEBOOKS])
 def test_lesson(nursery: Nursery, path: Path, tmp_path: Path) -> None:
     call = f"open_lesson.check_lesson({str(path)!r}, globals())"
     if found := faults_of(nursery, tmp_path, call, nbformat.read(path, 4).cells):
@@ -55,6 +62,7 @@ def test_lesson(nursery: Nursery, path: Path, tmp_path: Path) -> None:
     assert not list(tmp_path.glob(".distlab/predictions.json")), "a guess was stored"
 
 
+@pytest.mark.tier("ci")
 @every_lesson
 def test_mutant(nursery: Nursery, path: Path, tmp_path: Path) -> None:
     call = f"open_lesson.unnoticed_bug({str(path)!r}, globals())"

@@ -1,6 +1,5 @@
-"""How `make test` chooses and runs tests: each model has its walk, and a failure is printed whole."""
+"""How make runs the C tests: each model has its walk, and a failure is printed whole."""
 
-import os
 import re
 import subprocess
 import sys
@@ -28,7 +27,7 @@ def test_each_model_has_a_walk_and_a_fuzzing_of_its_own() -> None:
 
 
 def test_what_the_sanitizers_sample_runs_whole_without_them() -> None:
-    command = ["make", "--dry-run", "--silent", "test", "MODEL=clocks.logical"]
+    command = ["make", "--dry-run", "--silent", "check-c", "check-walks", "MODEL=clocks.logical"]
     said = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
     assert sorted(re.findall(r"build/c/(\S+) clocks.logical ?(\w*)", said)) == [
         ("asan/test_fuzz", ""),
@@ -71,65 +70,6 @@ def test_one_model_gets_its_cases_of_the_walks() -> None:
     assert "test_random_settings_of_every_model" in said and "queueing.station" not in said
 
 
-WALKS = """
-import pytest
-
-every = pytest.mark.parametrize("case", range(7))
-
-@every
-@pytest.mark.sampled(3)
-def test_long(case): ...
-
-@every
-@pytest.mark.sampled(3, always=["4"])
-def test_anchored(case): ...
-
-@every
-def test_plain(case): ...
-"""
-
-
-def test_the_samples_together_are_the_whole_walk(tmp_path: Path) -> None:
-    (tmp_path / "test_walks.py").write_text(WALKS)
-    (tmp_path / "conftest.py").write_text(
-        "from sampling import select as pytest_collection_modifyitems\n"
-        "def pytest_addoption(parser): parser.addoption('--sample', type=int)\n"
-    )
-
-    def cases(*words: str) -> list[list[str]]:
-        command = [sys.executable, "-m", "pytest", "-q", "--collect-only", *words]
-        env = {"PYTHONPATH": str(ROOT / "tests/support"), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-        said = subprocess.check_output(command, cwd=tmp_path, env=env, text=True)
-        return [re.findall(rf"::test_{name}\[(\d)]", said) for name in ("long", "anchored", "plain")]
-
-    every, samples = list("0123456"), [cases(f"--sample={number}") for number in (1001, 1002, 1003)]
-    assert cases() == [every, every, every]
-    assert sorted(case for long, _, _ in samples for case in long) == every
-    assert sorted(case for _, anchored, _ in samples for case in anchored) == list("012344456")
-    assert all(plain == every for _, _, plain in samples)
-
-
-def test_the_sample_changes_with_the_commit(tmp_path: Path) -> None:
-    def sample(*words: str) -> list[str]:
-        command = ["make", "--dry-run", "--silent", "check-python", *words]
-        env = os.environ | {"GIT_DIR": str(tmp_path / ".git")}
-        return re.findall(r"--sample=(\d+)", subprocess.check_output(command, cwd=ROOT, env=env, text=True))
-
-    seen = [sample()]  # not a checkout, as in a source distribution
-    for text in ("one", "two"):
-        (tmp_path / "file").write_text(text)
-        for words in (["init", "-q"], ["add", "file"], ["commit", "-qm", text]):
-            git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.org"]
-            subprocess.run([*git, *words], cwd=tmp_path, check=True)
-        seen.append(sample())
-    assert len({number for (number,) in seen}) == 3
-    assert sample("SAMPLE=") == []
-
-
-def test_every_lesson_is_tested_whole() -> None:
-    assert "sampled" not in (ROOT / "tests/notebooks/test_notebooks.py").read_text(encoding="utf-8")
-
-
 def test_generated_files_and_fingerprints_do_not_wait_for_the_pages() -> None:
     command = ["make", "--dry-run", "--always-make", "generate", "generate-check", "fingerprints"]
     said = subprocess.check_output(command, cwd=ROOT, text=True)
@@ -138,18 +78,17 @@ def test_generated_files_and_fingerprints_do_not_wait_for_the_pages() -> None:
 
 @pytest.mark.parametrize(("body", "status"), [(PASSES, 0), (FAILS, 3), ("kill -SEGV $$", 139)])
 def test_one_line_or_everything(tmp_path: Path, body: str, status: int) -> None:
-    program, times = tmp_path / "test_it", tmp_path / "times"
+    program = tmp_path / "test_it"
     program.write_text(f"#!/bin/sh\n{body}\n")
     program.chmod(0o755)
     done = subprocess.run(
         [ROOT / "tools/make/run_c_test.sh", "release", program, "part"],
-        env={"PATH": "/usr/bin:/bin", "DISTLAB_TIMES": str(times)},
+        env={"PATH": "/usr/bin:/bin"},
         capture_output=True,
         text=True,
         check=False,
     )
     assert done.returncode == status
-    assert times.read_text().split()[1:] == ["test:", "test_it", "part", "(release)"]
     if status == 0:
         assert done.stdout == "test_it part: [  PASSED  ] 2 test(s). \n"
     else:

@@ -19,6 +19,8 @@ NOT_SHIPPED = (".ci/", ".gitignore", ".clang-format", "notebooks/.gitignore")
 
 
 ALONE = {k: v for k, v in os.environ.items() if not k.startswith(("PYTHON", "DISTLAB"))}
+if constraints := os.environ.get("CONSTRAINTS"):  # the Makefile names the versions that tests install
+    ALONE["PIP_CONSTRAINT"] = (ROOT / constraints).as_uri()
 
 
 def run(*words, env=ALONE, **options):
@@ -39,6 +41,7 @@ def built(tmp_path_factory):
 
 
 @pytest.mark.release
+@pytest.mark.tier(3)
 def test_the_source_distribution_is_complete(built):
     listed = subprocess.run(
         ["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=False
@@ -56,6 +59,7 @@ def test_the_source_distribution_is_complete(built):
 
 
 @pytest.mark.release
+@pytest.mark.tier(3)
 def test_the_wheel_holds_what_users_need(built):
     assert "-abi3-" in built[1].name
     with zipfile.ZipFile(built[1]) as archive:
@@ -100,6 +104,7 @@ int main(void)
 
 
 @pytest.mark.release
+@pytest.mark.tier(3)
 def test_the_wheel_stands_alone(built, tmp_path):
     """An empty environment gets distlab and NumPy and nothing else; results are those of this build."""
     venv.create(tmp_path / "env", with_pip=True)
@@ -121,6 +126,7 @@ def test_the_wheel_stands_alone(built, tmp_path):
 
 
 @pytest.mark.release
+@pytest.mark.tier(3)
 def test_the_wheel_runs_on_any_machine_of_its_kind(built, tmp_path):
     """Only libraries of the system, and wide instructions only in the functions that
     csrc/engine/base/lanes.h calls after it has asked the processor. tests/engine/base/test_lanes.c runs the
@@ -157,6 +163,7 @@ def test_wheels_are_configured_for_what_the_guide_says():
 
 
 @pytest.mark.release
+@pytest.mark.tier(3)
 def test_clang_builds_it_too(built, tmp_path):
     """From the source distribution, quickly and without a warning, of which it has others than gcc; same
     events, and means that agree to rounding."""

@@ -8,6 +8,7 @@ import pytest
 from making import ROOT, make
 
 WORKFLOWS = ROOT / ".github/workflows"
+pytestmark = pytest.mark.tier("ci")  # Debian has no actionlint
 
 
 @pytest.fixture(scope="module")

@@ -244,11 +244,11 @@ class Walk:
                 changes[field.name] = draw(field, rng)
         yield from self.culprits(base, self.harmless(base, {}, changes, ran[1]))
 
-    def faults(self, randoms: int, only: list[str], sample: int | None) -> Iterator[str]:
+    def faults(self, randoms: int, only: list[str], partly: bool) -> Iterator[str]:
         rng = random.Random(f"{self.seed} {self.model.name}")
 
         def taken(items: list, step: int) -> list:
-            return items if sample is None else items[(sample + len(items)) % step :: step]
+            return items[len(items) % step :: step] if partly else items
 
         fields = [f for f in self.model.fields if f.name not in NOT_WALKED]
         fields = [f for f in fields if not only or f.name in only]
@@ -270,12 +270,12 @@ def halves(setting: Setting) -> tuple[Setting, Setting]:
 
 
 def faults(
-    model: dl.Model, seed: int, randoms: int, only: list[str] | None = None, sample: int | None = None
+    model: dl.Model, seed: int, randoms: int, only: list[str] | None = None, partly: bool = False
 ) -> list[str]:
-    """The faults of one model, with one line for each parameter and kind. Twelve samples in a row are all."""
+    """The faults of one model, with one line for each parameter and kind. `partly` tries a twelfth."""
     found: dict[tuple[str, ...], str] = {}
     with warnings.catch_warnings(action="ignore"):
-        for line in Walk(model, seed).faults(randoms, only or [], sample):
+        for line in Walk(model, seed).faults(randoms, only or [], partly):
             found.setdefault(tuple(line.split(": ")[:2]), line)
     return list(found.values())
 

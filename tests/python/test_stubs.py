@@ -10,6 +10,7 @@ import pytest
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 CONFIG = HERE / "stubtest.ini"
+pytestmark = pytest.mark.tier("ci")
 
 GOOD = """
 import distlab as dl
@@ -50,9 +51,9 @@ WRONG = {
 
 
 @pytest.fixture(scope="module")
-def cache(tmp_path_factory):
+def cache():
     """One for all runs of mypy: most of its time goes into the libraries that distlab imports."""
-    return str(tmp_path_factory.mktemp("mypy"))
+    return str(ROOT / "build/mypy")
 
 
 def test_source(cache):

@@ -1,5 +1,6 @@
-"""`make` for tests: those that build in the tree take turns, however many workers run them."""
+"""`make` for tests: those that build the same thing take turns, however many workers run them."""
 
+import contextlib
 import fcntl
 import subprocess
 from pathlib import Path
@@ -7,11 +8,19 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 
 
-def make(*words, **options):
-    """The finished process; stdout and stderr are text."""
-    (ROOT / "build").mkdir(exist_ok=True)
-    with open(ROOT / "build" / "make.lock", "w") as lock:
+@contextlib.contextmanager
+def locked(name):
+    """Wait until no other process holds the lock of this name, and hold it."""
+    folder = ROOT / "build/locks"
+    folder.mkdir(parents=True, exist_ok=True)
+    with open(folder / name, "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def make(*words, lock="release", **options):
+    """The finished process; stdout and stderr are text. A long build of its own files has its own lock."""
+    with locked(lock):
         return subprocess.run(
             ["make", "-s", *map(str, words)], cwd=ROOT, capture_output=True, text=True, check=False, **options
         )

@@ -1,5 +1,6 @@
 """The option `--model NAME`: of the walks in tests/models, keep the cases that are about this model."""
 
+import functools
 import inspect
 import re
 from pathlib import Path
@@ -19,18 +20,20 @@ def names_in(value: object) -> list[str]:
     return [name] if isinstance(name, str) else []
 
 
-def is_about(item: pytest.Function, model: str) -> bool:
-    """A walk's case is about the models that its parameters or its code name. Other tests were asked for."""
-    if item.path.parent != WALKS or item.get_closest_marker("reads_model_option"):
-        return True
-    if hasattr(item, "callspec") and model in names_in(item.callspec.params):
-        return True
-    code = inspect.getsource(item.function).partition(f"def {item.originalname}(")[2]
-    return re.search(rf"\b{re.escape(model)}\b", code) is not None
+@functools.cache
+def body_of(function) -> str:
+    return inspect.getsource(function).partition(f"def {function.__name__}(")[2]
 
 
-def select(config: pytest.Config, items: list[pytest.Function]) -> None:
-    if model := config.getoption("model"):
-        kept = {item for item in items if is_about(item, model)}
-        config.hook.pytest_deselected(items=[item for item in items if item not in kept])
-        items[:] = [item for item in items if item in kept]
+def is_about(item: pytest.Item, name: str) -> bool:
+    """A walk's case is about the models and notebooks that its parameters or its code name."""
+    if not isinstance(item, pytest.Function):
+        return item.model in (name, None)
+    if hasattr(item, "callspec") and name in names_in(item.callspec.params):
+        return True
+    return re.search(rf"\b{re.escape(name)}\b", body_of(item.function)) is not None
+
+
+def is_kept(item: pytest.Item, model: str) -> bool:
+    """Tests outside the walks were asked for."""
+    return item.path.parent != WALKS or is_about(item, model)

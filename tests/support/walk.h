@@ -22,13 +22,12 @@ static inline double metric_max(const dlab_field *f)
     return last;
 }
 
-static inline outcome run_rows_from(const dlab_sweep *like, const dlab_model *model, const void *params,
-                                    size_t points, size_t first_rep, size_t reps)
+static inline outcome run_rows(const dlab_sweep *like, const dlab_model *model, const void *params,
+                               size_t points, size_t reps)
 {
     outcome o = { .sweep = *like };
     o.keys = malloc((points * reps + 1) * sizeof *o.keys);
-    for (size_t i = 0; i < points * reps; i++)
-        o.keys[i] = dlab_row_key(1, DLAB_POINT_SHARED, first_rep + i % reps);
+    for (size_t i = 0; i < points * reps; i++) o.keys[i] = dlab_row_key(1, DLAB_POINT_SHARED, i % reps);
     o.sweep.model = model;
     o.sweep.params = params;
     o.sweep.keys = o.keys;
@@ -37,12 +36,6 @@ static inline outcome run_rows_from(const dlab_sweep *like, const dlab_model *mo
     o.sweep.metrics = calloc(points * reps + 1, model->metrics_size);
     (void)dlab_sweep_run(&o.sweep, &o.err);
     return o;
-}
-
-static inline outcome run_rows(const dlab_sweep *like, const dlab_model *model, const void *params,
-                               size_t points, size_t reps)
-{
-    return run_rows_from(like, model, params, points, 0, reps);
 }
 
 static inline void drop(outcome *o)

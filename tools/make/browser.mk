@@ -1,11 +1,11 @@
 # distlab for Pyodide, the Python of notebooks in the browser; tools/browser does the work.
 # PYODIDE=FOLDER names a full distribution of Pyodide, to be used in place of downloads.
 BROWSER_BUILD = $(BIN)/python -u tools/browser --jobs $(JOBS) $(if $(PYODIDE),--pyodide '$(PYODIDE)')
-# `make test-release` builds for Pyodide if it can get a compiler. A strict run fails without one.
+# The tests build for Pyodide if they can get a compiler. A strict run fails without one.
 TESTS_PYODIDE = $(or $(filter 1,$(DISTLAB_STRICT)),$(wildcard build/browser/emsdk-*),\
                   $(shell command -v emcc || command -v micromamba))
 
-.PHONY: emsdk pyodide pyodide-for-tests check-pyodide side-modules
+.PHONY: emsdk pyodide pyodide-for-tests pyodide-if-possible check-pyodide side-modules
 emsdk: $(VENV)/.needs-docs
 	@tools/make/prepare.sh $(PYTHON) browser
 	@$(BROWSER_BUILD) emsdk
@@ -20,6 +20,10 @@ pyodide: $(VENV)/.needs-docs
 pyodide-for-tests: $(VENV)/.test
 	@tools/make/prepare.sh $(PYTHON) browser
 	@$(BROWSER_BUILD) tests
+
+# Running tests call this, so it must not install into their environment.
+pyodide-if-possible:
+	@$(if $(TESTS_PYODIDE),$(BROWSER_BUILD) tests)
 
 # All lessons and labs in Pyodide under Node, or those of LESSONS='notebooks/03*/*.ipynb'.
 check-pyodide: $(if $(PYODIDE),pyodide-for-tests)

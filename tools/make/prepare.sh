@@ -1,9 +1,9 @@
 #!/bin/sh
-# What pip cannot bring: C headers of Python, cmocka and CMake for the C tests, npm for the checks of JavaScript, and in a
-# strict run (CI) Chromium with its driver, Firefox, and clang with its fuzzer;
+# What pip cannot bring: C headers of Python, cmocka and CMake for the C tests, npm for the checks of JavaScript, and for a
+# strict run of the slow tests Chromium with its driver, Firefox, and clang with its fuzzer;
 # for the experiments on real programs, Java and Maven; for the benchmarks, valgrind.
-# Installs missing Debian packages when it may, otherwise asks for them in one line.
-# Usage: tools/make/prepare.sh PYTHON [tests|real|browser|bench]
+# Installs missing Debian packages as root, and in CI also through sudo. Anybody else is shown the command.
+# Usage: tools/make/prepare.sh PYTHON [tests|slow|real|browser|bench]
 set -eu
 python=$1
 want=${2:-}
@@ -17,25 +17,25 @@ command -v gcc >/dev/null 2>&1 || command -v cc >/dev/null 2>&1 || missing="$mis
 "$python" -c 'import ensurepip, venv' 2>/dev/null || missing="$missing python3-venv"
 "$python" -c 'import os, sysconfig, sys
 sys.exit(not os.path.exists(os.path.join(sysconfig.get_paths()["include"], "Python.h")))' || missing="$missing python3-dev"
-if [ "$want" = tests ]; then
+if [ "$want" = tests ] || [ "$want" = slow ]; then
     printf '#include <stdarg.h>\n#include <stddef.h>\n#include <setjmp.h>\n#include <stdint.h>\n#include <cmocka.h>\n' |
         "${CC:-cc}" -E -x c - >/dev/null 2>&1 || missing="$missing libcmocka-dev"
     command -v cmake >/dev/null 2>&1 || missing="$missing cmake"
     command -v pkg-config >/dev/null 2>&1 || missing="$missing pkg-config"
 fi
-if [ "$want" = tests ] && [ "${DISTLAB_STRICT:-}" = 1 ]; then
+if [ "$want" = slow ] && [ "${DISTLAB_STRICT:-}" = 1 ]; then
     command -v chromium >/dev/null 2>&1 || missing="$missing chromium"
     command -v chromedriver >/dev/null 2>&1 || missing="$missing chromium-driver"
     command -v firefox-esr >/dev/null 2>&1 || command -v firefox >/dev/null 2>&1 || missing="$missing firefox-esr"
     command -v clang >/dev/null 2>&1 || missing="$missing clang"
 fi
-if [ "$want" = tests ] || [ "$want" = browser ]; then
+if [ "$want" = tests ] || [ "$want" = slow ] || [ "$want" = browser ]; then
     command -v npm >/dev/null 2>&1 || missing="$missing nodejs npm"
 fi
 if [ "$want" = bench ] && [ "$(uname)" = Linux ]; then
     command -v valgrind >/dev/null 2>&1 || missing="$missing valgrind"
 fi
-if [ "$want" = real ]; then
+if [ "$want" = real ] || { [ "$want" = slow ] && [ "${DISTLAB_STRICT:-}" = 1 ]; }; then
     command -v javac >/dev/null 2>&1 || missing="$missing default-jdk-headless"
     command -v mvn >/dev/null 2>&1 || missing="$missing maven"
 fi
@@ -48,12 +48,16 @@ fuzzer() {
 
 run=""
 [ "$(id -u)" = 0 ] || run="sudo -n"
-if command -v apt-get >/dev/null 2>&1 && { [ -z "$run" ] || $run true 2>/dev/null; }; then
-    echo "installing$missing"
+may_install() {
+    [ -z "$run" ] || { [ "${CI:-}" = true ] && $run true 2>/dev/null; }
+}
+
+if command -v apt-get >/dev/null 2>&1 && may_install; then
+    echo "installing system packages:$missing"
     # shellcheck disable=SC2086
     { $run apt-get update -qq && $run env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
         --no-install-recommends $missing $(fuzzer); } >/dev/null && exit 0
     echo "apt-get could not install$missing (its own words are above)" >&2
 fi
-echo "distlab needs$missing: please run  sudo apt-get install$missing" >&2
+echo "distlab needs$missing: please run  sudo apt-get install$missing $(fuzzer 2>/dev/null)" >&2
 exit 2

@@ -21,7 +21,7 @@ export ASAN_OPTIONS=detect_leaks=1:abort_on_error=0:quarantine_size_mb=16
 # Without halt_on_error, a real number that overflows an integer is only reported, and the test passes.
 export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1 TSAN_OPTIONS=exitcode=66
 status=0
-tools/make/timed.sh "test: $name ($variant)" "$test" "$@" >"$log" 2>&1 || status=$?
+"$test" "$@" >"$log" 2>&1 || status=$?
 [ $status = 0 ] || cat "$log"
 summary=$(grep 'PASSED.*test(s)\|FAILED.*test(s)' "$log" | tr '\n' ' ') || summary="no summary"
 echo "$name: $summary"

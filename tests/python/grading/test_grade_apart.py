@@ -361,12 +361,11 @@ def has_rule(edition):
 
 @pytest.mark.parametrize("name", [one for one in _sources.lessons() if has_rule(editions.installed(one)[0])])
 @pytest.mark.sampled(55)
-def test_the_answers_of_a_lesson_get_the_same_verdicts(name, request):
-    """A sample takes one wrong answer. `test_grade_every_lesson.py` has the key's."""
-    lesson, sample = installed.load(editions.installed(name)[0]), request.config.getoption("sample")
+def test_the_answers_of_a_lesson_get_the_same_verdicts(name):
+    lesson = installed.load(editions.installed(name)[0])
     for task in (task for task in lesson.tasks.values() if not task.fields()):
         wrong = _sources.answer_key(lesson.entry)["tasks"][task.name]["wrong"]
-        for code in [task.key["answer"], *wrong] if sample is None else [wrong[sample % len(wrong)]]:
+        for code in [task.key["answer"], *wrong]:
             given = lesson.rule(task), Copy(name).write(code).code(), []
             jobs = [partial(grade, *given) for grade in (rules.grade_code, rules.grade_together)]
             (_, one), (_, other) = limits.results(jobs, ALLOWED._replace(seconds=600))
