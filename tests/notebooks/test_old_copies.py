@@ -14,6 +14,7 @@ import nbformat
 import pytest
 from nbclient import NotebookClient
 
+import archives
 import distlab
 import lesson_archive
 import sealed_lessons
@@ -30,7 +31,7 @@ from test_notebooks import FOLDER
 COPIES = sealed_lessons.stored_copies()
 STUDENTS = [name for name in COPIES if name.startswith("0.2.0/student/")]
 OTHERS = [name for name in COPIES if name not in STUDENTS and "/answered/" not in name]
-ARCHIVED = sorted({path.parent.name for path in editions.ARCHIVE.glob("*/*.json")})
+ARCHIVED = sorted({archives.lesson_in(path) for path in archives.paths()})
 # What an old copy may leave out, or refuse, because a result was corrected: {lesson: the start of its words}.
 CORRECTED: dict[str, tuple[str, ...]] = {}
 
@@ -53,16 +54,11 @@ def code_of(data):
     return [editions.source_of(cell) for cell in json.loads(data)["cells"] if cell["cell_type"] == "code"]
 
 
-def test_the_archive_has_every_lesson():
-    missing = [edition.entry["id"] for edition in lesson_archive.missing(FOLDER)]
-    assert not missing, f"{', '.join(missing)} changed. Run: python tools/lessons archive"
-
-
 @pytest.mark.parametrize("name", ARCHIVED)
 def test_the_archive_is_intact_and_what_its_cells_use_exists(name):
     """Graders are not archived, so their names must stay."""
-    for path in editions.files(name):
-        for short, content in json.loads(path.read_bytes())["contents"].items():
+    for path, data in editions.files(name).items():
+        for short, content in json.loads(data)["contents"].items():
             text = "\n".join(content) if isinstance(content, list) else json.dumps(content)
             assert editions.digest(text) == short, f"{path} was edited: restore it"
     for edition in editions.archived(name):
@@ -187,17 +183,17 @@ class Releases:
     """A package with an archive of its own, in which one lesson changes."""
 
     def __init__(self, folder, monkeypatch):
-        self.home, self.archive = folder / "lessons", folder / "archive"
-        for place in (self.archive, (self.home / PATH).parent, (self.home / "solutions" / PATH).parent):
+        self.home = folder / "lessons"
+        for place in ((self.home / PATH).parent, (self.home / "solutions" / PATH).parent):
             place.mkdir(parents=True)
         for name in ("curriculum.toml", "glossary.toml"):
             shutil.copy(FOLDER / name, self.home)
-        monkeypatch.setattr(editions, "ARCHIVE", self.archive)
+        archives.use_empty(folder, monkeypatch)
         monkeypatch.setattr(curriculum, "places", lambda: [self.home])
         monkeypatch.setattr(copies.doctor, "lessons_home", lambda: self.home)
         self.in_a_kernel = (
             "from pathlib import Path\nfrom distlab._base import curriculum, editions\n"
-            f"editions.ARCHIVE = Path({str(self.archive)!r})\n"
+            f"editions.ARCHIVE = Path({str(editions.ARCHIVE)!r})\n"
             f"curriculum.places = lambda: [Path({str(self.home)!r})]"
         )
 
@@ -223,10 +219,11 @@ def package(tmp_path, monkeypatch):
 
 def test_an_edit_adds_one_file_with_only_what_has_changed(package):
     package.release()
-    first, text = package.added, package.added.read_bytes()
+    ((first, text),) = editions.files(NAME).items()
     package.release(guess="b")
-    assert editions.files(NAME) == [first, package.added] and first.read_bytes() == text
-    (key,) = json.loads(package.added.read_bytes())["contents"].values()
+    files = editions.files(NAME)
+    assert list(files) == [first, package.added] and files[first] == text
+    (key,) = json.loads(files[package.added])["contents"].values()
     assert key["guess"] == {"right": "b"}
 
 

@@ -134,6 +134,6 @@ def test_time_zones_load_on_demand():
 
 
 def test_old_editions_and_the_cores_for_pages_load_on_demand():
-    assert cores.available() and not cores.CORE.exists() and not (editions.ARCHIVE / "L16.04").exists()
+    assert cores.available() and not cores.CORE.exists() and not editions.ARCHIVE.exists()
     assert cores.core_for("consensus.raft").name == "core-consensus.wasm.gz"
     assert editions.archived("L16.04")

@@ -19,7 +19,7 @@ from browser.distribution import Distribution
 from browser.toolchain import Emscripten
 
 # Only old copies of lessons and saved pages need these. `load_part` in _base/browser.py gets them then.
-PARTS = {"distlab_archive": "distlab/_archive/*.json", "distlab_page_cores": "distlab/_live/*.wasm.gz"}
+PARTS = {"distlab_archive": "distlab/_archive/*.zip", "distlab_page_cores": "distlab/_live/*.wasm.gz"}
 
 
 def files_in(folder: Path) -> dict[str, bytes]:

@@ -4,7 +4,7 @@
     python tools/lessons notebook draft.py LESSON.ipynb     makes the notebook, and stores its minutes
     python tools/lessons numbers [PATH]                     rewrites the measured numbers of lessons
     python tools/lessons count [PATH]                       prints the sizes of lessons, stores their minutes
-    python tools/lessons archive                            adds changed lessons to the archive
+    python tools/lessons archive                            adds the lessons of a release to the archive
 
 PATH is a notebook or a folder, by default notebooks/. The text is jupytext's percent format: `# %%` begins a
 cell, and `# %% [markdown]` one of prose. A cell's id, and whether it is folded, follow from its text.
@@ -81,9 +81,9 @@ def main() -> None:
         case "count":
             count(args.source)
         case "archive":
-            from lesson_archive import add, missing
+            from lesson_archive import add_release
 
-            added = [f"added {add(one)}" for one in missing(args.source)]
+            added = [f"added {path}" for path in add_release(args.source)]
             print("\n".join(added) or "the archive has every lesson")
 
 

@@ -2,15 +2,26 @@
 
 from __future__ import annotations
 
+import io
 import json
+import stat
+import zipfile
 from collections.abc import Iterator
 from pathlib import Path
 
+import distlab
 from distlab._base import curriculum, editions
 from distlab._base.aliases import JsonObject
 from distlab._base.editions import Edition
 
 UNUSED = ("misconceptions", "topics", "mutant")  # fields of an entry that no running lesson reads
+ZIP_EPOCH = (1980, 1, 1, 0, 0, 0)
+ZIP_SYSTEM_UNIX = 3
+
+
+def is_release() -> bool:
+    """Tell whether this version is a release, and not one such as 0.4.0.dev0."""
+    return ".dev" not in distlab.__version__
 
 
 def missing(home: Path) -> Iterator[Edition]:
@@ -20,7 +31,7 @@ def missing(home: Path) -> Iterator[Edition]:
             continue
         notebook = json.loads((home / entry["path"]).read_bytes())
         edition = editions.of(entry, notebook, curriculum.answer_key(entry["path"], home))
-        if not any(path.stem.endswith(edition.digest) for path in editions.files(name)):
+        if not any(path.endswith(f"-{edition.digest}.json") for path in editions.files(name)):
             yield edition
 
 
@@ -32,8 +43,8 @@ def stored(edition: Edition) -> JsonObject:
     names = {name: editions.digest(json.dumps(table)) for name, table in tables.items()}
     contents: JsonObject = {editions.digest(cell.text): cell.text.split("\n") for cell in edition.cells}
     contents |= {names[name]: table for name, table in tables.items()}
-    for path in editions.files(entry["id"]):
-        earlier = json.loads(path.read_bytes())["contents"]
+    for path, data in editions.files(entry["id"]).items():
+        earlier = json.loads(data)["contents"]
         if clashes := [short for short in contents if earlier.get(short, contents[short]) != contents[short]]:
             raise ValueError(f"{path} has another text with the digest {clashes[0]}: change a character")
         contents = {short: content for short, content in contents.items() if short not in earlier}
@@ -41,11 +52,35 @@ def stored(edition: Edition) -> JsonObject:
     return {"edition": edition.digest, **names, "cells": cells, "contents": contents}
 
 
-def add(edition: Edition) -> Path:
-    """Write the file of an edition."""
+def append_file(path: str, data: bytes) -> None:
+    """Append a file to the archive. The result depends on neither the time nor the operating system."""
+    member = zipfile.ZipInfo(path, ZIP_EPOCH)
+    member.create_system = ZIP_SYSTEM_UNIX
+    member.external_attr = (stat.S_IFREG | 0o644) << 16
+    # Appending keeps the compressed bytes of the earlier files, so git stores only the difference.
+    content = io.BytesIO(editions.ARCHIVE.read_bytes())
+    with zipfile.ZipFile(content, "a") as archive:
+        archive.writestr(member, data, zipfile.ZIP_DEFLATED, compresslevel=9)
+    # An interruption must not leave half an archive.
+    replacement = editions.ARCHIVE.with_suffix(".new")
+    replacement.write_bytes(content.getvalue())
+    replacement.replace(editions.ARCHIVE)
+
+
+def add(edition: Edition) -> str:
+    """Add the file of an edition, and return its path inside the archive."""
     name = edition.entry["id"]
-    path = editions.ARCHIVE / name / f"{len(editions.files(name)) + 1:03}-{edition.digest}.json"
+    path = f"{name}/{len(editions.files(name)) + 1:03}-{edition.digest}.json"
     text = json.dumps(stored(edition), indent=0, ensure_ascii=False) + "\n"
-    path.parent.mkdir(exist_ok=True)
-    path.write_bytes(text.encode())
+    append_file(path, text.encode())
     return path
+
+
+def add_release(home: Path) -> list[str]:
+    """Add the new and changed lessons of a folder, and return their paths. Exit if this is no release."""
+    if not is_release():
+        raise SystemExit(
+            f"only a release adds to the archive, and this is distlab {distlab.__version__}. A changed "
+            "lesson needs no archiving; to make a release, see docs/reference/platforms.md"
+        )
+    return [add(edition) for edition in missing(home)]

@@ -1,12 +1,12 @@
-"""The editions of a lesson: the installed one, and every earlier one of which people may hold copies.
+"""The editions of a lesson: the installed one, and the earlier ones that the archive keeps.
 
 An edition is named by the digest of its cells and its answer key. It has all that a copy takes from the
 package except the engine and the graders, so it outlives its lesson's files and its place in the curriculum.
 A copy of an open lesson takes nothing. Its edition is only its code, by which the copy is graded.
 
-The archive has a file `_archive/LESSON/NUMBER-DIGEST.json` for each edition, which never changes. The file
-names its cells and tables by their digests, and its `contents` are those that no earlier file of the lesson
-has. `python tools/lessons archive` adds the files.
+The archive, `_archive/editions.zip`, has a file `LESSON/NUMBER-DIGEST.json` for each edition, which never
+changes. The file names its cells and tables by their digests, and its `contents` are those that no earlier
+file of the lesson has. `python tools/lessons archive` adds the files of a release.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from typing import NamedTuple
 from distlab._base import browser, curriculum, late
 from distlab._base.aliases import JsonObject
 
-ARCHIVE = Path(__file__).resolve().parent.parent / "_archive"
+ARCHIVE = Path(__file__).resolve().parent.parent / "_archive" / "editions.zip"
 DIGITS = 8  # of a digest
 # An archived entry also has these tables: the lessons that it links to, and its terms and settings.
 TABLES = ("course", "extras", "glossary", "settings")
@@ -111,16 +111,20 @@ def installed(name: str) -> list[Edition]:
     return found
 
 
-def files(name: str) -> list[Path]:
-    """The files of a lesson in the archive, the oldest first. `name` may be a learner's text."""
+def files(name: str) -> dict[str, bytes]:
+    """Read the files of a lesson from the archive, the oldest first. `name` may be a learner's text."""
+    import zipfile  # slow to import, and a current lesson never reads the archive
+
     browser.load_part("distlab_archive")
-    folders = [folder for folder in ARCHIVE.iterdir() if folder.name == name]
-    return sorted(path for folder in folders for path in folder.glob("[0-9]*.json"))
+    # Each call opens the archive again: forked processes would share the position of an open file.
+    with zipfile.ZipFile(ARCHIVE) as archive:
+        paths = [path for path in archive.namelist() if path.rpartition("/")[0] == name]
+        return {path: archive.read(path) for path in sorted(paths)}
 
 
 def archived(name: str) -> list[Edition]:
     """The editions of a lesson in the archive, the newest first."""
-    stored = [json.loads(path.read_bytes()) for path in files(name)]
+    stored = [json.loads(data) for data in files(name).values()]
     contents = {short: content for one in stored for short, content in one["contents"].items()}
     return [
         Edition(

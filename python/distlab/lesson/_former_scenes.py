@@ -18,7 +18,7 @@ from distlab._stage.source import ModelRun, Request, Window
 from distlab._stage.walk import merged
 from distlab.lesson import _prose
 
-FOLDER = editions.ARCHIVE / "scenes"
+FOLDER = editions.ARCHIVE.parent / "scenes"
 UNCHANGED = ("topic", "question", "noun", "harms", "example")  # the keys that these files leave out
 MARK = {"records": "former design"}  # see csrc/engine/scene/former.h
 ROWS = 40_000  # at which a window used to end

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+import archives
 import lesson_archive
 from distlab import cli
 from distlab._base import curriculum, editions
@@ -125,8 +126,7 @@ def test_a_solution_in_the_teachers_notebook_is_not_lent():
 def test_a_held_copy_outlives_a_change_and_the_removal_of_its_lesson(tmp_path, monkeypatch):
     name = "L01.06"
     entry = curriculum.lessons()[name]
-    Path("archive").mkdir()
-    monkeypatch.setattr(editions, "ARCHIVE", tmp_path / "archive")
+    archives.use_empty(tmp_path, monkeypatch)
     for learner, text in {"first": FORM, "second": EASIER}.items():
         lesson_archive.add(editions.of(entry, Own(text, name).notebook, {}))
         Own(text, name).answered(2).save(Path("in", learner))

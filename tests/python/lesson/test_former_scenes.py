@@ -5,15 +5,15 @@ from types import SimpleNamespace
 
 import pytest
 
+import archives
 import distlab as dl
-from distlab._base import browser, editions
+from distlab._base import editions
 from distlab._legacy.lesson import _held
 from distlab.lesson import _former_scenes, walk
 
 
 def test_each_former_scene_names_archived_editions():
-    browser.load_part("distlab_archive")
-    archived = {path.stem.partition("-")[2] for path in editions.ARCHIVE.glob("*/*.json")}
+    archived = set(map(archives.digest_in, archives.paths()))
     for path in _former_scenes.FOLDER.iterdir():
         assert set(tomllib.loads(path.read_text(encoding="utf-8")).get("editions", ())) <= archived, path
 

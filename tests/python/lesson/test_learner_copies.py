@@ -14,6 +14,7 @@ import nbformat
 import pytest
 from nbclient import NotebookClient
 
+import archives
 import distlab as dl
 import sealed_lessons
 from distlab._base import curriculum, editions
@@ -276,7 +277,7 @@ def guess_of_a_sealed_copy():
 
 def test_the_right_option_comes_from_the_key_of_the_installed_lesson(lessons, tmp_path, monkeypatch):
     guess = guess_of_a_sealed_copy()
-    monkeypatch.setattr(editions, "ARCHIVE", tmp_path)  # so that no open edition answers
+    archives.use_empty(tmp_path, monkeypatch)  # so that no open edition answers
     assert command._with_answer([guess]) == [guess | {"right": "cut"}]
     assert guessed.answer_to(guess | {"choice": "no_such_option"}, measure=False) is None
 
