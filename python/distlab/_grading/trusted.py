@@ -96,7 +96,10 @@ def _among(known: Sequence[Edition], sources: Sequence[str]) -> Match:
         return Match(best, "", has_guess, notes if is_withheld else (*notes, note))
     if rivals:
         return Match(best, f"its task is like those of {' and '.join(rivals.values())}; {ADVICE}", has_guess)
-    return Match(best, f"its task differs from that of {where}; {ADVICE}", has_guess)
+    why_not = f"its task differs from that of {where}"
+    if not best.file:
+        why_not += ": it was edited, or copied from an unreleased or newer version"
+    return Match(best, f"{why_not}; {ADVICE}", has_guess)
 
 
 def open_editions(name: str, own: Sequence[Edition]) -> list[Edition]:

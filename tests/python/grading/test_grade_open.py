@@ -140,6 +140,22 @@ def test_a_held_copy_outlives_a_change_and_the_removal_of_its_lesson(tmp_path, m
     assert results(f"{name} size") == expected
 
 
+def test_a_copy_of_an_unreleased_edition_is_graded_once_its_notebook_is_named(capsys):
+    name = "L01.06"
+    Own(FORM, name).save(Path("handed_out"))
+    Own(FORM, name).answered(2).save(Path("in/ada"))
+    assert cli.main(["grade", "in"]) == cli.EXIT_MISTAKE
+    assert capsys.readouterr().err.count(f"an unreleased or newer version; {trusted.ADVICE}") == 1
+    assert results(f"{name} size", "--lessons", "handed_out") == {"ada": "right"}
+
+
+def test_an_unreleased_change_outside_of_the_task_does_not_hinder_grading():
+    copy = Copy("L01.06")
+    copy.cells.append(code_cell('dl.run("queueing.station", jobs=100)'))
+    copy.record("who", "2").save(Path("in/ada"))
+    assert results("L01.06 who") == {"ada": "right"}
+
+
 def test_sealed_and_open_copies_in_one_class():
     Copy("L01.06", sealed=True).record("who", "2").save(Path("in/old"))
     Copy("L01.06").record("who", "2").save(Path("in/new"))
