@@ -24,14 +24,19 @@ def is_release() -> bool:
     return ".dev" not in distlab.__version__
 
 
-def missing(home: Path) -> Iterator[Edition]:
-    """The lessons in a folder whose edition the archive lacks."""
-    for name, entry in (curriculum.lessons(home) | curriculum.assignments(home)).items():
+def current(home: Path) -> Iterator[Edition]:
+    """Read the edition of each lesson in a folder."""
+    for entry in (curriculum.lessons(home) | curriculum.assignments(home)).values():
         if not (home / entry["path"]).is_file():
             continue
         notebook = json.loads((home / entry["path"]).read_bytes())
-        edition = editions.of(entry, notebook, curriculum.answer_key(entry["path"], home))
-        if not any(path.endswith(f"-{edition.digest}.json") for path in editions.files(name)):
+        yield editions.of(entry, notebook, curriculum.answer_key(entry["path"], home))
+
+
+def missing(home: Path) -> Iterator[Edition]:
+    """The lessons in a folder whose edition the archive lacks."""
+    for edition in current(home):
+        if not any(path.endswith(f"-{edition.digest}.json") for path in editions.files(edition.entry["id"])):
             yield edition
 
 
