@@ -76,8 +76,8 @@ def test_in_a_checkout(tmp_path):
     assert "dlab_messaging_mailbox_params" in (copy / "csrc/include/distlab/models/messaging.h").read_text()
     for folder in ("csrc", "python", "tests", "tools"):
         keep_only_changes(copy, folder)
-    for name in ("tests/python/test_tidy.py", "tests/support/c_tokens.py", "tests/support/making.py"):
-        shutil.copy(ROOT / name, copy / name)
+    for name in ("python/test_tidy.py", "support/c_tokens.py", "support/code_lines.py", "support/making.py"):
+        shutil.copy(ROOT / "tests" / name, copy / "tests" / name)
     tidy = "at_most or unfinished or newline or story or no_comma or formatted"
     command = [
         sys.executable,

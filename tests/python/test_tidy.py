@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from c_tokens import lines_with_comma_operator
+from code_lines import count_excess_lines
 from making import make
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -43,21 +44,29 @@ def none(offenders):
 
 
 def functions_of_c(text):
-    """(name, lines) of each function: from an opening brace in column 0 to the closing one."""
+    """(name, line numbers) of each function: from an opening brace in column 0 to the closing one."""
     lines = text.split("\n")
     start = None
     for i, line in enumerate(lines):
         if line == "{":
             start = i
         elif line == "}" and start is not None:
-            yield lines[start - 1].strip(), i - start + 1
+            yield lines[start - 1].strip(), range(start + 1, i + 2)
             start = None
 
 
+def statements_in(parent):
+    """Yield the statements at every depth. Unlike ast.walk, this saves the time for the expressions."""
+    for node in ast.iter_child_nodes(parent):
+        if isinstance(node, (ast.stmt, ast.ExceptHandler, ast.match_case)):
+            yield node
+            yield from statements_in(node)
+
+
 def functions_of_python(text):
-    for node in ast.walk(ast.parse(text)):
+    for node in statements_in(ast.parse(text)):
         if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)):
-            yield node.name, (node.end_lineno or node.lineno) - node.lineno + 1
+            yield node.name, range(node.lineno, node.end_lineno + 1)
 
 
 def functions_of_javascript(text):
@@ -69,7 +78,7 @@ def functions_of_javascript(text):
         )
         if opened:
             end = next(k for k in range(i + 1, len(lines)) if lines[k].startswith(opened[1] + "}"))
-            yield line.strip(), end - i + 1
+            yield line.strip(), range(i + 1, end + 2)
 
 
 FUNCTIONS = {
@@ -84,16 +93,67 @@ FUNCTIONS = {
 def test_long_functions_of_javascript_are_seen():
     body = "  f(x) {\n" + "    g();\n" * 80 + "    if (x) {\n    }\n  }\n"
     text = f"class A {{\n{body}}}\nconst h = () => {{\n  return 1;\n}};\n"
-    assert list(functions_of_javascript(text)) == [("f(x) {", 84), ("const h = () => {", 3)]
+    expected = [("f(x) {", range(2, 86)), ("const h = () => {", range(87, 90))]
+    assert list(functions_of_javascript(text)) == expected
+
+
+def complaints_about_file_length(text, suffix):
+    line_numbers = range(1, text.count("\n") + 1)
+    if excess := count_excess_lines(text, suffix, line_numbers, limit=500):
+        yield f"{excess} over the limit"
+
+
+def complaints_about_function_length(text, suffix):
+    for name, line_numbers in FUNCTIONS[suffix](text):
+        if excess := count_excess_lines(text, suffix, line_numbers, limit=70):
+            yield f"{name}: {excess} over the limit"
+
+
+@pytest.mark.parametrize(
+    ("suffix", "line"),
+    [
+        (".c", "/* Why. */\nint a;\n"),
+        (".py", "# Why.\na = 1\n"),
+        (".js", "// Why.\nf();\n"),
+        (".css", "/* Why. */\na {}\n"),
+    ],
+)
+def test_comments_do_not_lengthen_a_file(suffix, line):
+    assert not list(complaints_about_file_length(line * 500, suffix))
+    assert list(complaints_about_file_length(line * 501, suffix)) == ["1 over the limit"]
+
+
+@pytest.mark.parametrize(
+    ("suffix", "head", "line", "tail"),
+    [
+        (".c", "/* Above. */\nvoid f(void)\n{\n", "    /* Why. */\n    g();\n", "}\n/* Below. */\n"),
+        (".py", '# Above.\ndef f():\n    """Help."""\n', "    # Why.\n    g()\n", "    return\n# Below.\n"),
+        (".js", "// Above.\nfunction f() {\n", "  // Why.\n  g();\n", "}\n// Below.\n"),
+    ],
+    ids=["C", "Python", "JavaScript"],
+)
+def test_comments_do_not_lengthen_a_function(suffix, head, line, tail):
+    assert not list(complaints_about_function_length(head + line * 68 + tail, suffix))
+    (complaint,) = complaints_about_function_length(head + line * 69 + tail, suffix)
+    assert complaint.endswith(": 1 over the limit")
 
 
 def test_files_have_at_most_500_lines():
-    none(f"{relative(path)}: {n}" for path in WRITTEN if (n := text_of(path).count("\n")) > 500)
+    """Comments and docstrings do not count."""
+    none(
+        f"{relative(path)}: {complaint}"
+        for path in WRITTEN
+        for complaint in complaints_about_file_length(text_of(path), path.suffix)
+    )
 
 
 def test_functions_have_at_most_70_lines():
-    sizes = ((path, *found) for path in WRITTEN for found in FUNCTIONS[path.suffix](text_of(path)))
-    none(f"{relative(path)}: {name}: {n}" for path, name, n in sizes if n > 70)
+    """Comments and docstrings do not count."""
+    none(
+        f"{relative(path)}: {complaint}"
+        for path in WRITTEN
+        for complaint in complaints_about_function_length(text_of(path), path.suffix)
+    )
 
 
 def test_lines_have_at_most_110_columns():
