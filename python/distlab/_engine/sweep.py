@@ -70,19 +70,23 @@ def sweep(
     seed : int from 0 to 2**64 - 1, or None
         Seed of all random numbers. None: a random seed, which the result records.
     crn : bool
-        Common random numbers: repetition k has the same ones at all points, which makes differences precise.
+        Whether repetition k uses the same random numbers at every point (common random numbers), which makes
+        differences between points precise. False: every point has its own random numbers.
     threads : int, optional
-        Number of threads, by default one for each available CPU core.
+        Number of threads, by default one for each available CPU core. The result does not depend on it.
     confidence : float between 0 and 1
         Confidence level of the intervals.
     errors : "raise" or "mask"
         Whether a failed row ends the sweep, or becomes NaN and is listed in ``failures``.
     keep : True, str, list of str or dict, optional
-        Output tables to keep. Series are resampled at 200 common times, or by {name: times or their number}.
-        Other tables, and series with a row for each node, stage or service, gain columns row, point and rep.
+        Output tables to keep. Series are resampled at 200 common times, or as given by {name: times or number
+        of times}. Other tables get the additional columns row, point and rep, and so do series with a row for
+        each node, stage or service.
     precision : float or {column: float}, optional
-        Repetitions are doubled, up to ``reps_max``, until each half-width is at most this fraction of its
-        mean; a float is for the model's ``main_column``. Coverage is then slightly below ``confidence``.
+        Repetitions are doubled, from ``reps`` up to ``reps_max``, until the half-width of each interval is at
+        most this fraction of its mean. A float applies to the model's ``main_column``. The first repetitions
+        are the same as those of a shorter sweep. Because the intervals decide when to stop, they contain the
+        true value slightly less often than ``confidence`` says.
     keep_max : int or str
         Limit for the memory of the kept tables, such as "2GiB".
     design : list of dict, structured array, DataFrame or (names, array), optional
@@ -93,14 +97,20 @@ def sweep(
         ``token.cancel()``, called in another thread, stops the sweep within 100 ms.
     budget : dict, optional
         {"steps": limit per run, "memory": bytes per run, "total": bytes of the whole result (default 8 GiB)}.
+        By default the number of steps is not limited.
     executor : "threads", "processes" or an object with a method ``submit``, optional
         What runs the rows, for example ``client.get_executor()`` of Dask. The result does not depend on it.
+        By default the C core runs them on its own threads. An executor gets tasks of about half a second.
+        A policy written in Python needs "processes" or Dask to use more than one CPU core.
     checkpoint : path, optional
         SQLite file for finished rows. The same call continues an interrupted sweep, also with more ``reps``.
+        The file of a different sweep is refused.
     **params
         Parameters as in ``dl.run``. A list, tuple, range or array is an axis; a dict is an axis with labels.
 
-    Returns a Sweep whose ``dims`` are those of ``*axes``, ``design`` and ``**params`` (a preset's first).
+    Returns a Sweep with the dimensions of ``*axes``, ``design`` and ``**params``, in this order. Parameters
+    that a preset sets come before the other parameters, in the preset's order; ``dims`` has the names.
+    Raises UnknownNameError (a KeyError), TypeError or ValueError for a wrong argument.
     """
     sampling = _Sampling(reps, reps_max, precision, confidence, seed, crn)
     running = _Running(threads, executor, errors, keep, keep_max, budget, token, progress, checkpoint)

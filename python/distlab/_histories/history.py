@@ -438,6 +438,12 @@ def read_history(
     Returns
     -------
     History
+        If no client did anything, it is empty, and a warning says so.
+
+    Raises
+    ------
+    ValueError
+        The file is malformed. The message names the file, the line and what was expected.
     """
     form = None if format is None else one_of("format", format, FORMATS)
     file = find_file(os.fsdecode(path))

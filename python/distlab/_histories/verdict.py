@@ -66,7 +66,8 @@ def check_linearizable(
         must be hashable and not None. Optional attributes: `by_key = True` (each key is a separate object),
         `reads = ["read"]` (functions that never change the state), and `describe(state)` (a state as text).
     fail : {"never", "mismatch", "maybe"}
-        Meaning of `fail`: it did not happen; it did not, because of the state (an empty queue); it may have.
+        Meaning of the outcome `fail`. "never": the operation did not happen. "mismatch": it did not happen
+        because of the state, for example an empty queue. "maybe": it may have happened.
     initial : None, int, bool or str
         Initial value of all registers and keys.
     any_initial : bool

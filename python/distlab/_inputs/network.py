@@ -79,6 +79,9 @@ def topology(
         Whether a link can reorder messages or delivers them in the order in which they were sent.
     label : str, optional
         Name of the table on axes and in legends.
+
+    Returns a Table. Raises TypeError or ValueError if the matrix is not square, if its rows and columns have
+    different names, or if a delay is negative or infinite.
     """
     one_of("measure", measure, ("rtt", "one_way"))
     scv = real("scv", scv, 0, 1e6)
@@ -241,6 +244,7 @@ def fault(
         the rest, or everything that was written.
 
     Returns a dict, a value for the parameter ``faults`` or a row for ``dl.faults``.
+    Raises TypeError or ValueError if an argument is missing or out of range.
     """
     row = {"kind": one_of("kind", kind, KINDS), **_when(kind, at, every, rate)}
     row |= _where(node, peer, members)

@@ -48,6 +48,9 @@ def fit(
 ) -> Fit:
     """Find the settings with which a model reproduces measurements, such as those of a load test.
 
+    The fit is by least squares on relative errors, weighted by the model's own noise. The intervals allow for
+    that noise and for errors of measurement.
+
     Parameters
     ----------
     model : str, Model, Preset or Cluster
@@ -58,8 +61,10 @@ def fit(
         named as results, such as ``goodput``, ``latency_p99`` or ``db.utilisation``, are what was measured,
         and ``latency_p99_se`` is a standard error. The usual titles are understood too: "rate", "users",
         "RPS", "median", "p75 (ms)", "99%", "error %". Rows may repeat, and cells may be blank or have units.
-        A time series has a column of times, and columns of the model's series, such as ``db.queue_length``.
-        A file of k6, JMeter, Locust or Prometheus is cut into steps. The result's notes say what was read.
+        A time series has a column of seconds or timestamps, and columns of the model's series, such as
+        ``goodput`` or ``db.queue_length``. Files of k6, JMeter and Locust, and ranges of Prometheus and
+        Grafana, are read as they were written, and cut into steps of steady load. The notes of the result
+        say what was read and what was not.
     vary : dict or list of names
         The settings to fit, each with a range (low, high), a list of choices, or None for its typical range:
         ``{"service.mean": ("1ms", "50ms"), "servers": (1, 16)}``.
@@ -84,7 +89,10 @@ def fit(
     **params
         The other parameters of the model.
 
-    Returns a Fit: settings with intervals, what the data leave open, held-out errors, and predictions.
+    Returns
+    -------
+    Fit
+        The settings with intervals, what the data leave open, the errors on held-out values, and predictions.
 
     Examples
     --------

@@ -153,13 +153,15 @@ def whatif_kafka(
     variants : dict, list of dict, or dict label -> dict, optional
         Changes to compare with the files, such as ``{"acks": "all"}``.
     failures : list of str, or dict name -> length, optional
-        By default, all that docs/reference/configurations.md names. "isolation=60s" changes a length.
+        Names of the failures to run, by default all; see docs/reference/configurations.md.
+        "isolation=60s" also sets how long that failure lasts.
     asserts : list of str
         Such as "disk_loss.lost <= 0", or "duplicated <= base" for the sum over all failures.
     advice : bool
         Whether to search for the settings that help.
     brokers, consumers, producers, arrival_rate, record_size, process_time
-        What the files do not say. Defaults: 3 brokers or as many as replicas, and "0.1ms" per record.
+        What the files do not say. By default there are 3 brokers, or as many as replicas if that is more,
+        and a consumer needs "0.1ms" to process a record.
     reps, seed, confidence, threads, progress
         As in ``dl.sweep``.
 

@@ -333,9 +333,9 @@ def search_schedules(
 ) -> ScheduleSearch:
     """Search the schedules of a system for one that violates an invariant.
 
-    Any message may arrive next, late or never, and any timer may fire; ``scope`` says what else may happen,
-    and how often. The verdict says what was tried, and where the searched code is not that of the simulation.
-    A setting that has no effect is named there and in a warning.
+    Any message may arrive next, late or never, and any running timer may fire; ``scope`` says what else may
+    happen, and how often. The verdict says what was tried, and where the searched code is not that of the
+    simulation. A setting that has no effect is named there and in a warning.
 
     Parameters
     ----------
@@ -356,8 +356,10 @@ def search_schedules(
         For breadth_first. Default: one for each core.
     memory : int or str
         Largest memory. When it is used up, the answer is unknown.
-    seed, token
-        As in ``dl.run``.
+    seed : int
+        Seed for the strategies that draw schedules at random.
+    token : Token, optional
+        ``token.cancel()``, called in another thread, stops the search.
     **settings
         More settings of the search (runs_max, steps_max, depth, delays, states_max, symmetry, sleep_sets,
         liveness, shrink), those of the scope, and parameters of the target. A cluster also has ``settle``:

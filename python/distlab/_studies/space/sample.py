@@ -84,6 +84,11 @@ def sample(
     Sweep
         With the dimension ``point``. ``aux`` and ``frame()`` have the settings, and ``plot()`` draws a column
         against each of them.
+
+    Examples
+    --------
+    >>> runs = dl.sample("queueing.station", vary={"arrival_rate": (10, 90), "servers": [1, 2, 4]})
+    >>> picture = runs.plot()
     """
     if "design" in params:
         raise TypeError("sample makes its own design from vary; dl.sweep takes design=")
