@@ -24,10 +24,13 @@ for _task in lesson.tasks.values():
     if "answer" not in _task.key:  # a laboratory has no key
         continue
     _answer = _task.key["answer"]
-    if not _task.fields():  # the answer is code, whose last definition counts
+    if not _task.fields():  # the answer is code, whose last definition or import counts
         _scope = dict(globals())
         exec(_answer, _scope)
-        _answer = _scope[_ast.parse(_answer).body[-1].name]
+        _last = _ast.parse(_answer).body[-1]
+        if isinstance(_last, _ast.ImportFrom):
+            _last = _last.names[-1]
+        _answer = _scope[getattr(_last, "asname", None) or _last.name]
     assert _task.answer(_answer).ok, f"the key of {_task.name} fails"
 print(sorted(lesson.tasks))
 """
