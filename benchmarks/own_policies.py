@@ -1,17 +1,12 @@
-"""Your own policy: in Python against SimPy, in C against the built-in one, and the cost of having none."""
+"""Your own policy: in Python against SimPy, and in C against the built-in one."""
 
 import itertools
-import os
-import shutil
-import subprocess
 import time
 from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 from typing import NamedTuple
 
-import harness
-from harness import built, disagreement, instructions, named_times, not_measured, paired, show
+from harness import built, disagreement, named_times, not_measured, paired, show
 from simpy_service import Setup, simulate
 
 import distlab as dl
@@ -20,7 +15,6 @@ from distlab.policies.balancer import two_choices
 JOBS, SIMPY_JOBS, ROUNDS = 300_000, 30_000, 9
 #: What the model in SimPy assumes.
 PLAIN = {"service": "exponential(10ms)", "timeout": None, "warmup_fraction": 0}
-GUARDED = "replicas=4, balancer=least_request, breaker=calls, retry_budget=quota, error_probability=0.1"
 
 
 class Quota:
@@ -117,34 +111,7 @@ def against_built_in(case: Case) -> None:
         not_measured(name, f"the mean latencies differ: {sorted(latencies)}")
 
 
-def program(policies: bool) -> Path:
-    """own_policies.c with this tree's library, built with or without policies. Valgrind lacks AVX-512."""
-    root, build = harness.HERE.parent, "build/c" if policies else "build/without-policies"
-    flags = [] if policies else ["CFLAGS=-DDLAB_POLICIES=0", "WERROR="]
-    subprocess.run(
-        ["make", "-s", f"-j{os.cpu_count()}", "lib", f"BUILD={build}", *flags], cwd=root, check=True
-    )
-    return built("own_policies", library=root / build / "release/libdistlab.a", native=False)
-
-
-def without_a_policy() -> None:
-    """The defaults of each model that takes a policy, against a library that was compiled without them."""
-    if shutil.which("valgrind") is None:
-        not_measured("further instructions without a policy", "valgrind is not installed")
-        return
-    programs = program(True), program(False)
-    models = [m.name for m in dl.models() if m.built_in and any(f.decision for f in m.fields)]
-    ratios = []
-    for model, settings in [*((name, "") for name in models), ("services.graph", GUARDED)]:
-        ours, bare = (instructions(one, model, settings) for one in programs)
-        name = f"no policy, {model}{' with guards' if settings else ''}"
-        harness.report(name, [100 * (ours / bare - 1)], "<= 4", "% more instructions")
-        ratios.append(ours / bare)
-    print(f"no policy, the worst of {len(models)} models: {max(ratios):.3f} times the instructions")
-
-
 def measure() -> None:
     for case in CASES:
         against_simpy(case)
         against_built_in(case)
-    without_a_policy()

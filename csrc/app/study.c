@@ -79,7 +79,7 @@ static void copy_to_base_rows(dlab_study_plan *p, const dlab_field *f)
 int dlab_study_set(dlab_study *s, const char *name, const char *text)
 {
     dlab_study_plan *p = plan_to_set(s, name);
-    const dlab_field *policy = DLAB_POLICIES && p != NULL ? dlab_study_policy_of(p, name) : NULL;
+    const dlab_field *policy = p != NULL ? dlab_study_policy_of(p, name) : NULL;
     if (policy != NULL && find_axis(p, policy->name) != NULL) return dlab_study_add(s, name, text);
     if (policy != NULL) return dlab_study_set_argument(s, policy, name, text);
     const dlab_field *f = find_field(s, p, name);
@@ -121,7 +121,7 @@ static dlab_axis *open_axis(dlab_study *s, dlab_study_plan *p, const char *name)
         return NULL;
     }
     axis = &p->axes[p->axis_count];
-    axis->policy = DLAB_POLICIES ? dlab_study_policy_of(p, name) : NULL;
+    axis->policy = dlab_study_policy_of(p, name);
     if (axis->policy == NULL) axis->field = find_field(s, p, name);
     else if (dlab_study_describe_argument(s, axis, name) == DLAB_OK) axis->field = &axis->argument;
     if (axis->field == NULL) return NULL;
@@ -257,7 +257,7 @@ static int write_points(dlab_study *s, dlab_study_plan *p, size_t count)
                 memcpy(row + p->axes[a].field->offset, dlab_study_axis_value(p, a, i),
                        p->axes[a].values.row_size);
     }
-    return DLAB_POLICIES ? dlab_study_write_arguments(s) : DLAB_OK;
+    return dlab_study_write_arguments(s);
 }
 
 static int write_keys(dlab_study *s, dlab_study_plan *p, size_t points)
@@ -293,7 +293,7 @@ int dlab_study_run(dlab_study *s)
         dlab_buffer_push(&p->metrics_rows, &p->memory, NULL, points * s->reps, &s->err))
         return s->err.code;
     p->ran = true;
-    if (DLAB_POLICIES && s->sweep.policies != NULL) s->sweep.wanted |= dlab_policy_counters_bit(s->model);
+    if (s->sweep.policies != NULL) s->sweep.wanted |= dlab_policy_counters_bit(s->model);
     s->sweep.model = s->model;
     s->sweep.params = p->points.rows;
     s->sweep.keys = DLAB_ROWS_OF(const uint64_t, p->keys);

@@ -50,8 +50,7 @@ int dlab_study_column(dlab_study *s, const char *name, dlab_column *column)
 {
     dlab_error why = { .code = DLAB_OK };
     if (dlab_column_find(&s->plan->metrics, name, s->model->name, column, &why) == DLAB_OK) return DLAB_OK;
-    if (!DLAB_POLICIES || !dlab_study_has_counter(s, name))
-        return dlab_fail(&s->err, why.code, "%s", why.text);
+    if (!dlab_study_has_counter(s, name)) return dlab_fail(&s->err, why.code, "%s", why.text);
     *column = (dlab_column){ .field = DLAB_STUDY_COUNTER };
     if (snprintf(column->name, sizeof column->name, "%s", name) < (int)sizeof column->name) return DLAB_OK;
     return dlab_fail(&s->err, DLAB_ELIMIT, "%s has more than %zu bytes: read the table policy_counters", name,
@@ -63,8 +62,7 @@ double dlab_study_value(dlab_study *s, size_t point, size_t rep, const char *col
     const dlab_study_plan *p = dlab_study_ran(s, point, rep);
     dlab_column c;
     if (p == NULL || dlab_study_column(s, column, &c)) return NAN;
-    if (DLAB_POLICIES && c.field == DLAB_STUDY_COUNTER)
-        return dlab_study_counter(s, column, point * s->reps + rep);
+    if (c.field == DLAB_STUDY_COUNTER) return dlab_study_counter(s, column, point * s->reps + rep);
     return dlab_column_value(&p->metrics, &c, metrics_row(s, point * s->reps + rep), buckets(s));
 }
 
@@ -86,7 +84,7 @@ static bool has_failed(const dlab_study *s, size_t row)
 
 static bool may_have_drawn(const dlab_study *s, size_t point)
 {
-    for (size_t row = point * s->reps; DLAB_POLICIES && row < (point + 1) * s->reps; row++)
+    for (size_t row = point * s->reps; row < (point + 1) * s->reps; row++)
         if (dlab_study_counter(s, DLAB_POLICY_DRAWS, row) != 0) return true;
     return false;
 }
@@ -109,8 +107,7 @@ dlab_variation dlab_study_variation(dlab_study *s, size_t point, const char *met
 
 dlab_interval dlab_study_merge(dlab_study *s, size_t point, const dlab_column *column)
 {
-    if (DLAB_POLICIES && column->field == DLAB_STUDY_COUNTER)
-        return dlab_study_merge_counter(s, point, column->name);
+    if (column->field == DLAB_STUDY_COUNTER) return dlab_study_merge_counter(s, point, column->name);
     dlab_study_plan *p = s->plan;
     dlab_interval out = { .mean = NAN, .low = NAN, .high = NAN, .se = NAN };
     const size_t bytes = s->reps * sizeof(const void *);

@@ -158,10 +158,10 @@ static int run_row(job *j, worker *w, size_t row)
     ctx->own_tables = w->ready.own;
     if (dlab_recording(ctx)) dlab_scene_expect(ctx->scene, j->model, w->ready.row, false);
     /* The engine fills the table of counters, so that alone must not turn off a model's fast paths. */
-    if (DLAB_POLICIES) ctx->wanted &= ~j->counters_bit;
+    ctx->wanted &= ~j->counters_bit;
     const int code =
         open_histograms(j, ctx, metrics) ? ctx->err.code : j->model->run(w->ready.row, metrics, ctx);
-    if (DLAB_POLICIES) ctx->wanted = s->wanted;
+    ctx->wanted = s->wanted;
     dlab_policies_end(ctx, NULL);
     if (code != DLAB_OK || ctx->err.code != DLAB_OK) return name_model(ctx, code ? code : DLAB_EBROKEN);
     for (int i = 0; i < j->n_durations; i++)
@@ -368,7 +368,7 @@ int dlab_job_open(job *j, dlab_sweep *s, dlab_error *err)
         dlab_padding_open(&j->padding, j->model->metrics, j->model->metrics_size, err) ||
         open_chooser(j, err))
         return err->code;
-    if (DLAB_POLICIES && s->policies != NULL) j->counters_bit = dlab_policy_counters_bit(j->model);
+    if (s->policies != NULL) j->counters_bit = dlab_policy_counters_bit(j->model);
     for (int i = 0; i < j->metrics.count; i++) {
         if (j->metrics.fields[i].type == DLAB_HISTOGRAM) j->histograms[j->n_histograms++] = i;
         if (dlab_field_is_duration(&j->metrics.fields[i])) j->durations[j->n_durations++] = i;

@@ -14,7 +14,7 @@ page_models = $(if $(filter drill,$1),$(sort $(PAGE_DRILL)),$(if $(filter system
 PAGE_NEEDS = $(BIN)/python
 PAGE_CALLS = open sweep scene unused rows rows_at text table
 PAGE_CC    = build/page/zig cc -target wasm32-wasi -Os -g0 -msimd128
-PAGE_FLAGS = -DDLAB_POLICIES=0 -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc
+PAGE_FLAGS = -std=gnu11 -ffp-contract=off -fno-math-errno -fvisibility=hidden -ffile-prefix-map=$(CURDIR)/= -Icsrc/include -Icsrc
 PAGE_LINK  = -mexec-model=reactor -Wl,--gc-sections,-s,-z,stack-size=1048576,--max-memory=402653184 \
              $(PAGE_CALLS:%=-Wl,--export=page_%)
 PAGE_SINGLES = $(patsubst %,build/page/%.o,$(basename $(wildcard page/*.c)) $(filter-out csrc/app/registry csrc/app/testing/%,$(SINGLES)))

@@ -79,7 +79,7 @@ int dlab_call_graph_account(graph *g, int64_t end)
     for (size_t i = 1; i < g->what.count; i++) all_reached &= g->services[i].reached;
     if (!all_reached) dlab_graph_mean_calls(&g->what, g->ctx->pool, calls);
     for (size_t i = 1; i < g->what.count; i++) account_for_service(g, i, calls[i] * (double)g->what.requests);
-    for (const service *s = g->services; DLAB_POLICIES && s < g->services + g->what.count; s++)
+    for (const service *s = g->services; s < g->services + g->what.count; s++)
         if (s->failed_circuit != NULL && !s->circuit_refused)
             dlab_circuit_warn_of_no_refusal(s->failed_circuit);
     for (size_t i = 0; i < g->what.count; i++) account_for_limiter(g, i);

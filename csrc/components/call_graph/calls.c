@@ -84,7 +84,7 @@ static inline int next_try(graph *g, call *c)
     c->copies = 0;
     c->tries++;
     if (RARELY(c->edge->callee->budgeted)) {
-        if (DLAB_POLICIES && c->tries == 1) c->began = now_of(g);
+        if (c->tries == 1) c->began = now_of(g);
         if (c->tries > 1) c->edge->callee->retries.all += g->counting;
         dlab_retrier_begin(&c->edge->retrier, c->tries, now_of(g));
     }

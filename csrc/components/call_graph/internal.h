@@ -12,7 +12,6 @@ static inline uint32_t client_of(const job *j) { return j->traits >> CLIENT_SHIF
 /* The policies that are opened next belong to this service, and to this client or replica. */
 static inline void place_policies(graph *g, const service *s, int32_t member)
 {
-    if (!DLAB_POLICIES) return;
     g->ctx->policy_place =
         (dlab_policy_place){ .owner = g->what.services[s->number].name.text, .caller = member };
 }

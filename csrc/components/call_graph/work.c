@@ -51,7 +51,7 @@ int dlab_call_graph_replied(graph *g, job *j)
 static __attribute__((noinline)) void follow_reply(graph *g, job *j, int status, bool by_event)
 {
     const service *s = j->service;
-    if (DLAB_POLICIES && j->admitted) dlab_call_graph_tell_left(g, j, status);
+    if (j->admitted) dlab_call_graph_tell_left(g, j, status);
     if (s->forgets && j->replica != NULL && j->replica->number >= s->ready)
         dlab_call_graph_forget(g, s, j->replica);
     if (g->observed) dlab_call_graph_note_finished(g, j, status);
@@ -172,7 +172,7 @@ int dlab_call_graph_deliver(graph *g, job *j)
     service *s = j->service;
     replica *r = j->replica;
     j->arrived = now_of(g);
-    if (DLAB_POLICIES && RARELY(s->tells)) j->found = (int32_t)(r->busy + r->waiting);
+    if (RARELY(s->tells)) j->found = (int32_t)(r->busy + r->waiting);
     if (RARELY(s->detailed)) {
         if (g->observed) dlab_call_graph_note_arrived(g, j);
         if (r->crashed) {
@@ -243,7 +243,7 @@ int dlab_call_graph_finish(graph *g, job *j, int status)
     check_invariant(g, j->is.has_worker || !s->has->blocking, DLAB_GRAPH_WORKER_HELD);
     s->served++;
     if (RARELY(g->follows_jobs)) {
-        if (DLAB_POLICIES && s->tells) dlab_call_graph_tell_served(g, j, status);
+        if (s->tells) dlab_call_graph_tell_served(g, j, status);
         if (g->observed) dlab_call_graph_note_served(g, j);
     }
     return release_worker(g, j) ? error_of(g) : reply(g, j, status, s->remote);
@@ -289,7 +289,7 @@ int dlab_call_graph_cancel(graph *g, job *j)
     } else if (j->is.state == JOB_CALLING && j->service->component != NULL && dlab_graph_cancel(g, j)) {
         return error_of(g);
     }
-    if (DLAB_POLICIES && j->admitted) dlab_call_graph_tell_left(g, j, DLAB_CALL_CANCELLED);
+    if (j->admitted) dlab_call_graph_tell_left(g, j, DLAB_CALL_CANCELLED);
     if (dlab_call_graph_withdraw(g, j) || release_worker(g, j)) return error_of(g);
     return dlab_call_graph_reply(g, j, DLAB_CALL_CANCELLED);
 }

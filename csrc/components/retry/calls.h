@@ -28,7 +28,7 @@ DLAB_RETRY_INLINE dlab_retry_calls *dlab_retry_calls_open(dlab_ctx *ctx, int32_t
 
 DLAB_RETRY_INLINE bool dlab_retry_is_own(const dlab_retry_calls *calls)
 {
-    return DLAB_POLICIES && __builtin_expect(calls != NULL, 0);
+    return __builtin_expect(calls != NULL, 0);
 }
 
 /* An attempt (1: the first) begins, in place of any that is under way. Memory grows with the largest id.

@@ -64,7 +64,7 @@ static dlab_member find_among(const dlab_field *fields, const char *name, among 
 dlab_member dlab_member_find(const dlab_field *fields, const char *name)
 {
     const dlab_member first = find_among(fields, name, ALL_FIELDS);
-    if (!DLAB_POLICIES || first.field == NULL || first.field->decision == NULL) return first;
+    if (first.field == NULL || first.field->decision == NULL) return first;
     const dlab_member other = find_among(fields, name, OTHER_FIELDS);
     return other.field != NULL ? other : first;
 }
@@ -122,7 +122,7 @@ static dlab_member find_param(const parser *p, const char *word)
     char full[DLAB_NAME_MAX + WORD_MAX];
     copy_cut(full, DLAB_NAME_MAX, p->prefix, strlen(p->prefix));
     copy_cut(full + strlen(full), WORD_MAX, word, strlen(word));
-    for (const dlab_field *f = p->siblings; DLAB_POLICIES && f != NULL && f->name != NULL; f++)
+    for (const dlab_field *f = p->siblings; f != NULL && f->name != NULL; f++)
         if (f->decision != NULL && is_named(f, word))
             return find_among(p->condition->model->params, full, POLICY_FIELDS);
     const dlab_member own = dlab_member_find(p->condition->model->params, full);
@@ -167,7 +167,7 @@ static int number_of_name(const parser *p, const dlab_clause *t, const char *nam
     if (t->of == DLAB_OF_KEEP) return dlab_model_output(p->condition->model, name, NULL);
     for (int k = 0; t->member.field->choices[k] != NULL; k++)
         if (is_choice(t->member.field->choices[k], name)) return k;
-    const bool takes_own = t->member.field->decision != NULL || !DLAB_POLICIES;
+    const bool takes_own = t->member.field->decision != NULL;
     return takes_own && strcmp(name, "own") == 0 ? dlab_choices_count(t->member.field) : -1;
 }
 

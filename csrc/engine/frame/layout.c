@@ -77,7 +77,7 @@ int dlab_layout_init(dlab_layout *layout, const dlab_field *fields, dlab_error *
 {
     layout->count = 0;
     const int code = splice(layout, fields, 0, "", NULL, false, err);
-    if (DLAB_POLICIES && code == DLAB_OK) yield_names(layout);
+    if (code == DLAB_OK) yield_names(layout);
     return code;
 }
 

@@ -137,8 +137,8 @@ dlab_quantity_range dlab_column_range(const dlab_field *f, const dlab_column *c,
 static bool varies(const dlab_model *model, const dlab_when *row, const void *params, const dlab_pool *pool,
                    bool drew)
 {
-    return holds(model, row, params, pool) || (DLAB_POLICIES && drew && strcmp(row->names, "*") == 0 &&
-                                               dlab_row_has_own_policy(model->params, params, pool));
+    return holds(model, row, params, pool) ||
+           (drew && strcmp(row->names, "*") == 0 && dlab_row_has_own_policy(model->params, params, pool));
 }
 
 dlab_variation dlab_metric_variation(const dlab_model *model, const char *metric, const void *params,

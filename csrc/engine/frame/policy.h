@@ -11,7 +11,7 @@
 /* Does the field hold a policy that is not built in? */
 static inline bool dlab_field_has_own_policy(const dlab_field *field, const void *row)
 {
-    return DLAB_POLICIES && field->decision != NULL && dlab_field_number(field, row) >= DLAB_OWN_POLICY;
+    return field->decision != NULL && dlab_field_number(field, row) >= DLAB_OWN_POLICY;
 }
 
 /* Is there such a policy in a prepared row, its tables or its components? */
@@ -65,7 +65,6 @@ bool dlab_policies_drew(const dlab_ctx *ctx);
 void dlab_policies_close(dlab_ctx *ctx, dlab_ctx *outer);
 static inline void dlab_policies_end(dlab_ctx *ctx, dlab_ctx *outer)
 {
-    if (!DLAB_POLICIES) return;
     if (ctx->policy_sites != NULL || ctx->policy_counts != NULL) dlab_policies_close(ctx, outer);
     ctx->policy_place = (dlab_policy_place){ .owner = NULL };
 }

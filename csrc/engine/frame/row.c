@@ -186,8 +186,7 @@ static int set_value(const dlab_field *f, void *row, const char *text, dlab_tabl
 {
     if (f->type == DLAB_LIST) return set_list(f, row, text, tables, err);
     if (dlab_field_is_phrase(f)) return set_phrase(f, row, text, tables, err);
-    if (DLAB_POLICIES && f->decision != NULL && strchr(text, '(') != NULL)
-        return set_policy(f, row, text, tables, err);
+    if (f->decision != NULL && strchr(text, '(') != NULL) return set_policy(f, row, text, tables, err);
     if (f->type == DLAB_DISTRIBUTION && tables != NULL && strstr(text, SAMPLES) != NULL)
         return set_with_samples(f, row, text, tables, err);
     char *const at = (char *)row + f->offset;

@@ -206,7 +206,7 @@ static int measure(dlab_setup *s, dlab_ctx *inner, dlab_ctx *outer)
             return inner->err.code;
     const int code = s->model->run(s->ready.row, s->measured, inner);
     if (code != DLAB_OK) (void)dlab_fail(&inner->err, code, "failed without a reason");
-    if (DLAB_POLICIES) s->drew |= dlab_policies_drew(inner);
+    s->drew |= dlab_policies_drew(inner);
     dlab_policies_end(inner, outer);
     for (int i = 0; i < s->metrics.count && inner->err.code == DLAB_OK; i++)
         if (dlab_field_is_duration(&s->metrics.fields[i]))

@@ -143,7 +143,7 @@ static int change_cell(dlab_setup *s, const dlab_field *f, char *place, char how
         if (same != NULL && same->type == column->type) dlab_field_copy(column, row, same, s->row);
     }
     if (dot == NULL) return assign(s, column, row, how, value, err);
-    if (DLAB_POLICIES && column->decision != NULL)
+    if (column->decision != NULL)
         return dlab_policy_argument_set(column, row, dot + 1, how, value, &s->tables, err);
     return dlab_fail(err, DLAB_ETYPE, "expected table.row.column, got '%s.%s.%.60s'", f->name, place, name);
 }
@@ -164,7 +164,7 @@ static int change(dlab_setup *s, char *piece, dlab_error *err)
     const dlab_field *f = dlab_layout_find(&s->params, name, s->model->name, err);
     if (f == NULL) return err->code;
     value = dlab_unwrap(value);
-    if (DLAB_POLICIES && dot != NULL && f->decision != NULL)
+    if (dot != NULL && f->decision != NULL)
         return dlab_policy_argument_set(f, s->row, dot + 1, how, value, &s->tables, err);
     return dot != NULL ? change_cell(s, f, dot + 1, how, value, err) : assign(s, f, s->row, how, value, err);
 }

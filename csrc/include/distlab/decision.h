@@ -13,20 +13,20 @@
 #define DISTLAB_DECISION_H
 #include <distlab/policy.h>
 
-/* Cores for web pages are built with 0, which leaves out all code and texts for policies. */
-#ifndef DLAB_POLICIES
+/* Every build supports policies. This constant remains for programs that test it. */
 #define DLAB_POLICIES 1
-#endif
-#define DLAB_DECIDES(decision_) .decision = DLAB_POLICIES ? &(decision_) : NULL
+
+/* Among the arguments of DLAB_FIELD, this makes a choice a policy field. */
+#define DLAB_DECIDES(decision_) .decision = &(decision_)
 
 /* The value DLAB_OWN_POLICY + k refers to table k of the pool, which is one text with its final 0. */
 enum { DLAB_OWN_POLICY = DLAB_CHOICES_MAX };
 
 /* Is a field's value a policy of the user? Has dlab_policy_open returned an instance? */
-static inline bool dlab_policy_is_own(int32_t value) { return DLAB_POLICIES && value >= DLAB_OWN_POLICY; }
+static inline bool dlab_policy_is_own(int32_t value) { return value >= DLAB_OWN_POLICY; }
 static inline bool dlab_policy_is_set(const dlab_policy *policy)
 {
-    return DLAB_POLICIES && __builtin_expect(policy != NULL, 0);
+    return __builtin_expect(policy != NULL, 0);
 }
 
 /* The text of a checked value that is not a built-in policy. */

@@ -118,8 +118,7 @@ static int run_setup_once(dlab_experiment *x, bool faulty, uint64_t key, dlab_se
     const dlab_tested_metric *m = faulty ? &x->faulty_metric : &x->metric;
     dlab_setup *setup = faulty ? x->faulty : x->healthy;
     if (dlab_setup_run(setup, key, m->table < 0 ? 0 : 1u << m->table, result, ctx)) return ctx->err.code;
-    return DLAB_POLICIES && m->counter != NULL ? dlab_tested_counter_check(m, setup, result, &ctx->err)
-                                               : DLAB_OK;
+    return m->counter != NULL ? dlab_tested_counter_check(m, setup, result, &ctx->err) : DLAB_OK;
 }
 
 static int run_treated(progress *g, uint64_t key, dlab_setup_result *result)

@@ -88,7 +88,7 @@ int dlab_tested_metric_find(dlab_tested_metric *m, const dlab_setup *subject, co
                             dlab_error *err)
 {
     dlab_error why = { .code = DLAB_OK };
-    const int table = DLAB_POLICIES ? dlab_policy_counters_output(subject->model) : -1;
+    const int table = dlab_policy_counters_output(subject->model);
     if (table < 0 || find_column(m, subject, name, &why) != DLAB_ENAME ||
         !dlab_row_has_own_policy(subject->model->params, subject->ready.row, &subject->ready.pool))
         return find_column(m, subject, name, err);
@@ -128,7 +128,7 @@ int dlab_tested_counter_check(const dlab_tested_metric *m, const dlab_setup *sub
 
 const void *dlab_tested_metric_row(const dlab_tested_metric *m, const dlab_setup_result *result)
 {
-    if (DLAB_POLICIES && m->counter != NULL) return sum_counter(m, result, &(double){ 0 });
+    if (m->counter != NULL) return sum_counter(m, result, &(double){ 0 });
     if (m->table < 0) return result->metrics;
     const dlab_rows *table = &result->outputs[m->table];
     for (size_t i = 0; i < table->count; i++) {
@@ -143,7 +143,7 @@ const void *dlab_tested_metric_row(const dlab_tested_metric *m, const dlab_setup
 double dlab_tested_metric_value(const dlab_tested_metric *m, const dlab_setup_result *result)
 {
     double total = 0;
-    if (DLAB_POLICIES && m->counter != NULL) return sum_counter(m, result, &total) != NULL ? total : NAN;
+    if (m->counter != NULL) return sum_counter(m, result, &total) != NULL ? total : NAN;
     const void *row = dlab_tested_metric_row(m, result);
     dlab_layout one;
     one.count = 1;

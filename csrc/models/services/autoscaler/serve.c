@@ -74,7 +74,7 @@ static void answer(dlab_autoscaler_station *s, double amount, double latency)
     s->unrecorded -= (double)whole;
     if (s->latency != NULL) record(s->latency, ns, whole);
     if (s->recent != NULL) record(s->recent, ns, whole);
-    if (DLAB_POLICIES && s->listener != NULL) dlab_scaling_record(s->listener, s->now, latency, amount);
+    if (s->listener != NULL) dlab_scaling_record(s->listener, s->now, latency, amount);
 }
 
 /* Advance the clock, and the integrals of busy workers and of requests in the system. */

@@ -189,10 +189,7 @@ static inline void cancel(simulation *sim, dlab_handle handle)
 }
 
 /* Does a policy of the user pick servers or decide on retries? */
-static inline bool has_policy(const simulation *sim)
-{
-    return DLAB_POLICIES && __builtin_expect(sim->has_policy, 0);
-}
+static inline bool has_policy(const simulation *sim) { return __builtin_expect(sim->has_policy, 0); }
 static inline bool keeps_latencies(const simulation *sim)
 {
     return has_policy(sim) && sim->latencies != NULL;

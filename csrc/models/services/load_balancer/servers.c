@@ -82,7 +82,7 @@ bool dlab_load_balancer_admit(simulation *sim, const request *r, double timeout)
     if (sim->p->queue > 0 && sim->lengths[r->server] >= sim->p->workers + sim->p->queue) return false;
     job *j = dlab_load_balancer_new_job(sim, r);
     if (j == NULL) return false;
-    if (DLAB_POLICIES) j->found = sim->lengths[r->server];
+    j->found = sim->lengths[r->server];
     j->previous = s->last;
     *(s->last != NULL ? &s->last->next : &s->first) = j;
     s->last = j;

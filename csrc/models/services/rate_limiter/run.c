@@ -41,7 +41,7 @@ static int begin(simulation *s)
         dlab_zipf_init(&s->tenant_distribution, p->tenants, p->tenant_zipf, &ctx->err))
         return ctx->err.code;
     /* A node spends its leased tokens on all tenants of a limit. */
-    if (DLAB_POLICIES && p->quota.coordination == DLAB_QUOTA_LEASED && limit_count(p) < p->tenants)
+    if (p->quota.coordination == DLAB_QUOTA_LEASED && limit_count(p) < p->tenants)
         ctx->policy_place.lacks = "tenant";
     const double phase = dlab_rng_unit(&s->node_rng);
     for (limit *l = s->limits; l < s->limits + limit_count(p); l++) {

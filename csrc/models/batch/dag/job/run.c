@@ -94,7 +94,7 @@ static void simulate(job *j)
         if (event.kind == EVENT_RESTART && j->scene != NULL)
             dlab_scene_state(j->scene, event.time, event.node, "status=up");
         if (event.kind == EVENT_ARRIVAL) dlab_dag_arrive(j, event.node);
-        if (DLAB_POLICIES && event.kind == EVENT_RETRY) dlab_dag_retry(j, event.node);
+        if (event.kind == EVENT_RETRY) dlab_dag_retry(j, event.node);
         if (event.kind == EVENT_FAULT) dlab_dag_meet_faults(j);
     }
 }

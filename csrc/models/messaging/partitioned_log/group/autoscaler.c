@@ -49,8 +49,7 @@ void dlab_consumers_open_autoscaler(group_run *w)
 {
     dlab_ctx *ctx = w->log->ctx;
     if (!autoscaled(w)) return;
-    if (DLAB_POLICIES)
-        ctx->policy_place = (dlab_policy_place){ .lacks = "measured missing utilisation concurrency" };
+    ctx->policy_place = (dlab_policy_place){ .lacks = "measured missing utilisation concurrency" };
     if (dlab_scaling_open(&w->scaling, &w->scaler, w->p->consumers, 1, ctx) == DLAB_OK) await_autoscaler(w);
 }
 
