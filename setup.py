@@ -280,8 +280,7 @@ def build_page_core(package: Path) -> None:
         subprocess.run(["make", "-s", "page-core", "PAGE_NEEDS="], check=True)
     finally:
         zig.unlink()  # pip removes its target
-    for path in Path("python/distlab/_live").glob("*.wasm.gz"):
-        shutil.copy2(path, package / "_live")
+    shutil.copy2("python/distlab/_live/core.wasm.gz", package / "_live")
 
 
 class BuildPython(build_py):
@@ -294,6 +293,9 @@ class BuildPython(build_py):
         super().run()
         if getattr(self, "editable_mode", False):
             return  # they are in the tree already
+        # A wheel takes all of build_lib, where a build of an earlier release may have left partial cores.
+        for path in Path(self.build_lib, "distlab", "_live").glob("core-*.wasm.gz"):
+            path.unlink()
         if wants_page_core():
             build_page_core(Path(self.build_lib, "distlab"))
         scenes = Path(self.build_lib, "distlab", "_stage", "scenes")

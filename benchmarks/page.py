@@ -37,12 +37,12 @@ SWEEPS = {
 
 
 @contextlib.contextmanager
-def page(core: Path, model: str, given: dict[str, object]) -> Iterator[Timing]:
+def page(model: str, given: dict[str, object]) -> Iterator[Timing]:
     """A fresh core in node, as a function that runs the sweep once more and gives its seconds."""
     lines = [f"model {model}", f"reps {REPS}", "seed 1", f"get {dl.models()[model].main_column}"]
     for key, values in given.items():
         lines += [f"add {key} {value}" for value in (values if isinstance(values, list) else [values])]
-    command = ["node", str(SCRIPT), str(core), "\n".join(lines)]
+    command = ["node", str(SCRIPT), str(parts.CORE), "\n".join(lines)]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as node:
 
         def seconds() -> float:
@@ -64,12 +64,12 @@ def measure():
         if not parts.available() or shutil.which("node") is None:
             not_measured(name, "needs node and `make page-core`")
             continue
-        core, here = parts.core_for(model), functools.partial(native, model, given)
-        with page(core, model, given) as there:
+        here = functools.partial(native, model, given)
+        with page(model, given) as there:
             show(name, paired(there, here, 11), "<= 1.5", "ms", 1e3)
         first, beside = [], []
         for _ in range(STARTS):
-            with page(core, model, given) as there:
+            with page(model, given) as there:
                 first.append(there())
             beside.append(here())
         show("  the first sweep of a page", compared(first, beside), "none", "ms", 1e3)

@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 import previews
+import shared_core
 import sharing
 from card import GRADING_SEED, Card
 
@@ -17,7 +18,6 @@ from distlab._base.units import split_label
 from distlab._live import parts, playground
 from distlab._markup import look
 from distlab._markup.markup import escape
-from distlab._pages import cores
 from distlab._stage import page, script
 from distlab._stage.scene import Scene
 from distlab._studies.space.goals import is_about_the_runs
@@ -25,44 +25,18 @@ from distlab._studies.space.goals import is_about_the_runs
 SCRIPTS = Path(__file__).resolve().parent / "front"
 
 
-class Site:
-    """The folder of the site, and the cores that this build has written into it."""
-
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self._written: set[str] = set()
-
-    def core(self, names: str) -> str:
-        """The address of the core for the models that a text names. It is written on first use."""
-        address = f"_static/{cores.core_for(names).name.partition('.')[0]}.js"
-        if address not in self._written:
-            data = cores.core_for(names).read_bytes()
-            offer = f'globalThis.distlabCoreBytes = fromBase85("{page._base85(data)}", {len(data)});'
-            code = script.bundle("embedded", cores.HERE) + offer
-            (self.folder / address).write_text(f"{{{code}}}", encoding="utf-8")
-            self._written.add(address)
-        return address
-
-
-def stage(
-    scene: Scene, site: Site, up: str, extra: str, entry: str, *arguments: str, beside: str = ""
-) -> str:
+def stage(scene: Scene, up: str, extra: str, entry: str, *arguments: str) -> str:
     """The elements that play a scene in `.scene`.
 
+    up: the way from the page to the top of the site.
     extra: more style for the player. entry: a module and its function, such as "card.openCard".
-    beside: the names of other models that the core needs.
     """
-    payload = scene._payload(has_core=True)
-    options = [option["set"] for control in payload["controls"] for _, option in control["options"]]
-    chosen = [text for option in options for text in option.values()]
-    address = site.core(" ".join([page.core_settings(payload), *chosen, beside]))
-    data = page.packed(payload | {"address": up + address})
-    worker = script.bundle("worker", cores.HERE)
+    data = page.packed(scene._payload(has_core=True) | {"address": up + shared_core.ADDRESS})
     module, function = entry.split(".")
     given = ", ".join([page.player_style(), json.dumps(extra), *arguments])
     return (
         f'<script type="text/plain" id="scene">{data}</script>'
-        f'<script type="text/plain" id="distlab-worker">{worker}</script>'
+        + page.worker_element()
         + page.self_extracting(f"{script.bundle(module, SCRIPTS)}\n{function}({given});")
     )
 
@@ -157,7 +131,7 @@ def _panel(card: Card, task: JsonObject) -> str:
     )
 
 
-def write(site: Site, card: Card, scene: Scene, lesson: tuple[str, str], following: Card) -> None:
+def write(folder: Path, card: Card, scene: Scene, lesson: tuple[str, str], following: Card) -> None:
     """Write scenarios/NAME.html. lesson: the address of its lesson in the site, and the title."""
     written, task = card.written, _task(card, card.figures())
     sweep = task["sweep"]
@@ -174,11 +148,11 @@ def write(site: Site, card: Card, scene: Scene, lesson: tuple[str, str], followi
         f'<p class="lead">{escape(written["intro"])}</p></header>'
         f"{scene_place(written['question'])}{_panel(card, task)}{tiles(onward, 'onward')}</main>"
         f'<script type="application/json" id="task">{page.embedded(task)}</script>'
-        + stage(scene, site, "../", ".controls { display: none; }", "card.openCard")
+        + stage(scene, "../", ".controls { display: none; }", "card.openCard")
     )
     css = script.style("choice") + parts.style("live") + script.style("front", SCRIPTS)
     address, picture = f"scenarios/{card.name}.html", f"scenarios/{card.name}.png"
-    previews.of_card(site.folder / picture, card)
+    previews.of_card(folder / picture, card)
     head = sharing.head(address, written["question"], written["intro"], picture)
     text = look.document(f"{written['question']} · distlab", css, body, head)
-    (site.folder / address).write_text(text, encoding="utf-8")
+    (folder / address).write_text(text, encoding="utf-8")

@@ -20,6 +20,7 @@ import course
 import front_start
 import front_storm
 import previews
+import shared_core
 import sharing
 from card import Card, cards
 from card_page import tile, tiles
@@ -149,9 +150,9 @@ def _write_pictures(folder: Path, storm: LinkedView) -> None:
     previews.of_site(folder, storm._points.sweeps[0])
 
 
-def _write_cards(site: card_page.Site, curriculum: dict[str, Any]) -> tuple[list[str], list[str]]:
+def _write_cards(folder: Path, curriculum: dict[str, Any]) -> tuple[list[str], list[str]]:
     """Returns their tiles, and the pictures that door.js puts into these."""
-    folder, found, shown, stills = site.folder, cards(), [], []
+    found, shown, stills = cards(), [], []
     (folder / "scenarios").mkdir(exist_ok=True)
     lessons = {entry["id"]: entry for entry in curriculum["lesson"]}
     for card, following in zip(found, found[1:] + found[:1], strict=True):
@@ -160,7 +161,7 @@ def _write_cards(site: card_page.Site, curriculum: dict[str, Any]) -> tuple[list
         if not (folder / address).is_file():  # a site with only some lessons
             address = "lessons/index.html"
         scene = card.scene()
-        card_page.write(site, card, scene, (address, lesson["title"]), following)
+        card_page.write(folder, card, scene, (address, lesson["title"]), following)
         about, (place, still) = escape(written["intro"]), _still(card, scene)
         shown.append(tile(f"scenarios/{card.name}.html", written["question"], written["topic"], about, place))
         stills.append(still)
@@ -171,10 +172,12 @@ def write(folder: Path, anchors: Sequence[str] = ()) -> None:
     """Write index.html and the cards. Links to index.html with one of these anchors go on to the manual."""
     title = f"distlab: {sharing.NAME.lower()}"
     head = sharing.head("index.html", title)
-    curriculum, site, storm = load_curriculum(), card_page.Site(folder), front_storm.view()
+    curriculum = load_curriculum()
+    storm = front_storm.view()
     _write_pictures(folder, storm)
+    shared_core.write(folder)
     front_storm.write_notebook(folder)
-    shown, stills = _write_cards(site, curriculum)
+    shown, stills = _write_cards(folder, curriculum)
     given = {"anchors": list(anchors), "stills": stills, "storm": front_storm.data(storm), "paired": PAIRED}
     tools, model = [tile(address, name, "", text) for address, name, text in TOOLS], storm._models()
     body = (
@@ -186,7 +189,7 @@ def write(folder: Path, anchors: Sequence[str] = ()) -> None:
         f"{tiles([*shown, _all_models()], 'wide')}{_course(curriculum)}{front_start.notebook(folder)}"
         '<h2 id="tools">The tools</h2><p class="lead">The same engine answers questions about your own '
         f"system.</p>{tiles(tools)}</main><script>{designs.script(model)}</script>"
-        + card_page.stage(cluster(), site, "", PLAIN, "door.openDoor", page.embedded(given), beside=model)
+        + card_page.stage(cluster(), "", PLAIN, "door.openDoor", page.embedded(given))
     )
     stage = script.style("stage")
     css = stage[stage.index(".stage {") :] + parts.style("live", "linked")

@@ -17,7 +17,6 @@ from typing import Any
 import lesson_kernel
 
 TOGETHER = 2
-CORE = "_static/distlab-core.js"  # what simulates on the pages
 PICTURE = re.compile(r'src="data:image/png;base64,([^"]+)"')
 
 
@@ -131,6 +130,7 @@ def key_path(home: Path, entry: dict[str, Any]) -> Path:
 
 def finish(folder: Path) -> None:
     """Close what waits for a guess, bring live figures to life, and add the playground."""
+    import shared_core
     from lesson_pages import with_former_anchors
 
     import distlab
@@ -140,12 +140,12 @@ def finish(folder: Path) -> None:
 
     live = parts.available()
     if live:
-        (folder / CORE).write_text(parts.core_script(), encoding="utf-8")
-        playground.write(folder / "playground", distlab.models(), f"../{CORE}", site="../")
+        shared_core.write(folder)
+        playground.write(folder / "playground", distlab.models(), f"../{shared_core.ADDRESS}", site="../")
     for page in (folder / "lessons").rglob("*.html"):
         up = "../" * (len(page.relative_to(folder).parts) - 1)
         text = with_former_anchors(close_below(page.read_text(encoding="utf-8")))
-        page.write_text(make_interactive(PNG.sub(smaller, text), up + CORE), encoding="utf-8")
+        page.write_text(make_interactive(PNG.sub(smaller, text), up + shared_core.ADDRESS), encoding="utf-8")
 
 
 def gather(

@@ -12,7 +12,7 @@ import contents
 import lesson_pages
 import lite
 import own_notebooks
-import shelf
+import shared_core
 
 from distlab._stage import page as stage
 from distlab._stage.scene import Scene
@@ -49,4 +49,4 @@ def write(work: Path, has_notebooks: bool) -> None:
 def finish(folder: Path) -> None:
     """Give the page the core, so that a click breaks a scene."""
     path = folder / "tutorial.html"
-    path.write_text(make_interactive(path.read_text(encoding="utf-8"), shelf.CORE), encoding="utf-8")
+    path.write_text(make_interactive(path.read_text(encoding="utf-8"), shared_core.ADDRESS), encoding="utf-8")

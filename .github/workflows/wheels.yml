@@ -26,7 +26,7 @@ jobs:
         with:
           name: shared
           path: |
-            python/distlab/_live/*.wasm.gz
+            python/distlab/_live/core.wasm.gz
             build/ports/native/fingerprints.txt
           if-no-files-found: error
       - uses: actions/upload-artifact@v6

@@ -103,6 +103,17 @@ def test_nothing_is_fetched(book, pages):
 
 
 @pytest.mark.release
+def test_all_pages_share_one_core(book, pages):
+    core = book[0] / "_static/distlab-core.js"
+    files = [*pages, *book[0].rglob("*.js")]
+    assert [path for path in files if b"globalThis.distlabCore =" in path.read_bytes()] == [core]
+    for name in ("tutorial.html", "playground/index.html", "lessons/00_start_here/01_run_sweep_plot.html"):
+        path = book[0] / name
+        loaded = [(path.parent / url).resolve() for url in pages[path].loads if url.endswith(".js")]
+        assert loaded.count(core.resolve()) == 1, name
+
+
+@pytest.mark.release
 def test_links_resolve(book, pages):
     """Every relative link leads to a file of the book, every fragment to a place or a model there."""
 

@@ -170,6 +170,7 @@ def test_a_learner_works_reloads_and_hands_in(site, server, browser, tmp_path):
     says(browser, "Choose Run all to begin")
     browser.execute_script(f"{PANEL}.model.sharedModel.cells.at(-1).setSource(arguments[0])", ANSWER)
     assert not lab.errors(run_all(browser))
+    assert not [path for path in list(server.asked) if "page_cores" in path.name], "only exports need it"
     steer(browser)
     answer(browser)
     before = records(shown(browser))

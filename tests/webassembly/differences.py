@@ -133,7 +133,7 @@ def test_time_zones_load_on_demand():
     assert datetime(2020, 1, 1, tzinfo=ZoneInfo("Asia/Tokyo")).isoformat().endswith("+09:00")
 
 
-def test_old_editions_and_the_cores_for_pages_load_on_demand():
+def test_old_editions_and_the_core_for_pages_load_on_demand():
     assert cores.available() and not cores.CORE.exists() and not editions.ARCHIVE.exists()
-    assert cores.core_for("consensus.raft").name == "core-consensus.wasm.gz"
+    assert cores.core_script() and list(cores.HERE.glob("*.wasm.gz")) == [cores.CORE]
     assert editions.archived("L16.04")

@@ -1,6 +1,6 @@
 /* Requests to the core. Each asker has one request at most: a newer one replaces it. */
 
-import { coreOfPage, inflate } from "../_stage/player/packed.js";
+import { inflate } from "../_stage/player/packed.js";
 
 /** @import {Gzipped} from "../_stage/player/packed.js" */
 
@@ -154,7 +154,7 @@ export class Core {
 
 /** The core that this page carries, in itself or in a script beside it; null where there is none. */
 export function openCore() {
-  const packed = coreOfPage();
+  const packed = Reflect.get(globalThis, "distlabCore");
   const script = document.getElementById("distlab-worker");
   if (!packed || !script || !globalThis.WebAssembly || !globalThis.DecompressionStream) return null;
   // The element keeps the compiled module for all scripts of the page.

@@ -97,15 +97,3 @@ export function findColumn(entry, name) {
   const find = (wanted) => entry.columns.find((one) => (one.spellings ?? [one.name]).includes(wanted));
   return find(name) ?? find(`${name}_mean`);
 }
-
-/**
- * A reviver for `JSON.parse` that undoes `_packed` of playground.py. A null stands for a missing key.
- * @type {(key: string, value: unknown) => unknown}
- */
-export function unpackFields(key, value) {
-  if (key !== "fields") return value;
-  const [keys, ...rows] = /** @type {unknown[][]} */ (value);
-  return rows.map((row) =>
-    Object.fromEntries(row.flatMap((cell, k) => (cell === null ? [] : [[keys[k], cell]]))),
-  );
-}

@@ -9,18 +9,13 @@ import re
 
 from distlab import _core
 from distlab._markup import look, markup
-from distlab._pages.cores import CORE, DRILL, HERE, available, core_for, core_text
+from distlab._pages.cores import CORE, HERE, available, core_script
 from distlab._stage import design, designs
 from distlab._stage import page as _page
 from distlab._stage.script import bundle
 
-__all__ = ["CORE", "DRILL", "HERE", "available", "core_for"]
+__all__ = ["CORE", "HERE", "available", "core_script"]
 PANEL_STYLE = ("live", "linked", "panel")
-
-
-def core_script(settings: str = "") -> str:
-    """A script that many pages share: the `core_for` these settings, for `<script src=...>`."""
-    return f'globalThis.distlabCore = "{core_text(settings)}";\n'
 
 
 def style(*names: str) -> str:
@@ -28,23 +23,22 @@ def style(*names: str) -> str:
     return "".join(look.compact(HERE / f"{name}.css") for name in names)
 
 
-def scripts(names: tuple[str, ...], start: str, core: str | None = None, settings: str = "") -> str:
+def scripts(names: tuple[str, ...], start: str, core: str | None = None) -> str:
     """The elements that bring the core and these scripts; `start` is the call that begins.
 
-    core: the address of a shared `core_script`; by default the page holds the `core_for` its settings, and
-    the scripts are compressed to make room for it.
+    core: the address of a shared `core_script`; by default the page holds the core itself.
     """
     code = f"{bundle(names, HERE)}\n{start}"
-    element = f'<script type="module">{code}</script>' if core else _page.self_extracting(code, True)
-    return _page.core_elements(settings, core) + element
+    element = f'<script type="module">{code}</script>' if core else _page.self_extracting(code)
+    return _page.core_elements(core) + element
 
 
-def stage(settings: str, page: str = "", core: str | None = None, after_core: bool = False) -> str:
+def stage(settings: str, page: str = "") -> str:
     """The elements that play any setting of the models which this text names. `page` may have the player."""
     if not any(name in settings and design.load(name) for name in _core.models()):
         return ""
-    player = "" if _page.player_element() in page else _page.player_element(beside_core=core is None)
-    return f"<script>{designs.script(settings, after_core)}</script>{player}"
+    player = "" if _page.player_element() in page else _page.player_element()
+    return f"<script>{designs.script(settings)}</script>{player}"
 
 
 def figures(page: str, core: str | None = None) -> str:
@@ -52,5 +46,5 @@ def figures(page: str, core: str | None = None) -> str:
     if not available():
         return ""
     settings = " ".join(spec for _, spec in re.findall(r"""data-spec=(["'])(.*?)\1""", page))
-    staged = stage(settings, page, core) if re.search("dl-live|distlab-linked", page) else ""
-    return staged + markup.style(style(*PANEL_STYLE)) + scripts(("live",), "startFigures();", core, settings)
+    staged = stage(settings, page) if re.search("dl-live|distlab-linked", page) else ""
+    return staged + markup.style(style(*PANEL_STYLE)) + scripts(("live",), "startFigures();", core)

@@ -27,19 +27,6 @@ def link(model: str, settings: Mapping[str, str], **state: object) -> str:
     return "#" + urlencode(own | {f".{name}": text for name, text in settings.items()})
 
 
-def _shortest(text: str) -> float:
-    """JavaScript has one type of number, so "1.0" can be "1"."""
-    return int(text[:-2]) if text.endswith(".0") and text != "-0.0" else float(text)
-
-
-def _packed(one: JsonObject) -> JsonObject:
-    """An object whose `fields` are rows under one row of keys, to keep the page small."""
-    if "fields" not in one:
-        return one
-    keys = list(dict.fromkeys(key for field in one["fields"] for key in field))
-    return one | {"fields": [keys, *([field.get(key) for key in keys] for field in one["fields"])]}
-
-
 def page(
     models: Iterable[Model],
     title: str,
@@ -62,19 +49,15 @@ def page(
     entries = [entry | (more or {}).get(entry["name"], {}) for entry in catalogue.entries(models)]
     listed: JsonObject = {"entries": entries, "vocabulary": listing.vocabulary() if len(models) > 1 else None}
     listed["diagram"] = frame("/*data*/") if any(entry["trace"] for entry in entries) else ""
-    listed = json.loads(json.dumps(listed), parse_float=_shortest, object_hook=_packed)
     data = json.dumps(listed, separators=(",", ":"), ensure_ascii=False)
     data = data.replace("\\", "\\\\").replace("'", "\\'").replace("<", "\\x3c")  # as a string in a script
     begin = f"if (!location.hash) history.replaceState(null, '', {json.dumps(start)});" if start else ""
-    begin += (
-        'new Playground(document.getElementById("playground"), '
-        f"JSON.parse('{data}', unpackFields), openCore());"
-    )
+    begin += f"new Playground(document.getElementById('playground'), JSON.parse('{data}'), openCore());"
     body = _filled(
         "playground.html",
-        SCRIPTS=_scripts(PLAYGROUND + GALLERY if len(models) > 1 else PLAYGROUND, begin, core, names),
+        SCRIPTS=_scripts(PLAYGROUND + GALLERY if len(models) > 1 else PLAYGROUND, begin, core),
     )
-    body += parts.stage(names, after_core=True) if core is None else ""
+    body += parts.stage(names) if core is None else ""
     return look.document(
         title, parts.style("forms", *parts.PANEL_STYLE, "playground"), (links or look.bar()) + body
     )
@@ -127,10 +110,10 @@ def write(
     return [folder / name for name in texts]
 
 
-def _scripts(names: tuple[str, ...], start: str, core: str | None, settings: str = "") -> str:
+def _scripts(names: tuple[str, ...], start: str, core: str | None) -> str:
     if not parts.available():
         raise ValueError(MISSING)
-    return parts.scripts(names, start, core, settings)
+    return parts.scripts(names, start, core)
 
 
 def _filled(name: str, **texts: str) -> str:

@@ -50,15 +50,11 @@ def _staging(model: Model, design: JsonObject) -> JsonObject:
 
 
 @functools.lru_cache(maxsize=8)
-def _script(names: tuple[str, ...], after_core: bool) -> str:
+def _script(names: tuple[str, ...]) -> str:
     found = {name: _staging(find(name), design) for name in names if (design := _design.load(name))}
-    data = page.in_base85(page.embedded(found)) if after_core else f'"{page.packed(found)}"'
-    return f"globalThis.distlabDesigns = {data};"
+    return f'globalThis.distlabDesigns = "{page.packed(found)}";'
 
 
-def script(settings: str, after_core: bool = False) -> str:
-    """A statement that brings the designs of the models which this text names.
-
-    after_core: it follows the core that the page holds, so it can use base 85, which is shorter.
-    """
-    return _script(tuple(name for name in _core.models() if name in settings), after_core)
+def script(settings: str) -> str:
+    """A statement that brings the designs of the models which this text names."""
+    return _script(tuple(name for name in _core.models() if name in settings))

@@ -65,7 +65,7 @@ def for_core(points: Points) -> JsonObject:
 
 
 def models_of(held: JsonObject) -> str:
-    """The models that `for_core` names, as the text by which a core is chosen."""
+    """The models that `for_core` names, as the text by which a page's designs are chosen."""
     texts = {text for one in held["sweeps"] + held["points"] for text in one["set"].values()}
     every = " ".join(texts | {one["model"] for one in held["sweeps"]})
     return " ".join(name for name in _core.models() if name in every)

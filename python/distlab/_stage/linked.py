@@ -27,7 +27,10 @@ from distlab._stage import designs, held, page
 from distlab._stage.curves import Curves
 from distlab._stage.points import Points, apart
 
-PAGE_DATA, RECORDINGS_PAGE, CHARTS_NOTEBOOK = 780_000, 600_000, 12_000  # bytes; a page stays below 1 MB
+# The bytes that a copy of the view may spend on further metrics and runs, of which a large sweep has many.
+CHARTS_PAGE = 600_000
+CHARTS_NOTEBOOK = 12_000
+RECORDINGS_PAGE = 600_000
 ROWS_NOTEBOOK = 5000  # up to here, an output has what the core of an exported lesson needs
 PAGE_CSS = (
     "body{margin:0;background:var(--page);color:var(--ink);font:15px/1.5 var(--sans)}"
@@ -151,12 +154,9 @@ class LinkedView:
                 why = str(error)
         if core:
             models = held.models_of(core)
-            scripts = f"{page.core_elements(models)}<script>{designs.script(models)}</script>"
+            scripts = f"{page.core_elements()}<script>{designs.script(models)}</script>"
         missing = f"The page cannot simulate further runs, because {why}."
-        taken = len(scripts) + len(page.packed(core)) if core else RECORDINGS_PAGE
-        block = self._block(
-            core, missing, max(PAGE_DATA - taken, CHARTS_NOTEBOOK), None if core else RECORDINGS_PAGE
-        )
+        block = self._block(core, missing, CHARTS_PAGE, None if core else RECORDINGS_PAGE)
         about = [self._models(), *([] if self._is_of_runs else map(limits.heading, self._points.sweeps))]
         head = f"<p><b>distlab</b> / {markup.escape(' · '.join(dict.fromkeys(about)))}</p>"
         body = f"{scripts}<main>{head}<h1>{markup.escape(self._title())}</h1>{block}</main>"

@@ -9,8 +9,6 @@ import json
 import zlib
 from collections.abc import Callable, Mapping
 
-import numpy as np
-
 from distlab._base import policy_text, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Field
@@ -149,34 +147,15 @@ def _deflated(text: str) -> str:
     return base64.b64encode(gzip.compress(text.encode(), mtime=0)).decode()
 
 
-def _base85(data: bytes) -> str:
-    """As embedded.js reads it."""
-    words = np.frombuffer(data + bytes(-len(data) % 4), ">u4").astype(np.int64)
-    digits = words[:, None] // 85 ** np.arange(4, -1, -1) % 85 + ord("(")
-    return str(digits.astype(np.uint8).tobytes().decode().replace("<", "!").replace("\\", "#"))
-
-
-def in_base85(text: str) -> str:
-    """An expression for the compressed bytes of a text, in a script that follows the page's own core."""
-    data = gzip.compress(text.encode(), mtime=0)
-    return f'distlabFromBase85("{_base85(data)}", {len(data)})'
-
-
 def packed(value: object) -> str:
     """JSON as a short text, for `unpacked` in player/packed.js."""
     return _deflated(json.dumps(value, separators=(",", ":")))
 
 
 @functools.lru_cache(maxsize=8)
-def self_extracting(code: str, beside_core: bool = False) -> str:
-    """A script element that holds a module in a third of its size, and runs it.
-
-    beside_core: the page holds a core in itself, so it can read base 85, which is shorter.
-    """
-    if beside_core:
-        read = in_base85(code)
-    else:
-        read = f'Uint8Array.from(atob("{_deflated(code)}"), (c) => c.charCodeAt(0))'
+def self_extracting(code: str) -> str:
+    """A script element that holds a module in a third of its size, and runs it."""
+    read = f'Uint8Array.from(atob("{_deflated(code)}"), (c) => c.charCodeAt(0))'
     return f'<script type="module">const bytes = {read};{EXTRACT}</script>'
 
 
@@ -196,28 +175,22 @@ def _player_digest() -> str:
     return f"{zlib.crc32(stage().encode()):08x}"
 
 
-def player_element(beside_core: bool = False) -> str:
+def player_element() -> str:
     """The script that offers the player, and plays all blocks above it."""
     start = f'distlabStage.mountBlocks(distlabStage.css, "{_player_digest()}");'
-    return self_extracting(stage() + start, beside_core)
+    return self_extracting(stage() + start)
 
 
-def _held_core(settings: str) -> str:
-    """The elements that hold the `core_for` these settings in a page; embedded.js reads them."""
-    data = cores.core_for(settings).read_bytes()
-    code = script.bundle("embedded", cores.HERE)
-    return (
-        f'<script type="text/plain" id="distlab-core" data-bytes="{len(data)}">{_base85(data)}</script>'
-        f"<script>{{{code}offerCore();}}</script>"
-    )
+def worker_element() -> str:
+    """Return the element with the source of the worker that runs the core."""
+    return f'<script type="text/plain" id="distlab-worker">{script.bundle("worker", cores.HERE)}</script>'
 
 
-def core_elements(settings: str, address: str | None = None) -> str:
-    """What `openCore` needs: the worker, and the `core_for` these settings or the script at an address."""
-    held = _held_core(settings) if address is None else f'<script src="{address}"></script>'
-    return (
-        f'{held}<script type="text/plain" id="distlab-worker">{script.bundle("worker", cores.HERE)}</script>'
-    )
+def core_elements(address: str | None = None) -> str:
+    """Return what `openCore` needs: the worker, and the core itself or the script at this address."""
+    if address is None:
+        return f'<script id="distlab-core">{cores.core_script()}</script>{worker_element()}'
+    return f'<script src="{address}"></script>{worker_element()}'
 
 
 def answered(answer: Answer, request: JsonObject) -> tuple[JsonObject, list[bytes]]:
@@ -241,14 +214,9 @@ def with_rerun(about: JsonObject, source: Source) -> JsonObject:
     return about | {"rerun": {"set": settings, "columns": _design.named(about["design"], "result")}}
 
 
-def core_settings(about: JsonObject) -> str:
-    """The model and the settings of a payload `with_rerun`, as the text by which a core is chosen."""
-    return " ".join([about["title"], *about["rerun"]["set"].values()])
-
-
 def document(about: JsonObject) -> str:
     """A whole page that plays a scene. A payload `with_rerun` gets the core, to simulate its run again."""
-    core = core_elements(core_settings(about)) if "rerun" in about else ""
+    core = core_elements() if "rerun" in about else ""
     data = f'<script type="application/json" id="scene">{embedded(about)}</script>'
     code = self_extracting(f"{script.bundle('page')}\nopenPage({player_style()});")
     plain = f"<noscript>{markup.escape(about['question'])} This page needs JavaScript.</noscript>"
@@ -267,8 +235,8 @@ def block(about: JsonObject, twin: str = "", *, player: bool = True) -> str:
     data = f'<template data-player="{_player_digest()}">{data}</template>'
     code = player_element() if player else ""
     mark = f' data-twin="{twin}"' if twin else ""
-    if "rerun" in about:  # a page chooses its core by the models that these attributes name
-        mark += f' data-spec="{markup.escape(core_settings(about))}"'
+    if "rerun" in about:  # an exported lesson gets the core if it has this attribute
+        mark += f' data-spec="{markup.escape(about["title"])}"'
     steps = "".join(f"<li>{step['html']}</li>" for step in about.get("steps", ()))
     without = "<p>This scene plays in a trusted notebook. Trust it, or run the cell again.</p>"
     without += steps and f"<ol>{steps}</ol>"

@@ -238,7 +238,6 @@ def test_an_exported_explorer_shows_its_axis(driver, tmp_path, x):
     y, path = "db.model.latency_p99", tmp_path / "a.html"
     explorer = dl.explore(GRAPH, x=x, y=y, topology=RAFT, jobs=100, reps=2, points=5)
     explorer.to_html(path)
-    assert path.stat().st_size < 1_000_000
     visit(driver, path)
     assert_array_equal(means(driver, f"{PAGE}.seen[0]"), explorer.result.mean(y))
     wait(driver, "'distlabStage' in globalThis")

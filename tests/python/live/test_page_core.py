@@ -291,17 +291,15 @@ def page_of(figure):
     return _offline.make_interactive(f"<!doctype html><meta charset=utf-8><body>{figure.page()}</body>")
 
 
-def test_an_exported_lesson_stays_below_a_megabyte_with_any_model(pages):
-    import nbformat
-
-    frame = len(dl.lesson.page(nbformat.v4.new_notebook())) + 80_000  # with room for the lesson's text
-    for name in [*(model.name for model in MODELS), "lab.fault_campaign services.graph", parts.DRILL]:
-        assert frame + len(parts.figures(f'<figure class="dl-live" data-spec="{name}">')) < 1_000_000, name
-    assert parts.core_for("lab.fault_campaign consensus.raft") == parts.core_for() == parts.CORE
-    assert parts.core_for(f"{parts.DRILL} lab.fault_campaign") == parts.CORE
-    assert (
-        parts.core_for(f"{parts.DRILL} stale_reads") == parts.CORE != parts.core_for(f"{parts.DRILL} cascade")
-    )
+def test_an_exported_lesson_holds_the_core_once_and_a_notebook_never(pages):
+    core = parts.core_script()
+    figure = Live("queueing.station", arrival_rate=[20, 50], jobs=2000, reps=2)
+    outputs = figure.page() + dl.show("consensus.raft")._repr_html_()
+    assert core not in outputs
+    lesson = f"<body>{outputs}</body>"
+    assert _offline.make_interactive(lesson).count(core) == 1
+    on_site = _offline.make_interactive(lesson, "core.js")
+    assert core not in on_site and on_site.count('src="core.js"') == 1
 
 
 def test_a_live_figure_follows_its_slider(driver, tmp_path):
@@ -311,7 +309,6 @@ def test_a_live_figure_follows_its_slider(driver, tmp_path):
         "queueing.station", arrival_rate=[20, 50, 80], servers=[1, 2], jobs=2000, y="latency_mean", reps=4
     )
     text = page_of(figure)
-    assert len(text) < 1_000_000
     path = tmp_path / "figure.html"
     path.write_text(text)
     driver.get(path.as_uri())
@@ -441,11 +438,9 @@ SYSTEMS = {
 
 
 @pytest.mark.parametrize("topology", SYSTEMS.values(), ids=SYSTEMS)
-def test_a_system_has_the_same_bits_in_the_core_for_systems(driver, pages, topology):
+def test_a_system_has_the_same_bits_in_an_exported_page(driver, pages, topology):
     path = pages / "graph.html"
     path.write_text(playground.page([dl.services.graph], "graph", start="#v=1&model=services.graph&.jobs=9"))
-    assert parts.core_for(f"services.graph {topology}").name == "core-systems.wasm.gz"
-    assert path.stat().st_size < 1_000_000
     driver.get(path.as_uri())
     wait(driver, 'return !!document.getElementById("playground").playground')
     given = {"topology": topology, "faults": "kind=crash, node=c1, at=0.5, lasts=0.3", "jobs": 100}
@@ -470,7 +465,7 @@ def test_a_live_figure_takes_parameters_of_components(driver, pages):
     wait(driver, "return document.querySelector('.dl-live').dataset.ready >= 1")
     rows = driver.execute_script("return document.querySelector('.dl-live').figure.seen[0].rows")
     want = dl.sweep("services.graph", seed=1, **given).mean("latency_max")
-    assert [row[0]["mean"] for row in rows] == want.tolist() and want[0] < want[2] and len(text) < 1_000_000
+    assert [row[0]["mean"] for row in rows] == want.tolist() and want[0] < want[2]
 
 
 @pytest.mark.parametrize("y", ["db.utilisation", "db.lag_p99", "db.model.latency_p99"])

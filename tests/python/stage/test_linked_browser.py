@@ -22,7 +22,6 @@ VIEW = 'const host = document.querySelector(".distlab-linked"), linked = host.vi
 class Page:
     def __init__(self, driver, view, folder, width=1100, **how):
         self.driver, path = driver, Path(view.to_html(folder / "view.html", **how))
-        assert path.stat().st_size < 1_000_000
         pretend(driver, width, dark=width < 500, still=True)
         driver.get(path.as_uri())
         until(lambda: self.value("host.dataset.ready"))

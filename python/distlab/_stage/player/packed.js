@@ -1,6 +1,6 @@
 /* What a page holds in compressed form: recordings, and the core. */
 
-/** @typedef {Uint8Array<ArrayBuffer> | string} Gzipped the bytes, or their text in base 64 */
+/** @typedef {string} Gzipped compressed bytes in base 64 */
 
 /** @param {string} text */
 function fromBase64(text) {
@@ -15,7 +15,7 @@ function fromBase64(text) {
  * @returns {Promise<ArrayBuffer>}
  */
 export async function inflate(packed) {
-  const bytes = typeof packed === "string" ? fromBase64(packed) : packed;
+  const bytes = fromBase64(packed);
   return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"))).arrayBuffer();
 }
 
@@ -24,11 +24,3 @@ export async function inflate(packed) {
  * @param {Gzipped} data
  */
 export const unpacked = async (data) => JSON.parse(new TextDecoder().decode(await inflate(data)));
-
-/**
- * The core that this page holds in itself (see embedded.js), or that a shared script has brought.
- * @returns {Gzipped | undefined}
- */
-export function coreOfPage() {
-  return Reflect.get(globalThis, "distlabCoreBytes") ?? Reflect.get(globalThis, "distlabCore");
-}
