@@ -35,8 +35,10 @@ def view() -> LinkedView:
 
 
 def data(shown: LinkedView) -> JsonObject:
-    """What the page needs to draw the view, and to simulate any of its runs."""
-    return shown._held(held.for_core(shown._points), "This browser cannot run the core.", CHARTS, None)
+    """What the page needs to draw the view and play its runs; StormData in front/storm.js describes it."""
+    sweep = shown._held(held.for_core(shown._points), "This browser cannot run the core.", CHARTS, None)
+    first_metric = next(iter(sweep["held"]["values"]))
+    return sweep | {"recordings": held.recordings(shown._points, shown._opens, first_metric, capacity=0)}
 
 
 def section() -> str:

@@ -224,7 +224,7 @@ class Card {
 /** @type {(css: string, extra: string) => Promise<void>} */
 export async function openCard(css, extra) {
   const { player, core } = await openStage(css + extra);
-  const card = new Card(player, core.then(openCore));
+  const card = new Card(player, core.ready.then(openCore));
   if (!location.hash) card.playOnceSeen();
   await keepInAddress(player, () => card.follow());
   if (location.hash && !player.touched) card.playOnceSeen();

@@ -3,8 +3,8 @@
 import { begin, find, openStage } from "./stage.js";
 import { openStorm } from "./storm.js";
 
-/** @import {SweepData} from "../../python/distlab/_live/sweep_view.js" */
 /** @import {Player} from "../../python/distlab/_stage/player/player.js" */
+/** @import {StormData} from "./storm.js" */
 
 const AFTERMATH = 1.2; // simulated seconds that are shown after a click, however late it comes
 
@@ -43,7 +43,7 @@ function offerCopy() {
 /**
  * @param {string} css of the player
  * @param {string} extra for the cluster
- * @param {{anchors: string[], stills: string[], storm: SweepData, paired: string}} given `anchors` are those
+ * @param {{anchors: string[], stills: string[], storm: StormData, paired: string}} given `anchors` are those
  *   of the manual, which links to this page may still name; `paired` is more style for the storm
  */
 export async function openDoor(css, extra, { anchors, stills, storm, paired }) {

@@ -1,11 +1,17 @@
-/* The linked view of the front page. Its curves are there at once, and its runs come with the core. */
+/* The linked view of the front page. It opens with two recorded runs, and the core simulates all others. */
 
-import { SweepView } from "../../python/distlab/_live/sweep_view.js";
+import { heldRuns, SweepView } from "../../python/distlab/_live/sweep_view.js";
 import { offerStage } from "../../python/distlab/_stage/player/offer.js";
 import { prefersStill } from "../../python/distlab/_stage/player/transport.js";
 import { begin, find } from "./stage.js";
 
-/** @import {SweepData} from "../../python/distlab/_live/sweep_view.js" */
+/** @import {Opened, Runs} from "../../python/distlab/_live/linked.js" */
+/** @import {Held, SweepData, SweepPoint} from "../../python/distlab/_live/sweep_view.js" */
+/** @import {LateCore} from "./late_core.js" */
+/**
+ * `recordings` has the two runs that play first, by "point repetition".
+ * @typedef {SweepData & {held: Held, recordings: Record<string, Opened>}} StormData
+ */
 
 const CURVES_PX = 200; // their height, so that they end on the first screen
 const OPENING = "stuck"; // the name of the moment at which the fault is over and the storm is not
@@ -56,21 +62,44 @@ function leadUp({ linked: { stage, chart } }) {
 }
 
 /**
+ * Return runs that wait for the core, except for the two recorded ones side by side. A pair takes no faults
+ * by hand, so these play on undisturbed when the core arrives.
+ * @param {SweepView} view
+ * @param {StormData} data
+ * @param {LateCore} core
+ * @returns {Runs<SweepPoint>}
+ */
+function runsWithLateCore({ linked }, { held, opens, recordings }, core) {
+  const simulated = heldRuns(held);
+  return {
+    values: simulated.values,
+    // Until this resolves, the chart takes clicks. After a failure it takes none.
+    prepare: (run) =>
+      core.ready.then(
+        () => simulated.prepare(run),
+        (error) => error.message,
+      ),
+    async open(run, rep) {
+      const isFirstPair = opens.every((point, side) => linked.chosen[side]?.point === point);
+      const recorded = recordings[`${run.point} ${rep}`];
+      if (isFirstPair && recorded) return recorded;
+      await core.waitWithNotice();
+      return simulated.open(run, rep);
+    },
+  };
+}
+
+/**
  * @param {string} css of the player
- * @param {SweepData} data
- * @param {Promise<unknown>} core
+ * @param {StormData} data
+ * @param {LateCore} core
  */
 export async function openStorm(css, data, core) {
   offerStage(css);
   for (const chart of Object.values(data.charts)) chart.height = CURVES_PX;
   const view = new SweepView(find(".storm"));
   view.remarks.before(view.menus); // as the page shows them, for the Tab key
-  await view.show({ ...data, why: "The simulator is loading…" });
-  const why = await core.then(
-    () => "",
-    (error) => error.message,
-  );
-  await view.show({ ...data, why });
+  await view.show(data, runsWithLateCore(view, data, core));
   openInStorm(view);
   playInSight(view);
   leadUp(view);

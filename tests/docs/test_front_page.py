@@ -18,11 +18,13 @@ from accessibility import overhang, pretend, serious
 from distlab._pages import cores
 from making import ROOT
 from page_review import press, tab_to
+from slow_site import first_visit
 
 sys.path.insert(0, str(ROOT / "site"))
 import front
 import front_start
 import front_storm
+import shared_core
 import sharing
 from card import cards
 
@@ -31,7 +33,8 @@ CARDS = cards()
 PLAYER = 'const { player, card } = document.querySelector(".scene");'
 LINKED = 'const linked = document.querySelector(".storm").view?.linked, pair = linked?.stage.player;'
 SITE, REPOSITORY = "https://pages.example/distlab", "https://git.example/somebody/distlab"
-WEIGHT_MAX = 1_000_000  # bytes of a page and of all that it loads
+FIRST_PICTURE_MAX = 1_000_000  # bytes of all that the front page loads, except for the core
+NOTICE = 'document.querySelector(".notice").innerText'
 HELD_FRAMES = """<script>{
   const waiting = new Map();
   let [count, now] = [0, 0];
@@ -79,11 +82,20 @@ def held(page):
     return copy
 
 
-def weight(driver, page):
-    loaded = driver.execute_script(
-        'return [...document.querySelectorAll("[src]")].map((one) => one.getAttribute("src"))'
-    )
-    return page.stat().st_size + sum((page.parent / name).stat().st_size for name in loaded)
+def loaded_scripts(driver):
+    return driver.execute_script('return [...document.querySelectorAll("[src]")].map((one) => one.src)')
+
+
+@pytest.fixture
+def slow_visit(site):
+    with first_visit(site, late_file=shared_core.ADDRESS) as browser_and_server:
+        yield browser_and_server
+
+
+def click_first_point(driver):
+    from selenium.webdriver import ActionChains
+
+    ActionChains(driver).click(driver.find_element("css selector", ".dl-plot circle")).perform()
 
 
 def captions(driver):
@@ -103,15 +115,11 @@ def assert_storm_beside_calm(driver):
     assert "almost no request is answered" in storm and "no request fails" in calm
 
 
-def test_the_first_screen_has_the_ways_in_and_the_view_of_its_code(site, driver, tmp_path):
+def test_the_first_screen_has_the_ways_in_and_the_view_of_its_code(site, driver):
     from selenium.webdriver import Keys
 
     pretend(driver, 1280, still=True)
-    # The page gets only the files that are counted. A request for any other would be in the browser's log.
-    (tmp_path / "_static").mkdir()
-    names = ("index.html", "_static/core-systems.js", sharing.ICON)
-    assert sum(shutil.copyfile(site / name, tmp_path / name).stat().st_size for name in names) < WEIGHT_MAX
-    visit(driver, held(tmp_path / "index.html"))
+    visit(driver, held(site / "index.html"))
     play = wait(driver, LINKED + 'return pair?.root.querySelector(".play")')
     hello, code, chart = (driver.find_element("css selector", s) for s in (".hello", ".cell pre", ".dl-mark"))
     assert all(on_screen(driver, element) for element in (hello, code, chart, play))
@@ -125,9 +133,6 @@ def test_the_first_screen_has_the_ways_in_and_the_view_of_its_code(site, driver,
         "How to install": "install.html",
     }
     assert code.text == front_storm.CODE
-    runs = LINKED + "return linked.shown.map((one) => [one.result.success_ratio, one.warning])"
-    (storm, stale), (remedy, also_stale) = driver.execute_script(runs)
-    assert storm < 0.3 and remedy > 0.9 and stale == also_stale == ""  # so they have the rows of Python
     assert "only B recovers" in driver.execute_script(LINKED + "return pair.root.innerText")
     assert not driver.execute_script(LINKED + "return pair.transport.playing")
     assert_storm_beside_calm(driver)
@@ -135,8 +140,10 @@ def test_the_first_screen_has_the_ways_in_and_the_view_of_its_code(site, driver,
     tab_to(driver, ".dl-plot > div", 16)
     press(driver, Keys.ARROW_RIGHT)
     press(driver, "\n")
-    wait(driver, LINKED + f"return linked.shown[1].result.success_ratio !== {remedy}")
-    assert driver.execute_script(runs)[1][1] == ""
+    wait(driver, LINKED + "return Boolean(linked.shown[1].result)")  # only a simulated run has this
+    runs = LINKED + "return linked.shown.map((one) => [one.result.success_ratio, one.warning])"
+    (storm, stale), (remedy, also_stale) = driver.execute_script(runs)
+    assert storm < 0.3 and remedy > 0.9 and stale == also_stale == ""  # so they have the rows of Python
     tab_to(driver, ".play", 8)
     press(driver, "\n")
     assert driver.execute_script(LINKED + "return pair.transport.playing")
@@ -264,7 +271,6 @@ def test_one_click_crashes_the_leader(site, driver, width, late):
     go_to_cluster(driver)
     wait(driver, LINKED + "return player.transport.playing && !pair.transport.playing")
     driver.execute_script("playFor(0.5)")
-    assert weight(driver, site / "index.html") < WEIGHT_MAX
     assert not any("crash" in caption for caption in captions(driver))
     if late:
         driver.execute_script(PLAYER + "player.transport.seek(player.session.scene.end - 0.01)")
@@ -303,14 +309,53 @@ def test_a_double_click_crashes_the_leader_and_does_not_repair_it(site, driver):
     assert [click["harm"] for click in clicks] == ["crash"]
 
 
-def test_a_page_without_its_core_plays_and_says_what_is_missing(site, driver, tmp_path):
-    pretend(driver)
-    visit(driver, Path(shutil.copy(site / "index.html", tmp_path)))
-    assert "could not be loaded" in wait(driver, 'return document.querySelector(".notice").innerText')
+def test_the_first_picture_needs_no_core_and_early_clicks_wait_for_it(site, slow_visit):
+    driver, server = slow_visit
+    pretend(driver, 1280, still=True)
+    driver.get(f"{server.address}/index.html")
+    wait(driver, LINKED + "return Boolean(pair)")
+    assert_storm_beside_calm(driver)
+    assert driver.execute_script(f"return {NOTICE}") == ""
+    needed = {*server.requested, sharing.ICON} - {shared_core.ADDRESS}
+    assert sum((site / name).stat().st_size for name in needed) < FIRST_PICTURE_MAX
+
+    shown = LINKED + "return linked.shown.map(({ run }) => run.point)"
+    click_first_point(driver)
+    assert "still loading" in wait(driver, f"return {NOTICE}")
+    chosen = driver.execute_script(LINKED + "return linked.chosen.map(({ point }) => point)")
+    assert driver.execute_script(shown) != chosen
+    leader(driver).click()
+
+    server.released.set()
+    wait(driver, "return player.session.changes.clicks.length")
+    wait(driver, LINKED + 'return linked.stage.place.ariaBusy === "false"')
+    assert "crashes" in " ".join(captions(driver))
+    assert driver.execute_script(shown) == chosen
+    assert driver.execute_script(f"return {NOTICE}") == ""
+
+    driver.get(f"{server.address}/scenarios/{CARDS[0].name}.html")
+    wait(driver, "return Boolean(card?.rows)")
+    assert server.requested.count(shared_core.ADDRESS) == 1
+    assert driver.get_log("browser") == []
+
+
+@pytest.mark.parametrize("is_truncated", [False, True])
+def test_a_page_without_its_core_plays_and_says_what_is_missing(site, driver, tmp_path, is_truncated):
+    if is_truncated:
+        (tmp_path / "_static").mkdir()
+        (tmp_path / shared_core.ADDRESS).write_text(cores.core_script()[:1000])
+    pretend(driver, 1280)
+    visit(driver, held(Path(shutil.copy(site / "index.html", tmp_path))))
+    assert "could not be loaded" in wait(driver, f"return {NOTICE}")
+    wait(driver, LINKED + "return pair?.transport.playing")
+    click_first_point(driver)
+    assert_storm_beside_calm(driver)
     go_to_cluster(driver)
-    assert "could not be loaded" in driver.find_element("css selector", ".dl-which").text
     wait(driver, "return player.transport.playing")
-    assert all("Failed to load" in entry["message"] for entry in driver.get_log("browser"))
+    leader(driver).click()
+    wait(driver, 'return player.$(".note").innerText.includes("could not be loaded")')
+    for entry in driver.get_log("browser"):
+        assert "Failed to load" in entry["message"] or shared_core.ADDRESS in entry["message"]
 
 
 def test_the_keyboard_crashes_the_leader_and_nothing_moves_unasked(site, driver):
@@ -392,7 +437,7 @@ def test_a_card_has_the_numbers_of_python_and_draws_a_missed_goal(site, driver, 
         drawn = chart.find_element("css selector", ".dl-measured text").get_attribute("textContent")
         assert float("".join(drawn.split())) == pytest.approx(value * card.factor(goal), rel=0.01)
         assert not crosses_label(chart)
-    assert weight(driver, page) < WEIGHT_MAX and overhang(driver) == 0
+    assert loaded_scripts(driver) == [(site / shared_core.ADDRESS).as_uri()] and overhang(driver) == 0
     assert serious(driver) == [] and driver.get_log("browser") == []
 
     chosen = winner(card)

@@ -73,7 +73,7 @@ function rowChecksum(values) {
 }
 
 /** @type {(held: Held) => Runs<SweepPoint>} */
-function heldRuns({ values, scenes, missing, stale, sweeps = [], points, window }) {
+export function heldRuns({ values, scenes, missing, stale, sweeps = [], points, window }) {
   return {
     async prepare() {
       const stage = await theStage();
@@ -119,12 +119,14 @@ export class SweepView {
     menus.onchange = () => this.draw().catch(({ message }) => remarks.replaceChildren(message));
   }
 
-  /** @param {SweepData} data */
-  async show(data) {
+  /**
+   * @param {SweepData} data
+   * @param {Runs<SweepPoint>} runs where the runs behind the points come from
+   */
+  async show(data, runs = data.held ? heldRuns(data.held) : kernelRuns(this.ask)) {
     const { linked } = this;
     const { curves } = data.charts[""];
     this.data = data;
-    const runs = data.held ? heldRuns(data.held) : kernelRuns(this.ask);
     linked.runs = data.why ? { ...runs, prepare: async () => data.why } : runs;
     linked.why = undefined;
     const panels = data.panels.map((_, k) => [...new Set(curves.flatMap(({ panel }) => panel[k] ?? []))]);
