@@ -90,6 +90,14 @@ def pytest_collection_finish():
     gc.set_threshold(10_000)
 
 
+def pytest_runtest_setup(item):
+    if item.get_closest_marker("page_core"):
+        from distlab._pages import cores
+
+        if not cores.available():
+            pytest.skip("no core for pages, see make page-core")
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
     outcome = yield

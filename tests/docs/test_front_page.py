@@ -28,7 +28,7 @@ import shared_core
 import sharing
 from card import cards
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.page_core]
 CARDS = cards()
 PLAYER = 'const { player, card } = document.querySelector(".scene");'
 LINKED = 'const linked = document.querySelector(".storm").view?.linked, pair = linked?.stage.player;'
@@ -52,8 +52,6 @@ HELD_FRAMES = """<script>{
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
-    if not cores.available():
-        pytest.skip("optional: this build has no core for pages")
     folder = tmp_path_factory.mktemp("site")
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("DISTLAB_SITE_URL", f"{SITE}/")
@@ -415,7 +413,6 @@ def winner(card):
 
 
 @pytest.mark.parametrize("card", CARDS, ids=repr)
-@pytest.mark.sampled(3)
 def test_a_card_has_the_numbers_of_python_and_draws_a_missed_goal(site, driver, card):
     page, is_phone = site / f"scenarios/{card.name}.html", CARDS.index(card) % 2
     pretend(driver, 390 if is_phone else 1200, dark=is_phone, still=True)

@@ -4,15 +4,14 @@ Python takes long to start, so one test follows a learner from the first click t
 """
 
 import json
-import os
 import shutil
 import sys
-from pathlib import Path
 
 import nbformat
 import pytest
 
 import jupyter_driving as lab
+import pyodide_build
 from accessibility import pretend
 from distlab._base import syllabus
 from distlab.lesson import _record
@@ -24,7 +23,7 @@ from making import ROOT
 sys.path.insert(0, str(ROOT / "site"))
 import lite
 
-pytestmark = [pytest.mark.browser, pytest.mark.release]
+pytestmark = [pytest.mark.browser, *pyodide_build.MARKS]
 LESSON = [
     'lesson = dl.lesson.start("queues", edition=1)',
     """guess = lesson.guess("What does the latency do?", outcomes={"up": "It grows", "down": "It falls"},
@@ -70,11 +69,8 @@ run.onIOPub = ({{content}}) => {{ said += content.text ?? content.evalue ?? ""; 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     pytest.importorskip("jupyterlite_pyodide_kernel")
-    pyodide = Path(os.environ.get("DISTLAB_PYODIDE") or ROOT / "build/browser/tests")
-    if not pyodide.is_dir():
-        pytest.skip("no Pyodide: see make pyodide-for-tests")
     folder = tmp_path_factory.mktemp("site")
-    lite.write(folder, pyodide)
+    lite.write(folder, pyodide_build.folder())
     return folder
 
 

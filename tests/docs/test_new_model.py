@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 import distlab
+from c_programs import library_errors
 from distlab import cli
 from distlab.cli import new_model
 from reader import commands, copy_of_sources, execute_lesson, follow
@@ -67,8 +68,11 @@ def keep_only_changes(copy: Path, folder: str) -> None:
                 path.unlink()
 
 
+@pytest.mark.sanitized
+@pytest.mark.timeout(1800)
 def test_in_a_checkout(tmp_path):
     """Objects that were built before are taken along: only what the new model touches is compiled."""
+    assert not library_errors("asan")
     copy = copy_of_sources(tmp_path)
     said = follow(commands(PAGE, "In a checkout of distlab"), copy, tmp_path, MAKEFLAGS="-j2")
     assert "messaging.mailbox last_retry_forgotten: theory.success_ratio" in said

@@ -27,7 +27,7 @@ python3 tools/lessons count notebooks
 python3 tools/generate
 python3 -m pytest -q -p no:xdist tests/notebooks/test_curriculum.py
 python3 -m pytest -q -p no:xdist tests/notebooks/test_open_lessons.py tests/notebooks/test_edits.py \\
-    --sample 0 -k {lesson}
+    --tier quick,ci,parts -k {lesson}
 """
 
 

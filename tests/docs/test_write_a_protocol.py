@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 import distlab
+from c_programs import library_errors
 from distlab import cli
 from distlab.cli import new_model
 from manual_pages import examples
@@ -36,7 +37,10 @@ def printed(checkout: Path, code: str) -> str:
     ).stdout
 
 
+@pytest.mark.sanitized
+@pytest.mark.timeout(1800)
 def test_in_a_checkout(tmp_path: Path) -> None:
+    assert not library_errors("asan")
     copy = copy_of_sources(tmp_path)
     said = follow(commands(PAGE, "Start with one that works"), copy, tmp_path, MAKEFLAGS="-j2")
     assert "replication.single_copy replies_early: linearizable" in said and "5 passed" in said

@@ -12,7 +12,6 @@ from scipy import stats
 SWEEPS = 40
 
 
-@pytest.mark.sampled(10)
 @pytest.mark.parametrize("name", covering.simulated())
 def test_the_intervals_of_a_model_cover(name):
     """The columns of a model miss together, so one model may be where a single column may: at 85 %."""
@@ -20,7 +19,6 @@ def test_the_intervals_of_a_model_cover(name):
         assert not found or np.mean([one.coverage for one in found]) >= 0.85, (case, covering.table(found))
 
 
-@pytest.mark.sampled(6, always=["station-0.98"])
 @pytest.mark.parametrize("load", covering.LOADS)
 @pytest.mark.parametrize("queue", ["station", "shard"])
 def test_a_queue_is_covered_or_warns(queue, load):

@@ -28,7 +28,6 @@ def test_the_example_is_no_flat_line(name):
         assert np.isfinite(found["low"][drawn]).all() and np.isfinite(found["high"][drawn]).all(), found
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize("name", [name for name in NAMES if name != "transactions.engine"])
 def test_the_defaults_have_settled(name):
     with warnings.catch_warnings(action="error"):

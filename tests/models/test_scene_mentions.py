@@ -31,7 +31,6 @@ def missing(scene: dl.Scene, narrow: bool = False) -> list[tuple[str, str]]:
     return found
 
 
-@pytest.mark.sampled(5)
 @pytest.mark.parametrize("name", [name for name in dl.models().names if designs.load(name)])
 def test_the_captions_of_a_default_run_name_what_is_drawn(name: str) -> None:
     with warnings.catch_warnings(action="ignore"):

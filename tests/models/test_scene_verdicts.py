@@ -44,14 +44,12 @@ def told(name: str, **params: object) -> str:
         return " ".join(moment.caption for moment in dl.run(name, **params).show().moments)
 
 
-@pytest.mark.sampled(3)
 @pytest.mark.parametrize("name", AT_LOAD)
 def test_a_queue_is_said_to_grow_only_above_its_capacity(name: str) -> None:
     assert "without end" in told(name, **AT_LOAD[name](1.5))
     assert "without end" not in told(name, **AT_LOAD[name](0.97))
 
 
-@pytest.mark.sampled(3)
 @pytest.mark.parametrize("seed", range(6))
 def test_without_a_closed_form_growth_is_told_from_the_queue(seed: int) -> None:
     assert "At this rate" in told(GRAPH, seed=seed, arrival_rate=160, timeout=100, **UNLIMITED)

@@ -73,7 +73,6 @@ def test_the_example_tells_its_story_in_a_small_page(name, tmp_path):
     assert os.path.getsize(scene.to_html(tmp_path / "scene.html", live=False)) < 300_000
 
 
-@pytest.mark.sampled(3)
 def test_each_option_of_the_example_plays(name):
     for control in designs.load(name)["example"].get("controls", []):
         for label, values in control["options"].items():
@@ -103,7 +102,6 @@ def check_frame(staged, time, narrow):
         assert actor["merged"] or actor["status"] == "absent" or (actor["status"] == "down") == down
 
 
-@pytest.mark.sampled(3)
 def test_random_settings_are_drawn_as_recorded_and_change_no_result(name):
     design, rng = designs.load(name), random.Random(SEED)
     for staged in variations(name, COUNT, seed=SEED):
@@ -140,7 +138,6 @@ def check_past(before, params, time):
     return after
 
 
-@pytest.mark.sampled(3)
 def test_a_click_leaves_the_past_as_it_was(name):
     design, rng = designs.load(name), random.Random(SEED)
     staged = Staged(name, design["example"].get("seed", 1), example(name))

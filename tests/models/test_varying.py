@@ -49,8 +49,6 @@ def differing(sweep, names):
     return [name for name, each in known.items() if not np.allclose(each, each[:1], rtol=1e-9, atol=1e-12)]
 
 
-@pytest.mark.slow
-@pytest.mark.sampled(4)
 @pytest.mark.parametrize("name", [m.name for m in dl.models() if not m.exact and m.name != "lab.probe"])
 def test_what_cannot_vary_is_the_same_in_all_runs(name):
     model = dl.models()[name]

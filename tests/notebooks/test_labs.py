@@ -80,7 +80,7 @@ def test_notebook(nursery, path, tmp_path):
         pytest.fail(faults, pytrace=False)
 
 
-@pytest.mark.sampled(len(NAMES))
+@pytest.mark.long_walk(every=len(NAMES))
 @every_name
 @every_lab
 def test_it_can_be_solved_in_several_ways(path, name, hidden):
@@ -97,7 +97,7 @@ def test_it_can_be_solved_in_several_ways(path, name, hidden):
         assert found.ok, f"{what}, hidden seed {seed}\n{found}"
 
 
-@pytest.mark.sampled(len(NAMES))
+@pytest.mark.long_walk(every=len(NAMES))
 @every_name
 @every_lab
 def test_other_seeds_find_the_same_threshold(path, name):
@@ -110,7 +110,6 @@ def test_other_seeds_find_the_same_threshold(path, name):
         assert statistics.median(votes) == tips
 
 
-@pytest.mark.sampled(8)
 @every_lab
 def test_a_neighbours_threshold_is_mostly_wrong(path):
     pairs = itertools.permutations([lab_of(path, name) for name in NAMES], 2)

@@ -120,7 +120,7 @@ def test_a_copy_of_each_kind_runs(nursery, name, tmp_path):
     check_copy(nursery, name, tmp_path)
 
 
-@pytest.mark.sampled(148)
+@pytest.mark.long_walk(every=19)
 @pytest.mark.parametrize("name", STUDENTS, ids=[Path(name).stem for name in STUDENTS])
 def test_every_copy_of_0_2_0_runs(nursery, name, tmp_path):
     check_copy(nursery, name, tmp_path)

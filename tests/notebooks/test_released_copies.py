@@ -51,6 +51,7 @@ def find_replaced_editions():
     return sorted(path for path in released if archives.digest_in(path) not in current_digests)
 
 
+@pytest.mark.long_walk(every=10)
 @pytest.mark.parametrize("path", find_replaced_editions())
 def test_a_released_copy_runs_and_the_grader_has_its_tasks(nursery, path, tmp_path):
     name = archives.lesson_in(path)

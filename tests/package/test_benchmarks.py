@@ -7,7 +7,6 @@ import pytest
 
 import distlab as dl
 from distlab._inputs import design as _design
-from distlab._live import parts
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "benchmarks"))
 harness = pytest.importorskip("harness", reason="optional: benchmarks are not here")
@@ -70,7 +69,7 @@ def test_a_benchmark_that_fails_is_named_after_the_others_have_run(monkeypatch, 
 
 
 @pytest.mark.browser
-@pytest.mark.skipif(not parts.available(), reason="optional: no core for pages, see make page-core")
+@pytest.mark.page_core
 def test_the_slider_of_a_figure_is_found_and_moved(driver):
     sliders = pytest.importorskip("sliders")
     figure = dl.explore("queueing.station", arrival_rate=[20, 50], servers=[1, 2], jobs=500, only_named=True)

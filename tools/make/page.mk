@@ -21,7 +21,7 @@ $(filter-out $(PAGE_COLD),$(PAGE_OBJECTS)): PAGE_FLAGS += -O2
 build/page/csrc/engine/base/memory.o: PAGE_FLAGS += -Dcalloc=page_calloc -Drealloc=page_realloc
 
 build/page/zig: | $(PAGE_NEEDS)
-	$(BIN)/pip install -q --disable-pip-version-check 'ziglang>=0.13'
+	$(BIN)/pip install -q --disable-pip-version-check $(if $(wildcard $(VENV)/.needs-test),$(PINNED)) 'ziglang>=0.13'
 	mkdir -p $(@D)
 	ln -sf "$$($(BIN)/python -c 'import ziglang; print(ziglang.__path__[0])')/zig" $@
 

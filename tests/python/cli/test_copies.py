@@ -98,7 +98,6 @@ def test_a_folder_of_0_2_0(note, tmp_path):
     assert (tmp_path / "earlier_files" / path).with_name("teach.md").read_text() == "edited"
 
 
-@pytest.mark.sampled(8)
 @pytest.mark.parametrize("name", [name for name in curriculum.assignments() if name.startswith("lab")])
 def test_the_answers_of_a_laboratory_are_right(name, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

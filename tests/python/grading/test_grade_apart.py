@@ -360,7 +360,7 @@ def has_rule(edition):
 
 
 @pytest.mark.parametrize("name", [one for one in _sources.lessons() if has_rule(editions.installed(one)[0])])
-@pytest.mark.sampled(55)
+@pytest.mark.long_walk(every=28)
 def test_the_answers_of_a_lesson_get_the_same_verdicts(name):
     lesson = installed.load(editions.installed(name)[0])
     for task in (task for task in lesson.tasks.values() if not task.fields()):

@@ -12,7 +12,7 @@ WITH_A_DRILL, WITH_A_POLICY = "L10.04", "L06.03"
 
 
 @pytest.mark.parametrize("name", _sources.lessons())
-@pytest.mark.sampled(73, always=[WITH_A_DRILL, WITH_A_POLICY])
+@pytest.mark.long_walk(every=37, also=[WITH_A_DRILL, WITH_A_POLICY])
 def test_the_key_is_right_and_its_wrong_answer_is_wrong(name, tmp_path, capsys):
     lesson, copies = installed.load(editions.known(name)[0]), {"right": Copy(name), "wrong": Copy(name)}
     assert lesson.tasks or lesson.drills or lesson.entry["size"] == "card"

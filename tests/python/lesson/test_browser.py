@@ -157,7 +157,6 @@ def test_a_slider_moves_the_number_and_the_picture_and_the_page_keeps_it(lab, br
 
 @pytest.mark.release
 @pytest.mark.parametrize("part", range(PARTS))
-@pytest.mark.sampled(4)
 def test_no_control_is_moved_by_being_shown(lab, browser, folder, part):
     """A front end rounds a value that does not fit its widget, and reports it like a reader's change."""
     path = folder / f"every_{part}.ipynb"
@@ -366,7 +365,7 @@ def guess(driver):
 
 @pytest.mark.release
 @pytest.mark.parametrize("name", lessons())
-@pytest.mark.sampled(49)
+@pytest.mark.long_walk(every=25)
 def test_lesson(lab, browser, folder, name):
     """As somebody sits before it: every cell runs, a guess opens the rest, its first slider moves."""
     opened(browser, lab, name)

@@ -68,7 +68,7 @@ def reader(kernel):
 
 
 @pytest.mark.parametrize("name", EVERY)
-@pytest.mark.sampled(144, always=FEW)
+@pytest.mark.long_walk(every=74, also=FEW)
 def test_a_lesson_is_finished_by_typing(reader, name):
     written = nbformat.read(_sources.folder() / _sources.lesson(name)["path"], 4).cells
     finish_by_typing(reader, [cell.source for cell in written if cell.cell_type == "code"])

@@ -9,14 +9,14 @@ from numpy.testing import assert_allclose, assert_array_equal
 
 import distlab as dl
 from distlab._base import units
-from distlab._live import parts, playground, spec
+from distlab._live import playground, spec
 from distlab._studies.explore.live import Live
 from distlab.lesson import _offline
 
 pytestmark = [
     pytest.mark.browser,
     pytest.mark.filterwarnings("ignore:.*no leader can stay elected"),
-    pytest.mark.skipif(not parts.available(), reason="optional: no core for pages, see make page-core"),
+    pytest.mark.page_core,
 ]
 GRAPH = dl.services.graph
 STORE = "name=api, calls=db; name=db, model=replication.leader_follower_store"

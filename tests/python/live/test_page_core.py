@@ -18,7 +18,7 @@ from distlab._live.spec import settings
 from distlab._studies.explore.live import Live
 from distlab.lesson import _offline
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.page_core]
 MODELS = [model for model in dl.models() if not model.name.startswith("lab.")]  # other tests register some
 SMALL = {"jobs": 2000, "keys": 20000, "duration": 3, "heal_time": 1, "warmup": 0, "calls": 500, "ops": 200}
 OWN = {"peak_memory"}  # pointers have four bytes there
@@ -30,8 +30,6 @@ OLD_LINK = (
 
 @pytest.fixture(scope="module")
 def pages(tmp_path_factory):
-    if not parts.available():
-        pytest.skip("optional: no core for pages, see make page-core")
     folder = tmp_path_factory.mktemp("pages")
     playground.write(folder, MODELS)
     return folder
@@ -303,8 +301,6 @@ def test_an_exported_lesson_holds_the_core_once_and_a_notebook_never(pages):
 
 
 def test_a_live_figure_follows_its_slider(driver, tmp_path):
-    if not parts.available():
-        pytest.skip("optional: no core for pages, see make page-core")
     figure = Live(
         "queueing.station", arrival_rate=[20, 50, 80], servers=[1, 2], jobs=2000, y="latency_mean", reps=4
     )
@@ -323,8 +319,6 @@ def test_a_live_figure_follows_its_slider(driver, tmp_path):
 
 
 def test_long_numbers_below_an_axis_stay_apart(driver, tmp_path):
-    if not parts.available():
-        pytest.skip("optional: no core for pages, see make page-core")
     rows = [10_000, 1_000_000, 100_000_000]
     figure = Live("clocks.id_generator", rows=rows, ids=1000, y="pages_dirtied", reps=2)
     path = tmp_path / "axis.html"

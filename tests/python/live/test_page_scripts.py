@@ -39,7 +39,7 @@ def test_a_bundle_has_each_module_once_and_keeps_a_mark_in_a_string(tmp_path):
 
 
 @pytest.mark.browser
-@pytest.mark.skipif(not cores.available(), reason="optional: no core for pages, see make page-core")
+@pytest.mark.page_core
 def test_one_core_serves_figures_scenes_and_the_stored_scenes_of_earlier_releases(driver, tmp_path):
     figure = Live(RAFT, nodes=[3, 5], duration=1, reps=2).page()
     body = figure + page.block(dl.show(RAFT)._payload(has_core=True))

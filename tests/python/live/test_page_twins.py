@@ -18,9 +18,7 @@ from distlab._histories import cycle, reading, timeline
 from distlab._live import catalogue, listing, parts
 
 pytestmark = pytest.mark.skipif(shutil.which("node") is None, reason="node is not installed")
-needs_core = pytest.mark.skipif(
-    not parts.available(), reason="optional: no core for pages, see make page-core"
-)
+needs_core = pytest.mark.page_core
 CORE = """
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";

@@ -12,12 +12,12 @@ import distlab as dl
 from accessibility import overhang, pretend, serious
 from distlab._base import units
 from distlab._inputs.model import find
-from distlab._live import catalogue, listing, parts, playground, scenes
+from distlab._live import catalogue, listing, playground, scenes
 from page_review import wait_for_charts
 
 pytestmark = [
     pytest.mark.browser,
-    pytest.mark.skipif(not parts.available(), reason="optional: no core for pages, see make page-core"),
+    pytest.mark.page_core,
 ]
 MODELS = [model for model in dl.models() if model.built_in]
 ROOT = "document.getElementById('playground')"
@@ -118,7 +118,6 @@ def test_a_chosen_opening_lies_on_a_curve_that_is_not_flat(name):
 
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.name)
-@pytest.mark.sampled(4)
 def test_every_model_opens_from_the_list_and_shows_the_number_of_python(reader, model):
     reader.value(f"{PAGE}.entryOf({model.name!r}).xs.splice(2)")  # whole curves would take 20 s more
     reader.clicks(f"[data-model='{model.name}']")

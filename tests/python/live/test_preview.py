@@ -9,7 +9,7 @@ from distlab._studies.explore.live import Live
 
 pytestmark = [
     pytest.mark.browser,
-    pytest.mark.skipif(not parts.available(), reason="optional: no core for pages, see make page-core"),
+    pytest.mark.page_core,
 ]
 MODEL, RATES = "queueing.station", [20, 50, 80]
 # Full answers wait in `held` until they are let go. Those of the preview are noted in `previews`.

@@ -6,16 +6,13 @@ import pytest
 
 import distlab as dl
 from accessibility import overhang, pretend, serious
-from distlab._pages import cores
 from distlab._stage import design
 from jupyter_driving import until
 from page_review import wait_for_charts
 from staging import example
 
 pytestmark = [pytest.mark.browser, pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")]
-with_core = pytest.mark.skipif(
-    not cores.available(), reason="optional: no core for pages, see make page-core"
-)
+with_core = pytest.mark.page_core
 VIEW = 'const host = document.querySelector(".distlab-linked"), linked = host.view?.linked;'
 
 
@@ -152,7 +149,6 @@ def test_a_page_without_a_core_plays_its_recordings(driver, tmp_path):
 
 
 @with_core
-@pytest.mark.sampled(11)
 @pytest.mark.parametrize("name", [name for name in dl.models().names if design.load(name)])
 def test_a_page_stages_a_setting_as_python_does(driver, tmp_path, name):
     sweep = dl.sweep(name, reps=2, **example(name))

@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
-from distlab._pages import cores
 from distlab._stage import design as designs
 from distlab._stage.page import block
 from distlab._stage.walk import Walk
@@ -29,9 +28,7 @@ const words = (host) => host.shadowRoot.querySelector(".words").textContent;
 const wait = () => (hosts.every((one) => one.player) ? arguments[0](hosts.map(words)) : setTimeout(wait, 10));
 wait();
 """
-needs_core = pytest.mark.skipif(
-    not cores.available(), reason="optional: no core for pages, see make page-core"
-)
+needs_core = pytest.mark.page_core
 
 
 class Page:
@@ -274,7 +271,6 @@ def test_a_link_of_version_1_opens_and_a_wrong_one_is_named(driver, raft, tmp_pa
 @needs_core
 @pytest.mark.parametrize("name", [name for name in dl.models().names if designs.load(name)])
 @pytest.mark.release
-@pytest.mark.sampled(4)
 def test_every_example_is_the_same_in_a_page_and_takes_a_click(driver, name, tmp_path):
     scene = dl.show(name)
     page = Page(driver, scene.to_html(tmp_path / "a.html"))

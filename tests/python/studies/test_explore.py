@@ -297,7 +297,6 @@ def again(line):
 
 
 @pytest.mark.parametrize("name", NAMES)
-@pytest.mark.sampled(6)
 def test_the_line_makes_what_is_seen(name, explore):
     """Curve and numbers, at defaults and at another setting: same rows, same keys, same numbers."""
     e = explore(name, points=3, reps=2)

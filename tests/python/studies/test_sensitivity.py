@@ -262,7 +262,6 @@ def rank_any(model):
 
 
 @pytest.mark.parametrize("name", [model.name for model in dl.models("queueing.")])
-@pytest.mark.sampled(2)
 def test_other_models(name):
     result = rank_any(dl.models()[name])
     rows = result.array
