@@ -31,9 +31,13 @@ static int64_t proceed(simulation *s, delivery d, int64_t from)
 {
     const unsigned parts = dlab_idempotent_consumer_next(s->p, &d.worker);
     const int64_t length = draw_step(s, &d, parts);
-    if (dlab_recording(s->ctx))
-        dlab_inbox_show_work(shown(s, d, dlab_timeline_done(s->timeline, node_of(d), from, 0)), parts);
-    return schedule_work(s, parts & CONSUMER_CHECK ? LOOKUP : STEP, d, from, length);
+    const int64_t end = schedule_work(s, parts & CONSUMER_CHECK ? LOOKUP : STEP, d, from, length);
+    if (dlab_recording(s->ctx)) {
+        /* A paused instance can crash before it resumes, which ends the step before it would begin. */
+        const int64_t resumes = dlab_timeline_done(s->timeline, node_of(d), from, 0);
+        dlab_inbox_show_work(shown(s, d, resumes < end ? resumes : end), parts);
+    }
+    return end;
 }
 
 static void deliver(simulation *s, uint32_t i, int64_t time)
