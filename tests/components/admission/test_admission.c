@@ -160,6 +160,34 @@ static void a_busy_interval_is_sampled_evenly(void **state)
     assert_in_range(c.samples[DLAB_BULKHEAD_SAMPLES / 2], 3700, 6300);
 }
 
+/* Algorithm R keeps latency number n with the probability SAMPLES / n, in the place of exactly one other.
+ * The reservoir is refilled each time, so that the first call beyond its size is seen many times. */
+static void a_full_reservoir_replaces_one_sample_or_none(void **state)
+{
+    (void)state;
+    enum { SAMPLES = DLAB_BULKHEAD_SAMPLES, SKIPS_EXPECTED = 100 };
+    dlab_compartment c = compartment(DLAB_BULKHEAD_GRADIENT);
+    while (c.deferred > 0) saturated_call(&c, MS, true);
+    now += 50 * MS; /* the calls below begin after the probe, and end within its first interval */
+    int skipped = 0;
+    for (int trial = 0; trial < SKIPS_EXPECTED * (SAMPLES + 1); trial++) {
+        for (int i = 0; i < SAMPLES; i++) c.samples[i] = 2 * (i + 1);
+        c.seen = SAMPLES;
+        c.calls = 1;
+        const int64_t odd_latency = 2 * (trial % (SAMPLES + 1)) + 1;
+        dlab_compartment_leave(&c, now, now - odd_latency, true, &rng);
+        int copies = 0;
+        bool is_sorted = true;
+        for (int i = 0; i < SAMPLES; i++) {
+            copies += c.samples[i] == odd_latency;
+            if (i > 0 && c.samples[i - 1] >= c.samples[i]) is_sorted = false;
+        }
+        assert_true(is_sorted);
+        skipped += copies == 0;
+    }
+    assert_in_range(skipped, SKIPS_EXPECTED - 40, SKIPS_EXPECTED + 40); /* four standard deviations */
+}
+
 static void low_priority_is_rejected_first_and_rejections_are_paid_once(void **state)
 {
     (void)state;
@@ -272,6 +300,7 @@ int main(void)
         TEST(gradient_finds_the_workers_and_probes_at_three),
         TEST(gradient_measures_again_when_it_is_stuck_at_the_minimum),
         TEST(a_busy_interval_is_sampled_evenly),
+        TEST(a_full_reservoir_replaces_one_sample_or_none),
         TEST(low_priority_is_rejected_first_and_rejections_are_paid_once),
         TEST(codel_drops_with_the_square_of_time),
         TEST(throttles_settle_at_their_fixed_points),
