@@ -8,6 +8,9 @@ tests/models/fingerprints.c prints. A recorded result may change
 only if it was wrong, so --record refuses to change one unless CHANGELOG.md names the model under
 "Different results". New models, cases, metrics and tables need no such line. A new column of a table changes
 the hash of that table, and does need one.
+
+Beside it, combinations.txt holds runs that combine many settings; see tests/properties/combinations. It is
+compared and recorded with the fingerprints, under the same rule.
 """
 
 from __future__ import annotations
@@ -22,6 +25,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "properties"))
+
+from combinations import record as combinations
 
 import distlab as dl
 from ports.compare import cases_of, compare
@@ -72,21 +78,30 @@ def explained(changelog: str) -> set[str]:
     return set(re.findall(r"`([a-z]+\.[a-z_]+)`", section))
 
 
+def ask_for_explanation(model: str) -> str:
+    """What to do before changed results can be recorded."""
+    return f'results of `{model}` changed: say why in CHANGELOG.md, under "Unreleased", "Different results"'
+
+
 def record(model: str, output: str, changelog: str, folder: Path = RECORD) -> list[str]:
     """Write the file of a model if it differs by more than rounding; or return why that is refused."""
     found = compare(recorded(model, folder), output)
     if failed := errors(output):
         return [*failed, "tests/models/fingerprint_cases.h has to say what else such a value needs"]
     if found.changed and model not in explained(changelog):
-        return [
-            str(found),
-            f'results of `{model}` changed: say why in CHANGELOG.md, under "Unreleased", "Different results"',
-        ]
+        return [str(found), ask_for_explanation(model)]
     if found.wrong:
         lines = [line.partition("\t")[2] + "\n" for line in output.splitlines()]
         path_of(model, folder).parent.mkdir(parents=True, exist_ok=True)
         path_of(model, folder).write_text("".join(lines), encoding="utf-8", newline="\n")
         print(f"{model}: recorded {len(found.changed)} changed cases and {len(found.added)} with additions")
+    return []
+
+
+def record_combinations(model: str, changelog: str, folder: Path = RECORD) -> list[str]:
+    """Renew the combinations of a model; or return why that is refused."""
+    if forbidden := combinations.renew(dl.Model(model), model in explained(changelog), folder):
+        return [combinations.describe(forbidden), ask_for_explanation(model)]
     return []
 
 
@@ -106,8 +121,12 @@ def main() -> int:
         for name, output in zip(names, pool.map(lambda name: computed(program, name), names), strict=True):
             if args.record:
                 complaints += record(name, output, changelog)
-            elif (found := compare(recorded(name), output)).wrong:
+                complaints += record_combinations(name, changelog)
+                continue
+            if (found := compare(recorded(name), output)).wrong:
                 complaints.append(str(found))
+            if differences := combinations.find_differences(dl.Model(name)):
+                complaints.append(combinations.describe(differences))
     print("\n".join(complaints) or f"the record of {len(names)} models is up to date")
     return int(bool(complaints))
 
