@@ -10,7 +10,8 @@ LAG_MAX = 0.1
 REPLICA_DELAY = 0.01
 RETURNS_AT = 0.5
 CLUSTER = {
-    "brokers": 3,
+    "brokers": 2,
+    "replication_factor": 2,  # a lone leader moves the watermark at once, so rejoining takes time
     "partitions": 1,
     "acks": "all",
     "min_insync": 1,
