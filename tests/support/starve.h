@@ -37,7 +37,7 @@ static bool refused_in_a_child(const dlab_memory *memory)
 #define MADE_TO_FAIL(memory) ((memory)->fail_at == (memory)->allocations || refused_in_a_child(memory))
 #include "engine/base/memory.c"
 
-#ifdef __SANITIZE_ADDRESS__
+#if DLAB_POISONING
 size_t __sanitizer_get_current_allocated_bytes(void);
 static size_t bytes_in_use(void) { return __sanitizer_get_current_allocated_bytes(); }
 #else

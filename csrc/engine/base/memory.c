@@ -2,9 +2,13 @@
  *
  * The budget is charged with what is handed out, not with what lies in chunks: a worker that kept large
  * chunks from an earlier row must accept and refuse exactly what a fresh worker does, or the number of
- * threads would change results. Chunks double in size, so they cost at most about twice what was asked. */
+ * threads would change results. Chunks double in size, so they cost at most about twice what was asked.
+ *
+ * Under AddressSanitizer, only the bytes that were asked for are accessible. Chunks and blocks are both
+ * DLAB_SPACING times as large, so the same blocks fit in a chunk, and the count of requests is the same. */
 #include <distlab/memory.h>
 
+#include "engine/base/spaced.h"
 #include "engine/containers/rows.h"
 
 #include <inttypes.h>
@@ -22,10 +26,11 @@ enum {
     CHUNK_LAZY = 1024 * 1024,     /* from this size on, untouched pages are worth saving */
     HUGE_FROM = 4 * 1024 * 1024,
     SMALL_PAGE = 4096, /* with larger pages, the system rejects the advice for huge ones */
+    HEADER_GAP = DLAB_POISONING ? LINE : 0, /* between the header of a chunk and its first block */
     ROWS_FIRST = 16
 };
 
-/* A chunk's bytes follow its header, from the next cache line on. */
+/* A chunk's bytes follow its header, from the next cache line on. Its sizes include the gaps. */
 typedef struct dlab_chunk {
     struct dlab_chunk *next;
     char *bytes;
@@ -92,16 +97,18 @@ static chunk *make_chunk(dlab_arena *arena, size_t size, bool zeroed, dlab_error
 {
     size_t space = CHUNK_FIRST;
     for (const chunk *c = arena->first; c != NULL && space < CHUNK_MAX; c = c->next) space *= 2;
+    space *= DLAB_SPACING;
     if (space < size) space = size;
     size_t total;
-    if (__builtin_add_overflow(space, sizeof(chunk) + LINE, &total)) return refused(size, err);
+    if (__builtin_add_overflow(space, sizeof(chunk) + HEADER_GAP + LINE, &total)) return refused(size, err);
     if (!allowed(arena->memory, 0, err)) return NULL;
-    const bool lazy = space >= CHUNK_LAZY && (zeroed || space > size);
+    const bool lazy = space >= CHUNK_LAZY * DLAB_SPACING && (zeroed || space > size);
     chunk *const c = in_huge_pages(lazy ? calloc(1, total) : malloc(total), total);
     if (c == NULL) return refused(total, err);
     *c = (chunk){ .size = space, .dirty = lazy ? 0 : space };
     char *const after = (char *)(c + 1);
-    c->bytes = after + (LINE - (uintptr_t)after % LINE) % LINE;
+    c->bytes = after + HEADER_GAP + (LINE - (uintptr_t)after % LINE) % LINE;
+    dlab_poison(after, total - sizeof(chunk));
     return c;
 }
 
@@ -137,13 +144,15 @@ static inline void *hand_out(dlab_arena *arena, size_t count, size_t size, bool 
     }
     bytes = rounded(bytes);
     if (!allowed(arena->memory, bytes, err)) return NULL;
-    chunk *const c = find_chunk(arena, bytes, zeroed, err);
+    chunk *const c = find_chunk(arena, bytes * DLAB_SPACING, zeroed, err);
     if (c == NULL) return NULL;
     char *const out = c->bytes + c->used;
     const size_t end = c->used + bytes < c->dirty ? c->used + bytes : c->dirty;
     const size_t start = c->used > c->clean ? c->used : c->clean;
+    dlab_unpoison(out, bytes);
     if (zeroed && start < end) memset(c->bytes + start, 0, end - start);
-    c->used += bytes;
+    dlab_poison(out + count * size, bytes - count * size);
+    c->used += bytes * DLAB_SPACING;
     if (c->dirty < c->used) c->dirty = c->used;
     arena->memory->used += bytes;
     note_peak(arena->memory);
@@ -160,11 +169,49 @@ void *dlab_arena_take(dlab_arena *arena, size_t count, size_t size, dlab_error *
     return hand_out(arena, count, size, false, err);
 }
 
+/* Poison the gaps behind the first `count` items of a spaced array. */
+static void poison_gaps(char *items, size_t count, size_t size)
+{
+    for (size_t k = 0; DLAB_POISONING && k < count; k++)
+        dlab_poison(dlab_spaced_at(items, k * size) + size, size);
+}
+
+void *dlab_arena_alloc_spaced(dlab_arena *arena, size_t count, size_t size, dlab_error *err)
+{
+    char *const items = dlab_arena_alloc(arena, count, size, err);
+    if (!DLAB_POISONING || items == NULL) return items;
+
+    /* The items spread out over the gap behind the block. */
+    const size_t bytes = count * size;
+    dlab_unpoison(items + bytes, bytes);
+    memset(items + bytes, 0, bytes);
+    poison_gaps(items, count, size);
+    return items;
+}
+
+void dlab_arena_retire(const dlab_arena *arena, const void *start, size_t size)
+{
+    for (const chunk *c = arena->first; DLAB_POISONING && c != NULL; c = c->next)
+        if ((uintptr_t)start - (uintptr_t)c->bytes < c->used) dlab_poison(start, size);
+}
+
+/* Zero the gap behind `bytes` cleared bytes, because a block of the next run may lie there. Returns the size of
+ * the gap, which is 0 without the sanitizer, or if these bytes are only the front of their block. */
+static size_t clear_gap(char *block, size_t bytes)
+{
+    if (!DLAB_POISONING || !dlab_is_poisoned(block + bytes)) return 0;
+    dlab_unpoison(block + bytes, bytes);
+    memset(block + bytes, 0, bytes);
+    dlab_poison(block + bytes, bytes);
+    return bytes;
+}
+
 void dlab_arena_cleared(dlab_arena *arena, const void *start, size_t size)
 {
     for (chunk *c = arena->first; c != NULL; c = c->next)
         if ((const char *)start == c->bytes + c->cleared && c->cleared < c->used) {
-            c->cleared += rounded(size);
+            const size_t gap = clear_gap(c->bytes + c->cleared, rounded(size));
+            c->cleared += rounded(size) + gap;
             return;
         }
 }
@@ -172,7 +219,8 @@ void dlab_arena_cleared(dlab_arena *arena, const void *start, size_t size)
 void dlab_arena_reset(dlab_arena *arena)
 {
     for (chunk *c = arena->first; c != NULL; c = c->next) {
-        arena->memory->used -= c->used;
+        dlab_poison(c->bytes, c->used);
+        arena->memory->used -= c->used / DLAB_SPACING;
         c->used = 0;
         c->clean = c->cleared;
         c->cleared = 0;
@@ -204,16 +252,33 @@ void dlab_arena_free(dlab_arena *arena)
     arena->current = NULL;
 }
 
-void *dlab_memory_realloc(dlab_memory *memory, void *old, size_t old_size, size_t size, dlab_error *err)
+/* Resize a block to `spacing` times `size` bytes, of which `size` are charged. */
+static inline void *resize_block(dlab_memory *memory, void *old, size_t old_size, size_t size, size_t spacing,
+                                 dlab_error *err)
 {
     if (!allowed(memory, size > old_size ? size - old_size : 0, err)) return NULL;
     if (size > PTRDIFF_MAX) return refused(size, err);
-    void *const out = realloc(old, size == 0 ? 1 : size);
+    void *const out = realloc(old, size == 0 ? 1 : size * spacing);
     if (out == NULL) return refused(size, err);
     memory->used += size;
     memory->used -= old_size;
     note_peak(memory);
     return in_huge_pages(out, size);
+}
+
+void *dlab_memory_realloc(dlab_memory *memory, void *old, size_t old_size, size_t size, dlab_error *err)
+{
+    return resize_block(memory, old, old_size, size, 1, err);
+}
+
+void *dlab_memory_grow_spaced(dlab_memory *memory, void *old, size_t old_count, size_t count, size_t size,
+                              dlab_error *err)
+{
+    char *const items = resize_block(memory, old, old_count * size, count * size, DLAB_SPACING, err);
+    if (items == NULL) return NULL;
+    poison_gaps(items, old_count, size);
+    dlab_poison(dlab_spaced_at(items, old_count * size), (count - old_count) * size * DLAB_SPACING);
+    return items;
 }
 
 void *dlab_memory_zeroed(dlab_memory *memory, size_t size, dlab_error *err)

@@ -60,6 +60,7 @@ static inline int dlab_delay_grow(dlab_delay_queue *q, size_t size, dlab_arena *
     void *larger = dlab_arena_alloc(arena, 2 * capacity, size, err);
     if (larger == NULL) return err->code;
     dlab_ring_unwrap(larger, q->items, q->head & q->mask, count, capacity, size);
+    if (DLAB_POISONING) dlab_arena_retire(arena, q->items, capacity * size);
     *q = (dlab_delay_queue){ .first = q->first, .items = larger, .tail = count, .mask = 2 * capacity - 1 };
     return DLAB_OK;
 }

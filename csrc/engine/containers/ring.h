@@ -6,6 +6,8 @@
 
 #include <distlab/memory.h>
 
+#include "engine/base/spaced.h"
+
 #define DLAB_RING(type)                \
     struct {                           \
         type *items;                   \
@@ -60,8 +62,11 @@ static inline void dlab_ring_unwrap(void *to, const void *items, size_t first, s
         if (__builtin_expect((ring)->count == (ring)->capacity, 0)) {                              \
             const size_t doubled_ = (ring)->capacity > 0 ? 2 * (ring)->capacity : (size_t)(least); \
             void *larger_ = dlab_arena_alloc(arena, doubled_, sizeof *(ring)->items, err);         \
+            const void *const old_ = (ring)->items;                                                \
             if (larger_ == NULL) code_ = (err)->code;                                              \
             else dlab_ring_move(ring, larger_, doubled_);                                          \
+            if (DLAB_POISONING && larger_ != NULL)                                                 \
+                dlab_arena_retire(arena, old_, (ring)->count * sizeof *(ring)->items);             \
         }                                                                                          \
         code_;                                                                                     \
     })

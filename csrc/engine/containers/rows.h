@@ -7,6 +7,8 @@
 #define DISTLAB_CONTAINERS_ROWS_H
 #include <distlab/memory.h>
 
+#include "engine/base/spaced.h"
+
 #define DLAB_TYPED_ROWS(type)   \
     struct {                    \
         type *rows;             \
@@ -62,12 +64,14 @@
     } while (0)
 
 /* Copy `count` rows to a new block of an arena, with space for `capacity` rows and zeros behind the copies.
- * The old block stays until the arena is reset. On failure the result is NULL, with the error set. */
+ * The old rows must not be used again, but stay charged until the arena is reset. On failure they stay valid,
+ * and the result is NULL, with the error set. */
 static inline void *dlab_rows_enlarge(const void *rows, size_t count, size_t capacity, size_t row_size,
                                       dlab_arena *arena, dlab_error *err)
 {
     void *larger = dlab_arena_alloc(arena, capacity, row_size, err);
     if (larger != NULL && count > 0) __builtin_memcpy(larger, rows, count * row_size);
+    if (DLAB_POISONING && larger != NULL) dlab_arena_retire(arena, rows, count * row_size);
     return larger;
 }
 

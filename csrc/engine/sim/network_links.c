@@ -41,12 +41,14 @@ enum { PAIRS_FIRST = 512 };
 #define HASH_OF(owner, slot) dlab_hash_mix((slot)->nodes)
 DLAB_DEFINE_INDEX(pair_index, pair_slot, const void *, uint32_t, IS_USED, HAS_NODES, HASH_OF);
 
-/* Double an array that has an element for each link, if it exists. */
+/* Double an array that has an element for each link, if it exists. On failure the result is the old
+ * array, with the error set. */
 static void *doubled(const dlab_net *net, void *array, size_t size)
 {
     const size_t count = net->link_capacity;
     if (array == NULL) return NULL;
-    return dlab_rows_enlarge(array, count, 2 * count, size, &net->ctx->arena, &net->ctx->err);
+    void *larger = dlab_rows_enlarge(array, count, 2 * count, size, &net->ctx->arena, &net->ctx->err);
+    return larger != NULL ? larger : array;
 }
 
 static int grow(struct dlab_link_pairs *x)
@@ -54,18 +56,15 @@ static int grow(struct dlab_link_pairs *x)
     dlab_net *net = x->net;
     dlab_ctx *ctx = net->ctx;
     const size_t capacity = 2 * (size_t)x->capacity;
-    dlab_link *links = doubled(net, net->links, sizeof *links);
-    dlab_link_chances *chances = doubled(net, net->chances, sizeof *chances);
-    dlab_link_trouble *troubles = doubled(net, net->troubles, sizeof *troubles);
+    net->links = doubled(net, net->links, sizeof *net->links);
+    net->chances = doubled(net, net->chances, sizeof *net->chances);
+    net->troubles = doubled(net, net->troubles, sizeof *net->troubles);
     pair *pairs = dlab_rows_enlarge(x->pairs, x->count, capacity, sizeof *pairs, &ctx->arena, &ctx->err);
+    if (pairs != NULL) x->pairs = pairs;
     pair_slot *slots = dlab_alloc(ctx, 2 * capacity, sizeof *slots);
     if (ctx->err.code) return ctx->err.code;
     pair_index_rehash(NULL, x->slots, capacity, slots, 2 * capacity);
-    net->links = links;
-    net->chances = chances;
-    net->troubles = troubles;
     net->link_capacity = 2 * capacity;
-    x->pairs = pairs;
     x->slots = slots;
     x->capacity = (uint32_t)capacity;
     return DLAB_OK;

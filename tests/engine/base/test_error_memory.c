@@ -12,6 +12,8 @@
 #include <distlab/error.h>
 #include <distlab/memory.h>
 
+#include "engine/base/spaced.h"
+
 static void the_first_error_wins(void **state)
 {
     (void)state;
@@ -131,9 +133,11 @@ static void the_rest_of_a_chunk_that_began_without_zeroing_is_zeroed(void **stat
     dlab_arena arena = { .memory = &memory };
     unsigned char *taken = dlab_arena_take(&arena, SIZE, 1, NULL);
     assert_non_null(taken);
-    memset(taken + SIZE, 0xff, SIZE); /* what malloc may have left there */
+    unsigned char *const behind = taken + SIZE * DLAB_SPACING;
+    dlab_unpoison(behind, SIZE);
+    memset(behind, 0xff, SIZE); /* what malloc may have left there */
     const unsigned char *rest = dlab_arena_alloc(&arena, SIZE, 1, NULL);
-    assert_ptr_equal(rest, taken + SIZE);
+    assert_ptr_equal(rest, behind);
     for (size_t i = 0; i < SIZE; i++) assert_int_equal(rest[i], 0);
     dlab_arena_free(&arena);
 }

@@ -47,8 +47,10 @@ bool dlab_group_reserve(const dlab_group *g, uint32_t c, uint32_t count)
     const uint32_t words = (uint32_t)dlab_marks_words(capacity);
     dlab_group_cursor *cursors =
         dlab_rows_enlarge(h->cursors, h->capacity, capacity, sizeof *cursors, &ctx->arena, &ctx->err);
+    if (cursors == NULL) return false;
+    h->cursors = cursors;
     uint64_t *marks = dlab_alloc(ctx, DLAB_CURSOR_MARKS * words, sizeof *marks);
-    if (cursors == NULL || marks == NULL) return false;
+    if (marks == NULL) return false;
     *h = (dlab_group_holding){ cursors, marks, capacity, words };
     return true;
 }
