@@ -63,11 +63,13 @@ static __attribute__((noinline)) bool push_new_chunk(dlab_scheduler *s, dlab_ent
     dlab_far *f = &s->far;
     uint32_t at = f->free_chunk;
     if (at != NONE) {
+        dlab_unpoison_object(&f->chunks[at]);
         f->free_chunk = f->chunks[at].next;
     } else {
         if (!grow32(s, &f->chunks, &f->chunk_capacity, (size_t)f->chunk_count + 1, sizeof *f->chunks))
             return false;
         at = f->chunk_count++;
+        dlab_unpoison_object(&f->chunks[at]);
     }
     f->chunks[at].next = *head;
     f->chunks[at].count = 1;
@@ -147,6 +149,7 @@ static __attribute__((noinline)) void empty_buckets(dlab_far *f, size_t to)
         for (uint32_t at = f->heads[b]; at != NONE; at = f->chunks[at].next)
             for (uint32_t i = 0; i < f->chunks[at].count; i++, f->in_buckets--)
                 f->rest[to++] = f->chunks[at].entries[i];
+    dlab_poison(f->chunks, f->chunk_count * sizeof *f->chunks);
     f->buckets = f->current = f->chunk_count = 0;
     f->free_chunk = NONE;
     f->end = f->near_end;
@@ -261,6 +264,7 @@ static inline __attribute__((always_inline)) size_t gather(dlab_scheduler *s, dl
             n += live;
             counts[part_of(entry, start, shift)] += live;
         }
+        dlab_poison_from(chunk, entries);
     } while ((at = chunk->next) != NONE);
     chunk->next = f->free_chunk;
     f->free_chunk = f->heads[f->current];
@@ -347,6 +351,7 @@ void dlab_far_compact(dlab_scheduler *s)
             *link = chunk->next;
             f->chunks[empty].next = f->free_chunk;
             f->free_chunk = empty;
+            dlab_poison_from(chunk, entries);
         }
     }
 }
@@ -360,7 +365,7 @@ int dlab_far_copy(dlab_scheduler *to, const dlab_scheduler *from)
         !grow(to, &f->rest, &f->rest_capacity, g->rest_count, sizeof *f->rest))
         return to->err->code;
     if (g->buckets > 0) memcpy(f->heads, g->heads, g->buckets * sizeof *f->heads);
-    if (g->chunk_count > 0) memcpy(f->chunks, g->chunks, g->chunk_count * sizeof *f->chunks);
+    if (g->chunk_count > 0) dlab_copy_with_poison(f->chunks, g->chunks, g->chunk_count * sizeof *f->chunks);
     if (g->rest_count > 0) memcpy(f->rest, g->rest, g->rest_count * sizeof *f->rest);
     const dlab_far own = *f;
     *f = *g;

@@ -3,6 +3,8 @@
 #define DISTLAB_SIM_FAR_H
 #include <distlab/scheduler.h>
 
+#include "engine/base/poison.h"
+
 #define DLAB_SLOT_MASK ((UINT64_C(1) << DLAB_SLOT_BITS) - 1)
 
 static inline int64_t dlab_time_of(dlab_entry entry) { return (int64_t)(uint64_t)(entry >> 64); }

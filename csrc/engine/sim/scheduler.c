@@ -413,6 +413,6 @@ int dlab_scheduler_copy(dlab_scheduler *to, const dlab_scheduler *from)
     to->memory = memory;
     to->err = err;
     memcpy(e + from->head, from->entries + from->head, (from->tail - from->head) * sizeof *e);
-    memcpy(p, from->slots, from->slot_count * sizeof *p);
+    dlab_copy_with_poison(p, from->slots, from->slot_count * sizeof *p);
     return dlab_far_copy(to, from);
 }

@@ -77,6 +77,7 @@ static inline void dlab_release(dlab_scheduler *s, uint64_t slot)
 {
     s->slots[slot].word = 0;
     s->slots[slot].a = s->free_slot;
+    dlab_poison_from(&s->slots[slot], kind); /* stale handles and entries still read `word` */
     s->free_slot = (uint32_t)slot;
     s->live--;
 }
@@ -97,8 +98,12 @@ static inline dlab_handle dlab_schedule_inline(dlab_scheduler *s, int64_t time, 
 {
     uint32_t slot = s->free_slot;
     if (!dlab_may_schedule(s, time)) return (dlab_handle){ 0 };
-    if (slot != DLAB_NO_SLOT) s->free_slot = (uint32_t)s->slots[slot].a;
-    else if ((slot = dlab_scheduler_new_slot(s)) == DLAB_NO_SLOT) return (dlab_handle){ 0 };
+    if (slot != DLAB_NO_SLOT) {
+        dlab_unpoison_object(&s->slots[slot]);
+        s->free_slot = (uint32_t)s->slots[slot].a;
+    } else if ((slot = dlab_scheduler_new_slot(s)) == DLAB_NO_SLOT) {
+        return (dlab_handle){ 0 };
+    }
     const uint64_t word = (uint64_t)(priority & 15u) << (DLAB_SLOT_BITS + DLAB_SEQUENCE_BITS) |
                           ++s->sequence << DLAB_SLOT_BITS | slot;
     s->slots[slot] = (dlab_slot){ .word = word, .kind = kind, .node = node, .a = a, .b = b };

@@ -7,16 +7,33 @@
 #include "engine/sim/network_links.h"
 #include "engine/sim/world_deliveries.h"
 
+/* The capacity to which a full array grows; 0, with an error that names `what`, if it is `most` already. */
+static uint32_t next_capacity(dlab_world *w, uint32_t capacity, uint32_t most, const char *what)
+{
+    if (capacity >= most) {
+        (void)dlab_fail(&w->ctx->err, DLAB_ELIMIT, "more than %u %s at once", most, what);
+        return 0;
+    }
+    return capacity < 32 ? 64 : 2 * capacity;
+}
+
 void *dlab_world_grow(dlab_world *w, void *old, uint32_t *capacity, size_t size, uint32_t most,
                       const char *what)
 {
-    if (*capacity >= most) {
-        (void)dlab_fail(&w->ctx->err, DLAB_ELIMIT, "more than %u %s at once", most, what);
-        return NULL;
-    }
-    const uint32_t wanted = *capacity < 32 ? 64 : 2 * *capacity;
+    const uint32_t wanted = next_capacity(w, *capacity, most, what);
+    if (wanted == 0) return NULL;
     void *more =
         dlab_memory_realloc(w->ctx->arena.memory, old, *capacity * size, wanted * size, &w->ctx->err);
+    if (more != NULL) *capacity = wanted;
+    return more;
+}
+
+void *dlab_world_grow_messages(dlab_world *w, void *old, uint32_t *capacity, size_t stride)
+{
+    const uint32_t wanted = next_capacity(w, *capacity, DLAB_FLIGHTS_MAX, "messages on their way");
+    if (wanted == 0) return NULL;
+    void *more = dlab_memory_grow_spaced(w->ctx->arena.memory, old, *capacity, wanted, stride / DLAB_SPACING,
+                                         &w->ctx->err);
     if (more != NULL) *capacity = wanted;
     return more;
 }

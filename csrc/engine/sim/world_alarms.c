@@ -41,6 +41,12 @@ static inline uint32_t *link_to(const dlab_world *w, const dlab_alarm *a)
     return find(w, a->node, a->timer, a->ticket);
 }
 
+/* Poison a free slot, except for `ticket`, which says that it is free, and the heads of its two chains. */
+static inline void poison_alarm(dlab_alarm *alarm)
+{
+    dlab_poison(&alarm->local, offsetof(dlab_alarm, heads) - offsetof(dlab_alarm, local));
+}
+
 /* Double the number of slots and chains. It is called only when all slots are in use. */
 static __attribute__((noinline)) int grow(dlab_world *w)
 {
@@ -52,6 +58,7 @@ static __attribute__((noinline)) int grow(dlab_world *w)
     for (uint32_t k = w->alarm_capacity; k-- > before;) {
         more[k] = (dlab_alarm){ .next = w->free_alarm };
         w->free_alarm = k;
+        poison_alarm(&more[k]);
     }
     for (uint32_t k = 0; k < w->alarm_capacity; k++) more[k].heads[0] = more[k].heads[1] = DLAB_NONE;
     for (uint32_t k = 0; k < before; k++) {
@@ -82,6 +89,7 @@ static inline void release(dlab_world *w, uint32_t *link)
     a->next = w->free_alarm;
     w->free_alarm = slot;
     if (a->handle.word != 0) unplan(w, a);
+    poison_alarm(a);
 }
 
 int dlab_world_set_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t ticket, int64_t local)
@@ -95,6 +103,7 @@ int dlab_world_set_alarm(dlab_world *w, uint32_t node, uint32_t timer, uint64_t 
         /* Not a free list of pool.h, which ends with 0: `next` also links the chains, and ends with
          * DLAB_NONE. */
         *link = w->free_alarm;
+        dlab_unpoison_object(a);
         w->free_alarm = a->next;
         a->next = DLAB_NONE;
         a->ticket = ticket;

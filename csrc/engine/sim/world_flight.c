@@ -1,5 +1,6 @@
 /* Messages in flight (see world.h). Each has a slot in one array. A short body is at the end of the slot, and
- * a long one in a second array, whose free slots begin with the number of the next. */
+ * a long one in a second array, whose free slots begin with the number of the next. Both arrays are
+ * spaced (see spaced.h), and `flight_size` and `body_size` include the gap behind a slot. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,28 +12,30 @@ static size_t padded(size_t bytes) { return (bytes + 15u) & ~(size_t)15u; }
 void dlab_world_open_flights(dlab_world *w)
 {
     const size_t body = w->core->body_max < DLAB_SHORT_BODY_MAX ? w->core->body_max : DLAB_SHORT_BODY_MAX;
-    w->flight_size =
-        padded(sizeof(dlab_flight) + (body > 0 && body < DLAB_BODY_BLOCK ? DLAB_BODY_BLOCK : body));
-    w->body_size = padded(w->core->body_max);
+    w->flight_size = DLAB_SPACING * padded(sizeof(dlab_flight) +
+                                           (body > 0 && body < DLAB_BODY_BLOCK ? DLAB_BODY_BLOCK : body));
+    w->body_size = DLAB_SPACING * padded(w->core->body_max);
     w->free_flight = w->free_body = DLAB_NONE;
 }
 
 void dlab_world_close_flights(dlab_world *w)
 {
     dlab_memory *memory = w->ctx->arena.memory;
-    if (w->flights != NULL) dlab_memory_free(memory, w->flights, w->flight_capacity * w->flight_size);
-    if (w->bodies != NULL) dlab_memory_free(memory, w->bodies, w->body_capacity * w->body_size);
+    if (w->flights != NULL)
+        dlab_memory_free(memory, w->flights, w->flight_capacity * w->flight_size / DLAB_SPACING);
+    if (w->bodies != NULL)
+        dlab_memory_free(memory, w->bodies, w->body_capacity * w->body_size / DLAB_SPACING);
 }
 
 int dlab_world_more_flights(dlab_world *w)
 {
     if (w->flight_count == w->flight_capacity) {
-        void *more = dlab_world_grow(w, w->flights, &w->flight_capacity, w->flight_size, DLAB_FLIGHTS_MAX,
-                                     "messages on their way");
+        void *more = dlab_world_grow_messages(w, w->flights, &w->flight_capacity, w->flight_size);
         if (more == NULL) return w->ctx->err.code;
         w->flights = more;
     }
     w->free_flight = w->flight_count++;
+    dlab_unpoison_object(dlab_world_flight(w, w->free_flight));
     *dlab_world_flight(w, w->free_flight) = (dlab_flight){ .next = DLAB_NONE };
     return DLAB_OK;
 }
@@ -46,21 +49,25 @@ void dlab_world_free_long_body(dlab_world *w, uint32_t slot)
 {
     memcpy(dlab_world_long_body(w, slot), &w->free_body, sizeof w->free_body);
     w->free_body = slot;
+    dlab_poison(dlab_world_long_body(w, slot), w->body_size / DLAB_SPACING);
 }
 
 static __attribute__((noinline)) int store_long_body(dlab_world *w, dlab_flight *f, const void *body)
 {
     if (w->free_body == DLAB_NONE && w->body_count == w->body_capacity) {
-        void *more = dlab_world_grow(w, w->bodies, &w->body_capacity, w->body_size, DLAB_FLIGHTS_MAX,
-                                     "messages on their way");
+        void *more = dlab_world_grow_messages(w, w->bodies, &w->body_capacity, w->body_size);
         if (more == NULL) {
             f->message.length = 0;
             return w->ctx->err.code;
         }
         w->bodies = more;
     }
-    if (w->free_body == DLAB_NONE) dlab_world_free_long_body(w, w->body_count++);
+    if (w->free_body == DLAB_NONE) {
+        dlab_unpoison(dlab_world_long_body(w, w->body_count), sizeof w->free_body);
+        dlab_world_free_long_body(w, w->body_count++);
+    }
     unsigned char *to = dlab_world_long_body(w, f->next = w->free_body);
+    dlab_unpoison(to, w->body_size / DLAB_SPACING);
     memcpy(&w->free_body, to, sizeof w->free_body);
     memcpy(to, body, f->message.length);
     return DLAB_OK;

@@ -6,6 +6,7 @@
 #define DISTLAB_SIM_WORLD_INTERNAL_H
 #include <distlab/world.h>
 
+#include "engine/base/spaced.h"
 #include "engine/sim/core_check.h"
 #include "engine/sim/scheduler_inline.h"
 
@@ -159,12 +160,14 @@ static inline void dlab_world_free_parked(dlab_world *w, uint32_t slot)
     event->time = INT64_MAX;
     event->a = w->free_parked;
     w->free_parked = slot;
+    dlab_poison_from(&w->parked[slot], event.kind); /* a scan of all slots reads `time` */
 }
 
 /* Not a free list of pool.h: a free slot has no link of its own, and keeps it in its event's payload. */
 static inline uint32_t dlab_world_take_parked(dlab_world *w)
 {
     const uint32_t slot = w->free_parked;
+    dlab_unpoison_object(&w->parked[slot]);
     w->free_parked = (uint32_t)w->parked[slot].event.a;
     return slot;
 }
@@ -236,6 +239,9 @@ void dlab_world_describe(const void *arg, dlab_choice choice, char *text, size_t
 void *dlab_world_grow(dlab_world *w, void *old, uint32_t *capacity, size_t size, uint32_t most,
                       const char *what);
 
+/* dlab_world_grow for a spaced array of messages or their bodies. `stride` includes the gap behind a slot. */
+void *dlab_world_grow_messages(dlab_world *w, void *old, uint32_t *capacity, size_t stride);
+
 /* Allocate the buffers for the outputs of one step. */
 int dlab_world_open_outputs(dlab_world *w, dlab_outputs *out);
 
@@ -273,6 +279,7 @@ static inline dlab_flight *dlab_world_new_flight(dlab_world *w, const dlab_messa
     if (__builtin_expect(w->free_flight == DLAB_NONE, 0) && dlab_world_more_flights(w)) return NULL;
     /* Not a free list of pool.h, which needs an array: the size of a slot is known only at run time. */
     dlab_flight *f = dlab_world_flight(w, *slot = w->free_flight);
+    dlab_unpoison(f, w->flight_size / DLAB_SPACING);
     w->free_flight = f->next;
     dlab_copy_message(&f->message, message);
     f->name = name;
@@ -322,6 +329,8 @@ static inline void dlab_world_free_flight(dlab_world *w, dlab_flight *f, uint32_
     f->used = false;
     f->next = w->free_flight;
     w->free_flight = slot;
+    dlab_poison(f, w->flight_size / DLAB_SPACING);
+    dlab_unpoison_object(&f->used); /* a scan of all slots reads it */
 }
 void dlab_world_drop(dlab_world *w, uint32_t slot, int reason);
 

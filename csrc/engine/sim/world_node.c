@@ -143,6 +143,7 @@ static int enqueue(dlab_world *w, const dlab_event *event, bool in_front)
     /* Not a free list of pool.h, which ends with 0: `next` also links the inbox, and ends with DLAB_NONE. */
     uint32_t entry = w->free_entry;
     if (entry != DLAB_NONE) {
+        dlab_unpoison_object(&w->inbox[entry]);
         w->free_entry = w->inbox[entry].next;
     } else {
         if (w->inbox_count == w->inbox_capacity) {
@@ -171,6 +172,7 @@ dlab_event dlab_world_dequeue(dlab_world *w, dlab_node *node)
     node->inbox_first = w->inbox[entry].next;
     w->inbox[entry].next = w->free_entry;
     w->free_entry = entry;
+    dlab_poison_object(&w->inbox[entry]);
     return event;
 }
 
