@@ -135,12 +135,19 @@ static inline int stop_waiting(graph *g, job *j, int status, bool beaten)
 
 /* --- Calls ---------------------------------------------------------------------------------------------- */
 
+static inline attempt_summary summarise_attempt(const job *j)
+{
+    return (attempt_summary){ .sent = j->sent, .replica = j->replica, .traits = j->traits };
+}
+
 /* Stop all retries, timers and attempts of a call. Attempts in progress end with this status. */
 static int stop(graph *g, call *c, int status, bool beaten)
 {
     if (dlab_policy_is_set(c->edge->retrier.policy) && status != DLAB_CALL_CANCELLED)
-        for (const job *j = c->attempts; j != NULL; j = j->next)
-            dlab_call_graph_tell_retry(g, j, status, false);
+        for (const job *j = c->attempts; j != NULL; j = j->next) {
+            const attempt_summary attempt = summarise_attempt(j);
+            dlab_call_graph_tell_retry(g, c, &attempt, status, false);
+        }
     if (c->state == CALL_TRYING) dlab_retrier_stop(&c->edge->retrier, c->tries, false);
     if (c->state == CALL_BACKING_OFF) dlab_retrier_withdraw(&c->edge->retrier);
     c->state = CALL_DECIDED;
@@ -195,18 +202,21 @@ static bool may_repeat(const graph *g, const call *c, int status)
 }
 
 /* The ns to wait after this attempt; -1: there is no further one. */
-static inline int64_t wait_after(graph *g, call *c, const job *j, int status)
+static inline int64_t wait_after(graph *g, call *c, const attempt_summary *attempt, int status)
 {
     edge *e = c->edge;
-    if (dlab_policy_is_set(e->retrier.policy)) return dlab_call_graph_ask_retry(g, j, status);
+    if (dlab_policy_is_set(e->retrier.policy)) return dlab_call_graph_ask_retry(g, c, attempt, status);
     return dlab_retrier_end(&e->retrier, c->tries, status == DLAB_CALL_OK, now_of(g), e->rng);
 }
 
 /* Handle a failed attempt as in gRPC's proposal A6: a retryable failure sends the next hedge at once, and any
  * other failure ends all copies. Pushback stops further hedges, and replaces the back-off or forbids the
- * retry; a policy of the user decides on the delay itself. The job may be free, but is not yet reused. */
-static __attribute__((noinline)) int attempt_failed(graph *g, call *c, const job *j, int status)
+ * retry; a policy of the user decides on the delay itself. */
+static __attribute__((noinline)) int attempt_failed(graph *g, call *c, job *j, int status)
 {
+    const attempt_summary attempt = summarise_attempt(j);
+    if (stop_waiting(g, j, status, false)) return error_of(g);
+
     edge *e = c->edge;
     const int32_t pushback = status == DLAB_CALL_REJECTED ? e->callee->has->pushback : DLAB_PUSHBACK_NONE;
     const bool sent = status != DLAB_CALL_REFUSED;
@@ -215,7 +225,7 @@ static __attribute__((noinline)) int attempt_failed(graph *g, call *c, const job
                           !dlab_retrier_throttled_by_failure(&e->retrier);
     const bool own = dlab_policy_is_set(e->retrier.policy);
     if (own && (!retryable || replaced || c->attempts != NULL || pushback == DLAB_PUSHBACK_STOP))
-        dlab_call_graph_tell_retry(g, j, status, retryable);
+        dlab_call_graph_tell_retry(g, c, &attempt, status, retryable);
     if (!retryable) return ignored ? DLAB_OK : fail_call(g, c, status);
     if (replaced || c->attempts != NULL) dlab_retrier_copy_failed(&e->retrier);
     if (replaced) return hedge(g, c);
@@ -224,7 +234,7 @@ static __attribute__((noinline)) int attempt_failed(graph *g, call *c, const job
 
     int64_t wait = -1;
     if (pushback == DLAB_PUSHBACK_STOP) dlab_retrier_stop(&e->retrier, c->tries, true);
-    else wait = wait_after(g, c, j, status);
+    else wait = wait_after(g, c, &attempt, status);
     c->state = wait < 0 ? CALL_DECIDED : CALL_BACKING_OFF;
     if (wait < 0) return fail_call(g, c, status);
     if (pushback == DLAB_PUSHBACK_DELAY && !own) wait = dlab_ns(e->callee->has->pushback_delay);
@@ -232,12 +242,20 @@ static __attribute__((noinline)) int attempt_failed(graph *g, call *c, const job
     return dlab_call_graph_after(g, wait, EVENT_RETRY, c, 0, &c->timer);
 }
 
+/* Stop waiting for a successful attempt, and tell the retrier about it. */
+static inline int end_budgeted_attempt(graph *g, call *c, job *j)
+{
+    const attempt_summary attempt = summarise_attempt(j);
+    if (stop_waiting(g, j, DLAB_CALL_OK, false)) return error_of(g);
+    (void)wait_after(g, c, &attempt, DLAB_CALL_OK);
+    return DLAB_OK;
+}
+
 int dlab_call_graph_attempt_ended(graph *g, job *j, int status)
 {
     call *c = j->call;
     edge *e = c->edge;
-    if (RARELY(status != DLAB_CALL_OK))
-        return stop_waiting(g, j, status, false) ? error_of(g) : attempt_failed(g, c, j, status);
+    if (RARELY(status != DLAB_CALL_OK)) return attempt_failed(g, c, j, status);
     progress *caller = &c->caller->is;
     caller->work += j->is.work;
     caller->parts += j->is.parts > 0 ? j->is.parts : 1;
@@ -253,8 +271,8 @@ int dlab_call_graph_attempt_ended(graph *g, job *j, int status)
     } else if (RARELY(e->copies != NULL)) {
         dlab_call_graph_save_copy(g, c);
     }
-    if (stop_waiting(g, j, status, false)) return error_of(g);
-    if (RARELY(e->callee->budgeted)) (void)wait_after(g, c, j, status);
+    if (RARELY(e->callee->budgeted) ? end_budgeted_attempt(g, c, j) : stop_waiting(g, j, status, false))
+        return error_of(g);
     c->state = CALL_DECIDED;
     if (RARELY(c->attempts != NULL || (c->timer.word | c->expiry.word) != 0) &&
         stop(g, c, DLAB_CALL_CANCELLED, true))
@@ -293,6 +311,7 @@ static inline int begin_call(graph *g, job *j, edge *e)
 {
     if (RARELY(g->free_calls == NULL) && dlab_call_graph_more_calls(g)) return error_of(g);
     call *c = OWNER(call, place, dlab_free_chain_pop(&g->free_calls, next));
+    dlab_unpoison_object(c);
     memset(c, 0, offsetof(call, began));
     c->caller = j;
     c->edge = e;

@@ -24,6 +24,11 @@ static inline void free_exchange(graph *g, exchange *x)
     x->generation++;
     g->system->open_exchanges--;
     dlab_free_chain_push(&g->system->free_exchanges, next, x);
+    /* A call that outlives its cause reads the generation. A second reply to an access needs the other
+     * two members to get its error message. */
+    dlab_unpoison_object(&x->generation);
+    dlab_unpoison_object(&x->access.outcome);
+    dlab_unpoison_object(&x->answered);
 }
 
 /* --- Output of a component ------------------------------------------------------------------------------ */

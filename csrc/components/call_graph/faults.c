@@ -74,7 +74,7 @@ static int for_each_job(graph *g, victims v, int (*act)(graph *, job *))
     for (job_block *b = g->blocks; b != NULL; b = b->earlier) {
         if (dlab_step(g->ctx, 1)) return error_of(g);
         for (int i = BLOCK - 1; i >= 0; i--) {
-            job *j = &b->jobs[i];
+            job *j = dlab_spaced_at(b->jobs, i);
             if (j->is.state < JOB_WAITING || j->service != v.service) continue;
             if (j->replica->number >= v.first && j->replica->number < v.end && act(g, j)) return error_of(g);
         }

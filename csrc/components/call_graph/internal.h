@@ -50,12 +50,17 @@ static inline void release_call(graph *g, call *c)
 {
     if (--c->users > 0) return;
     dlab_free_chain_push(&g->free_calls, next, &c->place);
+    dlab_poison_object(c);
 }
 
 static inline void free_job(graph *g, job *j)
 {
     if (j->call != NULL) release_call(g, j->call);
     dlab_free_chain_push(&g->free_jobs, next, j);
+    /* Scans of all jobs and late events read these members to find that the job is over. */
+    dlab_unpoison_object(&j->is.state);
+    dlab_unpoison_object(&j->is.awaited);
+    dlab_unpoison_object(&j->serial);
 }
 
 /* open.c: building the graph, and memory for more jobs and calls. */
@@ -120,8 +125,9 @@ void dlab_call_graph_note_circuit(graph *g, const edge *e, int32_t k, dlab_circu
 /* policies.c: the inputs of users' policies. */
 
 /* An attempt has ended with this status. Tell the retry policy; or ask it too, as dlab_retrier_end does. */
-void dlab_call_graph_tell_retry(graph *g, const job *j, int status, bool retryable);
-int64_t dlab_call_graph_ask_retry(graph *g, const job *j, int status);
+void dlab_call_graph_tell_retry(graph *g, const call *c, const attempt_summary *attempt, int status,
+                                bool retryable);
+int64_t dlab_call_graph_ask_retry(graph *g, const call *c, const attempt_summary *attempt, int status);
 /* Ask the guards about an attempt, and tell them how it has ended. */
 bool dlab_call_graph_ask_breaker(graph *g, job *j, dlab_circuit *circuit);
 void dlab_call_graph_tell_breaker(graph *g, const job *j, dlab_circuit *circuit, int status);

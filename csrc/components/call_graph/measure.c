@@ -284,7 +284,7 @@ static void discount_job(graph *g, const job *j)
 static bool is_conserved(graph *g)
 {
     for (const job_block *b = g->blocks; b != NULL; b = b->earlier)
-        for (int i = 0; i < BLOCK; i++) discount_job(g, &b->jobs[i]);
+        for (int i = 0; i < BLOCK; i++) discount_job(g, dlab_spaced_at(b->jobs, i));
     for (const service *s = g->services; s < g->services + g->what.count; s++)
         for (const replica *r = s->replicas; r < s->replicas + s->capacity; r++)
             if (r->busy != r->leaked || r->waiting != 0 || s->balancer.hosts[r->number].active != 0)

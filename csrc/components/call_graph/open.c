@@ -5,11 +5,14 @@ int dlab_call_graph_more_jobs(graph *g)
 {
     job_block *block = dlab_alloc(g->ctx, 1, sizeof *block);
     if (block == NULL) return error_of(g);
+    block->jobs = dlab_arena_alloc_spaced(&g->ctx->arena, BLOCK, sizeof(job), &g->ctx->err);
+    if (block->jobs == NULL) return error_of(g);
     block->earlier = g->blocks;
     g->blocks = block;
     for (int i = BLOCK - 1; i >= 0; i--) {
-        list_open(&block->jobs[i].calls);
-        free_job(g, &block->jobs[i]);
+        job *j = dlab_spaced_at(block->jobs, i);
+        list_open(&j->calls);
+        free_job(g, j);
     }
     return DLAB_OK;
 }
@@ -17,9 +20,10 @@ int dlab_call_graph_more_jobs(graph *g)
 int dlab_call_graph_more_calls(graph *g)
 {
     const int count = BLOCK / 4; /* a short run uses few calls, and pays for zeroing all */
-    call *calls = dlab_alloc(g->ctx, (size_t)count, sizeof *calls);
+    call *calls = dlab_arena_alloc_spaced(&g->ctx->arena, (size_t)count, sizeof *calls, &g->ctx->err);
     if (calls == NULL) return error_of(g);
-    for (int i = count - 1; i >= 0; i--) dlab_free_chain_push(&g->free_calls, next, &calls[i].place);
+    for (int i = count - 1; i >= 0; i--)
+        dlab_free_chain_push(&g->free_calls, next, &dlab_spaced_at(calls, i)->place);
     return DLAB_OK;
 }
 

@@ -21,35 +21,38 @@ static bool has_low_priority(const job *j) { return (j->traits & LOW_PRIORITY) !
 
 /* --- Retries -------------------------------------------------------------------------------------------- */
 
-static inline dlab_retry_inputs retry_inputs(const graph *g, const job *j, int status, bool retryable)
+static inline dlab_retry_inputs retry_inputs(const graph *g, const call *c, const attempt_summary *attempt,
+                                             int status, bool retryable)
 {
-    const call *c = j->call;
-    const dlab_service_options *o = j->service->has;
+    const dlab_service_options *o = c->edge->callee->has;
     const bool pushes_back = status == DLAB_CALL_REJECTED && o->pushback == DLAB_PUSHBACK_DELAY;
     return (dlab_retry_inputs){ .now = dlab_policy_seconds(now_of(g)),
                                 .attempt = c->tries,
                                 .ok = status == DLAB_CALL_OK,
                                 .retryable = retryable,
                                 .error = policy_error(status),
-                                .latency = seconds_since(g, j->sent),
+                                .latency = seconds_since(g, attempt->sent),
                                 .elapsed = seconds_since(g, c->began),
                                 .time_left = time_left(g, c->deadline),
                                 .previous_wait = c->tries > 1 ? dlab_policy_seconds(c->waited) : 0,
                                 .retry_after = pushes_back ? o->pushback_delay : NAN,
-                                .replica = j->replica != NULL ? j->replica->number : -1,
-                                .low_priority = has_low_priority(j) };
+                                .replica = attempt->replica != NULL ? attempt->replica->number : -1,
+                                .low_priority = (attempt->traits & LOW_PRIORITY) != 0 };
 }
 
-__attribute__((noinline)) void dlab_call_graph_tell_retry(graph *g, const job *j, int status, bool retryable)
+__attribute__((noinline)) void dlab_call_graph_tell_retry(graph *g, const call *c,
+                                                          const attempt_summary *attempt, int status,
+                                                          bool retryable)
 {
-    dlab_retry_inputs inputs = retry_inputs(g, j, status, retryable);
-    dlab_retrier_record(&j->call->edge->retrier, &inputs);
+    dlab_retry_inputs inputs = retry_inputs(g, c, attempt, status, retryable);
+    dlab_retrier_record(&c->edge->retrier, &inputs);
 }
 
-__attribute__((noinline)) int64_t dlab_call_graph_ask_retry(graph *g, const job *j, int status)
+__attribute__((noinline)) int64_t dlab_call_graph_ask_retry(graph *g, const call *c,
+                                                            const attempt_summary *attempt, int status)
 {
-    edge *e = j->call->edge;
-    dlab_retry_inputs inputs = retry_inputs(g, j, status, status != DLAB_CALL_OK);
+    edge *e = c->edge;
+    dlab_retry_inputs inputs = retry_inputs(g, c, attempt, status, status != DLAB_CALL_OK);
     return dlab_retrier_ask(&e->retrier, &inputs, e->rng);
 }
 

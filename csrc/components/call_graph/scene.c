@@ -186,6 +186,7 @@ static void show_waiting(graph *g, const job *caller, const service *callee)
 void dlab_call_graph_show_sent(graph *g, const job *j, int status)
 {
     const uint32_t from = actor_of(j->call->caller);
+    j->call->caller_actor = from;
     if (status == DLAB_CALL_REFUSED) {
         dlab_scene_event(g->ctx->scene, now_of(g), from, actor_of(j), "refuses");
         return;
@@ -228,7 +229,7 @@ void dlab_call_graph_show_reply(graph *g, const job *j, int64_t delay)
 {
     dlab_scene *s = g->ctx->scene;
     const int status = j->is.outcome;
-    const uint32_t from = actor_of(j), to = actor_of(j->call->caller);
+    const uint32_t from = actor_of(j), to = j->call->caller_actor;
     const dlab_hop hop = { from, to, now_of(g), dlab_later(now_of(g), delay > 0 ? delay : 0),
                            delay < 0 ? DLAB_LOST : DLAB_ARRIVED };
     if (status == DLAB_CALL_CANCELLED) dlab_scene_receive(s, now_of(g), j->serial, DLAB_LOST);

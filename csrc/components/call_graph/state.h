@@ -184,11 +184,19 @@ typedef struct call {
 
     /* For a retry policy: the start, and the wait before the latest retry. These are not cleared. */
     int64_t began, waited;
+    uint32_t caller_actor; /* in a scene; a late reply needs it when the caller's job is already free */
 } call;
+
+/* What a retry policy is told about an attempt, whose job may be free by then. */
+typedef struct attempt_summary {
+    int64_t sent;
+    const struct replica *replica; /* NULL: none was chosen */
+    uint32_t traits;
+} attempt_summary;
 
 typedef struct job_block {
     struct job_block *earlier;
-    job jobs[BLOCK];
+    job *jobs; /* a spaced array of BLOCK jobs */
 } job_block;
 
 /* The state that one caller keeps for one callee; see callers.c. */

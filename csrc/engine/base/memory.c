@@ -195,8 +195,8 @@ void dlab_arena_retire(const dlab_arena *arena, const void *start, size_t size)
         if ((uintptr_t)start - (uintptr_t)c->bytes < c->used) dlab_poison(start, size);
 }
 
-/* Zero the gap behind `bytes` cleared bytes, because a block of the next run may lie there. Returns the size of
- * the gap, which is 0 without the sanitizer, or if these bytes are only the front of their block. */
+/* Zero the gap behind `bytes` cleared bytes, because a block of the next run may lie there. Returns the size
+ * of the gap, which is 0 without the sanitizer, or if these bytes are only the front of their block. */
 static size_t clear_gap(char *block, size_t bytes)
 {
     if (!DLAB_POISONING || !dlab_is_poisoned(block + bytes)) return 0;

@@ -1,6 +1,7 @@
-/* Memory with gaps, for AddressSanitizer. Under the sanitizer, each block of an arena and each item of a spaced
- * array is followed by a poisoned gap of its own size, so that an overrun does not land in a neighbour. Gaps
- * are never charged to the budget. Without the sanitizer, there are none. The functions are in memory.c. */
+/* Memory with gaps, for AddressSanitizer. Under the sanitizer, each block of an arena and each item of a
+ * spaced array is followed by a poisoned gap of its own size, so that an overrun does not land in a
+ * neighbour. Gaps are never charged to the budget. Without the sanitizer, there are none.
+ * The functions are in memory.c. */
 #ifndef DISTLAB_BASE_SPACED_H
 #define DISTLAB_BASE_SPACED_H
 #include <distlab/memory.h>
@@ -16,8 +17,8 @@ enum { DLAB_SPACING = DLAB_POISONING ? 2 : 1 };
 /* Allocate a spaced array of zeroed items. It is charged, and fails, like dlab_arena_alloc. */
 void *dlab_arena_alloc_spaced(dlab_arena *arena, size_t count, size_t size, dlab_error *err);
 
-/* Enlarge a spaced array whose items are all in use, like dlab_memory_realloc. The new items are poisoned. Free
- * it by dlab_memory_free, with the size count * size. */
+/* Enlarge a spaced array whose items are all in use, like dlab_memory_realloc. The new items are poisoned.
+ * Free it by dlab_memory_free, with the size count * size. */
 void *dlab_memory_grow_spaced(dlab_memory *memory, void *old, size_t old_count, size_t count, size_t size,
                               dlab_error *err);
 

@@ -63,6 +63,7 @@ void dlab_scene_drop(dlab_scene *s, entry *e)
     e->is.type = FREE;
     s->used--;
     dlab_pool_give(&s->entries, next, e - rows);
+    dlab_unpoison_object(&e->is.type); /* a scan of all entries reads it */
 }
 
 void dlab_scene_join(dlab_scene *s, entry_key head, entry *e)

@@ -186,6 +186,7 @@ void dlab_scene_row(dlab_scene *s, int table, const double *cells)
 static void end_entries(dlab_scene *s)
 {
     for (entry *e = s->entries.rows; e != NULL && e < s->entries.rows + s->entries.count; e++) {
+        if (e->is.type == FREE) continue;
         const double more[] = { -1, e->is.name, e->value - DLAB_SCENE_ROLE_MAX };
         if (e->is.type == ROLE && more[2] > 0) dlab_scene_row(s, TABLE_OMITTED, more);
         if (e->is.type == LINK) dlab_scene_link_row(s, e);

@@ -190,6 +190,35 @@ static void each_model_records_within_the_same_budget_of_steps(void **state)
     }
 }
 
+/* When a late reply is sent, the job that made the call is free, or already serves another request. */
+static void wasted_work_names_the_caller_that_gave_up(void **state)
+{
+    (void)state;
+    dlab_scene *s = dlab_scene_open(&(dlab_scene_request){ 0, INFINITY, 10000, 0, "wasted", false }, NULL);
+    dlab_study study = { .model = dlab_model_find("services.graph", NULL),
+                         .seed = 1,
+                         .sweep = { .scene = s } };
+    dlab_study_set(&study, "topology",
+                   "name=front, calls=back, service=1ms; name=back, service=50ms, timeout=10ms");
+    dlab_study_set(&study, "arrival_rate", "20");
+    dlab_study_set(&study, "jobs", "40");
+    assert_int_equal(dlab_study_run(&study), DLAB_OK);
+
+    char text[10000];
+    size_t size;
+    const char *row = rows_of(dlab_scene_finish(s, &size, NULL), "events", text, sizeof text);
+    int events = 0;
+    int first_peer = 0;
+    for (int peer, length; sscanf(row, "%*g %*d %d 'wasted' |%n", &peer, &length) == 1; row += length) {
+        if (events == 0) first_peer = peer;
+        assert_int_equal(peer, first_peer); /* only `front` calls `back` */
+        events++;
+    }
+    assert_true(events >= 10);
+    dlab_study_close(&study);
+    dlab_scene_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -201,6 +230,7 @@ int main(void)
         cmocka_unit_test(large_systems_are_counted),
         cmocka_unit_test(a_state_out_of_order_is_an_error),
         cmocka_unit_test(each_model_records_within_the_same_budget_of_steps),
+        cmocka_unit_test(wasted_work_names_the_caller_that_gave_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

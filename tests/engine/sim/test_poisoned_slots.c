@@ -34,7 +34,8 @@ static void a_copy_of_a_scheduler_has_the_same_free_slots_and_chunks(void **stat
     }
 }
 
-/* Node 0 sends messages of the greatest length. Node 1 sets a timer, and cancels it when a message arrives. */
+/* Node 0 sends messages of the greatest length.
+ * Node 1 sets a timer, and cancels it when a message arrives. */
 static void send_or_cancel(const dlab_core *core, uint32_t node, void *state, const dlab_input *in,
                            dlab_outputs *out)
 {

@@ -73,9 +73,10 @@ slot *dlab_tier_slot(tier *t, uint32_t node, uint32_t item)
     slot *s = dlab_tier_find(t, node, item);
     if (s != NULL) return s;
     if (t->ctx->err.code || (2 * t->slot_count == t->index_capacity && !grow_index(t))) return NULL;
-    if (t->slot_count % SLOTS_AT_ONCE == 0) t->spare_slots = dlab_alloc(t->ctx, SLOTS_AT_ONCE, sizeof(slot));
+    if (t->slot_count % SLOTS_AT_ONCE == 0)
+        t->spare_slots = dlab_arena_alloc_spaced(&t->ctx->arena, SLOTS_AT_ONCE, sizeof(slot), &t->ctx->err);
     if (t->spare_slots == NULL) return NULL;
-    s = &t->spare_slots[t->slot_count++ % SLOTS_AT_ONCE];
+    s = dlab_spaced_at(t->spare_slots, t->slot_count++ % SLOTS_AT_ONCE);
     *s = (slot){ .node = node, .item = item, .sibling = t->servers[node].slots };
     t->servers[node].slots = s;
     index_slot(t, s);

@@ -20,9 +20,9 @@ void dlab_tier_free_job(tier *t, job *j) { dlab_free_chain_push(&t->spare_jobs, 
 job *dlab_tier_new_job(tier *t, job from)
 {
     if (t->spare_jobs == NULL) {
-        job *more = dlab_alloc(t->ctx, JOBS_AT_ONCE, sizeof(job));
+        job *more = dlab_arena_alloc_spaced(&t->ctx->arena, JOBS_AT_ONCE, sizeof(job), &t->ctx->err);
         if (more == NULL) return NULL;
-        for (int k = 0; k < JOBS_AT_ONCE; k++) dlab_tier_free_job(t, &more[k]);
+        for (int k = 0; k < JOBS_AT_ONCE; k++) dlab_tier_free_job(t, dlab_spaced_at(more, k));
     }
     job *j = dlab_free_chain_pop(&t->spare_jobs, next);
     *j = from;

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "engine/base/spaced.h"
+
 enum { FIRST_SETTLE = 256, ROWS = 64 };
 
 int dlab_opinions_open(dlab_opinions *o, uint32_t nodes, dlab_ctx *ctx)
@@ -22,10 +24,10 @@ int dlab_opinions_open(dlab_opinions *o, uint32_t nodes, dlab_ctx *ctx)
 static int make_blocks(dlab_opinions *o)
 {
     const size_t more = o->made < 32 ? 32 : o->made;
-    dlab_opinion_block *blocks = dlab_alloc(o->ctx, more, sizeof *blocks);
+    dlab_opinion_block *blocks = dlab_arena_alloc_spaced(&o->ctx->arena, more, sizeof *blocks, &o->ctx->err);
     dlab_opinion_block **list = dlab_alloc(o->ctx, o->made + more, sizeof(dlab_opinion_block *));
     if (blocks == NULL || list == NULL) return o->ctx->err.code;
-    for (size_t i = 0; i < more; i++) list[i] = &blocks[i];
+    for (size_t i = 0; i < more; i++) list[i] = dlab_spaced_at(blocks, i);
     o->free_blocks = list;
     o->free_block_count = more;
     o->made += more;
@@ -35,9 +37,10 @@ static int make_blocks(dlab_opinions *o)
 static int make_rows(dlab_opinions *o)
 {
     const uint32_t more = o->nodes < ROWS ? o->nodes : ROWS;
-    dlab_opinion_block **rows = dlab_alloc(o->ctx, (size_t)more * o->blocks, sizeof(dlab_opinion_block *));
+    dlab_opinion_block **rows =
+        dlab_arena_alloc_spaced(&o->ctx->arena, more, o->blocks * sizeof(dlab_opinion_block *), &o->ctx->err);
     if (rows == NULL) return o->ctx->err.code;
-    for (uint32_t i = 0; i < more; i++) o->free_rows[i] = &rows[(size_t)i * o->blocks];
+    for (uint32_t i = 0; i < more; i++) o->free_rows[i] = dlab_spaced_at(rows, (size_t)i * o->blocks);
     o->free_row_count = more;
     return DLAB_OK;
 }
@@ -48,6 +51,7 @@ int dlab_opinions_set(dlab_opinions *o, uint32_t observer, uint32_t member, dlab
         if (o->common[member] == claim) return DLAB_OK;
         if (o->free_row_count == 0 && make_rows(o)) return o->ctx->err.code;
         o->differ[member] = o->free_rows[--o->free_row_count];
+        dlab_unpoison(o->differ[member], o->blocks * sizeof(dlab_opinion_block *));
         memset(o->differ[member], 0, o->blocks * sizeof(dlab_opinion_block *));
         o->disputed[o->disputed_count++] = member;
     }
@@ -55,6 +59,7 @@ int dlab_opinions_set(dlab_opinions *o, uint32_t observer, uint32_t member, dlab
     if (*block == NULL) {
         if (o->free_block_count == 0 && make_blocks(o)) return o->ctx->err.code;
         *block = o->free_blocks[--o->free_block_count];
+        dlab_unpoison_object(*block);
         memset(*block, 0, sizeof **block);
         o->used++;
     }
@@ -82,9 +87,11 @@ static void release(dlab_opinions *o, uint32_t member)
     for (uint32_t b = 0; b < o->blocks; b++) {
         if (row[b] == NULL) continue;
         o->free_blocks[o->free_block_count++] = row[b];
+        dlab_poison_object(row[b]);
         o->used--;
     }
     o->free_rows[o->free_row_count++] = row;
+    dlab_poison(row, o->blocks * sizeof(dlab_opinion_block *));
     o->differ[member] = NULL;
 }
 

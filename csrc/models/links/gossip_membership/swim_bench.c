@@ -157,6 +157,7 @@ static void send(dlab_swim_bench *b, dlab_swim_message *message, uint32_t to)
     }
     launch(b, &m);
     dlab_free_chain_push(&b->swim.free_messages, next, message);
+    dlab_unpoison_object(message); /* a bench lies on the stack */
 }
 
 void dlab_swim_bench_schedule(dlab_swim *s, const dlab_event *event)

@@ -8,9 +8,11 @@ static const double NACK_AFTER = 0.8; /* of the timeout, as in Lifeguard */
 dlab_swim_message *dlab_swim_new_message(dlab_swim *s, uint32_t from, uint32_t kind)
 {
     if (s->free_messages == NULL) {
-        dlab_swim_message *more = dlab_alloc(s->ctx, MESSAGES, sizeof *more);
+        dlab_swim_message *more =
+            dlab_arena_alloc_spaced(&s->ctx->arena, MESSAGES, sizeof *more, &s->ctx->err);
         if (more == NULL) return NULL;
-        for (int i = 0; i < MESSAGES; i++) dlab_free_chain_push(&s->free_messages, next, &more[i]);
+        for (int i = 0; i < MESSAGES; i++)
+            dlab_free_chain_push(&s->free_messages, next, dlab_spaced_at(more, i));
     }
     dlab_swim_message *message = dlab_free_chain_pop(&s->free_messages, next);
     message->kind = kind;
@@ -22,6 +24,7 @@ dlab_swim_message *dlab_swim_new_message(dlab_swim *s, uint32_t from, uint32_t k
 static void discard(dlab_swim *s, dlab_swim_message *message)
 {
     dlab_free_chain_push(&s->free_messages, next, message);
+    if (s->bench != NULL) dlab_unpoison_object(message); /* a bench lies on the stack */
 }
 
 int dlab_swim_send(dlab_swim *s, dlab_swim_message *message, uint32_t to)

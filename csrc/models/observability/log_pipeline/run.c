@@ -136,8 +136,9 @@ static int restock(host *h)
 {
     enum { BATCHES = 512 };
     if (h->spare != NULL) return DLAB_OK;
-    if ((h->spare = dlab_alloc(h->ctx, BATCHES, sizeof(dlab_log_batch))) == NULL) return h->ctx->err.code;
-    for (int i = 1; i < BATCHES; i++) h->spare[i - 1].next = &h->spare[i];
+    dlab_log_batch *batches = dlab_arena_alloc_spaced(&h->ctx->arena, BATCHES, sizeof *batches, &h->ctx->err);
+    if (batches == NULL) return h->ctx->err.code;
+    for (int i = BATCHES - 1; i >= 0; i--) dlab_free_chain_push(&h->spare, next, dlab_spaced_at(batches, i));
     return DLAB_OK;
 }
 

@@ -157,8 +157,13 @@ INLINE int leave(events *v, dlab_job *j, int outcome, bool simple)
         s->departure[i] = now;
         if (__builtin_expect(i + 1 == BLOCK, 0)) measure_served(v);
     }
-    dlab_line_free_job(&v->servers.line, j); /* the record stays valid until the next job is created */
-    return !simple && v->reports_departures ? report_departure(v, j, outcome) : DLAB_OK;
+    const int code = !simple && v->reports_departures ? report_departure(v, j, outcome) : DLAB_OK;
+
+    /* A slot of server_faults.h may still point to the job, and sees from its number that it has left. */
+    if (!simple) j->number = -1;
+    dlab_line_free_job(&v->servers.line, j);
+    dlab_unpoison_object(&j->number);
+    return code;
 }
 
 /* Start whoever is next, if a server is free. No event frees more than one. */

@@ -38,7 +38,7 @@ static bool grow(dlab_line *line, dlab_ctx *ctx)
         if (array == NULL) return false;
         line->array = array;
     }
-    line->unused = dlab_alloc(ctx, more, sizeof *line->unused);
+    line->unused = dlab_arena_alloc_spaced(&ctx->arena, more, sizeof *line->unused, &ctx->err);
     if (line->unused == NULL) return false;
     line->job_capacity += (uint32_t)more;
     return true;
@@ -47,8 +47,10 @@ static bool grow(dlab_line *line, dlab_ctx *ctx)
 dlab_job *dlab_line_grow(dlab_line *line, dlab_ctx *ctx)
 {
     if (line->job_count == line->job_capacity && !grow(line, ctx)) return NULL;
-    line->unused->index = line->job_count++;
-    return line->unused++;
+    dlab_job *const job = line->unused;
+    job->index = line->job_count++;
+    line->unused = dlab_spaced_at(job, 1);
+    return job;
 }
 
 static bool precedes(dlab_ranked a, dlab_ranked b)

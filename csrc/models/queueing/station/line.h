@@ -5,6 +5,7 @@
 #define DISTLAB_QUEUEING_STATION_LINE_H
 #include <distlab/scheduler.h>
 
+#include "engine/base/poison.h"
 #include "models/queueing/station/station.h"
 
 /* A link of a circular list with a sentinel. Insertion and removal need no test for the ends of the list,
@@ -65,6 +66,7 @@ static inline dlab_job *dlab_line_new_job(dlab_line *line, dlab_ctx *ctx)
 {
     dlab_job *job = line->free_job;
     if (__builtin_expect(job == NULL, 0) && (job = dlab_line_grow(line, ctx)) == NULL) return NULL;
+    dlab_unpoison_object(job);
     line->free_job = (dlab_job *)job->link.next;
     job->start = -1;
     job->patience = (dlab_handle){ 0 };
@@ -76,6 +78,7 @@ static inline void dlab_line_free_job(dlab_line *line, dlab_job *job)
 {
     job->link.next = (dlab_link *)line->free_job;
     line->free_job = job;
+    dlab_poison_object(job);
 }
 
 /* Put a job in by a key: its remaining work (srpt) or the virtual time at which it is done (ps). */

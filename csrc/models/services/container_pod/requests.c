@@ -7,7 +7,6 @@
  *
  * A crash of the plan takes a whole pod away for its duration; a slow pod needs more CPU time for each
  * visit. */
-#include "engine/containers/pool.h"
 #include "models/services/container_pod/internal.h"
 
 /* Schedule an event. The payload is what the accessors above read for this kind. */
@@ -82,7 +81,9 @@ static void make_idle(chain *c, thread *t)
 {
     pod_state *at = &c->pods[t->hop];
     t->request = NOBODY;
-    dlab_free_chain_push(&at->containers[t->container].idle, next, t);
+    /* Not a free chain of pool.h: an idle thread is still in use. */
+    t->next = at->containers[t->container].idle;
+    at->containers[t->container].idle = t;
     for (int level = OWN; level < LEVELS; level++) {
         cgroup *g = &at->groups[group_at(t, level)];
         dlab_cfs_return(&g->cfs, &t->local[level]);
@@ -121,7 +122,9 @@ static void serve(chain *c, container *k, thread *t)
 static void wake(chain *c, container *k)
 {
     while (k->idle != NULL && (k->first != NOBODY || k->scrapes > 0)) {
-        serve(c, k, dlab_free_chain_pop(&k->idle, next));
+        thread *const woken = k->idle;
+        k->idle = woken->next;
+        serve(c, k, woken);
     }
 }
 

@@ -5,9 +5,10 @@
 job *dlab_load_balancer_new_job(simulation *sim, const request *r)
 {
     if (sim->free_jobs == NULL) {
-        job *block = dlab_alloc(sim->ctx, BLOCK, sizeof(job));
+        job *block = dlab_arena_alloc_spaced(&sim->ctx->arena, BLOCK, sizeof(job), &sim->ctx->err);
         if (block == NULL) return NULL;
-        for (int k = BLOCK - 1; k >= 0; k--) dlab_free_chain_push(&sim->free_jobs, next, &block[k]);
+        for (int k = BLOCK - 1; k >= 0; k--)
+            dlab_free_chain_push(&sim->free_jobs, next, dlab_spaced_at(block, k));
     }
     job *j = dlab_free_chain_pop(&sim->free_jobs, next);
     j->request = *r;
@@ -21,8 +22,9 @@ job *dlab_load_balancer_new_job(simulation *sim, const request *r)
 
 request dlab_load_balancer_free_job(simulation *sim, job *j)
 {
+    const request carried = j->request;
     dlab_free_chain_push(&sim->free_jobs, next, j);
-    return j->request;
+    return carried;
 }
 
 void dlab_load_balancer_add_busy(simulation *sim, int32_t i, int64_t workers)

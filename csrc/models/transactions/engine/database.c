@@ -64,6 +64,7 @@ void dlab_db_reset(dlab_db *db)
     for (uint32_t k = 0; k <= db->keys; k++) db->rows[k] = empty;
     for (uint32_t k = 0; k < db->p->shards; k++) db->shards[k].stamp = DB_LONG_AGO;
     memset(db->sessions, 0, db->session_count * sizeof(dlab_db_session));
+    dlab_unpoison(db->locks.rows, db->locks.count * sizeof *db->locks.rows); /* the free list is dropped */
     db->attempts.count = db->versions.count = db->accesses.count = db->locks.count = 1;
     db->locks.first_free = db->places = 0;
     db->notified.count = 0;

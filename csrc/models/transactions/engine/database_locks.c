@@ -99,9 +99,9 @@ static void release_latest(dlab_db *db, dlab_db_session *s)
     if (db->system == DB_POSTGRESQL && l->granted) draw_successor(db, k);
     dlab_db_unlink(db, k);
     s->locks = l->next;
-    dlab_pool_give(&db->locks, next, k);
     grant_waiting(db, row);
     if (db->system == DB_POSTGRESQL) renew_waits(db, row, l);
+    dlab_pool_give(&db->locks, next, k);
     if (db->scene != NULL) dlab_db_show_locks(db, (uint32_t)(row - db->rows));
 }
 
@@ -183,7 +183,7 @@ void dlab_db_link(dlab_db *db, uint32_t lock)
 
 uint32_t dlab_db_enqueue(dlab_db *db, dlab_db_lock request)
 {
-    uint32_t k = dlab_free_list_pop(&db->locks.first_free, db->locks.rows, next);
+    uint32_t k = dlab_pool_reuse(&db->locks, next);
     if (k == DLAB_NO_ROW) k = (uint32_t)db->locks.count++;
     request.next = db->sessions[request.session].locks;
     db->sessions[request.session].locks = k;
