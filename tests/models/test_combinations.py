@@ -22,6 +22,7 @@ SETTING = {"jobs": 200, "servers": 2}
 EXPLAINED = "\n## Unreleased\n\n**Different results**\n- `queueing.station` was wrong\n"
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize("model", MODELS)
 def test_combined_settings_give_the_recorded_results(model):
     if differences := record.find_differences(dl.Model(model)):

@@ -28,6 +28,7 @@ def program(tmp_path_factory):
     return fingerprints.build(tmp_path_factory.mktemp("fingerprints"))
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize("model", MODELS)
 def test_results_are_those_of_the_record(program, model):
     output = fingerprints.computed(program, model)

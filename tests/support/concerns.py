@@ -12,6 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 # Tests run in this order until the time is used up.
 LINT, ESSENTIAL, OWN, RELATED = range(4)
 
+RECORDED_RESULTS = ["tests/models/test_fingerprints.py", "tests/models/test_combinations.py"]
 C_LINTERS = ["test_tidy.py", "test_layers.py", "test_tidy_words.py"]
 LINTERS = {
     ".c": C_LINTERS,
@@ -54,6 +55,11 @@ OTHER_TESTS = {
     "tools/generate/": ["package/test_generated.py"],
     "tools/lessons/": ["notebooks/test_lesson_tools.py"],
     "tools/make/": ["package/"],
+    "tests/properties/": [
+        "models/test_combinations.py",
+        "models/test_conditions.py",
+        "models/test_properties.py",
+    ],
     "tests/conftest.py": ["package/test_tiers.py"],
     ".github/": ["package/test_workflows.py"],
     "Makefile": ["package/"],
@@ -77,7 +83,7 @@ def texts(pattern: str) -> dict[str, str]:
 
 
 def of_model(model: str) -> Iterator[Concern]:
-    yield Concern(ESSENTIAL, "tests/models/test_fingerprints.py", model)
+    yield from (Concern(ESSENTIAL, file, model) for file in RECORDED_RESULTS)
     yield Concern(OWN, f"tests/models/{model.replace('.', '/')}/")
     yield Concern(OWN, "tests/models/test_", model)
     for path, text in texts("notebooks/[0-9]*/*.toml").items():
@@ -98,7 +104,7 @@ def components_by_model() -> dict[str, set[str]]:
 
 def of_shared_core(path: PurePosixPath) -> Iterator[Concern]:
     """Yield the tests of C code that any model may use."""
-    yield Concern(ESSENTIAL, "tests/models/test_fingerprints.py")
+    yield from (Concern(ESSENTIAL, file) for file in RECORDED_RESULTS)
     layer = path.parts[1]
     if layer == "include":
         for source in ROOT.glob(f"csrc/[ace]*/**/{path.stem}.c"):
