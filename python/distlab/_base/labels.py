@@ -105,9 +105,11 @@ def _spread(wanted: list[float], heights: list[float], low: float, high: float) 
             groups[-2:] = [[members, ideal / len(members) + offset / 2]]
     places = [0.0] * len(wanted)
     floor = low
+    remaining = sum(heights)  # a group leaves space for those above it
     for members, middle in groups:
         whole = sum(heights[i] for i in members)
-        at = max(floor, min(middle - whole / 2, high - whole))
+        at = max(floor, min(middle - whole / 2, high - remaining))
+        remaining -= whole
         for i in members:
             places[i] = at + heights[i] / 2
             at += heights[i]
