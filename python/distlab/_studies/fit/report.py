@@ -88,7 +88,7 @@ def notes(fit: Fit, found: Search, wrong: list[str], against: str | None) -> lis
             f"errors of {100 * ASSUMED:g} %" if found.noise.silent else "the noise of one run of the model"
         )
         out.append(f"No value is left to check the fit, so the intervals assume {assumed}: measure more.")
-    elif found.errors.freedom < FEW:
+    elif round(found.errors.freedom, 3) < FEW:  # a whole number can come out a rounding error too low
         out.append("Few values are left to tell the noise, which widens the intervals: measure more.")
     for name, shares in fit._failed.items():
         if sentence := failures.sentence(fit.model, name, shares):
