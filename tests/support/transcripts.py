@@ -17,6 +17,7 @@ With DISTLAB_RECORD=1 and no -n, pytest writes the answers into the files. Revie
 import ast
 import contextlib
 import difflib
+import gc
 import importlib
 import io
 import os
@@ -131,10 +132,21 @@ def answer_to(typed, scope):
     return "".join(line.rstrip() + "\n" for line in text.rstrip().splitlines())
 
 
+@contextlib.contextmanager
+def paused_garbage_collector():
+    """Some reports quote every warning, and so would quote one about a file that another test left open."""
+    gc.disable()
+    try:
+        yield
+    finally:
+        gc.enable()
+
+
 def play(session, scope):
     """Return the session with today's answers."""
     random.seed(1)  # the answers to some tasks draw from it
     with (
+        paused_garbage_collector(),
         tempfile.TemporaryDirectory() as folder,
         contextlib.chdir(folder),
         pytest.MonkeyPatch.context() as patch,
