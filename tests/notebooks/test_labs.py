@@ -67,6 +67,7 @@ def hidden():
     seeds.use(0)
 
 
+@pytest.mark.tier("ci")
 @every_lab
 def test_notebook(nursery, path, tmp_path):
     notebook = checked_source(path, LABS[path] | {"teaches": []})
@@ -110,6 +111,7 @@ def test_other_seeds_find_the_same_threshold(path, name):
         assert statistics.median(votes) == tips
 
 
+@pytest.mark.long_walk(every=2)
 @every_lab
 def test_a_neighbours_threshold_is_mostly_wrong(path):
     pairs = itertools.permutations([lab_of(path, name) for name in NAMES], 2)

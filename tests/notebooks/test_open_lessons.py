@@ -30,6 +30,9 @@ def in_its_tier(path: Path):
     return pytest.param(path, id=path.stem, marks=pytest.mark.tier(tier))
 
 
+TIERED = [in_its_tier(path) for path in NOTEBOOKS]
+
+
 def faults_of(
     nursery: Nursery, folder: Path, call: str, cells: Sequence[nbformat.NotebookNode] = (), **more: str
 ) -> str:
@@ -42,7 +45,7 @@ def faults_of(
     return "\n".join([*unexplained(ran), *json.loads(printed.splitlines()[-1])])
 
 
-@every_lesson
+@pytest.mark.parametrize("path", TIERED)
 def test_source(path: Path) -> None:
     entry = lesson_of(path)
     notebook = checked_source(path, entry)
@@ -54,7 +57,7 @@ def test_source(path: Path) -> None:
     assert (entry["minutes"], entry.get("core_minutes")) == minutes, "run: python tools/lessons count"
 
 
-@pytest.mark.parametrize("path", [in_its_tier(path) for path in NOTEBOOKS])
+@pytest.mark.parametrize("path", TIERED)
 def test_lesson(nursery: Nursery, path: Path, tmp_path: Path) -> None:
     call = f"open_lesson.check_lesson({str(path)!r}, globals())"
     if found := faults_of(nursery, tmp_path, call, nbformat.read(path, 4).cells):

@@ -18,6 +18,7 @@ INCLUDE = ROOT / "csrc/include/distlab"
 sys.path.insert(0, str(ROOT / "tools"))
 
 
+@pytest.mark.tier("quick")
 def test_nothing_is_stale():
     done = subprocess.run(
         [sys.executable, "tools/generate", "--check"],

@@ -10,6 +10,8 @@ import pytest
 
 from making import make
 
+pytestmark = pytest.mark.tier("quick")
+
 ROOT = Path(__file__).resolve().parents[2]
 CSRC = ROOT / "csrc"
 # From bottom to top. Public headers of every layer lie together; their own order is checked below.

@@ -14,6 +14,8 @@ from c_tokens import lines_with_comma_operator
 from code_lines import count_excess_lines
 from making import make
 
+pytestmark = pytest.mark.tier("quick")
+
 ROOT = Path(__file__).resolve().parents[2]
 C_FOLDERS = ("csrc", "page", "tests", "examples", "benchmarks")
 C_FILES = sorted(p for d in C_FOLDERS for p in (ROOT / d).rglob("*.[ch]"))

@@ -13,6 +13,8 @@ import pytest
 
 from making import ROOT, make
 
+pytestmark = pytest.mark.tier("quick")
+
 SETTINGS = ROOT / "tools/javascript"
 EXEMPT = [line for line in (SETTINGS / "unchecked.txt").read_text().splitlines() if line[0] != "#"]
 FILES = [

@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.tier("quick")
+
 SOURCE = Path(__file__).resolve().parents[2] / "python"
 ORDER = [
     "_base", "_readers", "_markup", "_real", "_policies", "_inputs", "policies", "_samples", "_histories",

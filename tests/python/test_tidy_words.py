@@ -5,7 +5,11 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
+import pytest
+
 import c_tokens
+
+pytestmark = pytest.mark.tier("quick")
 
 ROOT = Path(__file__).resolve().parents[2]
 # Each word, also in the plural, and what to write instead.

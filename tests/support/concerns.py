@@ -157,7 +157,7 @@ def of_file(name: str) -> Iterator[Concern]:
         yield Concern(LINT, "tests/package/test_generated.py::test_nothing_is_stale")
 
     if name.startswith("tests/") and path.name.startswith("test_"):
-        yield Concern(ESSENTIAL, name)
+        yield Concern(ESSENTIAL, name.replace(".session", ".py"))
     elif model := re.match(r"(?:csrc|tests)/models/(\w+)/(\w+)/", name):
         yield from of_model(f"{model[1]}.{model[2]}")
         return

@@ -4,7 +4,11 @@ import random
 from collections import Counter
 from itertools import combinations
 
+import pytest
+
 import distlab as dl
+
+pytestmark = pytest.mark.tier("quick")
 
 
 def random_operations(rng):

@@ -12,6 +12,8 @@ import pytest
 
 from distlab._real.products import PRODUCTS
 
+pytestmark = pytest.mark.tier("quick")
+
 WAITS = {"maxAttempts": [1, 3], "waitDuration": ["0ms", "100ms"]}
 HASHED = {"balance": ["roundrobin", "leastconn", "random", "uri"], "hash-type": ["consistent"]}
 # The product, a setting, values other than its default, and the settings that it depends on.

@@ -10,6 +10,8 @@ import distlab as dl
 from distlab._base import units
 from distlab._outputs import failures, leading
 
+pytestmark = pytest.mark.tier("quick")
+
 MODELS = {model.name: model for model in dl.models() if model.built_in}
 RAFT = MODELS["consensus.raft"]
 

@@ -6,6 +6,8 @@ import pytest
 
 import distlab as dl
 
+pytestmark = pytest.mark.tier("quick")
+
 pytest.importorskip("fastavro", reason="optional: fastavro is not installed")
 
 KINDS = {

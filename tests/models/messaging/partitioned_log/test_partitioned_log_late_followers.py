@@ -6,6 +6,8 @@ import pytest
 
 import distlab as dl
 
+pytestmark = pytest.mark.tier("quick")
+
 LAG_MAX = 0.1
 REPLICA_DELAY = 0.01
 RETURNS_AT = 0.5

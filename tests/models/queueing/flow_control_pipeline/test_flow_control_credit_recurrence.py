@@ -7,6 +7,8 @@ import pytest
 
 import distlab as dl
 
+pytestmark = pytest.mark.tier("quick")
+
 
 def time_of_credit(starts, credits, replenish, one_way):
     """When the sender has credit for its next item, given when the service of each earlier one began."""
