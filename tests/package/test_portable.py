@@ -18,6 +18,7 @@ OWN_WAYS = {
     "pool": r".*",
     "gather": r"madvise|sys/mman",
     "memory": r"madvise|sys/mman|mmap|munmap|mprotect",
+    "poison": "sanitizer/asan_interface",
     "guard": r"signal|raise|sig(action|altstack|emptyset|longjmp)",
     "report": "program_invocation_name",
     "node": "rand",  # what dlab_node_rand replaces, outside of a node

@@ -4,8 +4,9 @@
  * chunks from an earlier row must accept and refuse exactly what a fresh worker does, or the number of
  * threads would change results. Chunks double in size, so they cost at most about twice what was asked.
  *
- * Under AddressSanitizer, only the bytes that were asked for are accessible. Chunks and blocks are both
- * DLAB_SPACING times as large, so the same blocks fit in a chunk, and the count of requests is the same. */
+ * Under AddressSanitizer, only the bytes that were asked for are accessible. A block takes DLAB_SPACING
+ * times its size. Chunks keep theirs: the sanitizer would get a larger first chunk from the system for every
+ * arena, which is slow. */
 #include <distlab/memory.h>
 
 #include "engine/base/spaced.h"
@@ -97,12 +98,11 @@ static chunk *make_chunk(dlab_arena *arena, size_t size, bool zeroed, dlab_error
 {
     size_t space = CHUNK_FIRST;
     for (const chunk *c = arena->first; c != NULL && space < CHUNK_MAX; c = c->next) space *= 2;
-    space *= DLAB_SPACING;
     if (space < size) space = size;
     size_t total;
     if (__builtin_add_overflow(space, sizeof(chunk) + HEADER_GAP + LINE, &total)) return refused(size, err);
     if (!allowed(arena->memory, 0, err)) return NULL;
-    const bool lazy = space >= CHUNK_LAZY * DLAB_SPACING && (zeroed || space > size);
+    const bool lazy = space >= CHUNK_LAZY && (zeroed || space > size);
     chunk *const c = in_huge_pages(lazy ? calloc(1, total) : malloc(total), total);
     if (c == NULL) return refused(total, err);
     *c = (chunk){ .size = space, .dirty = lazy ? 0 : space };

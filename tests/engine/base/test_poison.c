@@ -54,16 +54,14 @@ static void a_reset_poisons_a_block_until_it_is_handed_out_again(void **state)
     dlab_arena_free(&arena);
 }
 
-static void gaps_cost_neither_budget_nor_requests(void **state)
+static void gaps_cost_no_budget(void **state)
 {
     (void)state;
     enum { FIRST_CHUNK = 65536, BLOCKS = FIRST_CHUNK / 64 };
     dlab_memory memory = { .budget = FIRST_CHUNK + 64 };
     dlab_arena arena = { .memory = &memory };
     for (int k = 0; k < BLOCKS; k++) assert_non_null(dlab_arena_alloc(&arena, 64, 1, NULL));
-    assert_int_equal(memory.allocations, BLOCKS + 1);
     assert_non_null(dlab_arena_alloc_spaced(&arena, 4, 16, NULL));
-    assert_int_equal(memory.allocations, BLOCKS + 3); /* that block, and a second chunk */
     assert_int_equal(memory.peak, memory.budget);
     assert_null(dlab_arena_alloc(&arena, 1, 1, NULL));
     dlab_arena_free(&arena);
@@ -179,7 +177,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_block_of_any_size_lies_between_gaps),
         cmocka_unit_test(a_reset_poisons_a_block_until_it_is_handed_out_again),
-        cmocka_unit_test(gaps_cost_neither_budget_nor_requests),
+        cmocka_unit_test(gaps_cost_no_budget),
         cmocka_unit_test(a_block_is_zero_where_earlier_runs_had_blocks_or_gaps),
         cmocka_unit_test(an_array_is_poisoned_once_a_larger_one_replaces_it),
         cmocka_unit_test(a_queue_that_grows_poisons_its_old_items),
