@@ -5,12 +5,14 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "site"))
 import card_page
+import shared_core
 from card import cards
 
 card = next(card for card in cards() if card.name == "cache")
 for name in ("_static", "scenarios"):
     Path(name).mkdir()
-card_page.write(card_page.Site(Path()), card, card.scene(), ("", ""), card)
+shared_core.write(Path())
+card_page.write(Path(), card, card.scene(), ("", ""), card)
 with open("scenarios/cache.html", "a", encoding="utf-8") as page:
     page.write("<style>.dl-bar, .tiles.onward { display: none } .task { zoom: 0.8 }</style>")
     seek = f"document.querySelector('.scene').player?.transport.seek({card.written['scene']['still']})"
