@@ -1,5 +1,6 @@
 """Selects the packages that notebooks need, and writes a Pyodide folder with only those."""
 
+import contextlib
 import importlib.metadata
 import json
 import shutil
@@ -84,12 +85,19 @@ class Selection:
             self.add(further)
 
     def pinned(self, need: Requirement) -> Requirement:
-        """What to ask PyPI for. Tests get the versions that a site would have, where PyPI has them."""
+        """What to ask PyPI for. Tests get the versions that a site would have, where PyPI has them.
+
+        Their other packages are pinned too: in settings.toml, or else to the version in the test environment.
+        """
         if need.name in PACKAGES["as_installed"]:
             return Requirement(f"{need.name}=={importlib.metadata.version(need.name)}")
         entry = self.pyodide.packages.get(need.name)
         if entry and entry["file_name"].endswith("-any.whl"):
             return Requirement(f"{need.name}=={entry['version']}")
+        if self.pypi_only:
+            with contextlib.suppress(importlib.metadata.PackageNotFoundError):
+                version = SETTINGS["test_versions"].get(need.name) or importlib.metadata.version(need.name)
+                return Requirement(f"{need.name}=={version}")
         return need
 
     def download(self, needs: list[Requirement]) -> list[Path]:
