@@ -1,6 +1,7 @@
 """How make runs the C tests: each model has its walk, and a failure is printed whole."""
 
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -68,6 +69,22 @@ def test_one_model_gets_its_cases_of_the_walks() -> None:
     said = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
     assert "test_results_are_those_of_the_record[consensus.raft]" in said and "-consensus.raft]" in said
     assert "test_random_settings_of_every_model" in said and "queueing.station" not in said
+
+
+def test_pytest_runs_a_c_program_with_the_library_of_now(tmp_path: Path) -> None:
+    copied = ["Makefile", "pyproject.toml", "csrc/units.txt", "csrc/app/registry.h", "tests/conftest.py"]
+    program = 'int puts(const char *), f(void); int main() { puts("[  PASSED  ] test(s)"); return f(); }'
+    written = {"tests/costs.tsv": "", "tests/test_it.c": program}
+    for name, text in (written | {name: (ROOT / name).read_text() for name in copied}).items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    for folder in ("tools/make", "tests/support"):
+        shutil.copytree(ROOT / folder, tmp_path / folder)
+    for status in (0, 1):
+        (tmp_path / "csrc/core.c").write_text(f"int f(void);\nint f(void) {{ return {status}; }}\n")
+        command = [sys.executable, "-m", "pytest", "--tier", "quick"]
+        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+        assert done.returncode == status and ("exit status 1" in done.stdout) == status, done.stdout
 
 
 def test_generated_files_and_fingerprints_do_not_wait_for_the_pages() -> None:

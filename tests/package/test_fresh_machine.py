@@ -8,7 +8,7 @@ import pytest
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
-from make import requirements
+import requirements
 from making import ROOT
 
 

@@ -9,7 +9,7 @@ import pytest
 
 import costs
 import tiers
-from make import whole_run
+import whole_run
 from making import ROOT
 
 MAX_UNRECORDED = 100
@@ -49,11 +49,13 @@ class Project:
         (root / "tests/test_it.py").write_text(suite)
         costs.write(root, {f"tests/test_it.py::test_{name}": value for name, value in SECONDS.items()})
 
-    def run(self, *words):
-        path = os.pathsep.join([str(ROOT / "tests/support"), str(ROOT / "tools")])
+    def run(self, *words, **settings):
+        path = os.pathsep.join([str(ROOT / "tests/support"), str(ROOT / "tools/make")])
         env = {"PATH": os.environ["PATH"], "PYTHONPATH": path, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
         command = [sys.executable, "-m", "pytest", "-q", *words]
-        return subprocess.run(command, cwd=self.root, env=env, capture_output=True, text=True, check=False)
+        return subprocess.run(
+            command, cwd=self.root, env=env | settings, capture_output=True, text=True, check=False
+        )
 
     def chosen(self, *words):
         lines = self.run("--collect-only", *words).stdout.splitlines()
@@ -93,6 +95,11 @@ def test_every_test_has_exactly_one_tier(tmp_path):
 def test_an_unknown_tier_is_refused(tmp_path):
     done = Project(tmp_path, SUITE).run("--tier", "ci,99")
     assert done.returncode == pytest.ExitCode.USAGE_ERROR and "got '99'" in done.stderr
+
+
+def test_a_strict_run_fails_if_a_whole_file_is_skipped(tmp_path):
+    project = Project(tmp_path, "import pytest; pytest.importorskip('absent_library')")
+    assert "skipped in a strict run" in project.run(DISTLAB_STRICT="1").stdout
 
 
 def test_a_check_runs_what_fits_and_names_the_rest(tmp_path):
@@ -150,6 +157,9 @@ def test_a_whole_run_begins_again_after_a_change(tmp_path, monkeypatch):
     assert "continuing" in whole_run.prepare(journal.parent) and journal.exists()
     source.write_text("two")
     assert "files have changed" in whole_run.prepare(journal.parent) and not journal.exists()
+    journal.touch()
+    journal.with_name("finished").touch()
+    assert "beginning" in whole_run.prepare(journal.parent) and not journal.exists()
 
 
 WORKING = """

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from make import model_tests
+import model_tests
 
 
 @functools.cache
@@ -40,7 +40,6 @@ class Run(pytest.Item):
         command = ["make", "-rs", f"VARIANT={self.variant}", *self.targets]
         # The library is up to date. Without its sources, make starts several times as fast.
         command += ["SOURCES=", "INPUTS=", f"C_TEST_SOURCES={source}"]
-        command.append(f"--old-file=build/c/{self.variant}/libdistlab.a")
         if self.config.getoption("record_costs") and self.model is None:
             command.append(f"--new-file={source}")  # a fresh clone has to compile the program too
         with locked(f"{self.variant}-{self.path.stem}"):

@@ -1,4 +1,4 @@
-"""The option `--changed-since COMMIT` of `make check`: run the tests that a change concerns, within a budget."""
+"""The option `--changed-since COMMIT` of `make check`: run what a change concerns, within a budget."""
 
 import subprocess
 from collections import Counter
@@ -39,7 +39,7 @@ class Selection:
 
     def pytest_sessionstart(self, session):
         if not hasattr(session.config, "workerinput"):
-            self.note_left_out([])
+            (self.root / LEFT_OUT).unlink(missing_ok=True)
 
     def pytest_ignore_collect(self, collection_path):
         name = collection_path.relative_to(self.root).as_posix()
@@ -76,6 +76,8 @@ class Selection:
 
     def note_left_out(self, node_ids: list[str]) -> None:
         """Write the list for the summary and for the user. Every worker writes the same text."""
+        if not node_ids:
+            return  # given an empty list, pytest would run every test
         path = self.root / LEFT_OUT
         path.parent.mkdir(exist_ok=True)
         path.write_text("".join(f"{node_id}\n" for node_id in node_ids), encoding="utf-8")
@@ -92,9 +94,9 @@ class Selection:
             prefixes = [concern.prefix for concern in of_file if concern.priority != concerns.LINT]
             if not any(any(self.root.glob(f"{prefix}*")) for prefix in prefixes):
                 write(f"No test is known to concern {name}; `make test` runs all quick tests.")
-        left_out = (self.root / LEFT_OUT).read_text(encoding="utf-8").splitlines()
-        if not left_out:
+        if not (self.root / LEFT_OUT).exists():
             return
+        left_out = (self.root / LEFT_OUT).read_text(encoding="utf-8").splitlines()
         write(f"Left out {len(left_out)} tests that are too slow, or need a browser or another build:")
         counts = Counter(node_id.partition("::")[0] for node_id in left_out)
         for file, count in counts.most_common(MAX_NAMED_FILES):

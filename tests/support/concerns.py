@@ -1,4 +1,4 @@
-"""Which tests a changed file concerns. The folders of tests/ mirror the source, and give most of the answer."""
+"""Which tests a changed file concerns. Most follow from the folders of tests/, which mirror the source."""
 
 import functools
 import re
@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
-from make import model_tests
+import model_tests
 
 ROOT = Path(__file__).resolve().parents[2]
 # Tests run in this order until the time is used up.
@@ -37,7 +37,12 @@ OTHER_TESTS = {
     "csrc/engine/sim/": ["python/traces/", "python/nodes/", "python/inputs/", "models/test_"],
     "csrc/include/": ["package/test_prototypes.py"],
     "python/distlab/__init__": ["python/test_surface.py", "python/test_moved.py"],
-    "python/distlab/_archive": ["notebooks/test_old_copies.py", "python/grading/"],
+    "python/distlab/_archive": [
+        "notebooks/test_lesson_archive.py",
+        "notebooks/test_old_copies.py",
+        "notebooks/test_released_copies.py",
+        "python/grading/",
+    ],
     "python/distlab/_legacy/": ["python/test_moved.py", "python/lesson/", "notebooks/test_old_copies.py"],
     "python/distlab/_markup/": ["python/pages/"],
     "python/distlab/_readers/": ["python/samples/", "python/inputs/", "python/histories/", "real/"],
@@ -61,6 +66,10 @@ OTHER_TESTS = {
         "models/test_properties.py",
     ],
     "tests/conftest.py": ["package/test_tiers.py"],
+    "tests/constraints.txt": ["package/test_fresh_machine.py"],
+    "tests/costs.tsv": ["package/test_tiers.py"],
+    "tests/support/": ["package/test_tiers.py"],
+    "tests/support/c_programs.py": ["package/test_c_runner.py"],
     ".github/": ["package/test_workflows.py"],
     "Makefile": ["package/"],
     "setup.py": ["package/"],
@@ -117,6 +126,7 @@ def of_shared_core(path: PurePosixPath) -> Iterator[Concern]:
         for model, components in components_by_model().items():
             if path.parts[2] in components:
                 yield from (Concern(RELATED, file) for file in model_tests.tests(model))
+                yield Concern(RELATED, "tests/models/test_", model)
 
 
 def of_python_package(path: PurePosixPath) -> Iterator[Concern]:
@@ -124,6 +134,8 @@ def of_python_package(path: PurePosixPath) -> Iterator[Concern]:
         yield from (Concern(LINT, f"tests/python/{name}") for name in PACKAGE_LINTERS)
     package = PurePosixPath(path.parts[2]).stem.lstrip("_")
     yield Concern(OWN, f"tests/python/{package}/")
+    if package in ("lesson", "plots", "stage"):  # every lesson uses these
+        yield from of_notebook("01_run_sweep_plot", ESSENTIAL)
     if package in ("lesson", "exercises", "policies"):
         imports = re.compile(rf"distlab\.{package}\b.*\b{re.escape(path.stem)}\b")
         for notebook, text in texts("notebooks/[0-9]*/*.ipynb").items():
@@ -171,4 +183,5 @@ def of_file(name: str) -> Iterator[Concern]:
         folders = (folder for folder in path.parents if any((ROOT / folder).glob("test_*")))
         if nearest := next(folders, None):
             yield Concern(RELATED, f"{nearest}/test_")
-    yield from by_mention(path)
+    if path.suffix:  # a name such as "run" is in nearly every file
+        yield from by_mention(path)

@@ -96,7 +96,8 @@ def read_cases(file):
 def each_case(test_file):
     """Parametrize a test by `case`. Pyodide is left out: its libraries draw and round differently."""
     names = list(read_cases(Path(test_file).with_suffix(".session")))
-    return lambda test: pytest.mark.desktop(pytest.mark.parametrize("case", names)(test))
+    marks = [pytest.mark.desktop, pytest.mark.tier("quick")]
+    return pytest.mark.parametrize("case", [pytest.param(name, marks=marks) for name in names])
 
 
 def run_command(line):

@@ -40,20 +40,24 @@ test-slow: slow-setup
 	@$(MAKE) $(QUIETLY) -j$(JOBS) lib-asan lib-tsan
 	$(SLOW_PYTEST) --tier 'ci,$(PART)'
 
-# The folder holds an environment without pinned versions, and the list of the tests that have passed.
+# The folder holds an environment without pinned versions, zig included, and the list of the tests that have passed.
 WHOLE = build/whole
 test-whole: export CONSTRAINTS =
 test-whole: export DISTLAB_STRICT ?= 1
 test-whole: override VENV = $(WHOLE)/venv
 test-whole:
 	@$(PYTHON) tools/make/whole_run.py $(WHOLE)
+	@rm -f build/page/zig
+	@tools/make/prepare.sh $(PYTHON) slow
+	@$(MAKE) $(QUIETLY) VENV=$(VENV) build/page/zig
 	@$(MAKE) $(QUIETLY) VENV=$(VENV) slow-setup
 	@$(MAKE) $(QUIETLY) -j$(JOBS) lib-asan lib-tsan
 	VENV=$(VENV) $(SLOW_PYTEST) --tier all --resume=$(WHOLE)/passed.txt $(TESTS)
+	@$(if $(TESTS),,touch $(WHOLE)/finished)
 
-# Pins the versions that `make test-whole` has tried.
+# Pins the versions that `make test-whole` has passed with.
 constraints:
-	@[ -e $(WHOLE)/passed.txt ] || { echo 'run `make test-whole` first: it tries the newest versions' >&2; exit 2; }
+	@[ -e $(WHOLE)/finished ] || { echo '`make test-whole` must pass first: it tries the newest versions' >&2; exit 2; }
 	$(WHOLE)/venv/bin/pip freeze --all --exclude distlab --exclude pip > $(WHOLE)/versions.txt
 	{ grep '^#' tests/constraints.txt; cat $(WHOLE)/versions.txt; } > $(WHOLE)/constraints.txt
 	mv $(WHOLE)/constraints.txt tests/constraints.txt

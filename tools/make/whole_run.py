@@ -1,6 +1,6 @@
 """Prepares the folder of `make test-whole`. What has passed counts only for the files that it passed with.
 
-Usage: tools/make/whole_run.py FOLDER. If a file has changed since the run began, the folder is emptied.
+Usage: tools/make/whole_run.py FOLDER. It is emptied if its run has finished, or if a file has changed.
 """
 
 import hashlib
@@ -31,13 +31,14 @@ def prepare(folder: Path) -> str:
     """Keep or empty the folder, and return a sentence that says which."""
     stamp = folder / "digest.txt"
     digest = digest_of_checkout()
-    if not stamp.exists():
+    if not stamp.exists() or (folder / "finished").exists():
         message = "beginning the whole run"
     elif stamp.read_text(encoding="utf-8") == digest:
         return f"continuing the whole run; to begin again, remove {folder}"
     else:
         reason = "files have changed" if digest else "without git, changes cannot be seen"
         message = f"beginning the whole run again: {reason}"
+    if stamp.exists():
         shutil.rmtree(folder)
     folder.mkdir(parents=True, exist_ok=True)
     stamp.write_text(digest or "", encoding="utf-8")
