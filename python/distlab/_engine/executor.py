@@ -52,8 +52,9 @@ def run_task(task):
     from distlab._policies import interrupt, sending
 
     look = StopMonitor(task["stop"], task["first"]).look
-    classes = sending.received(task["policies"])
     try:
+        look()
+        classes = sending.received(task["policies"])
         with notices.collected("other") as said:
             return interrupt.run(lambda: _run_rows(task, classes), look) | {"warnings": said}
     except Stopped:
@@ -319,6 +320,7 @@ class Crew:
 
     def _submit(self, most):
         while len(self.flying) < most and self.fatal is None and (where := self.cutter.next()):
+            self.stop.open_tasks += 1  # first: Ctrl-C may strike when the executor already has the task
             future = self.job.executor.submit(run_task, self._task(where))
             self.flying[future] = where
             future.add_done_callback(self.arrived.put)
@@ -382,6 +384,7 @@ class Crew:
         elif self._matters(where) and self.stop.row is None:
             raise RuntimeError("the executor cancelled a task of the sweep")
         del self.flying[future]
+        self.stop.open_tasks -= 1
 
     def _count(self, block):
         self.rows_done += block.metrics.size
@@ -433,6 +436,7 @@ class Crew:
         end = time.monotonic() + LEAVE_SECONDS
         while time.monotonic() < end and not all(future.done() for future in self.flying):
             time.sleep(0.005)
+        self.stop.open_tasks -= sum(future.done() for future in self.flying)
         for future in self.flying:
             if future.done() and not future.cancelled() and future.exception() is None:
                 result = future.result()

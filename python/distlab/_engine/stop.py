@@ -5,8 +5,12 @@ own whether it should stop. A worker in the driver's process checks an object. A
 the same machine checks the file: a row number in it stops the tasks from that row on. If the file is gone, or
 its lock is free because the driver died, all tasks stop. A worker on another machine cannot see the file and
 finishes its task, which is why tasks are short.
+
+A task that finds no file when it begins cannot tell that case from a sweep that has ended. So if a sweep ends
+while tasks may still begin, its file stays until the driver's process exits.
 """
 
+import atexit
 import contextlib
 import os
 import sys
@@ -36,6 +40,11 @@ else:
 _here: dict[str, "Stop"] = {}  # of this process, for workers that are threads
 
 
+def _remove(name: str) -> None:
+    with contextlib.suppress(OSError):  # Windows keeps a file that a worker has open; that one removes it
+        os.unlink(name)
+
+
 class Stopped(Exception):
     """The driver has stopped this task."""
 
@@ -46,6 +55,7 @@ class Stop:
     def __init__(self):
         self.row = None  # tasks from this row on must stop
         self.process = os.getpid()
+        self.open_tasks = 0  # handed to the executor, and not known to have ended
 
     def __enter__(self):
         self._file, self.name = tempfile.mkstemp(prefix="distlab-stop-")
@@ -58,8 +68,10 @@ class Stop:
         self.row = 0
         del _here[self.name]
         os.close(self._file)
-        with contextlib.suppress(OSError):  # Windows keeps a file that a worker has open; that one removes it
-            os.unlink(self.name)
+        if self.open_tasks:
+            atexit.register(_remove, self.name)
+        else:
+            _remove(self.name)
 
     def tell(self, row=0):
         """Stop all tasks that start at this row or a later one."""
@@ -102,6 +114,5 @@ class StopMonitor:
             return False
         finally:
             os.close(file)
-        with contextlib.suppress(OSError):  # we have the lock, so the driver has ended
-            os.unlink(self.name)
+        _remove(self.name)  # we had the lock, so the driver has ended
         return True

@@ -98,6 +98,7 @@ def run_driver(given):
             print(digest(dl.sweep(STATION, executor=Noted(pool, log), **given)), flush=True)
         except KeyboardInterrupt:
             print("interrupted", flush=True)
+            sys.stdin.read()  # a notebook's kernel lives on too, so the workers must stop by themselves
             os._exit(130)
         except (OSError, ValueError) as error:
             print(f"{type(error).__name__}: {error}", flush=True)

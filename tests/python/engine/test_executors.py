@@ -21,6 +21,7 @@ import pytest
 import distlab as dl
 import probe
 from distlab import _core
+from distlab._base import browser
 from distlab._engine import executor as _executor
 from interrupts import heard
 from sweep_driver import digest
@@ -360,6 +361,35 @@ def test_an_interrupt_stops_all_workers(tmp_path, kind):
         assert count("done") == 0
     finally:
         end(child)
+
+
+@pytest.mark.parametrize("is_during_submit", [True, False])
+def test_a_task_that_begins_after_its_sweep_was_stopped_does_not_run(is_during_submit, monkeypatch):
+    """A pool of processes cannot cancel the tasks that it has queued for its workers."""
+    monkeypatch.setattr(_executor, "LEAVE_SECONDS", 0)
+    token = dl.Token()
+    queued = []
+
+    def submit(function, task):
+        queued.append(functools.partial(function, task))
+        if is_during_submit:
+            raise KeyboardInterrupt
+        token.cancel()
+        future = concurrent.futures.Future()
+        future.set_running_or_notify_cancel()
+        return future
+
+    with pytest.raises(KeyboardInterrupt if is_during_submit else dl.Cancelled):
+        sweep(executor=types.SimpleNamespace(submit=submit), token=token)
+    assert {tuple(begin()) for begin in queued} == {("stopped",)}
+
+
+def test_a_sweep_whose_tasks_have_ended_leaves_no_file(tmp_path, monkeypatch):
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    sweep(executor=browser.AtOnce())
+    with pytest.raises(ZeroDivisionError):
+        sweep(executor=browser.AtOnce(), progress=lambda done, total: 1 / 0)
+    assert list(tmp_path.iterdir()) == []
 
 
 def end(child):
