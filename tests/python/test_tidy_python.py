@@ -27,6 +27,7 @@ def name_of(path):
 
 
 FILES = {name_of(path): path for path in sorted((SOURCE / "distlab").rglob("*.py"))}
+parse = cache(ast.parse)
 
 
 def draws(node):
@@ -51,7 +52,7 @@ def executed(node, in_class=False):
 def imported(text, module, is_package=False):
     """The modules of distlab that this text imports, at the top or later."""
     package = module if is_package else module.rpartition(".")[0]
-    for node in executed(ast.parse(text)):
+    for node in executed(parse(text)):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names if alias.name.partition(".")[0] == "distlab")
         elif isinstance(node, ast.ImportFrom):
@@ -135,11 +136,21 @@ def test_private_packages_are_folders():
             assert len(body) == 1 and isinstance(body[0], ast.Expr), f"{package}/__init__.py"
 
 
+@cache
+def all_nodes():
+    return [(module, node) for module, path in FILES.items() for node in ast.walk(parse(path.read_text()))]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _forget_the_trees():
+    """The garbage collector would visit their nodes during all later tests."""
+    yield
+    all_nodes.cache_clear()
+    parse.cache_clear()
+
+
 def nodes_of_kind(kind):
-    for module, path in FILES.items():
-        yield from (
-            (module, node) for node in ast.walk(ast.parse(path.read_text())) if isinstance(node, kind)
-        )
+    return [(module, node) for module, node in all_nodes() if isinstance(node, kind)]
 
 
 def test_no_private_name_is_imported_from_another_package():
@@ -151,6 +162,17 @@ def test_no_private_name_is_imported_from_another_package():
         if alias.name.startswith("_") and f"{node.module}.{alias.name}" not in FILES
     ]
     assert wrong == []
+
+
+def test_ties_are_sorted_alike_on_every_processor():
+    """NumPy's default sort orders equal values by the vector instructions that the processor has."""
+    unstable = [
+        f"{module}:{call.lineno}"
+        for module, call in nodes_of_kind(ast.Call)
+        if getattr(call.func, "attr", "") == "argsort"
+        if "kind='stable'" not in map(ast.unparse, call.keywords)
+    ]
+    assert unstable == []
 
 
 def is_switched(value, factor):
@@ -185,7 +207,7 @@ def unformatted_code(text):
     marked = [k for k, line in enumerate(text.split("\n"), 1) if re.search(r"# *fmt: *(skip|off)", line)]
     if not marked:
         return []
-    tables = {node.end_lineno for node in ast.walk(ast.parse(text)) if is_data(node)}
+    tables = {node.end_lineno for node in ast.walk(parse(text)) if is_data(node)}
     return [number for number in marked if number not in tables]
 
 

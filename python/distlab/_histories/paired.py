@@ -37,7 +37,7 @@ def paired(rows: np.ndarray, cas: int, dtype: np.dtype, least: int = 1) -> tuple
     after = np.minimum(begins + 1, len(rows) - 1)
     ends = (after > begins) & (rows["process"][order[after]] == rows["process"][order[begins]])
     first, last = order[begins], np.where(ends, order[after], -1)
-    sorting = np.argsort(first)
+    sorting = np.argsort(first, kind="stable")
     first, last, ends = first[sorting], last[sorting], ends[sorting]
     times = np.rint(rows["time"] * 1e9).astype(np.int64)
     call, answer = rows[first], rows[last]

@@ -40,9 +40,9 @@ def places(process: ArrayLike, call: ArrayLike, ret: ArrayLike) -> tuple[np.ndar
     tied = (who[before] == who[after]) & (returned[before] == called[after])
     phase = np.repeat([FIRST, LAST], count)
     phase[after[tied]] = phase[count + before[tied]] = BETWEEN
-    rank = 2 * np.argsort(turn)
+    rank = 2 * np.argsort(turn, kind="stable")
     within = np.where(phase == BETWEEN, np.concatenate([rank, rank + 1]), np.tile(np.arange(count), 2))
-    place = np.argsort(np.lexsort((within, phase, np.concatenate([called, returned]))))
+    place = np.argsort(np.lexsort((within, phase, np.concatenate([called, returned]))), kind="stable")
     times = np.unique(np.column_stack([called[after[tied]], who[after[tied]]]), axis=0)[:, 0]
     most = int(np.unique(times, return_counts=True)[1].max(initial=0))
     return place[:count], np.where(returned == NEVER, np.int64(NO_EVENT), place[count:]), most

@@ -187,7 +187,7 @@ class _Joined:
         """The number in the whole grid of each point of a part."""
         at = []
         for d in self.dims:
-            order = np.argsort(self.coords[d])
+            order = np.argsort(self.coords[d], kind="stable")
             at.append(order[np.searchsorted(self.coords[d], part.coords[d], sorter=order)])
         whole = np.arange(self.owner.size).reshape(self.shape)
         return whole[np.ix_(*at)].reshape(-1) if at else whole.reshape(-1)
@@ -303,8 +303,8 @@ class _Joined:
             for part in self.parts:
                 if name in part.aux:
                     here = np.isin(self.coords[dim], part.coords[dim])
-                    order = np.argsort(np.argsort(self.coords[dim][here]))
-                    joined[here] = part.aux[name][1][np.argsort(part.coords[dim])][order]
+                    order = np.argsort(np.argsort(self.coords[dim][here], kind="stable"), kind="stable")
+                    joined[here] = part.aux[name][1][np.argsort(part.coords[dim], kind="stable")][order]
             out[name] = (dim, joined)
         return out
 

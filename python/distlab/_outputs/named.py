@@ -272,7 +272,7 @@ def _expanded(sweep: Sweep, output: str, metric: str) -> dict[str, Array]:
         rows, buckets, runs = _repeated_once(sweep, output)
         if not np.array_equal(runs, np.sort(table["row"])):
             return {name: np.full(len(table), np.nan) for name in names}
-        rows = rows[np.argsort(np.argsort(table["row"], kind="stable"))]
+        rows = rows[np.argsort(np.argsort(table["row"], kind="stable"), kind="stable")]
     model, home = about.home(sweep.model.name)
     found = _core.columns(model, rows, buckets, home)
     return {name: found[name] for name in names}

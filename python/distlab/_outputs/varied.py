@@ -85,8 +85,10 @@ def setting(sweeps: Sequence[Sweep], name: str) -> Setting:
     rank: Any = first if values.dtype.kind == "U" else np.arange(len(levels))
     if set(texts) <= set(known := list(field.get("labels") or ())):
         rank = [known.index(text) for text in texts]
-    order = np.argsort(rank)
-    return Setting(field, np.argsort(order)[which].astype(float), tuple(texts[k] for k in order))
+    order = np.argsort(rank, kind="stable")
+    return Setting(
+        field, np.argsort(order, kind="stable")[which].astype(float), tuple(texts[k] for k in order)
+    )
 
 
 def _is_log(field: Field, values: Array) -> bool:

@@ -268,7 +268,9 @@ def _lines(left: Axes, right: Axes, named: Sides, change: Change, dim: str, at: 
         (right, differences, Scale(_difference_label(values.column), log=False, from_zero=False)),
     ):
         lines = [
-            every.taken(k * at.size + np.argsort(at))._replace(name=name, at=x.factor * np.sort(at))
+            every.taken(k * at.size + np.argsort(at, kind="stable"))._replace(
+                name=name, at=x.factor * np.sort(at)
+            )
             for k, name in enumerate(names)
         ]
         naming: Literal["ends", "none"] = "ends" if ax is left else "none"

@@ -123,7 +123,7 @@ class Content:
             return [series.of_point(y, along)]
         y = y._replace(point=np.arange(result.points).reshape(result.shape))
         found = series.of_sweep(result, source.plan, y, self.request.real or (), along)
-        return found if along else (one.taken(np.argsort(one.at)) for one in found)
+        return found if along else (one.taken(np.argsort(one.at, kind="stable")) for one in found)
 
     def _of_result(self, name: str, result: Sweep | Run, own: str | None) -> list[Series]:
         source = Source(name, result)

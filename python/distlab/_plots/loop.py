@@ -26,7 +26,7 @@ ARROWS = (0.3, 0.7)  # places along a line, as shares of the range of x
 
 
 def _arrows(ax: Axes, one: Series, colour: ColorType, shift: float) -> None:
-    order = np.argsort(one.at)
+    order = np.argsort(one.at, kind="stable")
     at, mean = one.at[order], one.mean[order]
     step = 0.01 * (one.at[-1] - one.at[0])
     for share in ARROWS:
@@ -38,7 +38,7 @@ def _arrows(ax: Axes, one: Series, colour: ColorType, shift: float) -> None:
 
 def _ascending(one: Series) -> Series:
     """A line from left to right. Closed forms know no past, so it has none."""
-    order = np.argsort(one.at)
+    order = np.argsort(one.at, kind="stable")
     at, mean, low, high = (part[order] for part in (one.at, one.mean, one.low, one.high))
     own = compared.series_of({one.name: (at, mean)})[0]
     agree = None if one.agree is None else one.agree[order]

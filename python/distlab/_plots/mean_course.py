@@ -276,7 +276,7 @@ def _flat_when_long(one: Series, lengths: Array) -> Series:
     long = np.flatnonzero(lengths > 2 * np.median(lengths))
     at = np.append(one.at, one.at[long] + spare[long])
     at[long] -= spare[long]
-    order = np.argsort(at)
+    order = np.argsort(at, kind="stable")
     return one.taken(np.append(np.arange(one.at.size), long)[order])._replace(at=at[order])
 
 

@@ -177,7 +177,10 @@ def strongest(settings: list[Setting], values: Array, most: int) -> list[Setting
     if len(settings) <= most:
         return settings
     ranks = np.searchsorted(np.sort(values), values).astype(float)
-    return [settings[k] for k in sorted(np.argsort([-strength(one, ranks) for one in settings])[:most])]
+    return [
+        settings[k]
+        for k in sorted(np.argsort([-strength(one, ranks) for one in settings], kind="stable")[:most])
+    ]
 
 
 def _panels(ax: Axes | None, count: int) -> tuple[Figure | None, list[Axes], int]:

@@ -141,7 +141,7 @@ def of_sweep(
             one = one._replace(name=titles[plan.hue][line[-1]], hue=(others[plan.hue], shade))
         if x is not None:
             one = one._replace(at=x.mean[where], x=x.column, names=(), logx=False, tags=names).taken(
-                np.argsort(at)
+                np.argsort(at, kind="stable")
             )
         yield one
 

@@ -108,7 +108,7 @@ def _log(
     sides = [edges(np.array(list(own), np.int64), shape) for shape, own in cells.items()]
     low, high = (np.concatenate(side) for side in zip(*sides, strict=True))
     many = np.concatenate([np.array(list(own.values()), np.float64) for own in cells.values()])
-    order = np.argsort(high)
+    order = np.argsort(high, kind="stable")
     if unit is None and any(ratio != 1 for _, _, ratio in cells):
         doubt(
             f"from_hdr: {name}: nothing tells the unit of this histogram of doubles, so its numbers are read "

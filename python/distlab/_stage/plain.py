@@ -27,7 +27,7 @@ def literal(text: str) -> str:
 def _kinds(take: Take, table: str) -> list[str]:
     """The kinds in a table, in the order in which they first occur."""
     numbers, first = np.unique(take.recording.tables[table]["text"], return_index=True)
-    texts = (take.recording.texts[int(number)] for number in numbers[np.argsort(first)])
+    texts = (take.recording.texts[int(number)] for number in numbers[np.argsort(first, kind="stable")])
     return list(dict.fromkeys(re.split(r" +(?=[^ =]+=)", text)[0] for text in texts))
 
 

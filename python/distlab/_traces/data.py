@@ -148,7 +148,7 @@ class Flights:
         # The last message sent with this id before the arrival: ids can be reused, and duplicates share one.
         ids = rows["id"].astype(np.uint64) << np.uint64(32)
         keys = ids[sends] | sends.astype(np.uint64)
-        order = np.argsort(keys)
+        order = np.argsort(keys, kind="stable")
         place = np.searchsorted(keys[order], ids[ends] | ends.astype(np.uint64)) - 1
         found = sends[order][place] if sends.size else np.zeros(ends.size, int)
         known = (

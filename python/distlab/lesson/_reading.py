@@ -112,7 +112,7 @@ class Reading:
         if self.places and all(re.fullmatch(r"\d+(\.\d+)?", name) for name in self.places):
             middle = _mean(np.array(self.places, float))
         marks = [Mark(count, ROUGH * count if is_dense else 0), Mark(middle, CLOSE * abs(middle))]
-        order = [k for k in np.argsort(one.mean) if math.isfinite(one.mean[k])]
+        order = [k for k in np.argsort(one.mean, kind="stable") if math.isfinite(one.mean[k])]
         few = max(1, len(order) // 10) if is_dense else 1
         parts = [(one.mean[some], _half(one)[some]) for some in (order[:few], order, order[-few:])]
         parts += [(np.concatenate([s.mean for s in self.all]), np.concatenate([_half(s) for s in self.all]))]

@@ -36,7 +36,7 @@ def read(stream: TextIO, name: str, top: Header) -> Timeline:
     if np.median(latency) < 0.005:
         found.notes.append("JMeter records whole milliseconds, which is coarse for these latencies.")
     if "allthreads" in table.texts:
-        middles, order = found.start + found.width / 2, np.argsort(start + latency)
+        middles, order = found.start + found.width / 2, np.argsort(start + latency, kind="stable")
         told = np.interp(middles, (start + latency)[order], table.numbers("allthreads")[own][order])
         found.users = np.maximum(told, _alive(start, thread[own], middles))
         named = "threadname" not in table.texts or thread.max() + 1 >= told.max() / 2
@@ -72,6 +72,6 @@ def _overlap(start: Array, latency: Array, thread: Array) -> int:
 
 def _alive(start: Array, thread: Array, at: Array) -> Array:
     """The threads between their first and last request. In a distributed test, allThreads is one engine's."""
-    order = np.argsort(start)
+    order = np.argsort(start, kind="stable")
     first, last = (start[o][np.unique(thread[o], return_index=True)[1]] for o in (order, order[::-1]))
     return np.asarray(np.searchsorted(np.sort(first), at) - np.searchsorted(np.sort(last), at))

@@ -182,7 +182,7 @@ def _timeline(table: Cells, kind: str, picker: Picker) -> Timeline:
             if sign:
                 warn(f"{table.name}: {found.notes[-1]}")
     if vus.any():
-        order = np.argsort(time[vus])
+        order = np.argsort(time[vus], kind="stable")
         users = value[vus][order]
         found.users = np.interp(found.start + found.width / 2, time[vus][order], users)
         spare = users.max() < 0.9 * value[most].max(initial=0) and timeline.turns(users) > 1
@@ -202,7 +202,7 @@ def _together(start: Array | None, latency: Array, seconds: float) -> str | None
         return "their durations add up to more than those of the iterations"
     if start is None or len(start) <= NEIGHBOURS:
         return None
-    order = np.argsort(start)
+    order = np.argsort(start, kind="stable")
     gaps = np.diff(start[order])
     usual = np.convolve(gaps, np.full(NEIGHBOURS, 1 / NEIGHBOURS), "same")
     close = float(np.mean(gaps < np.minimum(CLOSE * usual, latency[order][:-1] / 2)))

@@ -69,7 +69,7 @@ def completed(data: Observations, given: Mapping[str, Array]) -> dict[str, Array
         elif not varies(values):
             out[name] = np.repeat(values[:1], count)
         elif name in LENGTHS and load and load in given and given[load].dtype.kind in "iuf":
-            order = np.argsort(data.conditions[load])
+            order = np.argsort(data.conditions[load], kind="stable")
             out[name] = np.interp(given[load], data.conditions[load][order], values[order]).astype(
                 values.dtype
             )

@@ -269,7 +269,7 @@ def _drop_saturated(table: Labelled, achieved: int) -> None:
     rate: Array = table.setting(achieved)
     latency = table.numbers(k, table.column(table.meanings[k].name))
 
-    order = np.argsort(latency)
+    order = np.argsort(latency, kind="stable")
     order = order[latency[order] > 0]
     best = np.maximum.accumulate(rate[order])  # the highest throughput with at most this latency
     faster = np.searchsorted(latency[order], latency[order] / SLOWER, side="right")

@@ -257,7 +257,7 @@ def _conditions(
     for k in (j for j in table.having(SETTING) if table.meanings[j].name not in given):
         name = table.meanings[k].name
         rates = table.numbers(k, table.field(name))
-        known = np.flatnonzero(~np.isnan(rates))[np.argsort(clock.time[~np.isnan(rates)])]
+        known = np.flatnonzero(~np.isnan(rates))[np.argsort(clock.time[~np.isnan(rates)], kind="stable")]
         shaped = any(is_set(space, n) for n in (name, *SHAPES))
         if "rate_curve" in space.model.fields and not shaped and len(first) == 1:
             middles = np.maximum(clock.time - clock.before + clock.step / 2, 0)[known]

@@ -252,9 +252,11 @@ class Search:
         self._learn()
         scores = self._scores(points)
         for _ in range(0 if listed else 2):
-            more = self._new(self._around(points[np.argsort(-scores)[: max(16, count)]], size // 2))
+            more = self._new(
+                self._around(points[np.argsort(-scores, kind="stable")[: max(16, count)]], size // 2)
+            )
             points, scores = np.concatenate([points, more]), np.append(scores, self._scores(more))
-        points = _distinct(points[np.argsort(-scores - self._rng.gumbel(0, 0.2, len(points)))])
+        points = _distinct(points[np.argsort(-scores - self._rng.gumbel(0, 0.2, len(points)), kind="stable")])
         return (points[self._chances(points) > UNLIKELY] if self._picky and listed else points)[:count]
 
     def _new(self, points: Array) -> Array:

@@ -188,7 +188,7 @@ def _choices(model: Model, field: Field, given: Any) -> Factor:
     if len(set(same)) < len(same):
         twice = next(label for label, one in zip(labels, same, strict=True) if same.count(one) > 1)
         raise ValueError(f"vary: {field.name} has the choice {twice} twice; a dict gives choices labels")
-    order = range(len(values)) if same is labels else np.argsort(amounts).tolist()
+    order = range(len(values)) if same is labels else np.argsort(amounts, kind="stable").tolist()
     values = [one if math.isfinite(a) else v for v, one, a in zip(values, stored, amounts, strict=True)]
     chosen, texts, sizes = zip(*((values[k], labels[k], amounts[k]) for k in order), strict=True)
     return Factor(field, choices=chosen, labels=texts, amounts=sizes)

@@ -50,7 +50,7 @@ def _videos(night: int) -> list[Video]:
 def _night(order: list[Video]) -> Night:
     tasks = "; ".join(f"work={video.convert}s" for video in order)
     rows = run("batch.dag", task_list=tasks, workers=WORKERS, keep="gantt", seed=1).tables["gantt"]
-    rows = rows[np.argsort(rows["item"])]
+    rows = rows[np.argsort(rows["item"], kind="stable")]
     return Night(order, rows["start"].tolist())
 
 
