@@ -150,14 +150,11 @@ INSTALL_DISTLAB = rm -rf build/lib* build/bdist* && \
 
 # Installing keeps only one core busy. Meanwhile, another compiles the modules that the lessons will import.
 FIRST_IMPORTS = import ipykernel.kernelapp, matplotlib.figure, pandas, nbclient, nbconvert
-$(VENV)/.pages: $(INPUTS) | system-packages
-	@$(MAKE) -s -j$$(($(JOBS) + 1)) --no-print-directory needs-pages lib
-	$(BIN)/python -c '$(FIRST_IMPORTS)' & $(INSTALL_DISTLAB) && wait
-
-# The quick tests do not need the core for pages.
-$(VENV)/.quick: $(INPUTS) | system-packages
-	@echo 'installing packages and building'
-	@$(MAKE) -s -j$$(($(JOBS) + 1)) --no-print-directory needs-test javascript-tools lib
+# Neither the first lessons nor the quick tests need the WebAssembly core.
+$(VENV)/.pages: PACKAGES = needs-pages
+$(VENV)/.quick: PACKAGES = needs-test javascript-tools
+$(VENV)/.pages $(VENV)/.quick: $(INPUTS) | system-packages
+	@$(MAKE) -s -j$$(($(JOBS) + 1)) --no-print-directory $(PACKAGES) lib
 	$(BIN)/python -c '$(FIRST_IMPORTS)' & $(INSTALL_DISTLAB) && wait
 
 $(VENV)/.notebooks $(VENV)/.docs $(VENV)/.test: $(VENV)/.%: $(INPUTS) $(wildcard page/*) | system-packages

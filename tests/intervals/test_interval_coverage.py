@@ -34,6 +34,7 @@ def test_a_queue_that_stands_for_mm1_loses_no_request(queue):
     assert "success_ratio" not in sweep.model.metrics or sweep["success_ratio"] > 0.999
 
 
+@pytest.mark.desktop
 @pytest.mark.tier("whole")
 @pytest.mark.timeout(7200)
 def test_each_kind_of_interval_covers_in_large_populations():

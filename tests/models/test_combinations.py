@@ -14,16 +14,16 @@ from combinations.checksum import MODULUS, agree, checksum
 from combinations.outcome import Columns, Outcome, columns_of, observe
 
 import distlab as dl
+import model_tests
 from generate import fingerprints
 
-MODELS = sorted(".".join(path.parts[-3:-1]) for path in fingerprints.RECORD.rglob("fingerprints.tsv"))
 STATION = dl.Model("queueing.station")
 SETTING = {"jobs": 200, "servers": 2}
 EXPLAINED = "\n## Unreleased\n\n**Different results**\n- `queueing.station` was wrong\n"
 
 
 @pytest.mark.tier("quick")
-@pytest.mark.parametrize("model", MODELS)
+@pytest.mark.parametrize("model", model_tests.models())
 def test_combined_settings_give_the_recorded_results(model):
     if differences := record.find_differences(dl.Model(model)):
         pytest.fail(f"{record.describe(differences)}\nIf this is meant, run: make fingerprints")

@@ -19,6 +19,7 @@ def test_a_parameter_changes_results_only_where_it_applies(name):
     assert conditions.faults(dl.models()[name], seed=1, randoms=2, partly=True) == []
 
 
+@pytest.mark.desktop
 @pytest.mark.tier("whole")
 @pytest.mark.timeout(3600)
 @every_model

@@ -11,13 +11,12 @@ from pathlib import Path
 import pytest
 
 import model_tests
+from making import locked, make
 
 
 @functools.cache
 def library_errors(variant: str) -> str:
     """Bring the library of a variant up to date, once in each process. Return the errors of the build."""
-    from making import make
-
     done = make(f"-j{os.cpu_count()}", f"lib-{variant}", lock=variant)
     return done.stdout + done.stderr if done.returncode else ""
 
@@ -32,8 +31,6 @@ class Run(pytest.Item):
         self.model = model
 
     def runtest(self) -> None:
-        from making import locked
-
         if errors := library_errors(self.variant):
             pytest.fail(errors, pytrace=False)
         source = self.path.relative_to(self.config.rootpath)

@@ -5,11 +5,13 @@ Times are scaled to a 2 GHz Xeon, so that a test has the same tier whichever mac
 """
 
 import contextlib
+import itertools
 import os
 import re
 import statistics
 import time
 from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 import pytest
@@ -42,15 +44,19 @@ def read(root: Path) -> dict[str, float]:
 
 def write(root: Path, seconds: dict[str, float]) -> None:
     """Store the times of those tests that still exist."""
-    lines = [f"{name}\t{round(seconds[name] * 1000)}\n" for name in sorted(seconds) if exists(root, name)]
+    lines = [f"{name}\t{round(seconds[name] * 1000)}\n" for name in existing(root, seconds)]
     (root / RECORD).write_text(HEADER + "".join(lines), encoding="utf-8")
 
 
-def exists(root: Path, function: str) -> bool:
-    file, *_, name = function.split("::")
-    if not (root / file).exists():
-        return False
-    return file.endswith(".c") or bool(re.search(rf"{name}\b", (root / file).read_text(encoding="utf-8")))
+def existing(root: Path, functions: Iterable[str]) -> Iterator[str]:
+    """Yield, in order, the test functions that their files still contain."""
+    for file, of_file in itertools.groupby(sorted(functions), key=lambda name: name.partition("::")[0]):
+        if not (root / file).exists():
+            continue
+        words = set(re.findall(r"\w+", (root / file).read_text(encoding="utf-8")))
+        for function in of_file:
+            if file.endswith(".c") or function.rpartition("::")[2] in words:
+                yield function
 
 
 def merge(recorded: dict[str, float], measured: dict[str, float]) -> dict[str, float]:

@@ -1,7 +1,6 @@
 """`make` for tests: those that build the same thing take turns, however many workers run them."""
 
 import contextlib
-import fcntl
 import subprocess
 from pathlib import Path
 
@@ -11,6 +10,8 @@ ROOT = Path(__file__).resolve().parents[2]
 @contextlib.contextmanager
 def locked(name):
     """Wait until no other process holds the lock of this name, and hold it."""
+    import fcntl  # Pyodide lacks it, and imports this module with conftest.py
+
     folder = ROOT / "build/locks"
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / name, "w") as lock:

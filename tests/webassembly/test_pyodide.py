@@ -65,4 +65,4 @@ def test_a_share_of_the_quick_tests():
 @pytest.mark.tier("whole")
 @pytest.mark.parametrize("piece", range(PIECES))
 def test_the_tests_of_the_package(piece):
-    assert "passed" in summary_of("--tier=quick,ci,parts", *FILES[piece::PIECES])
+    assert "passed" in summary_of(*FILES[piece::PIECES])

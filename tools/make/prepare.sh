@@ -6,8 +6,20 @@
 # Usage: tools/make/prepare.sh PYTHON [tests|slow|real|browser|bench]
 set -eu
 python=$1
-want=${2:-}
 missing=""
+
+case ${2:-}:${DISTLAB_STRICT:-} in
+slow:1) groups="c-tests browsers-and-clang npm java" ;;
+tests:* | slow:*) groups="c-tests npm" ;;
+browser:*) groups=npm ;;
+real:*) groups=java ;;
+bench:*) groups=valgrind ;;
+*) groups="" ;;
+esac
+
+needs() {
+    case " $groups " in *" $1 "*) true ;; *) false ;; esac
+}
 
 "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))' || {
     echo "distlab needs Python 3.11 or newer; $python is $("$python" -V 2>&1). Try: make PYTHON=python3.12 ..." >&2
@@ -17,25 +29,25 @@ command -v gcc >/dev/null 2>&1 || command -v cc >/dev/null 2>&1 || missing="$mis
 "$python" -c 'import ensurepip, venv' 2>/dev/null || missing="$missing python3-venv"
 "$python" -c 'import os, sysconfig, sys
 sys.exit(not os.path.exists(os.path.join(sysconfig.get_paths()["include"], "Python.h")))' || missing="$missing python3-dev"
-if [ "$want" = tests ] || [ "$want" = slow ]; then
+if needs c-tests; then
     printf '#include <stdarg.h>\n#include <stddef.h>\n#include <setjmp.h>\n#include <stdint.h>\n#include <cmocka.h>\n' |
         "${CC:-cc}" -E -x c - >/dev/null 2>&1 || missing="$missing libcmocka-dev"
     command -v cmake >/dev/null 2>&1 || missing="$missing cmake"
     command -v pkg-config >/dev/null 2>&1 || missing="$missing pkg-config"
 fi
-if [ "$want" = slow ] && [ "${DISTLAB_STRICT:-}" = 1 ]; then
+if needs browsers-and-clang; then
     command -v chromium >/dev/null 2>&1 || missing="$missing chromium"
     command -v chromedriver >/dev/null 2>&1 || missing="$missing chromium-driver"
     command -v firefox-esr >/dev/null 2>&1 || command -v firefox >/dev/null 2>&1 || missing="$missing firefox-esr"
     command -v clang >/dev/null 2>&1 || missing="$missing clang"
 fi
-if [ "$want" = tests ] || [ "$want" = slow ] || [ "$want" = browser ]; then
+if needs npm; then
     command -v npm >/dev/null 2>&1 || missing="$missing nodejs npm"
 fi
-if [ "$want" = bench ] && [ "$(uname)" = Linux ]; then
+if needs valgrind && [ "$(uname)" = Linux ]; then
     command -v valgrind >/dev/null 2>&1 || missing="$missing valgrind"
 fi
-if [ "$want" = real ] || { [ "$want" = slow ] && [ "${DISTLAB_STRICT:-}" = 1 ]; }; then
+if needs java; then
     command -v javac >/dev/null 2>&1 || missing="$missing default-jdk-headless"
     command -v mvn >/dev/null 2>&1 || missing="$missing maven"
 fi

@@ -71,6 +71,7 @@ test-packages:
 	@tools/make/prepare.sh $(PYTHON) tests
 
 quick-setup: test-packages
+	@echo 'installing packages and building'
 	@$(MAKE) $(QUIETLY) $(VENV)/.quick
 
 slow-setup:

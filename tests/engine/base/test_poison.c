@@ -61,7 +61,10 @@ static void gaps_cost_no_budget(void **state)
     dlab_memory memory = { .budget = FIRST_CHUNK + 64 };
     dlab_arena arena = { .memory = &memory };
     for (int k = 0; k < BLOCKS; k++) assert_non_null(dlab_arena_alloc(&arena, 64, 1, NULL));
+    /* Each block and each chunk is a request. With the sanitizer, the gaps need further chunks. */
+    if (!DLAB_POISONING) assert_int_equal(memory.allocations, BLOCKS + 1);
     assert_non_null(dlab_arena_alloc_spaced(&arena, 4, 16, NULL));
+    if (!DLAB_POISONING) assert_int_equal(memory.allocations, BLOCKS + 3);
     assert_int_equal(memory.peak, memory.budget);
     assert_null(dlab_arena_alloc(&arena, 1, 1, NULL));
     dlab_arena_free(&arena);

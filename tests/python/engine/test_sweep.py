@@ -10,6 +10,7 @@ import pytest
 import distlab as dl
 import probe
 from distlab import _core
+from distlab._inputs import design as _design
 
 STATION = "queueing.station"
 FEW = {"jobs": 300, "reps": 3}
@@ -337,16 +338,22 @@ def test_precision_stops_where_the_memory_ends():
 
 
 @pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="needs interval timers")
-def test_planning_a_large_sweep_hears_an_interrupt():
+def test_planning_a_large_sweep_hears_an_interrupt(monkeypatch):
+    plan = _design.plan
+
     def stop(*_):
         raise KeyboardInterrupt
 
+    def plan_with_alarm(*arguments, **options):
+        signal.setitimer(signal.ITIMER_REAL, 0.001)
+        plan(*arguments, **options)
+        pytest.fail("the plan was completed")
+
+    monkeypatch.setattr(_design, "plan", plan_with_alarm)
     before = signal.signal(signal.SIGALRM, stop)
-    rates = np.linspace(1, 90, 2_000_000)
-    signal.setitimer(signal.ITIMER_REAL, 0.3)
     try:
         with pytest.raises(KeyboardInterrupt):
-            dl.sweep(STATION, arrival_rate=rates, jobs=10**6, reps=1)  # hours of work
+            dl.sweep(STATION, arrival_rate=np.linspace(1, 90, 2_000_000), reps=1)
     finally:
         signal.setitimer(signal.ITIMER_REAL, 0)
         signal.signal(signal.SIGALRM, before)
