@@ -17,7 +17,7 @@ for symbol in $symbols; do
     nm -D "$test" | grep -q "$symbol" || { echo "$test: built without $symbol" >&2; exit 1; }
 done
 # Freed memory is reused after 16 MB, not 256: runs are far smaller than that, and take half the time.
-export ASAN_OPTIONS=detect_leaks=1:abort_on_error=0:quarantine_size_mb=16
+export ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1:abort_on_error=0:quarantine_size_mb=16
 # Without halt_on_error, a real number that overflows an integer is only reported, and the test passes.
 export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1 TSAN_OPTIONS=exitcode=66
 status=0

@@ -11,6 +11,9 @@
 typedef struct indexed_site {
     dlab_hash_node node, *root;
     dlab_policy_site site;
+    /* The model's text identifies the owner. It may lie on the stack of run(), which the site outlives. */
+    const char *owner_address;
+    dlab_name owner_copy;
 } indexed_site;
 
 static dlab_hash_node *root_of(const dlab_policy_site *site)
@@ -22,8 +25,10 @@ static dlab_hash_node *root_of(const dlab_policy_site *site)
 
 static bool is_site(const void *node, const void *key)
 {
-    const dlab_policy_site *a = &((const indexed_site *)node)->site, *b = key;
-    return a->owner == b->owner && a->text == b->text && a->decision == b->decision;
+    const indexed_site *stored = node;
+    const dlab_policy_site *wanted = key;
+    return stored->owner_address == wanted->owner && stored->site.text == wanted->text &&
+           stored->site.decision == wanted->decision;
 }
 
 /* The site of this policy at the place of the context; NULL with the error set. */
@@ -43,6 +48,11 @@ static dlab_policy_site *site_of(dlab_ctx *ctx, const dlab_decision *decision, c
     if (added == NULL) return NULL;
     dlab_policy_site *site = &added->site;
     *site = wanted;
+    if (wanted.owner != NULL) {
+        added->owner_address = wanted.owner;
+        (void)snprintf(added->owner_copy.text, DLAB_NAME_BYTES, "%s", wanted.owner);
+        site->owner = added->owner_copy.text;
+    }
     dlab_stream(ctx, &site->rng, dlab_purpose_of("frame.policy.draws"), entity);
     if (dlab_policy_site_bind(site, ctx)) return NULL;
     *link = &added->node;

@@ -49,14 +49,16 @@ static int run_inner(const char *text, metrics *out, dlab_ctx *ctx)
 
 static int run(const void *row, void *measured, dlab_ctx *ctx)
 {
-    static const char *const names[BIDDERS] = { "a", "b" };
     const params *p = row;
     metrics *out = measured;
     dlab_rng rng;
     if (p->inner.count > 0) return run_inner(dlab_phrase_text(ctx->pool, p->inner), out, ctx);
     dlab_stream(ctx, &rng, dlab_purpose_of("test.auction"), 0);
+    dlab_name *names = dlab_alloc(ctx, BIDDERS, sizeof *names);
+    if (names == NULL) return ctx->err.code;
     for (int k = 0; k < BIDDERS; k++) {
-        ctx->policy_place = (dlab_policy_place){ .owner = names[k], .lacks = "record", .caller = k };
+        names[k].text[0] = (char)('a' + k);
+        ctx->policy_place = (dlab_policy_place){ .owner = names[k].text, .lacks = "record", .caller = k };
         dlab_policy *policy = dlab_policy_open(ctx, &bidding, p->rule, NULL);
         for (int64_t round = 1; round <= p->rounds && dlab_step(ctx, 1) == DLAB_OK; round++) {
             const round_inputs in = { 0.5 * (double)round, round };
@@ -64,6 +66,8 @@ static int run(const void *row, void *measured, dlab_ctx *ctx)
             out->total += policy != NULL ? dlab_policy_call(policy, BID, &in, &rng) : dlab_rng_unit(&rng);
         }
     }
+    /* The counters are reported later, but a model's names need not outlive its run. */
+    memset(names, 0, BIDDERS * sizeof *names);
     return ctx->err.code;
 }
 
