@@ -354,6 +354,76 @@ static void a_missing_closed_form_has_a_reason(void **state)
     dlab_study_close(&study);
 }
 
+static void each_wrong_part_of_a_range_is_refused(void **state)
+{
+    static const char *const cases[][2] = {
+        { "1:2:1", "count from 2" },
+        { "1:2:2.5", "count from 2" },
+        { "1:2:many", "count from 2" },
+        { "1:2:1e12", "count from 2" },
+        { "1:2:3:4", "count from 2" },
+        { "log:1:2:3:4", "count from 2" },
+        { "low:2:3", "low" },
+        { "1:high:3", "high" },
+        { "inf:2:3", "of a range must be finite" },
+        { "1:inf:3", "of a range must be finite" },
+        { "log:0:2:3", "of a log range must be finite and positive" },
+        { "log:1:0:3", "of a log range must be finite and positive" },
+    };
+    (void)state;
+    for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
+        dlab_study study = { .model = &own };
+        dlab_study_axis(&study, "x", cases[k][0]);
+        says(&study, cases[k][1]);
+    }
+}
+
+static void only_ranges_of_integers_are_sorted(void **state)
+{
+    dlab_study study = { .model = &own, .sweep.threads = 1 };
+    (void)state;
+    dlab_study_set_all(&study, " ");
+    dlab_study_axis(&study, "x", "2:1:2");
+    dlab_study_axis(&study, "n", "3:1:7");
+    dlab_study_keep(&study, NULL);
+    assert_int_equal(study.sweep.wanted, 1);
+    assert_int_equal(dlab_study_size(&study), 0);
+    dlab_study_run(&study);
+    good(&study);
+    assert_int_equal(dlab_study_size(&study), 6);
+    for (size_t point = 0; point < 6; point++) {
+        const params *given = dlab_study_params(&study, point);
+        assert_true(given->x == (point < 3 ? 2 : 1));
+        assert_int_equal(given->n, 1 + point % 3);
+    }
+    assert_null(dlab_study_params(&study, 6));
+    dlab_study_close(&study);
+}
+
+static void samples_become_a_distribution_if_they_are_numbers(void **state)
+{
+    static const double samples[] = { 0.002, 0.002, NAN };
+    const struct {
+        dlab_rows rows;
+        const char *error;
+    } cases[] = {
+        { { .rows = samples, .count = 2, .row_size = 8 }, "" },
+        { { .rows = samples, .count = 3, .row_size = 8 }, "sample 2 is not a finite number" },
+        { { .rows = samples, .count = 0, .row_size = 8 }, "there are no samples" },
+        { { .rows = samples, .count = 1, .row_size = 4 }, "rows of 8 bytes, not of 4" },
+        { { .rows = NULL, .count = 1, .row_size = 8 }, "rows of 8 bytes" },
+    };
+    (void)state;
+    for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
+        dlab_study study = { .model = &dlab_queueing_station, .sweep.threads = 1 };
+        dlab_study_set_all(&study, "jobs=200, servers=20");
+        dlab_study_set_rows(&study, "service", cases[k].rows);
+        assert_int_equal(dlab_study_run(&study) == DLAB_OK, k == 0);
+        if (k == 0) assert_true(fabs(dlab_study_value(&study, 0, 0, "latency_mean") - 0.002) < 1e-9);
+        says(&study, cases[k].error);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -366,6 +436,9 @@ int main(void)
         cmocka_unit_test(a_missing_closed_form_has_a_reason),
         cmocka_unit_test(the_first_mistake_wins),
         cmocka_unit_test(models_are_checked_before_they_run),
+        cmocka_unit_test(each_wrong_part_of_a_range_is_refused),
+        cmocka_unit_test(only_ranges_of_integers_are_sorted),
+        cmocka_unit_test(samples_become_a_distribution_if_they_are_numbers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -466,6 +466,25 @@ static void machines_without_a_model(void **state)
                      DLAB_EINVAL);
 }
 
+static void members_just_beyond_their_limits(void **state)
+{
+    (void)state;
+    start_with(set_client, BOTH);
+    WITH(my.rules.servers = 0, BOTH, "have .servers = 0");
+    WITH(my.rules.give_up_ns = 0, BOTH, "lack .give_up_ns");
+    WITH(my.core.state_bytes = 8, BOTH, ".state_bytes = 8, but a client needs");
+    WITH_TWO(my.core.small_bytes = 8, my.core.first_small = 1, BOTH, ".small_bytes = 8, but a client needs");
+    WITH_TWO(my.core.small_bytes = sizeof(node) + 1, my.core.first_small = 1, BOTH, "more than .state_bytes");
+    WITH(my.core.body_max = DLAB_LONG_BODY_MAX + 1, BOTH, "is above");
+    WITH(my.trial.linearizable = my.subject.linearizable = 3, BOTH, "has 3 names");
+    WITH(my.trial.progress = 3, RUN, ".progress = 3, but");
+    WITH(my.trial.feeds_watch = true, RUN, ".on_output is missing");
+    WITH(my.subject.request_count = DLAB_CLUSTER_REQUESTS_MAX + 1, SEARCH, "is above");
+    WITH_TWO(my.subject.clients = NULL, my.subject.linearizable = -1, SEARCH, "not among .servers = 1");
+    WITH(my.core.state_bytes = 200001 - 2 * my.core.durable, SEARCH, "bytes, too many to explore");
+    WITH(my.core.nodes = DLAB_CLUSTER_NODES_MAX + 1, SEARCH, "nodes are too many to explore");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -476,6 +495,7 @@ int main(void)
         cmocka_unit_test(zero_names_the_first_invariant_only_if_that_is_meant),
         cmocka_unit_test(members_of_a_machine),
         cmocka_unit_test(machines_without_a_model),
+        cmocka_unit_test(members_just_beyond_their_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
