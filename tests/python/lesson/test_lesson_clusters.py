@@ -75,6 +75,12 @@ def test_operations_of_one_client_may_touch_but_not_overlap():
             histories.checked([write, Bar("Ada", "read", 1, call, reply)])
 
 
+def test_the_description_of_a_history_tells_zero_from_an_unknown_value(monkeypatch):
+    monkeypatch.setattr(histories._figure, "draw", lambda *_, caption, **__: caption)
+    bars = [Bar("Ada", "write", 0, 1, 2), Bar("Ben", "read", None, 3, 4)]
+    assert histories.picture(bars, judged=False) == "Ada: write 0 from 1 to 2 ms; Ben: read ? from 3 to 4 ms"
+
+
 def test_ben_sees_the_photo_only_if_it_overtakes_the_change_of_access():
     class Viewer(session_logs.Ben):
         def on_message(self, message):

@@ -183,7 +183,10 @@ def paint(ax: Axes, bars: Sequence[Bar], judged: bool = True) -> None:
 
 def picture(bars: Sequence[Bar], judged: bool = True) -> style.Picture:
     """The same as a picture for a task."""
-    said = (f"{b.client}: {b.kind} {b.value or '?'} from {b.call:g} to {b.reply:g} ms" for b in bars)
+    said = (
+        f"{client}: {kind} {'?' if value is None else value} from {call:g} to {reply:g} ms"
+        for client, kind, value, call, reply in bars
+    )
     return _figure.draw(paint, bars, judged, size=SIZE, caption="; ".join(said))
 
 
