@@ -253,11 +253,13 @@ def test_a_limiter_is_told_on_which_side_it_misses(monkeypatch):
         assert own_limiter.grader(object()).note == note
 
 
-def test_proposals_for_the_page_save_what_its_waterfall_suggests():
-    savings = [goal.value for goal in fallacies.grader(fallacies.PROPOSALS).goals[:4]]
-    assert savings == [300 - 50, 5 * 2 * 20, 2 * 5, 2 * 20]
-    assert fallacies.grader({"timeout", "items", "replace"}).ok
-    assert verdicts(fallacies.grader({"timeout", "reviews"})) == [True, False, False]
+@pytest.mark.parametrize(("proposal", "saving"), [("timeout", 250), ("items", 200), ("reviews", 10)])
+def test_a_proposal_for_the_page_must_be_chosen_if_it_saves_enough(proposal, saving, monkeypatch):
+    monkeypatch.setattr(fallacies, "PROPOSALS", {proposal: fallacies.PROPOSALS[proposal]})
+    for least, is_enough in [(saving, True), (saving + 1, False)]:
+        monkeypatch.setattr(fallacies, "SAVING_MIN", least)
+        assert verdicts(fallacies.grader([proposal])) == [is_enough, True]
+        assert verdicts(fallacies.grader([])) == [not is_enough]
 
 
 def test_a_search_for_the_id_ends_before_the_service_that_replaces_it(monkeypatch):
