@@ -87,7 +87,8 @@ static const dlab_field metric_fields[] = {
                .doc = "Number of different states in which these schedules violated an invariant."),
     DLAB_FIELD(metrics, longest, .extreme = DLAB_LARGEST, DLAB_COUNTED, .label = "Greatest search depth",
                .doc = "Largest distance of a state from the first one, counted in states; of schedules: the "
-                      "longest one."),
+                      "longest one. A breadth-first search that stops early counts only the levels that it "
+                      "began to expand."),
     DLAB_FIELD(metrics, schedule_length, .max = INFINITY, .may_be_nan = true,
                .label = "Steps in the counterexample",
                .doc = "Number of steps in the schedule that shows the failure; NaN without a failure."),

@@ -58,6 +58,7 @@ class ScheduleSearch:
         What else the search has left out, in sentences.
     states, generated, longest : int
         Different states; states reached, repetitions included; states on the longest shortest path.
+        If a breadth-first search stops early, ``longest`` counts only the levels that it began to expand.
     runs, failures, first_failure : int
         Schedules that were run one by one, how many violated an invariant, and the first that did (from 1).
     crowded : bool
