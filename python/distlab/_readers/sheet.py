@@ -90,7 +90,7 @@ def _of_object(source: Any, name: str) -> Sheet:
         flat = source.reshape(-1)
         pairs = [(title, flat[title]) for title in source.dtype.names]
         if np.ma.isMA(flat):
-            pairs = [(title, np.ma.filled(cells.astype(object), None)) for title, cells in pairs]
+            pairs = [(title, cells.tolist()) for title, cells in pairs]  # a masked cell becomes None
     elif isinstance(source, Mapping):
         pairs = list(source.items())
     elif isinstance(source, (list, tuple)) and all(isinstance(row, Mapping) for row in source):
