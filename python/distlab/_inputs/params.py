@@ -479,6 +479,8 @@ def read_cell(model: Model, spec: Field, cell: object) -> Any:
     if kind == "distribution":
         record, parts = _core.parse_distribution(text, spec.unit)
         return Distribution(record, () if parts is None else (parts,), text, spec.unit)
+    if kind == "flags" and text == "none" and text not in spec.choices:
+        return 0
     if kind == "flags":
         return _flags(spec, [name.strip() for name in text.split("|") if name.strip()])
     if kind == "bool" and text in ("true", "false"):
