@@ -86,15 +86,17 @@ class Empirical:
             )
         array = np.sort(array)
         array.setflags(write=False)
-        if array.size < measured.ENOUGH:
-            warn(
-                f"empirical: {array.size} samples say nothing about quantiles above "
-                f"p{100 - 100 / array.size:.4g}; no draw will be larger than {array[-1]:.4g}"
-            )
         record = np.zeros((), _core.DISTRIBUTION_DTYPE)
         record["kind"], record["count"] = EMPIRICAL, array.size
         made = Distribution(record, (array,), unit=check_unit(unit))
-        return made if isinstance(shift, (int, float)) and shift == 0 else shifted(made, shift)
+        made = made if isinstance(shift, (int, float)) and shift == 0 else shifted(made, shift)
+        if array.size < measured.ENOUGH:
+            largest = array[-1] + float(made.record["shift"])
+            warn(
+                f"empirical: {array.size} samples say nothing about quantiles above "
+                f"p{100 - 100 / array.size:.4g}; no draw will be larger than {largest:.4g}"
+            )
+        return made
 
     def from_csv(
         self,
