@@ -117,7 +117,9 @@ def _title(front: ParetoFront) -> str:
 
 def _question(front: ParetoFront) -> list[str]:
     named = zip(("cost", "against"), front.measures, strict=True)
-    lines = [f"{name} = {measure.text}" for name, measure in named if measure.about["name"] == name]
+    formulas = {name: measure.text for name, measure in named if measure.about["name"] == name}
+    # A function without a name has that of its argument, which needs no line.
+    lines = [f"{name} = {text}" for name, text in formulas.items() if text != name]
     return lines + ([f"goals: {', '.join(goal.text for goal in front.goals)}"] if front.goals else [])
 
 

@@ -254,11 +254,17 @@ def _results(best: Optimum, words: wording.Wording) -> Table:
     )
 
 
+def _definition(formula: str) -> str:
+    """Say what the cost is. A function without a name is only called "cost", which needs no line."""
+    return "" if formula == "cost" else f"cost = {formula}"
+
+
 def _question(best: Optimum) -> str:
     if best.nearest is None:
-        return f"cost = {best.formula}"
+        return _definition(best.formula)
     missed = f" misses {_listed(best.nearest.missed)} and" if best.nearest.missed else ""
-    return f"The nearest{missed} costs {_cost(best, best.nearest)}; cost = {best.formula}"
+    nearest = f"The nearest{missed} costs {_cost(best, best.nearest)}"
+    return "; ".join(filter(None, [nearest, _definition(best.formula)]))
 
 
 def of(best: Optimum) -> Report:
@@ -348,7 +354,7 @@ def picture(best: Optimum, ax: Axes | None, slide: bool) -> Picture | Axes:
         np.array([check.cost for check in (shown, *steps)]) * scale,
         best.found,
     )
-    parts = [f"cost = {textwrap.shorten(best.formula, 90, placeholder=' …')}", _how(best), _failed(best)]
+    parts = [_definition(textwrap.shorten(best.formula, 90, placeholder=" …")), _how(best), _failed(best)]
     return optimum.draw(
         ax, data, title(best), " · ".join(filter(None, parts)), alarmed=bool(alarm(best)), slide=slide
     )
