@@ -79,12 +79,13 @@ class Predictor:
         """
         space, on = self._space(wanted), self._scale(wanted.columns, wanted.column)
         with Runner(space, **self.options) as runner, notices.collected(*notices.WITHOUT_EFFECT) as remarks:
-            best = on.of(wanted.simulate(runner, self.points[:1], reps=reps, stream=PREDICTION))[0]
-            means = mean_of(best)[None]
+            at_estimate = wanted.simulate(runner, self.points[:1], reps=reps, stream=PREDICTION)
+            best = on.of(at_estimate)[0]
+            means = _scaled_means(on, at_estimate)
             if len(self.points) > 1:
-                few = on.of(wanted.simulate(runner, self.points[1:], reps=-(-reps // 4), stream=PREDICTION))
+                few = wanted.simulate(runner, self.points[1:], reps=-(-reps // 4), stream=PREDICTION)
                 means = np.vstack(
-                    [means, mean_of(few) + np.nan_to_num(means - mean_of(best[: few.shape[1]]))]
+                    [means, _scaled_means(on, few) + np.nan_to_num(means - mean_of(best[: few.shape[1]]))]
                 )
         new = wanted.conditions.keys() - self.data.conditions.keys()
         for remark in remarks:  # the fit has made those about its own settings
@@ -108,7 +109,7 @@ class Predictor:
         means, best = self.runs(wanted, reps or self.reps)
         found = self.spread(means, _standard_error(best))
         found = np.where((best < 0).any(axis=0), found, np.maximum(found, 0))
-        return self._scale(wanted.columns, wanted.column).back(found)
+        return np.where(np.isposinf(found), np.inf, self._scale(wanted.columns, wanted.column).back(found))
 
     def crossing(
         self, column: Column, load: str, others: Mapping[str, Array], level: Callable[[Array], Array]
@@ -141,6 +142,12 @@ class Predictor:
         return Estimate(value, max(low, float(loads[0])), high)
 
 
+def _scaled_means(on: scale.Scale, runs: Array) -> Array:
+    """The mean of the finite repetitions on a scale; infinite where all that have a value are infinite."""
+    means = mean_of(on.of(runs))
+    return np.where(np.isnan(means) & np.isposinf(runs).any(axis=-2), np.inf, means)
+
+
 def _standard_error(runs: Array) -> Array:
     count = np.isfinite(runs).sum(axis=0)
     return np.asarray(np.sqrt(np.square(deviations(runs)).sum(axis=0) / np.maximum(count * (count - 1), 1)))
@@ -160,6 +167,7 @@ def _crossings(
         part = np.divide(after, after - before, out=np.zeros(len(k)), where=(k > 0) & (after > before))
         return np.where((gaps >= 0).any(axis=1), loads[k] - part * (loads[k] - loads[k - 1]), np.inf)
 
+    means = np.where(np.isinf(means), np.nan, means)  # nothing can be interpolated towards infinity
     found, reps = first(means), len(best)
     if reps < 3 or math.isinf(found[0]):
         return found, np.zeros(())

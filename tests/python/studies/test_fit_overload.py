@@ -1,0 +1,20 @@
+"""Predictions at loads that the fitted model cannot carry."""
+
+import math
+
+import pytest
+
+import distlab as dl
+
+
+def test_an_infinite_latency_is_predicted_as_infinite():
+    data = {"rate": [10, 30, 60], "latency_mean": [0.0112, 0.0143, 0.0248]}
+    fit = dl.fit("queueing.analytic", data, vary={"service_rate": (70, 200)}, hold_out=False, threads=1)
+    rate = fit.values["service_rate"]
+    slowest, fastest = fit.intervals["service_rate"]
+    loads = [50, (slowest + rate) / 2, (rate + fastest) / 2, 200]
+    predicted = fit.predict(["latency_mean", "latency_of_size"], arrival_rate=loads)
+    for latencies, capacity in zip(predicted["latency_mean"], (rate, fastest, slowest), strict=True):
+        expected = [1 / (capacity - load) if load < capacity else math.inf for load in loads]
+        assert latencies == pytest.approx(expected, rel=1e-3)
+    assert math.isnan(predicted["latency_of_size"].value[0])  # it needs job_size
