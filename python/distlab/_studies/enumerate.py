@@ -171,7 +171,8 @@ class Enumeration(OneRow):
         every = (self.model.main_column, *(self.metrics.dtype.names or ()))
         main = next((name for name in every if not math.isnan(self.expect(name))), every[0])
         text = units.value_text(self.expect(main), self.model.column(main))
-        return f"<distlab enumeration of {self.model.name}: {len(self)} runs, expected {main} = {text}>"[:100]
+        runs = "1 run" if len(self) == 1 else f"{len(self)} runs"
+        return f"<distlab enumeration of {self.model.name}: {runs}, expected {main} = {text}>"[:100]
 
     def _repr_html_(self) -> str:
         return enumeration_html(self)
