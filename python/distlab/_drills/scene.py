@@ -38,6 +38,12 @@ class Scene:
         ]
         return names[-1:] == [action]
 
+    def is_in_force(self, action: str, ended_by: str) -> bool:
+        """Whether an action without a target has been made and not ended, counting the move in question."""
+        if self.move.action in (action, ended_by):
+            return self.move.action == action
+        return self.made(action, unless=ended_by)
+
     def series(self, signal: str, after: float, until: float = np.inf) -> Series:
         """Times and values of a signal between two times."""
         times = self._metrics["time"]

@@ -68,9 +68,7 @@ def _about_recommender(seen: Screens) -> str:
 
 
 def _is_shedding(scene: Scene) -> bool:
-    if scene.move.action in ("shed_load", "restore_load"):
-        return scene.move.action == "shed_load"
-    return scene.made("shed_load", unless="restore_load")
+    return scene.is_in_force("shed_load", ended_by="restore_load")
 
 
 def _left_over(scene: Scene) -> str:

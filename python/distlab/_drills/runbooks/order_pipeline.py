@@ -64,8 +64,7 @@ def _lost_broker(scene: Scene) -> str:
 
 
 def _crashed_consumer(scene: Scene) -> str:
-    kept = scene.made("add_consumers", unless="remove_consumers") and scene.move.action != "remove_consumers"
-    if kept or scene.move.action == "add_consumers":
+    if scene.is_in_force("add_consumers", ended_by="remove_consumers"):
         return BACKLOG
     return "{place} was dead, and two consumers process fewer orders than users place"
 

@@ -114,7 +114,7 @@ def _storm(scene: Scene) -> str:
 
 
 def _shedding(scene: Scene) -> bool:
-    return scene.move.action == "shed_load" or scene.made("shed_load", unless="restore_load")
+    return scene.is_in_force("shed_load", ended_by="restore_load")
 
 
 def _release(keeps: str, then: Callable[[Scene], str]) -> Callable[[Scene], str]:

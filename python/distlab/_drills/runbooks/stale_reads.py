@@ -53,7 +53,7 @@ def _cut_off_leader(scene: Scene) -> str:
 
 
 def _left_over(scene: Scene) -> str:
-    if scene.move.action == "bypass_cache" or scene.made("bypass_cache", unless="replace_cache"):
+    if scene.is_in_force("bypass_cache", ended_by="replace_cache"):
         return "without the cache, the database got more requests than its connections can carry"
     if scene.move.action in ("flush_cache", "replace_cache"):
         return "the cache then had to fill again from the database"
