@@ -225,6 +225,8 @@ class Card {
 export async function openCard(css, extra) {
   const { player, core } = await openStage(css + extra);
   const card = new Card(player, core.ready.then(openCore));
+  // The card itself reports a core that fails to load.
+  card.form.addEventListener("submit", () => core.waitWithNotice().catch(() => undefined));
   if (!location.hash) card.playOnceSeen();
   await keepInAddress(player, () => card.follow());
   if (location.hash && !player.touched) card.playOnceSeen();

@@ -4,7 +4,7 @@
 import { loadScript } from "../../python/distlab/_live/loader.js";
 import { sceneCore } from "../../python/distlab/_stage/player/simulator.js";
 
-const CORE_IS_LATE = "The simulator is still loading. Your choice takes effect when it is ready.";
+const CORE_IS_LATE = "The simulator is still loading. Until it is ready, only recordings play.";
 const CORE_IS_MISSING = "The simulator could not be loaded. Reload the page to try again.";
 const CORE_IS_UNSUPPORTED = "This browser cannot run the simulator, so only recordings play.";
 

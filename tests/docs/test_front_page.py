@@ -337,6 +337,17 @@ def test_the_first_picture_needs_no_core_and_early_clicks_wait_for_it(site, slow
     assert driver.get_log("browser") == []
 
 
+def test_an_early_answer_to_a_card_says_that_the_core_is_late(slow_visit):
+    driver, server = slow_visit
+    driver.get(f"{server.address}/scenarios/{CARDS[0].name}.html")
+    wait(driver, 'return document.querySelector(".charts").ariaBusy === "true"')
+    driver.execute_script('document.querySelector("form").requestSubmit()')
+    assert "still loading" in wait(driver, f"return {NOTICE}")
+    server.released.set()
+    wait(driver, "return Boolean(card?.measured)")
+    assert driver.execute_script(f"return {NOTICE}") == ""
+
+
 @pytest.mark.parametrize("is_truncated", [False, True])
 def test_a_page_without_its_core_plays_and_says_what_is_missing(site, driver, tmp_path, is_truncated):
     if is_truncated:
@@ -347,6 +358,8 @@ def test_a_page_without_its_core_plays_and_says_what_is_missing(site, driver, tm
     assert "could not be loaded" in wait(driver, f"return {NOTICE}")
     wait(driver, LINKED + "return pair?.transport.playing")
     click_first_point(driver)
+    driver.execute_script(LINKED + 'linked.find("[value=second]").click()')
+    assert driver.execute_script(LINKED + "return linked.chosen.length") == 2
     assert_storm_beside_calm(driver)
     go_to_cluster(driver)
     wait(driver, "return player.transport.playing")

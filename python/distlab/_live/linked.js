@@ -245,6 +245,9 @@ export class LinkedChart {
     this.find(".dl-where").textContent =
       chosen.length > 1 ? "Two runs side by side" : chosen.flatMap((run) => settingLines(run)).join(" · ");
     this.find(".dl-which").textContent = this.sentence();
+    // If no other run can be opened, these buttons could only take the shown ones away.
+    for (const button of this.find(".dl-buttons").querySelectorAll("button"))
+      button.disabled = Boolean(this.why) && shown.length > 0;
     this.find(".dl-buttons span").hidden = a ? rankedRuns(a).length < 2 : rank === "median";
     for (const [value, plain] of Object.entries({ median: "", highest: "Highest", lowest: "Lowest" })) {
       const button = this.find(`[value=${value}]`);

@@ -72,8 +72,10 @@ class Empirical:
         -------
         Distribution
 
-        Notes ----- The samples say nothing about quantiles above 1 - 1/n. With fewer than 1000 samples, p99.9
-        is unknown and a DistlabWarning is issued.
+        Notes
+        -----
+        The samples say nothing about quantiles above 1 - 1/n. With fewer than 1000 samples, p99.9 is unknown
+        and a DistlabWarning is issued.
         """
         array = as_numbers("samples", samples.to_numpy() if hasattr(samples, "to_numpy") else samples)
         if array.ndim != 1 or not 1 <= array.size <= SAMPLES_MAX:

@@ -84,6 +84,7 @@ def run_driver(given):
     name, workers, log = given.pop("executor"), given.pop("workers", 2), given.pop("log")
     _executor.TASK_SECONDS = given.pop("task", _executor.TASK_SECONDS)
     _executor.LEAST_SECONDS = min(_executor.TASK_SECONDS, _executor.LEAST_SECONDS)
+    _executor.LEAVE_SECONDS = given.pop("leave", _executor.LEAVE_SECONDS)
     most = given.pop("file_size", None)
     user = given.pop("user", None)
     with inner_of(name, workers) as pool:

@@ -198,7 +198,7 @@ def rows_in_after_a_kill(path):
 def test_an_interrupt_loses_nothing_that_is_finished(tmp_path, kind):
     path, log = str(tmp_path / "sweep.sqlite"), tmp_path / "log"
     how = {"jobs": 20_000, "method": "events", "reps": 4000}
-    child = start(executor=kind, log=str(log), task=0.02, checkpoint=path, **how)
+    child = start(executor=kind, log=str(log), task=0.02, leave=60, checkpoint=path, **how)
     try:
         while sum(what == "done" for _, what, _ in lines_of(log)) < 5:
             time.sleep(0.01)
