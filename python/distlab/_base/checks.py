@@ -92,6 +92,11 @@ def short(value: object, width: int = 60) -> str:
     return text if len(text) <= width else text[: width - 3] + "..."
 
 
+def plural(count: int, word: str) -> str:
+    """A number with its noun."""
+    return f"{count} {word}" if count == 1 else f"{count} {word}s"
+
+
 def nearest(name: object, known: Iterable[str]) -> str | None:
     """The known name nearest to name, or None; name may be any object."""
     if not isinstance(name, str) or len(name) > 200:

@@ -28,7 +28,8 @@ def find_point(
         return int(np.ravel_multi_index(at, shape)) if shape else 0
     if isinstance(point, tuple):
         if len(point) != len(shape):
-            raise ValueError(f"point needs {len(shape)} indices ({', '.join(dims)}), not {short(point)}")
+            noun = "index" if len(shape) == 1 else "indices"
+            raise ValueError(f"point needs {len(shape)} {noun} ({', '.join(dims)}), not {short(point)}")
         at = [index(name, p, n) for name, p, n in zip(dims, point, shape, strict=True)]
         return int(np.ravel_multi_index(at, shape)) if shape else 0
     return index("point", point, total)

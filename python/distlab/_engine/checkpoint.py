@@ -35,6 +35,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import browser, digest, policy_text
+from distlab._base.checks import plural
 from distlab._engine import evidence, format1, tasks
 from distlab._engine.checkpoint_file import MARK, SWEEP_TABLE, TASKS_TABLE, File, check_path, sum_of
 from distlab._engine.working_copy import WorkingCopy
@@ -259,7 +260,8 @@ class Checkpoint(File):
         masked = sum(len(block.failures) for block in self._blocks)
         if masked and not self.job.mask:
             raise ValueError(
-                f"checkpoint {self.path} contains {masked} failed rows; use errors='mask' to continue"
+                f"checkpoint {self.path} contains {plural(masked, 'failed row')}; "
+                "use errors='mask' to continue"
             )
         # A digest does not cover all that a policy can depend on, such as a file that it reads.
         runs_own_code = self.plan._has_own_policy or names_own_model(self.job.model, self.job.pool)

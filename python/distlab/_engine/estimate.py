@@ -6,7 +6,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import units
-from distlab._base.checks import GIB, REPS_MAX, check_budget, check_seed, integer
+from distlab._base.checks import GIB, REPS_MAX, check_budget, check_seed, integer, plural
 from distlab._core import BudgetError
 from distlab._inputs import design as _design
 from distlab._inputs.design import find_with
@@ -42,8 +42,9 @@ class Estimate:
     def __repr__(self):
         steps = f", {self.steps:.3g} steps" if self.steps == self.steps else ""
         return (
-            f"<distlab estimate: {self.points} points x {self.reps} reps = {self.rows} rows{steps}, "
-            f"about {self.seconds:.2g} s on {self.cores} cores, {readable(self.bytes)}>"
+            f"<distlab estimate: {plural(self.points, 'point')} x {plural(self.reps, 'rep')} = "
+            f"{plural(self.rows, 'row')}{steps}, "
+            f"about {self.seconds:.2g} s on {plural(self.cores, 'core')}, {readable(self.bytes)}>"
         )
 
 
@@ -213,7 +214,7 @@ def check_memory(model, rows, pool, reps, keep, budget, keep_max=GIB):
         except (ValueError, ArithmeticError, RuntimeError):
             cells = 0  # the sweep itself says at which row
         need += total * (8 * cells + sum(_kept_bytes(model, name, n) for name, n in raw.items()))
-    what = f"{model.name}: {rows.size} points x {reps} reps"
+    what = f"{model.name}: {plural(rows.size, 'point')} x {plural(reps, 'rep')}"
     if total * sum(raw.values()) > keep_max:
         size = readable(total * sum(raw.values()))
         return BudgetError(

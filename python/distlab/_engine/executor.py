@@ -20,7 +20,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import browser, notices
-from distlab._base.checks import nearest, short, warn
+from distlab._base.checks import nearest, plural, short, warn
 from distlab._engine.stop import Stop, StopMonitor, Stopped
 from distlab._inputs.model import find
 from distlab._outputs import account
@@ -302,7 +302,9 @@ class Crew:
                 while self.flying:
                     self._collect(LOOK_SECONDS)
                     if self.job.token is not None and self.job.token.cancelled:
-                        raise _core.Cancelled(f"{self.job.model.name}: stopped after {self.rows_done} rows")
+                        raise _core.Cancelled(
+                            f"{self.job.model.name}: stopped after {plural(self.rows_done, 'row')}"
+                        )
                     if self.cutter.pace is not None:
                         self._submit(window)
             except BaseException:

@@ -8,7 +8,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from distlab import _core
-from distlab._base.checks import nearest, real, short, unknown
+from distlab._base.checks import nearest, plural, real, short, unknown
 from distlab._nodes.message import Message, check_body
 
 if TYPE_CHECKING:
@@ -90,7 +90,7 @@ class Random:
         """k of the values, none of them twice. A set is sorted first."""
         rest = _ordered(values)
         if not 0 <= k <= len(rest):
-            raise ValueError(f"cannot take a sample of {k} from {len(rest)} values")
+            raise ValueError(f"cannot take a sample of {k} from {plural(len(rest), 'value')}")
         return [rest.pop(self.randrange(len(rest))) for _ in range(k)]
 
 

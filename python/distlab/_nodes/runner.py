@@ -12,7 +12,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import browser, shipping
 from distlab._base.aliases import Array
-from distlab._base.checks import warn
+from distlab._base.checks import plural, warn
 from distlab._engine import executor
 from distlab._engine.run import check_warnings
 from distlab._engine.unused import warn_unused
@@ -138,7 +138,7 @@ class Runner:
         clusters = functools.lru_cache(1)(lambda p: self.cluster_at(job.model, job.rows[p], job.pool))
         for p, r in np.ndindex(shape):
             if job.token is not None and job.token.cancelled:
-                raise _core.Cancelled(f"{job.model.name}: stopped after {len(runs)} rows")
+                raise _core.Cancelled(f"{job.model.name}: stopped after {plural(len(runs), 'row')}")
             if progress:
                 progress(len(runs), shape[0] * shape[1])
             try:

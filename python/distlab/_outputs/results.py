@@ -11,7 +11,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import grid
-from distlab._base.checks import Named, short
+from distlab._base.checks import Named, plural, short
 from distlab._base.late import public
 from distlab._outputs import merged
 from distlab._outputs.merged import STATS, quantiles
@@ -432,7 +432,8 @@ class Sweep(ManyRows):
     def __repr__(self):
         grid = " x ".join(f"{d}: {n}" for d, n in zip(self.dims, self.shape, strict=True)) or "one point"
         failed = f", {len(self._failed)} failed" if self._failed else ""
-        return short(_Text(f"<distlab sweep of {self.model.name}: {grid}, {self.reps} reps{failed}>"), 100)
+        reps = plural(self.reps, "rep")
+        return short(_Text(f"<distlab sweep of {self.model.name}: {grid}, {reps}{failed}>"), 100)
 
     def __str__(self):
         from distlab._outputs.summary import table

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from distlab._base import units
-from distlab._base.checks import short, text_table
+from distlab._base.checks import plural, short, text_table
 from distlab._base.descriptors import Column
 from distlab._inputs.recipe import maybe
 from distlab._outputs import cells, failures, limits, omitted, varied
@@ -165,8 +165,8 @@ def summary(sweep: Sweep) -> str:
     others = len(sweep.model.columns) - len(names)
     if sweep.points > len(spots) or others:
         lines.append(
-            f"{len(spots)} of {sweep.points} points and {len(names)} of {len(names) + others} columns; "
-            "frame() has all"
+            f"{len(spots)} of {plural(sweep.points, 'point')} and "
+            f"{len(names)} of {len(names) + others} columns; frame() has all"
         )
     if not sweep.model.exact and sweep.reps > 1:
         random = "common random numbers" if sweep.crn else "independent points"
@@ -175,7 +175,9 @@ def summary(sweep: Sweep) -> str:
         )
     if sweep._failed:
         p, r, code, text = sweep._failed[0]
-        lines.append(f"{len(sweep._failed)} rows failed; the first: point {p}, rep {r}: {code}: {text}")
+        lines.append(
+            f"{plural(len(sweep._failed), 'row')} failed; the first: point {p}, rep {r}: {code}: {text}"
+        )
         again = maybe(sweep.model, sweep._rows[p], sweep._pool, sweep._keys[p, r], sweep.seed, (p, r))
         lines += [f"repeat it with: {again}"] if again else []
     return "\n".join(lines + omitted.remarks(sweep, names) + sweep.remarks)

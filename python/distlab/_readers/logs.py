@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from itertools import chain, islice, repeat
 from typing import Any
 
-from distlab._base.checks import short, suggestion, warn
+from distlab._base.checks import plural, short, suggestion, warn
 from distlab._base.doubts import doubt
 from distlab._base.files import COLOURS, open_text
 from distlab._readers import header, tables
@@ -342,11 +342,6 @@ def open_log(source: object, default: str, errors: str) -> Iterator[Log]:
     """The log of a path, text, bytes or open file; `default` is its name if it has none."""
     with open_text(source, errors) as (stream, path):
         yield Log(stream, os.path.basename(path) or default)
-
-
-def plural(count: int, word: str) -> str:
-    """A number with its noun."""
-    return f"{count} {word}" if count == 1 else f"{count} {word}s"
 
 
 def _plain(name: str) -> str:

@@ -13,13 +13,13 @@ from typing import Any
 import numpy as np
 
 from distlab._base import units
-from distlab._base.checks import short, warn
+from distlab._base.checks import plural, short, warn
 from distlab._base.doubts import doubt
 from distlab._base.files import LEGACY
 from distlab._inputs.table import ROWS_MAX, Table
 from distlab._readers import header
 from distlab._readers.amounts import is_duration
-from distlab._readers.logs import Column, Log, open_log, plural
+from distlab._readers.logs import Column, Log, open_log
 from distlab._samples import log_fields, timestamps
 from distlab._samples.log_table import LogTable
 from distlab._samples.timestamps import NS, Times, is_amount

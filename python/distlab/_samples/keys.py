@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from distlab._base.checks import warn
-from distlab._readers.logs import Column, Log, plural
+from distlab._base.checks import plural, warn
+from distlab._readers.logs import Column, Log
 from distlab._samples.log_fields import URLS
 
 KEYS = ("key", "obj_id", "object_id", "object", "cache_key")

@@ -14,12 +14,12 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base.checks import one_of, short, unknown, warn
+from distlab._base.checks import one_of, plural, short, unknown, warn
 from distlab._base.units import TIME_UNITS
 from distlab._inputs.table import ROWS_MAX, Table
 from distlab._readers.decimals import Numbers
 from distlab._readers.header import LINES, first_of, is_table
-from distlab._readers.logs import CONTROL, Column, Log, open_log, plural
+from distlab._readers.logs import CONTROL, Column, Log, open_log
 from distlab._samples import log_fields, timestamps
 from distlab._samples.keys import KEYS, READS, WRITES, Keys, Where
 from distlab._samples.log_fields import URLS

@@ -19,7 +19,7 @@ from pathlib import Path
 
 from distlab._base import curriculum, editions, files, syllabus
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import short, suggestion
+from distlab._base.checks import plural, short, suggestion
 from distlab._base.editions import source_of
 from distlab._grading import cells
 from distlab._legacy import copies as sealed
@@ -191,9 +191,11 @@ def _write(target: Path, contents: dict[str, bytes], kind: str, force: bool) -> 
         listed[name] = mark
     files.write_text(target / LIST, [json.dumps(listed, indent=0)])
     counts = {"brought up to date": renewed, "already there": len(contents) - copied - renewed - len(kept)}
-    yield f"{copied} files copied to {target}" + "".join(f", {n} {what}" for what, n in counts.items() if n)
+    others = "".join(f", {n} {what}" for what, n in counts.items() if n)
+    yield f"{plural(copied, 'file')} copied to {target}{others}"
     if kept:
-        yield f"{len(kept)} changed files kept (--force overwrites them): {_some(kept)}"
+        pronoun = "it" if len(kept) == 1 else "them"
+        yield f"{plural(len(kept), 'changed file')} kept (--force overwrites {pronoun}): {_some(kept)}"
     if behind:
         yield f"distlab has another version of {_some(behind)}: to get it, rename yours and run this again"
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base.checks import short, unknown
+from distlab._base.checks import plural, short, unknown
 from distlab._drills import page
 from distlab._drills.dashboards import facts
 from distlab._drills.drill import Drill
@@ -75,7 +75,7 @@ def _log(log: np.ndarray, most: int | None = None) -> str:
     lines = page.log_lines(log)
     first = 0 if most is None else len(lines) - most
     shown = [line for k, (level, line) in enumerate(lines) if k >= first or level == "probe"]
-    cut = [f"({len(lines) - len(shown)} more lines: log)"] if len(shown) < len(lines) else []
+    cut = [f"({plural(len(lines) - len(shown), 'more line')}: log)"] if len(shown) < len(lines) else []
     return "\n".join(cut + shown)
 
 

@@ -80,7 +80,7 @@ def guesses(argv: list[str]) -> int:
     asked = dict(Counter(entry.get("asked") for entry in chosen if _is_from_notebook(entry)).most_common(1))
     drawn += [entry for entry in chosen if _is_from_notebook(entry) and entry.get("asked") in asked]
     picture, count = classroom(_with_answer(drawn, own)), len(drawn)
-    print(f"wrote {picture.save(args.output)}: {count} guesses")
+    print(f"wrote {picture.save(args.output)}: {count} {'guess' if count == 1 else 'guesses'}")
     if count < len(chosen):
         print(f"left out {len(chosen) - count} of {len(chosen)}: from another version of the lesson")
     return EXIT_DONE

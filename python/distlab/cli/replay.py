@@ -17,6 +17,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import grid
+from distlab._base.checks import plural
 from distlab._engine.checkpoint import UNFINISHED
 from distlab._engine.load import load
 from distlab._engine.run import run_recipe
@@ -95,7 +96,8 @@ def _line(args: argparse.Namespace) -> int:
     if run.fingerprint is not None:
         print(f"fingerprint {run.fingerprint:016x}")
     if run.skipped:
-        print(f"{run.skipped} choices were not on offer and passed over")
+        verb = "was" if run.skipped == 1 else "were"
+        print(f"{plural(run.skipped, 'choice')} {verb} not on offer and passed over")
     _show(run, args)
     return EXIT_DONE
 

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from distlab._base import curriculum, syllabus
 from distlab._base.aliases import JsonObject
+from distlab._base.checks import plural
 from distlab._base.syllabus import Reading, Unit
 
 FILE = "start.ipynb"
@@ -75,7 +76,7 @@ def _ways(ways: Mapping[str, str], every: Entries, here: Entries) -> Iterator[st
         names = [name for end in ends for name in every if end[0] <= name <= end[-1]]
         if names and set(names) <= set(here):
             items = "\n".join(f"1. {_link(here[name])}" for name in names)
-            yield _fold(title, f"{len(names)} lessons", items)
+            yield _fold(title, plural(len(names), "lesson"), items)
 
 
 def _chapters(chapters: Iterable[JsonObject], entries: Collection[JsonObject]) -> Iterator[str]:

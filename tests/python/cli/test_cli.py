@@ -331,9 +331,9 @@ def test_notebooks_never_overwrite_changes(inside, tmp_path):
     assert [path.name for path in target.rglob(".*")] == [".distlab-copies"]
     lessons[0].write_text("mine")
     code, out, _ = inside("notebooks", str(target))
-    assert code == 0 and "1 changed files kept" in out and lessons[0].read_text() == "mine"
+    assert code == 0 and "1 changed file kept" in out and lessons[0].read_text() == "mine"
     code, out, _ = inside("notebooks", str(target), "--force")
-    assert code == 0 and "1 files copied" in out and lessons[0].read_text() != "mine"
+    assert code == 0 and "1 file copied" in out and lessons[0].read_text() != "mine"
     (tmp_path / "file").write_text("")
     assert inside("notebooks", str(tmp_path / "file"))[0] == 2
 

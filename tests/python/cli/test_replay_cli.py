@@ -121,7 +121,7 @@ def test_lines_in_the_shell(inside):
         assert f"fingerprint {run.fingerprint:016x}" in out
         assert next(line for line in out.split("\n") if line.startswith("sent")).split()[1] == f"{run.sent:g}"
     code, out, _ = inside(MESSAGES, "choices=deliver:9")
-    assert code == 0 and "1 choices were not on offer" in out
+    assert code == 0 and "1 choice was not on offer" in out
 
 
 @pytest.mark.parametrize(
