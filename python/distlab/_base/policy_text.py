@@ -58,7 +58,7 @@ def quantity(text: str) -> tuple[float, str | None] | None:
         for unit in (None, *UNITS):
             try:
                 return _core.quantity(text, unit), unit
-            except (TypeError, ValueError):
+            except (TypeError, ValueError, _core.UnknownNameError):
                 continue
     return None
 

@@ -220,3 +220,11 @@ class Forgetful(Steady):
 def test_a_mistake_says_what_to_do(model, settings, words):
     with pytest.raises((TypeError, ValueError, KeyError), match=re.escape(words)):
         dl.run(model, **settings)
+
+
+def test_a_word_that_begins_with_a_digit_is_text():
+    def by_status(attempt, status="5xx"):
+        return None
+
+    assert dl.policy(by_status).arguments == {"status": "5xx"}
+    assert dl.policy("by_status(status=4xx)").arguments == {"status": "4xx"}
