@@ -113,9 +113,8 @@ def _check_alike(parts: tuple[Sweep, ...]) -> None:
             ("kept outputs", _kept(first), _kept(part)),
         ):
             if mine != other:
-                raise ValueError(
-                    f"join: the parts differ in their {name}: {mine or 'none'}, {other or 'none'}"
-                )
+                values = ", ".join("none" if value in (None, "") else str(value) for value in (mine, other))
+                raise ValueError(f"join: the parts differ in their {name}: {values}")
         for field in first.model.fields:
             if field.name in first._varied and field.name in part._varied:
                 continue

@@ -140,6 +140,8 @@ def test_what_does_not_fit_is_refused() -> None:
     one = part([50], **small)
     for other, words in (
         (part([60], seed=6, **small), "differ in their seed: 5, 6"),
+        (part([60], seed=0, **small), "differ in their seed: 5, 0"),
+        (part([60], crn=False, **small), "differ in their value of crn: True, False"),
         (part([60], reps=2, **small), "number of repetitions: 3, 2"),
         (part([60], **(small | {"service": "6ms"})), "different values of service"),
         (part([60], [1], **small), "1 of 4 points are missing, the first at arrival_rate=60, servers=2"),
