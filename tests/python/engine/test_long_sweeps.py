@@ -1,0 +1,84 @@
+"""Progress, advice and checkpoints of sweeps that only seem long: their clock is a stand-in."""
+
+import sys
+import warnings
+from types import SimpleNamespace
+from unittest import mock
+
+import numpy as np
+import pytest
+
+import distlab as dl
+from distlab._base import browser
+
+pytestmark = pytest.mark.desktop
+STATION = "queueing.station"
+
+
+def admit_all(in_flight):
+    return True
+
+
+def sweep_slowly(seconds, **options):
+    """Run a sweep whose first row takes these seconds and the others none. Returns its warnings."""
+    readings = iter([0.0])
+    clock = SimpleNamespace(monotonic=lambda: next(readings, seconds))
+    with mock.patch("distlab._engine.progress.time", clock), warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        dl.sweep(STATION, jobs=2, **{"reps": 4} | options)
+    return [str(warning.message) for warning in caught]
+
+
+@pytest.mark.parametrize(("seconds", "threads", "count"), [(31, 2, 1), (30, 2, 0), (999, 2, 1), (999, 1, 0)])
+def test_advice_to_use_more_cores_needs_no_progress_bar(tmp_path, seconds, threads, count):
+    # With a checkpoint, the first row is a task of its own, after which progress is always reported.
+    texts = sweep_slowly(
+        seconds, shed=admit_all, threads=threads, progress=False, checkpoint=tmp_path / "rows.db"
+    )
+    assert sum("runs on one core, because admit_all" in text for text in texts) == count
+
+
+@pytest.mark.parametrize(
+    ("progress", "seconds", "reps", "is_shown"),
+    [
+        (None, 2.5, 4, True),
+        (None, 2.4, 4, False),
+        (None, 1, 20, True),
+        (None, 0.9, 20, False),
+        (None, 99, 1, False),
+        (True, 0, 4, True),
+        (False, 99, 4, False),
+    ],
+)
+def test_a_notebook_shows_a_bar_after_one_second_of_ten(monkeypatch, progress, seconds, reps, is_shown):
+    texts = []
+
+    def display(bundle, **_):
+        texts.append(bundle["text/plain"])
+        return SimpleNamespace(update=display)
+
+    monkeypatch.setattr(browser, "in_jupyterlite", lambda: True)
+    monkeypatch.setitem(sys.modules, "IPython.display", SimpleNamespace(display=display))
+    sweep_slowly(seconds, progress=progress, reps=reps, executor=browser.AtOnce())
+    assert texts == ([f"1 of {reps} runs", ""] if is_shown else [])
+
+
+def test_a_checkpoint_gives_fewer_repetitions_than_it_holds(tmp_path):
+    settings = {"jobs": 3, "servers": [1, 2], "keep": {"jobs": None, "queue_length": [0.01, 0.03]}}
+    stored = {"checkpoint": tmp_path / "rows.db", "executor": browser.AtOnce()}
+    dl.sweep(STATION, reps=8, **settings, **stored)
+    calls = []
+    fewer = dl.sweep(STATION, reps=5, progress=lambda *counts: calls.append(counts), **settings, **stored)
+    direct = dl.sweep(STATION, reps=5, **settings)
+    assert set(calls) == {(10, 10)}
+    assert fewer.array.tobytes() == direct.array.tobytes()
+    assert fewer.tables["jobs"].tolist() == direct.tables["jobs"].tolist()
+    np.testing.assert_equal(fewer.series["queue_length"], direct.series["queue_length"])
+
+
+def test_kept_tables_may_fill_their_limit_exactly():
+    size = 2 * dl.run(STATION, jobs=4, keep="jobs").tables["jobs"].nbytes
+    settings = {"jobs": 4, "reps": 2, "keep": "jobs", "executor": browser.AtOnce()}
+    assert len(dl.sweep(STATION, keep_max=size, **settings).tables["jobs"]) == 8
+    with pytest.raises(dl.BudgetError, match=f"need about {size} bytes"):
+        dl.sweep(STATION, keep_max=size - 1, **settings)
