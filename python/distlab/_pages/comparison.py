@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING
 
 from distlab._base import units
@@ -54,7 +55,9 @@ def compare_text(comparison: Comparison, column: str | None) -> str:
         at = ", ".join(f"{d}={units.value_text(row[d], comparison.field(d))}" for d in comparison.dims)
         at = named.variant(k) if comparison._is_of_two else at
         text = units.interval_text(row["difference"], row["low"], row["high"], about)
-        lines.append((at, text, f"x {units.number(row['ratio'], 4)}", "" if row["differs"] else same))
+        is_known = not math.isnan(row["difference" if comparison.model.exact else "low"])
+        verdict = same if is_known and not row["differs"] else ""
+        lines.append((at, text, f"x {units.number(row['ratio'], 4)}", verdict))
     kind = "paired, common random numbers" if comparison.paired else "unpaired (Welch)"
     kind = "exact" if comparison.model.exact else f"{kind}, {100 * comparison.confidence:g} %"
     base = f'"{named.names[0]}"' if comparison._is_of_two else f"{comparison.over}={comparison.baseline}"

@@ -2,7 +2,7 @@
 line.
 
 Exit codes: 0 the same result (or, for a line, done), 1 a different result, 2 a user's mistake, 3 unknown: it
-differs, but another version of distlab made the file.
+differs, but another version of distlab made the file, or the saved row had exhausted a budget.
 """
 
 from __future__ import annotations
@@ -180,6 +180,9 @@ def _verdict(
     else:
         print("\n".join([f"{model.name}: a different result", *lines]))
         code = EXIT_BROKEN if version == _core.VERSION else EXIT_UNKNOWN
+        if failed is not None and failed[0] == "ELIMIT":
+            print("a file does not hold the budget of its sweep, so the row ran with the default budget")
+            code = EXIT_UNKNOWN
     if version != _core.VERSION:
         print(f"the file was made by distlab {version}, this is {_core.VERSION}: results may differ")
     if run is not None and (args.trace or args.html is not None):

@@ -78,6 +78,12 @@ def test_two_sweeps(sweep):
         dl.compare(sweep, sweep.sel(servers=2))
 
 
+def test_a_variant_that_always_fails_is_not_called_alike():
+    failed = dl.sweep(STATION, jobs=[30, 5000], reps=3, budget=1000, errors="mask")
+    assert len(failed.failures) == 3
+    assert "includes 0" not in dl.compare(failed, over="jobs").summary("latency_mean")
+
+
 def test_what_compare_refuses(sweep):
     with pytest.raises(KeyError, match="'servers'"):
         dl.compare(sweep, over="server")
