@@ -586,7 +586,7 @@ typedef struct dlab_lab_schedule_explorer_metrics {
     /* [0 .. 9e+15] Number of schedules that were run one by one. */
     int64_t runs;
     /* [0 .. 9e+15] Largest distance of a state from the first one, counted in states; of schedules: the
-     * longest one. */
+     * longest one. A breadth-first search that stops early counts only the levels that it began to expand. */
     int64_t longest;
     /* [0 .. 9e+15] Number of different states in which these schedules violated an invariant. */
     int64_t failing_states;
