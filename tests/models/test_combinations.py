@@ -90,6 +90,32 @@ def test_a_lost_column_or_setting_is_a_changed_result_and_a_gained_setting_is_no
     assert record.renew(STATION, False, tmp_path) == [("queueing.station has lost metrics.gone", True)]
 
 
+def test_a_case_can_have_its_own_seed():
+    columns = columns_of(STATION)
+    usual = observe(STATION, SETTING, columns)
+    assert observe(STATION, SETTING | {"seed": 1}, columns) == usual
+    assert observe(STATION, SETTING | {"seed": 2}, columns).metrics != usual.metrics
+
+
+def test_each_neighbour_counts_also_after_a_refused_one():
+    def observe_servers(*values):
+        return observe(STATION, SETTING | {"neighbours": {"servers": values}}, columns_of(STATION))
+
+    assert observe_servers(-1, 3).estimates == observe_servers(3).estimates
+    assert observe_servers(-1, 3).estimates != observe_servers(-1, 4).estimates
+    assert observe_servers(-1, 3).messages != observe_servers(-2, 3).messages
+
+
+def test_a_changed_search_is_reported_with_its_call(tmp_path):
+    model = dl.Model("caching.tier")
+    columns = columns_of(model)
+    smaller = observe(model, {"search": {"operations": 1}}, columns)
+    record.write(record.path_of(model, tmp_path), columns, [({"search": {"operations": 2}}, smaller)])
+    (difference,) = record.find_differences(model, tmp_path)
+    assert difference.changes_results
+    assert difference.text.endswith('dl.search_schedules("caching.tier", seed=1, operations=2)')
+
+
 def test_a_model_without_a_record_gets_cases_once(tmp_path):
     model = dl.Model("queueing.scalability_law")
     assert record.find_differences(model, tmp_path)

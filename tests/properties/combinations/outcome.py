@@ -14,6 +14,7 @@ import numpy as np
 from draw import Setting
 
 import distlab as dl
+from combinations import schedules
 from combinations.checksum import checksum
 from distlab import _core
 from distlab._base.aliases import Array, JsonObject
@@ -22,7 +23,10 @@ from distlab._outputs.account import Entry
 from distlab._stage import design, recording
 from distlab._stage.source import ModelRun, model_run
 
-SEED = 1
+SEED = 1  # unless the setting has a "seed"
+# Two keys of a setting ask for something other than a simulation.
+SEARCH = "search"  # settings of a search of schedules
+NEIGHBOURS = "neighbours"  # {parameter: values}: the changes of the setting that are tried, one at a time
 STEPS_MAX = 10**7  # far more than any case needs; it ends a run that a bug has made endless
 WHOLE_SCENE = (0.0, math.inf, 4000, None)  # begin, end, most rows, and no filter of names
 REFUSALS = (ValueError, dl.UnknownNameError)
@@ -49,6 +53,7 @@ class Outcome(NamedTuple):
     scene: int = 0
     theory: int = 0
     theory_mask: int = 0  # bit k is set if `theory` covers closed form number k
+    estimates: int = 0  # the expected number of steps; for neighbours also their closed forms
 
     @property
     def is_refusal(self) -> bool:
@@ -96,7 +101,8 @@ def _scene_cells(raw: bytes) -> Iterator[Array]:
         yield from table.values()
 
 
-def _collect_messages(run: ModelRun, result: JsonObject, columns: Columns) -> list[object]:
+def _collect_advice(run: ModelRun, columns: Columns) -> list[object]:
+    """What the core says about a setting before it runs."""
     arguments = (run.model.name, run.row.reshape(1), run.pool)
     reasons = _core.theory_reasons(*arguments)[0] if columns.theory else {}
     return [
@@ -104,6 +110,12 @@ def _collect_messages(run: ModelRun, result: JsonObject, columns: Columns) -> li
         _core.voided(*arguments),
         _core.guaranteed(*arguments),
         [reasons.get(name) for name in columns.theory],
+    ]
+
+
+def _collect_messages(run: ModelRun, result: JsonObject, columns: Columns) -> list[object]:
+    return [
+        *_collect_advice(run, columns),
         [(entry.name, entry.times, entry.text) for entry in map(Entry._make, result["account"])],
     ]
 
@@ -112,31 +124,90 @@ def _text_checksum(text: object) -> int:
     return checksum([[str(text).encode()]])
 
 
-def _theory_checksum(run: ModelRun, columns: Columns, mask: int | None) -> tuple[int, int]:
-    """The checksum of the closed forms in the mask, and the mask. None stands for all that hold."""
+def _estimate_steps(run: ModelRun) -> Array:
+    return _core.steps(run.model.name, run.row.reshape(1), run.pool)
+
+
+def _compute_closed_forms(run: ModelRun, columns: Columns) -> list[float]:
     if not columns.theory:
-        return 0, 0
+        return []
     computed = _core.theory(run.model.name, run.row.reshape(1), run.pool)[0]
     by_name = dict(zip(run.model.theory_columns, computed, strict=True))
-    values = [by_name[name] for name in columns.theory]
+    return [by_name[name] for name in columns.theory]
+
+
+def _theory_checksum(run: ModelRun, columns: Columns, mask: int | None) -> tuple[int, int]:
+    """The checksum of the closed forms in the mask, and the mask. None stands for all that hold."""
+    values = _compute_closed_forms(run, columns)
     if mask is None:
         mask = sum(1 << k for k, value in enumerate(values) if not math.isnan(value))
     return checksum([[value for k, value in enumerate(values) if mask >> k & 1]]), mask
 
 
-def observe(model: dl.Model, setting: Setting, columns: Columns, theory_mask: int | None = None) -> Outcome:
-    """Run a setting twice, because many models take another path when they keep tables or a scene."""
-    scene = WHOLE_SCENE if design.path_of(model.name) else None
+def _observe_simulation(run: ModelRun, columns: Columns, theory_mask: int | None) -> Outcome:
+    """Run twice, because many models take another path when they keep tables or a scene."""
+    scene = WHOLE_SCENE if design.path_of(run.model.name) else None
     try:
-        run = model_run(model, SEED, setting)
         bare = run._simulate(steps_max=STEPS_MAX)
         watched = run._simulate(steps_max=STEPS_MAX, wanted=list(columns.tables), scene=scene)
     except REFUSALS as error:
         return Outcome(_text_checksum(error))
     return Outcome(
         _text_checksum(_collect_messages(run, bare, columns)),
-        checksum(_metric_cells(model, bare, columns)),
-        checksum(_table_cells(model, watched, columns)),
+        checksum(_metric_cells(run.model, bare, columns)),
+        checksum(_table_cells(run.model, watched, columns)),
         checksum(_scene_cells(watched["scene"])) if scene else 0,
         *_theory_checksum(run, columns, theory_mask),
+        estimates=checksum([_estimate_steps(run)]),
     )
+
+
+def _observe_search(run: ModelRun, scope: Setting) -> Outcome:
+    """Search the model's schedules, and follow one. Counts stand for the metrics, traces for the tables."""
+    try:
+        searched = schedules.search(run, scope)
+        replays = schedules.walk(run, scope)
+    except REFUSALS as error:
+        return Outcome(_text_checksum(error))
+    traces = [result["trace"] for result in (searched, replays[-1]) if result["trace"] is not None]
+    return Outcome(
+        messages=_text_checksum([schedules.collect_texts(result) for result in (searched, *replays)]),
+        metrics=checksum([[searched[name] for name in schedules.COUNTS]]),
+        tables=checksum(trace[name] for trace in traces for name in trace.dtype.names),
+    )
+
+
+def _observe_neighbours(run: ModelRun, neighbours: dict[str, list[object]], columns: Columns) -> Outcome:
+    """Ask for all that needs no simulation. Checks, warnings and closed forms meet their boundaries here."""
+    messages: list[object] = []
+    estimates: list[float] = []
+    for name, values in neighbours.items():
+        for value in values:
+            try:
+                neighbour = run.changed({name: value})
+                _core.check(run.model.name, neighbour.row.reshape(1), neighbour.pool)
+            except REFUSALS as error:
+                messages.append(str(error))
+                continue
+            messages.append(_collect_advice(neighbour, columns))
+            estimates.extend(_estimate_steps(neighbour))
+            estimates.extend(_compute_closed_forms(neighbour, columns))
+    return Outcome(_text_checksum(messages), estimates=checksum([estimates]))
+
+
+def parameters_of(setting: Setting) -> Setting:
+    """The part of a setting that belongs to the model."""
+    return {name: value for name, value in setting.items() if name not in ("seed", SEARCH, NEIGHBOURS)}
+
+
+def observe(model: dl.Model, setting: Setting, columns: Columns, theory_mask: int | None = None) -> Outcome:
+    """Today's checksums of a case."""
+    try:
+        run = model_run(model, setting.get("seed", SEED), parameters_of(setting))
+    except REFUSALS as error:
+        return Outcome(_text_checksum(error))
+    if SEARCH in setting:
+        return _observe_search(run, setting[SEARCH])
+    if NEIGHBOURS in setting:
+        return _observe_neighbours(run, setting[NEIGHBOURS], columns)
+    return _observe_simulation(run, columns, theory_mask)

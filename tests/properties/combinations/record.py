@@ -16,11 +16,20 @@ from draw import Setting
 
 import distlab as dl
 from combinations.checksum import agree
-from combinations.outcome import SEED, Columns, Outcome, columns_of, observe
+from combinations.outcome import (
+    NEIGHBOURS,
+    SEARCH,
+    SEED,
+    Columns,
+    Outcome,
+    columns_of,
+    observe,
+    parameters_of,
+)
 from combinations.settings import draw_for_untried_options
 
 RESULTS = ("metrics", "tables", "theory")  # a change of these needs a line in the changelog
-PARTS = (*RESULTS, "scene", "messages")
+PARTS = (*RESULTS, "scene", "messages", "estimates")
 SHOWN_MAX = 5
 
 
@@ -73,8 +82,18 @@ def _changed_parts(before: Outcome, after: Outcome) -> list[str]:
     return [part for part in PARTS if not agree(getattr(before, part), getattr(after, part))]
 
 
+def _describe_case(model: dl.Model, setting: Setting) -> str:
+    """The call with which a reader can look at a case."""
+    arguments = parameters_of(setting) | {"seed": setting.get("seed", SEED)}
+    if SEARCH in setting:
+        return call(model, arguments | setting[SEARCH]).replace("dl.run", "dl.search_schedules", 1)
+    if NEIGHBOURS in setting:
+        return f"{call(model, arguments)} with one of {setting[NEIGHBOURS]}"
+    return call(model, arguments | {"keep": True})
+
+
 def _compare_case(model: dl.Model, case: Case, columns: Columns) -> Iterator[Difference]:
-    reproduction = call(model, case.setting | {"seed": SEED, "keep": True})
+    reproduction = _describe_case(model, case.setting)
     if case.outcome is None:
         yield Difference(f"not recorded yet: {reproduction}", False)
         return
@@ -118,7 +137,8 @@ def renew(model: dl.Model, may_change_results: bool, folder: Path = MODELS) -> l
     path = path_of(model, folder)
     columns = columns_of(model)
     old_columns, cases = read(path) if path.exists() else (None, [])
-    added = draw_for_untried_options(model, [case.setting for case in cases])
+    simulated = [setting for setting, _ in cases if SEARCH not in setting and NEIGHBOURS not in setting]
+    added = draw_for_untried_options(model, simulated)
     if differences or added or columns != old_columns:
         cases += [Case(setting, None) for setting in added]
         write(path, columns, [_renew_case(model, case, columns) for case in cases])
