@@ -3,9 +3,9 @@
 #include "testing_bench.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 static const char *const ONE_CALM_RUN = "runs=1, duration=1, crash_rate=0";
+static const char *program_path; /* a scene is written beside it */
 
 /* --- Node 0 proposes a value, which node 1 gets wrong. */
 
@@ -71,11 +71,9 @@ static void steps_are_printed_with_what_they_changed(void **unused)
 
 static void the_scene_has_every_event(void **unused)
 {
-    char folder[] = "/tmp/distlab-scene-XXXXXX";
-    char path[64];
+    char path[FILENAME_MAX];
     char scene[2000] = "";
-    assert_non_null(mkdtemp(folder));
-    (void)snprintf(path, sizeof path, "%s/scene.json", folder);
+    (void)snprintf(path, sizeof path, "%s.scene.json", program_path);
     dlab_test test = proposal;
     test.scene = path;
     expect(dlab_test_search, test, "crashes=0", DLAB_TEST_VIOLATED, "To watch it: distlab show ");
@@ -83,8 +81,7 @@ static void the_scene_has_every_event(void **unused)
     assert_non_null(file);
     assert_true(fread(scene, 1, sizeof scene - 1, file) > 0);
     (void)fclose(file);
-    assert_int_equal(unlink(path), 0);
-    assert_int_equal(rmdir(folder), 0);
+    assert_int_equal(remove(path), 0);
     const char *const expected =
         "{\"distlab_schedule\": 1, \"nodes\": 2, \"name\": \"mine\", \"events\": [\n"
         "[\"step\", 0, 0, 0, \"\", \"node 0 starts\"],\n"
@@ -104,6 +101,7 @@ static void the_scene_has_every_event(void **unused)
         "[\"act\", 1, 0, 0, \"\", \"says that slot 3 is 8\"]],\n"
         "\"violation\": \"node 1 says that slot 3 is 8, but it was 7\"}\n";
     assert_string_equal(scene, expected);
+    test.scene = "no/such/folder/scene.json";
     expect(dlab_test_search, test, "crashes=0", DLAB_TEST_VIOLATED, "the scene cannot be written to");
 }
 
@@ -201,8 +199,9 @@ static void silence_is_worth_a_warning_only_among_several_nodes(void **unused)
     }
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
+    program_path = argv[0];
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(steps_are_printed_with_what_they_changed),
         cmocka_unit_test(the_scene_has_every_event),
