@@ -114,6 +114,21 @@ def test_progress():
     assert all(total == 60 for _, total in seen)
 
 
+@pytest.mark.tier("quick")
+def test_progress_is_reported_at_most_every_50_ms():
+    """A slow machine only widens the gaps. The core's clock is coarse, with ticks of up to 10 ms."""
+    moments = []
+
+    def progress(done, total):
+        moments.append(time.monotonic())
+        if len(moments) == 3:
+            raise LookupError("enough")
+
+    with pytest.raises(LookupError, match="enough"):
+        endless_sweep(threads=1, progress=progress)
+    assert moments[-1] - moments[0] > 0.04
+
+
 @pytest.mark.parametrize("rows", [{"n": 40, "jobs": 3_000_000}, {"n": 1}])
 def test_progress_raises(rows):
     """Both in the middle of a long sweep and at the end of a short one."""

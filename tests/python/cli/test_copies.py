@@ -110,3 +110,11 @@ def test_the_answers_of_a_laboratory_are_right(name, tmp_path, monkeypatch):
     for source in [first, *(source for source in code if source.startswith("# The task")), remedies]:
         exec(source, names)  # noqa: S102
     assert eval(threshold, names).ok and len(verdicts) >= 3 and all(verdicts)
+
+
+def test_the_start_page_gives_the_time_of_each_core(tmp_path):
+    assert main(["notebooks", str(tmp_path), "16"]) == 0
+    page = (tmp_path / "start.ipynb").read_text(encoding="utf-8").replace("&nbsp;", " ")
+    times = re.findall(r" (\d+) min\w*, core (\d+)", page)
+    assert times
+    assert all(int(core) < int(whole) for whole, core in times)

@@ -64,3 +64,10 @@ def test_lines_name_their_switch_and_their_service():
         ["Double load: off", "Double load: on"],
         ["Workers per replica (db): 2", "Workers per replica (db): 3"],
     ]
+
+
+@pytest.mark.parametrize(("names", "shown"), [("abcde", "a, b, c, d, e"), ("abcdef", "6")])
+def test_a_footnote_names_up_to_five_services(names, shown):
+    topology = {names[0]: {"calls": list(names[1:])}} | {name: {} for name in names[1:]}
+    run = dl.run("services.graph", topology=topology, jobs=20, arrival_rate=1)
+    assert f"services: {shown}" in captions.shared_settings([(run, ())])

@@ -203,3 +203,10 @@ def test_a_checkpoint_notices_a_change_that_no_digest_covers(tmp_path):
     (tmp_path / "wait").write_text("0.2")
     with pytest.raises(ValueError, match="has rows that your policy does not repeat"):
         sweep(call, reps=5)
+
+
+@pytest.mark.parametrize("axis", [["backoff", Steady], [Steady, "backoff"]])
+def test_a_result_knows_a_policy_at_any_place_on_its_axis(axis):
+    result = sweep(retry=axis)
+    assert result.model.field("retry.wait").unit == "s"
+    assert result.mean("gave_up")[axis.index(Steady)] == sweep(retry=Steady).mean("gave_up") > 0

@@ -178,6 +178,7 @@ def test_columns_overrides():
         ("rate,p99\n10,5%\n", {}, "is in %, but latency_p99 is a time"),
         ("rate,p99_ms\n-10,5\n", {}, "line 2: 'rate' is -10, but arrival_rate must be"),
         ("rate,p50 (s),p99 (ms)\n10,5,20\n", {}, "latency_p50 is .* more than latency_p99"),
+        ("rate,p50 (ms),p90 (s),p99\n10,5,1,2000\n", {}, "'p99' has no unit"),
         ("rate,error rate\n10,3.5\n", {}, "a share is at most 1; if it is in per cent"),
         ("rate,p99_ms,99% (ms)\n10,5,6\n", {}, "both stand for latency_p99"),
         ('rate,p99_ms\n10,"1,250"\n', {}, "'1,250' can be 1.25 or 1250"),

@@ -148,3 +148,10 @@ def test_a_backlog_beyond_the_default_buffer_gets_a_note():
 
 def test_a_failure_of_consumers_can_be_named_without_their_file():
     assert report("consumer_crash", {}, advice=False).value("duplicated")[0] > 0
+
+
+def test_a_figure_that_agrees_only_by_a_wide_interval_is_listed_as_a_difference(monkeypatch):
+    row = replace(dl.measurements("kafka")[1], experiment="isolation", values=(10, 50, 90), simulated=20)
+    assert row.agrees
+    monkeypatch.setattr("distlab._studies.kafka.report.of_system", lambda _: [row])
+    assert report("isolation", {}, advice=False).differences == [f"isolation: {row}"]
