@@ -18,6 +18,8 @@ for symbol in $symbols; do
 done
 # Freed memory is reused after 16 MB, not 256: runs are far smaller than that, and take half the time.
 export ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1:abort_on_error=0:quarantine_size_mb=16
+# <distlab/test.h> clears the stack so that padding repeats. It cannot reach the frames that this check moves away.
+case $name in test_testing*) ASAN_OPTIONS=$ASAN_OPTIONS:detect_stack_use_after_return=0 ;; esac
 # Without halt_on_error, a real number that overflows an integer is only reported, and the test passes.
 export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1 TSAN_OPTIONS=exitcode=66
 status=0
