@@ -86,9 +86,8 @@ def setting(sweeps: Sequence[Sweep], name: str) -> Setting:
     if set(texts) <= set(known := list(field.get("labels") or ())):
         rank = [known.index(text) for text in texts]
     order = np.argsort(rank, kind="stable")
-    return Setting(
-        field, np.argsort(order, kind="stable")[which].astype(float), tuple(texts[k] for k in order)
-    )
+    positions = np.argsort(order, kind="stable")
+    return Setting(field, positions[which].astype(float), tuple(texts[k] for k in order))
 
 
 def _is_log(field: Field, values: Array) -> bool:

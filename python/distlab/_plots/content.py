@@ -122,8 +122,10 @@ class Content:
         if isinstance(result, Run):
             return [series.of_point(y, along)]
         y = y._replace(point=np.arange(result.points).reshape(result.shape))
-        found = series.of_sweep(result, source.plan, y, self.request.real or (), along)
-        return found if along else (one.taken(np.argsort(one.at, kind="stable")) for one in found)
+        curves = series.of_sweep(result, source.plan, y, self.request.real or (), along)
+        if along:
+            return curves
+        return (curve.taken(np.argsort(curve.at, kind="stable")) for curve in curves)
 
     def _of_result(self, name: str, result: Sweep | Run, own: str | None) -> list[Series]:
         source = Source(name, result)

@@ -177,10 +177,8 @@ def strongest(settings: list[Setting], values: Array, most: int) -> list[Setting
     if len(settings) <= most:
         return settings
     ranks = np.searchsorted(np.sort(values), values).astype(float)
-    return [
-        settings[k]
-        for k in sorted(np.argsort([-strength(one, ranks) for one in settings], kind="stable")[:most])
-    ]
+    strongest_first = np.argsort([-strength(setting, ranks) for setting in settings], kind="stable")
+    return [settings[k] for k in sorted(strongest_first[:most])]
 
 
 def _panels(ax: Axes | None, count: int) -> tuple[Figure | None, list[Axes], int]:

@@ -13,7 +13,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import codes, units
 from distlab._base.aliases import Array
-from distlab._base.checks import DistlabWarning, check_budget, check_seed, integer, need
+from distlab._base.checks import DistlabWarning, check_budget, check_seed, integer, need, plural
 from distlab._engine.run import check_one, check_warnings
 from distlab._engine.unused import Unused
 from distlab._inputs import design
@@ -171,7 +171,7 @@ class Enumeration(OneRow):
         every = (self.model.main_column, *(self.metrics.dtype.names or ()))
         main = next((name for name in every if not math.isnan(self.expect(name))), every[0])
         text = units.value_text(self.expect(main), self.model.column(main))
-        runs = "1 run" if len(self) == 1 else f"{len(self)} runs"
+        runs = plural(len(self), "run")
         return f"<distlab enumeration of {self.model.name}: {runs}, expected {main} = {text}>"[:100]
 
     def _repr_html_(self) -> str:
