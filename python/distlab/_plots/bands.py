@@ -81,7 +81,8 @@ def fitted(lines: Sequence[Intervals], others: ArrayLike = (), from_zero: bool =
     """What can be drawn of these lines. others: further values on the axis, such as closed forms."""
     lines = [line._replace(value=np.where(np.isfinite(line.value), line.value, np.nan)) for line in lines]
     agreeing = [np.zeros(len(line.at), bool) if line.agree is None else line.agree for line in lines]
-    widths = [line.high - line.low for line in lines]
+    with np.errstate(invalid="ignore"):  # both limits of an overloaded point are infinite
+        widths = [line.high - line.low for line in lines]
     measured = [_finite(width[~agree]) for width, agree in zip(widths, agreeing, strict=True)]
     of_all = _finite(*measured).max(initial=0)
     largest = np.abs(_finite(*(line.value for line in lines))).max(initial=0)

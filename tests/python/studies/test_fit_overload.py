@@ -18,3 +18,11 @@ def test_an_infinite_latency_is_predicted_as_infinite():
         expected = [1 / (capacity - load) if load < capacity else math.inf for load in loads]
         assert latencies == pytest.approx(expected, rel=1e-3)
     assert math.isnan(predicted["latency_of_size"].value[0])  # it needs job_size
+
+
+@pytest.mark.filterwarnings("error::RuntimeWarning")
+def test_infinite_predictions_are_drawn_without_a_warning_of_numpy(tmp_path):
+    data = {"rate": [10, 30, 60, 90], "latency_mean": [0.0112, 0.0143, 0.0248, 0.1]}
+    fit = dl.fit("queueing.analytic", data, vary={"service_rate": (91, 200)}, hold_out=False, threads=1)
+    fit.plot().save(tmp_path / "fit.svg")
+    assert "infinite points" in (tmp_path / "fit.svg").read_text(encoding="utf-8")
