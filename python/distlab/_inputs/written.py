@@ -72,6 +72,14 @@ class WrittenModel(Model):
         }
         return {f"the digest of {name}": digest for name, digest in self.written["code"].items()} | values
 
+    def identify_value(self, name: str, cell: str | float | None) -> tuple[str, str]:
+        """Canonical texts of the value behind a label or number in a row, and of the code that it reaches."""
+        code = repr(sorted(self.written["code"].items())) if name == "workload" or name == "nodes" else ""
+        if not isinstance(cell, str):
+            return repr(cell), code
+        mark, literal = self.written["labels"][name][cell]
+        return literal or mark, code
+
     def replay(self, sweep: Sweep, point: int, rep: int, **options: Any) -> Any:
         """Repeat one row of a sweep of this model."""
         if self.runner is None:

@@ -1,0 +1,94 @@
+"""When two rows are the same: they have the same point identity, code identity and random key.
+
+The point identity covers the parameters by value. It does not depend on how a call wrote them, on the other
+points of a sweep, or on the layout of structs and pools. Parameters at their defaults are left out, so a
+model can gain parameters; a model that changes a default must raise its `results_version`.
+
+The code identity covers what computes a point: the name and the results version of the model, of its
+components and of its subject, and the digests of the user's policies and nodes. The same point and key with
+another code identity is an outdated row, unless the sweep itself has both, such as two lambdas on one axis.
+
+For the plan in a file of release 0.3.0 or earlier, `stored_identities` tells whether its code is today's.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._inputs import by_value
+from distlab._inputs.by_value import Cells, Column, Pool
+from distlab._inputs.model import Model, find
+from distlab._inputs.written import WrittenModel
+
+
+def identities(model: Model, rows: Array, pool: Pool) -> tuple[Array, Array]:
+    """The point identities and the code identities, for the price of one of them."""
+    points = _encode_points(model, rows, pool)
+    return _as_digests(points.words), _hash_code(model, points, _add_versions)
+
+
+def point_identities(model: Model, rows: Array, pool: Pool) -> Array:
+    """A digest of 16 bytes ("V16") for each point, of its parameters by value."""
+    return _as_digests(_encode_points(model, rows, pool).words)
+
+
+def code_identities(model: Model, rows: Array, pool: Pool) -> Array:
+    """A digest of 16 bytes ("V16") for each point, of the models and the user's code that it runs."""
+    return identities(model, rows, pool)[1]
+
+
+def stored_identities(stored: Model, rows: Array, pool: Pool, today: Model) -> tuple[Array, Array]:
+    """The point and code identities for the plan of a checkpoint that release 0.3.0 or an earlier one wrote.
+
+    stored, rows and pool are those of the plan; today is the model of the running sweep, which has its nodes.
+    A code identity equals today's if the stored code agrees with today's: its models have not been corrected
+    since, and the user's code still has the digests that the release gave it. Those digests miss some edits,
+    so the caller must also repeat a few rows.
+    """
+    return identities(stored, rows, pool)
+
+
+def _as_digests(words: Array) -> Array:
+    return words.copy().view(by_value.DIGEST).reshape(-1)
+
+
+def _encode_points(model: Model, rows: Array, pool: Pool) -> Cells:
+    rows = rows.reshape(-1)
+    if not rows.size:
+        return by_value.encode_texts([])
+    own = {}
+    if isinstance(model, WrittenModel):
+        own = {name: _encode_keyword(model, name, rows[name], pool) for name in model.written["own"]}
+    return by_value.encode_points(model, rows, pool, own)
+
+
+def _encode_keyword(model: WrittenModel, name: str, values: Array, pool: Pool) -> Column:
+    """Encode a keyword of a cluster by the values that its nodes receive, never by their labels."""
+    if name in model.written["labels"]:
+        references, positions = by_value.find_distinct_references(values)
+        cells = [by_value.read_bytes(reference, pool)[:-1].decode() or None for reference in references]
+    else:
+        bits, positions = np.unique(values.view(f"u{values.itemsize}"), return_inverse=True)
+        cells = bits.view(values.dtype).tolist()
+    texts, code = zip(*(model.identify_value(name, cell) for cell in cells), strict=True)
+    is_set = np.array([bool(text) for text in texts])
+    return Column(by_value.encode_texts(texts, code).take(positions), is_set[positions])
+
+
+def _hash_code(model: Model, points: Cells, complete: Callable[[str], str]) -> Array:
+    """The code identities of encoded points. complete adds the versions to a text that names code."""
+    distinct: dict[str, int] = {}
+    named = [""] * len(points.words) if points.code is None else points.code.tolist()
+    positions = [distinct.setdefault(code, len(distinct)) for code in named]
+    texts = [complete(f"model {model.name};{code}") for code in distinct]
+    return _as_digests(by_value.encode_texts(texts).words[positions])
+
+
+def _add_versions(code: str) -> str:
+    return re.sub(
+        r"model ([^;]+);", lambda match: f"{match[0]}{getattr(find(match[1]), 'results_version', 0)};", code
+    )
