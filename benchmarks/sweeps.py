@@ -62,11 +62,11 @@ def bare_loop() -> Callable[[dl.Sweep], float]:
     loop.restype, loop.argtypes = ctypes.c_double, [ctypes.c_char_p, pointer, pointer, size, size, pointer]
 
     def seconds(sweep: dl.Sweep) -> float:
-        model, keys, last = sweep.model, sweep._keys, np.zeros((), sweep.model.metrics_dtype)
-        rows, name = sweep._rows.ctypes.data, model.name.encode()
+        model, keys, last = sweep.model, sweep.data.keys, np.zeros((), sweep.model.metrics_dtype)
+        rows, name = sweep.data.rows.ctypes.data, model.name.encode()
         spent = loop(name, rows, keys.ctypes.data, keys.size, sweep.reps, last.ctypes.data)
         for metric in model.metrics:
-            ours, theirs = (row[metric["name"]] for row in (sweep._metrics[-1, -1], last))
+            ours, theirs = (row[metric["name"]] for row in (sweep.data.metrics[-1, -1], last))
             if metric["type"] == "histogram":
                 ours, theirs = ours["sum"], theirs["sum"]
             if ours.tobytes() != theirs.tobytes():

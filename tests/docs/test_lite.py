@@ -57,8 +57,8 @@ def watched(task):
     return run_task(task)
 executor.run_task = watched
 def rows(**how):
-    return dl.sweep("queueing.station", arrival_rate=10, reps=40, seed=1, **how)._fingerprints.tolist()
-assert rows(checkpoint="rows") == dl.load("rows")._fingerprints.tolist() == rows()
+    return dl.sweep("queueing.station", arrival_rate=10, reps=40, seed=1, **how).data.fingerprints.tolist()
+assert rows(checkpoint="rows") == dl.load("rows").data.fingerprints.tolist() == rows()
 print(starts[0])"""
 FILES = "jupyterapp.serviceManager.contents"
 EXECUTE = f"""const run = {PANEL}.sessionContext.session.kernel.requestExecute({{code: arguments[0]}});

@@ -62,9 +62,9 @@ def drawn(population: dl.Sweep, index: np.ndarray) -> dl.Sweep:
     """A sweep with a point for each row of `index`, which has these runs of the population."""
     draws = len(index)
     return population._like(
-        rows=np.repeat(population._rows, draws), dims=["draw"], coords={"draw": np.arange(draws)},
-        keys=population._keys[0][index], metrics=population._metrics[0][index],
-        fingerprints=population._fingerprints[0][index],
+        rows=np.repeat(population.data.rows, draws), dims=["draw"], coords={"draw": np.arange(draws)},
+        keys=population.data.keys[0][index], metrics=population.data.metrics[0][index],
+        fingerprints=population.data.fingerprints[0][index],
     )  # fmt: skip
 
 

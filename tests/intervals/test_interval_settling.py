@@ -88,7 +88,7 @@ def test_a_component_of_a_system_is_measured_too():
     store = {"name": "replication.leader_follower_store", "apply_time": "20ms", "apply_workers": 1}
     system = {"api": {"calls": "db", "workers": 64, "service": "1ms"}, "db": store}
     sweep, _ = unsettled("services.graph", topology=system, jobs=2000, read_fraction=0, reps=6)
-    assert ("db.lag", 1) in [(found.name, found.direction) for found in sweep._unsettled]
+    assert ("db.lag", 1) in [(found.name, found.direction) for found in sweep.data.unsettled]
 
 
 def test_a_large_settled_sweep_does_not_warn():

@@ -21,7 +21,7 @@ def test_the_example_is_no_flat_line(name):
     lines = np.moveaxis(sweep.mean(y), sweep.dims.index(x), -1).reshape(-1, len(sweep.coords[x]))
     moving = [line[np.isfinite(line)] for line in lines]
     assert any(len(line) > 2 and np.ptp(line) > 0.09 * np.abs(line).max() for line in moving), lines
-    assert not sweep._unsettled
+    assert not sweep.data.unsettled
     if sweep.reps > 1:  # a single run is the default only where the result is computed
         found = sweep.stats(y)
         drawn = np.isfinite(found["mean"])
@@ -31,7 +31,7 @@ def test_the_example_is_no_flat_line(name):
 @pytest.mark.parametrize("name", [name for name in NAMES if name != "transactions.engine"])
 def test_the_defaults_have_settled(name):
     with warnings.catch_warnings(action="error"):
-        assert not dl.sweep(name, seed=1, progress=False)._unsettled
+        assert not dl.sweep(name, seed=1, progress=False).data.unsettled
 
 
 def test_the_database_says_that_its_default_run_is_too_short():

@@ -23,7 +23,7 @@ def test_tables_and_metrics_have_no_old_memory(model):
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
         run = dl.run(model, keep=True, seed=1)
-    for name, rows in {**run.tables, "metrics": run._metrics.reshape(1)}.items():
+    for name, rows in {**run.tables, "metrics": run.data.metrics.reshape(1)}.items():
         assert not unused_bytes(rows).any(), name
 
 

@@ -94,7 +94,9 @@ def test_the_components_of_a_graph_need_not_settle_under_a_changing_load():
     topology = "name=cache, model=(caching.tier(workers=1, recompute=2ms, ttl=1ms))"
     load = {"arrival_rate": 100, "profile": "ramp", "peak_factor": 3, "period": 10, "jobs": 2000}
     with warnings.catch_warnings(action="error"):
-        assert not dl.sweep("services.graph", topology=topology, **load, seed=1, progress=False)._unsettled
+        assert not dl.sweep(
+            "services.graph", topology=topology, **load, seed=1, progress=False
+        ).data.unsettled
 
 
 def test_the_help_says_which_metrics_are_not_averaged():
@@ -105,5 +107,5 @@ def test_the_help_says_which_metrics_are_not_averaged():
 
 def test_a_stream_of_tasks_warns_of_overload_but_not_of_short_tasks_that_end_first():
     with warnings.catch_warnings(action="ignore"):
-        light, heavy = (dl.sweep("batch.dag", arrival_rate=rate, seed=1)._unsettled for rate in (30, 90))
+        light, heavy = (dl.sweep("batch.dag", arrival_rate=rate, seed=1).data.unsettled for rate in (30, 90))
     assert not light and [(found.name, found.direction) for found in heavy] == [("wait", 1)]

@@ -87,7 +87,7 @@ class Walk:
             try:
                 run = dl.run(self.model, budget=BUDGET, **setting)
                 results = b"".join(part.tobytes() for part in (run.array, *run.tables.values()))
-                self.runs[key] = results, run._metrics.reshape(1)
+                self.runs[key] = results, run.data.metrics.reshape(1)
             except (ValueError, dl.UnknownNameError, dl.BudgetError):
                 self.runs[key] = None
         return self.runs[key]

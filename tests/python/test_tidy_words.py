@@ -67,7 +67,7 @@ PROPER = {
     ),
     "subject": (
         "python/distlab/_gate/gate.py",  # a parameter of lab.fault_campaign, as in the next two
-        "python/distlab/_engine/left_out.py",
+        "python/distlab/_diagnostics/left_out.py",
         "python/distlab/_inputs/of_preset.py",
         "python/distlab/_studies/avro/",  # of a schema registry
     ),

@@ -34,7 +34,7 @@ def assert_same(
 
 
 def _assert_same_columns(theirs: dl.Run, mine: dl.Run) -> None:
-    a, b = (bits.row_bits(theirs.model, run._metrics, run._buckets) for run in (theirs, mine))
+    a, b = (bits.row_bits(theirs.model, run.data.metrics, run.data.buckets) for run in (theirs, mine))
     found = [bits.sentence(name, a, b) for name in bits.differing(a, b)]
     assert not found, "\n".join(found).replace(": saved ", ": built-in ").replace(", now ", ", own ")
     assert theirs.fingerprint == mine.fingerprint, "the columns are equal, but the fingerprints differ"

@@ -46,13 +46,13 @@ def test_what_cannot_work_says_so(call):
 def test_threads_and_checkpoints_give_the_same_rows(tmp_path):
     plain = dl.sweep(STATION, reps=5)
     for how in ({"threads": 4}, {"checkpoint": tmp_path / "rows"}, {"checkpoint": tmp_path / "rows"}):
-        assert np.array_equal(dl.sweep(STATION, reps=5, **how)._fingerprints, plain._fingerprints)
+        assert np.array_equal(dl.sweep(STATION, reps=5, **how).data.fingerprints, plain.data.fingerprints)
 
 
 def test_a_checkpoint_in_jupyterlite_has_all_rows(tmp_path, monkeypatch):
     monkeypatch.setitem(sys.modules, "pyodide_kernel", None)
     swept = dl.sweep(STATION, reps=5, checkpoint=tmp_path / "rows")
-    assert np.array_equal(dl.load(tmp_path / "rows")._fingerprints, swept._fingerprints)
+    assert np.array_equal(dl.load(tmp_path / "rows").data.fingerprints, swept.data.fingerprints)
 
 
 @pytest.mark.filterwarnings("error")

@@ -51,23 +51,25 @@ class SettlingWarning(DistlabWarning):
     """Warns that the runs have not reached a steady state, so that their intervals may miss it."""
 
 
-# Of a warning whose notices all have this kind.
-CATEGORIES: dict[notices.Kind, type[DistlabWarning]] = {
+# Of a warning whose notices all have this code.
+CATEGORIES: dict[notices.Code, type[DistlabWarning]] = {
     "guarantee": GuaranteeWarning,
     "unsettled": SettlingWarning,
 }
 
 
-def warn(*said: str | Notice) -> None:
-    """Issue one DistlabWarning that points at the line of the user's code, not at the package.
+def warn(*statements: str | Notice, code: notices.Code = "input") -> None:
+    """Record a warning for the result of the current call, and raise it if the user made that call.
 
-    Notices of a kind that is being collected go to their list instead.
+    It is raised as one DistlabWarning that points at the user's line. Plain text gets the `code`.
     """
-    left = notices.uncollected(tuple(Notice("other", one) if isinstance(one, str) else one for one in said))
+    records = [Notice(code, part) if isinstance(part, str) else part for part in statements]
+    notices.record(records)
+    left = notices.uncollected(tuple(notices.summarise(records))) if notices.is_outermost_call() else ()
     if not left:
         return
-    is_mixed = len({notice.kind for notice in left}) > 1
-    category = DistlabWarning if is_mixed else CATEGORIES.get(left[0].kind, DistlabWarning)
+    is_mixed = len({notice.code for notice in left}) > 1
+    category = DistlabWarning if is_mixed else CATEGORIES.get(left[0].code, DistlabWarning)
     warning = category(notices.text(left))
     warning.notices = left
     depth, frame = 2, sys._getframe(1)

@@ -1,49 +1,103 @@
-"""The records behind warnings. Code decides by their kind and names; the sentence is only for people."""
+"""The records of warnings. Code decides by their code and subject; the sentence is only for people.
+
+docs/reference/warnings.md explains each code and gives its remedy.
+"""
 
 from __future__ import annotations
 
 import warnings
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Literal, NamedTuple
 
-Kind = Literal[
-    "unused",  # a setting does not apply
-    "unreached",  # a fault, crash point or service took no part in any run, or a fault found nobody in one
-    "flat_axis",  # all results along an axis are equal
-    "model",  # what a model says about its settings or its run, such as overload
-    "unsettled",  # the runs of a point have not reached a steady state
+Code = Literal[
+    "overload",  # the load exceeds a capacity, so there is no steady state
+    "unsettled",  # the runs have not reached a steady state
     "guarantee",  # the settings are outside those for which an invariant is promised
+    "warmup",  # a fault or another event falls into the warm-up
+    "unreached",  # a fault, crash point or service took no part in any run, or a fault found nobody in one
+    "unused",  # a setting does not apply
+    "setting",  # anything else that a model says about its parameters
+    "event",  # something happened in a run, such as reaching a limit
+    "flat_axis",  # all results along an axis are equal
     "left_out",  # a run touches what a preset leaves out
+    "precision",  # an interval is wider than was asked for
+    "own_code",  # a doubt about the user's policies or nodes
+    "outdated",  # stored rows come from other code
     "copies",  # the same runs were given twice
-    "other",
+    "input",  # a file or an argument may not mean what was read
+    "display",  # a plot, scene or export shows less than was asked for
+    "study",  # a study doubts its own answer
+    "other",  # from another library, or from a file that stores no codes
 ]
-WITHOUT_EFFECT: tuple[Kind, ...] = ("unused", "unreached", "flat_axis")
+WITHOUT_EFFECT: tuple[Code, ...] = ("unused", "unreached", "flat_axis")
+OF_MODEL: tuple[Code, ...] = ("overload", "warmup", "setting", "event")
+
+# The coarser words that `Notice.kind` gives, and that lessons can expect.
+Kind = Literal[
+    "unused", "unreached", "flat_axis", "model", "unsettled", "guarantee", "left_out", "copies", "other"
+]
+_KINDS: dict[str, str] = {
+    **dict.fromkeys(OF_MODEL, "model"),
+    **dict.fromkeys(("precision", "own_code", "outdated", "input", "display", "study"), "other"),
+}
 
 
 class Notice(NamedTuple):
     """One statement of a warning."""
 
-    kind: Kind
+    code: Code
     sentence: str
-    names: tuple[str, ...] = ()  # the parameters, cells or axes concerned
-    rows: tuple[int, ...] = ()  # of the table names[0]; for "model", "unsettled" and "copies", points
+    names: tuple[str, ...] = ()  # the parameters, cells, services or metrics concerned
+    rows: tuple[int, ...] = ()  # of the table names[0]
     source: str = ""  # who says it, usually a model
+    points: tuple[int, ...] = ()  # for which this sentence holds, ascending; empty: the whole result
+
+    @property
+    def subject(self) -> str:
+        """What the warning is about."""
+        return ", ".join(self.names)
+
+    @property
+    def kind(self) -> str:
+        """The code, or a word for several of them: "model" or "other"."""
+        return _KINDS.get(self.code, self.code)
 
 
-Said = tuple[Notice, ...]  # the statements of one warning
-_collectors: ContextVar[tuple[tuple[Sequence[Kind], list[Said]], ...]] = ContextVar("collectors", default=())
+def group_by_subject(notices: Iterable[Notice]) -> list[list[Notice]]:
+    """Group the notices that say the same of different points. Each group begins with its first point."""
+    groups: dict[object, list[Notice]] = {}
+    for notice in dict.fromkeys(notices):
+        key = (notice.code, notice.names, notice.source) if notice.points else notice
+        groups.setdefault(key, []).append(notice)
+    return [sorted(group, key=lambda notice: notice.points[:1]) for group in groups.values()]
 
 
-def sentences_of(said: Sequence[Notice]) -> str:
+def summarise(notices: Iterable[Notice]) -> list[Notice]:
+    """Return, for each code and subject, what is said of its first point, followed by the number of others.
+
+    The notices returned have the points of their whole group. They are for showing, not for storing.
+    """
+    summaries = []
+    for group in group_by_subject(notices):
+        points = tuple(sorted({point for notice in group for point in notice.points}))
+        more = f" and {len(points) - 1} more" if len(points) > 1 else ""
+        place = f" (at point {points[0]}{more})" if points else ""
+        for notice in group:
+            if notice.points[:1] == points[:1]:
+                summaries.append(notice._replace(sentence=notice.sentence + place, points=points))
+    return summaries
+
+
+def sentences_of(notices: Sequence[Notice]) -> str:
     """The text of a warning without its source."""
-    return "; ".join(notice.sentence for notice in said)
+    return "; ".join(notice.sentence for notice in notices)
 
 
-def text(said: Sequence[Notice]) -> str:
+def text(notices: Sequence[Notice]) -> str:
     """The text of a warning."""
-    return f"{said[0].source}: {sentences_of(said)}" if said[0].source else sentences_of(said)
+    return f"{notices[0].source}: {sentences_of(notices)}" if notices[0].source else sentences_of(notices)
 
 
 def does_not_apply(names: Sequence[str], condition: str, source: str) -> Notice:
@@ -58,6 +112,44 @@ def is_hidden(notice: Notice) -> bool:
     """Whether a lesson expects this notice, and has therefore replaced `warnings.showwarning`."""
     hides = getattr(warnings.showwarning, "hides", None)
     return bool(hides and hides(notice))
+
+
+# The notices of each public call that this thread is in, from the outermost to the innermost.
+_calls: ContextVar[tuple[list[Notice], ...]] = ContextVar("calls", default=())
+
+
+@contextmanager
+def recording() -> Iterator[list[Notice]]:
+    """Treat a block as one public call, and yield the list to which its warnings are appended.
+
+    Public calls within the block raise no warnings. Their results hold them.
+    """
+    notices: list[Notice] = []
+    token = _calls.set((*_calls.get(), notices))
+    try:
+        yield notices
+    finally:
+        _calls.reset(token)
+
+
+def record(notices: Iterable[Notice]) -> None:
+    """Append notices to those of the current call, without raising them."""
+    if calls := _calls.get():
+        calls[-1].extend(notices)
+
+
+def recorded() -> tuple[Notice, ...]:
+    """The different notices of the current call so far."""
+    return tuple(dict.fromkeys(_calls.get()[-1]))
+
+
+def is_outermost_call() -> bool:
+    """Whether the current call is the one that the user made."""
+    return len(_calls.get()) <= 1
+
+
+Said = tuple[Notice, ...]
+_collectors: ContextVar[tuple[tuple[Sequence[Kind], list[Said]], ...]] = ContextVar("collectors", default=())
 
 
 @contextmanager

@@ -79,7 +79,7 @@ def identity(plan, call):
         **plan.model.code(),
     }  # fmt: skip
     for field in plan.model.fields:
-        text = provenance.field_text(plan.model, field, plan._rows, plan._pool)
+        text = provenance.field_text(plan.model, field, plan.data.rows, plan.data.pool)
         out[f"parameter {field.name}"] = format1.short(policy_text.comparable(text))
     return out
 
@@ -208,7 +208,7 @@ class Checkpoint(File):
 
     def _outdated(self, there: dict[str, str], odd: str, readable: str) -> ValueError:
         """The error for rows that do not belong beside those of this build."""
-        if self.plan._has_own_policy and f"build {_build()}" in there:
+        if self.plan.data.has_own_policy and f"build {_build()}" in there:
             return ValueError(
                 f"checkpoint {self.path} has rows that your policy does not repeat: {odd}. Something that it "
                 "uses has changed, or its random numbers are not those of the run; use a new file"
@@ -243,7 +243,7 @@ class Checkpoint(File):
 
     def _check_code(self, plan):
         """Raise an error if the rows of the file come from another version of a policy."""
-        if not plan._has_own_policy:
+        if not plan.data.has_own_policy:
             return
         from distlab._outputs import own_policies
 
@@ -264,7 +264,7 @@ class Checkpoint(File):
                 "use errors='mask' to continue"
             )
         # A digest does not cover all that a policy can depend on, such as a file that it reads.
-        runs_own_code = self.plan._has_own_policy or names_own_model(self.job.model, self.job.pool)
+        runs_own_code = self.plan.data.has_own_policy or names_own_model(self.job.model, self.job.pool)
         if f"build {_build()}" in there and not runs_own_code:
             return None
         return evidence.difference(self.job, self.plan.crn, self._blocks, self.origin)
@@ -326,6 +326,6 @@ def load(path):
     }
     whole = gathered(plan, blocks, keys, keep, origin, spend=True)
     lacking = [(int(p), int(r), UNFINISHED, "not finished yet") for p, r in np.argwhere(~there)]
-    result = whole._like(failures=sorted([*whole._failed, *lacking]))
+    result = whole._like(failures=sorted([*whole.data.failures, *lacking]))
     result._cache["provenance"] = plan.provenance | {"reps": reps} | result._made_by
     return result

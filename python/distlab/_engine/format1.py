@@ -150,7 +150,7 @@ def layout_of(model: Model, told: str) -> dict[str, Any] | None:
 def identity(plan: Sweep, call: dict[str, Any], there: dict[str, str]) -> dict[str, str]:
     """Everything that determines a sweep, as {name: text} like in a file. plan: the Sweep before its first
     row."""
-    model, rows, pool = plan.model, plan._rows, plan._pool
+    model, rows, pool = plan.model, plan.data.rows, plan.data.pool
     out = {
         "model": model.name, "seed": str(plan.seed), "crn": str(plan.crn), "points": str(len(rows)),
         "keep": short(repr(call["keep"])),

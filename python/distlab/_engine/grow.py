@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from distlab._base import notices
 from distlab._base.checks import GIB, check_budget, short, unknown
 from distlab._engine import executor as _executor
 from distlab._engine import sweep as _sweep
@@ -63,13 +64,13 @@ def grow(
         raise ValueError("grow: the sweep has crn=False; sweep the old and the new values in one call")
     if saved.unrecorded:
         raise ValueError(f"grow: an earlier version did not record {', '.join(saved.unrecorded)}")
-    if saved._has_own_policy:
+    if saved.data.has_own_policy:
         from distlab._outputs.own_policies import check_unchanged
 
         check_unchanged("grow", saved)
     job = Job(saved.model, None, None, None, _keep(saved), check_budget(budget))
     job.threads, job.keep_max, job.token, job.seed = threads or 0, GIB, check_token(token), saved.seed
-    job.mask = bool(saved._failed)
+    job.mask = bool(saved.data.failures)
     job.executor = _executor.check_executor(executor, job.threads)
     for name, values in axes.items():
         if name not in saved.dims:
@@ -82,21 +83,22 @@ def grow(
         }
         job.keys = None
         rule = _sweep._Rule(saved.model, None, saved.reps)
-        new = _sweep._with_workers(job, state, saved.reps, rule, Progress(progress), None)
+        with notices.recording():
+            new = _sweep._with_workers(job, state, saved.reps, rule, Progress(progress), None)
         saved = join(saved, new)
     return saved
 
 
 def _keep(saved: Sweep) -> dict[str, Any]:
     """The outputs of the sweep, series at the same times."""
-    times = {name: columns["time"] for name, columns in saved._flat_series.items()}
+    times = {name: columns["time"] for name, columns in saved.data.series.items()}
     return block.parse_keep(saved.model, dict.fromkeys(saved.tables) | times)
 
 
 def _plan(saved: Sweep, name: str, values: object) -> design.Plan:
     """The grid of the sweep with other values of one dimension."""
-    model, pool = saved.model, params.Pool(saved._pool)
-    setters = {field for field, owner in saved._varied.items() if owner == name}
+    model, pool = saved.model, params.Pool(saved.data.pool)
+    setters = {field for field, owner in saved.varied.items() if owner == name}
     if isinstance(values, design.Axis):
         dim = design._axis_dim(model, name, values, pool)
     elif setters == {name}:
@@ -113,12 +115,12 @@ def _plan(saved: Sweep, name: str, values: object) -> design.Plan:
             f"grow: {', '.join(others)} changed the values of {name}; sweep the new values and use dl.join"
         )
     k = saved.dims.index(name)
-    old = saved._rows.reshape(saved.shape)
+    old = saved.data.rows.reshape(saved.shape)
     rows = np.repeat(np.take(old, [0], axis=k), len(dim), axis=k)
     dims = [dim if d == name else _same(saved, d) for d in saved.dims]
     design.place(model, rows, dims, {}, pool)
     made = design.Plan(model, dims, rows, pool.arrays, saved.mutant)
-    made.about, made.varied = saved.about, saved._varied
+    made.about, made.varied = saved.about, saved.varied
     made.aux |= {other: place for other, place in saved.aux.items() if place[0] != name}
     return made
 

@@ -7,11 +7,12 @@ from contextlib import AbstractContextManager
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
+from distlab._base import notices
 from distlab._base.aliases import Traced
 from distlab._base.checks import SEED_MAX, boolean, check_seed, integer, short, unknown, warn
 from distlab._base.vocabulary import PARAMETERS
-from distlab._engine.model_notices import grouped, of_sweep, summed_up
-from distlab._engine.unused import Unused, fixed_by_preset
+from distlab._diagnostics.collect import Diagnosis
+from distlab._diagnostics.unused import fixed_by_preset
 from distlab._inputs import design
 from distlab._inputs import params as _params
 from distlab._inputs.design import find_with
@@ -82,18 +83,18 @@ def run(
     if hasattr(model, "_run_cluster"):
         how = {"keep": keep, "trace": trace, "budget": budget, "token": token, "record": record}
         return model._run_cluster(seed=seed, choices=choices, ask=ask, **how, **params)
-    with _reading_policies_once():
+    with notices.recording(), _reading_policies_once():
         fixed = fixed_by_preset(model, params)
         model, params = find_with(model, params)
         plan = design.plan(model, (), check_one(model, params, "dl.run"))
         seed, decide = check_seed(seed), check_decide(choices, record, ask)
         row, key = plan.rows.reshape(()), int(_core.row_keys(seed, 1, 1, True).flat[0])
-        check_warnings(model, row.reshape(1), plan.pool, quiet=plan.brought)
         model = plan.model.for_rows(row, plan.pool)
         job = job_of_row(model, row, plan.pool, key, keep, trace, budget, token, decide)
-        unused, block = Unused(plan, _readable(model, job.keep), fixed), run_block(job, (0, 1, 0, 1))
-    result = run_of_block(Run, job, block, row, seed, plan.mutant, (0, 0), decide)
-    _warn_after(result, plan, unused, keep)
+        diagnosis = Diagnosis(plan, _readable(model, job.keep), fixed)
+        result = run_of_block(Run, job, run_block(job, (0, 1, 0, 1)), row, seed, plan.mutant, (0, 0), decide)
+        _check_series(result, keep)
+        diagnosis.finish(result)
     return result
 
 
@@ -111,28 +112,15 @@ def _readable(model: Model, kept: Collection[str]) -> list[str]:
     return [*kept, *trace_tables(model)]
 
 
-def _warn_after(result: Run, plan: design.Plan, unused: Unused, keep: object) -> None:
-    """The warnings that depend on the course of the run."""
-    unused.after(result._metrics)
-    unused.of_account(result)
-    check_presets(plan, result)
-    if isinstance(keep, (str, list, tuple, dict)) and "series" in ([keep] if isinstance(keep, str) else keep):
-        _check_series(result)
-
-
-def check_presets(plan: design.Plan, result: object) -> None:
-    """Warn if a Run or Sweep touches what one of its presets leaves out."""
-    if plan.presets:
-        from distlab._engine.left_out import warn_about
-
-        warn_about(plan, result)
-
-
-def _check_series(result: Run) -> None:
+def _check_series(result: Run, keep: object) -> None:
     """Some models have a course over time only with certain settings, which the table's description names."""
+    names = keep if isinstance(keep, (list, tuple, dict)) else [keep]
+    if "series" not in names:
+        return
     table = result.model.outputs[result.model._roles["series"]]
     if not len(result.tables[table.name]):
-        warn(f"{result.model.name}: the series is empty with these settings. {table.name}: {table.doc}")
+        sentence = f"the series is empty with these settings. {table.name}: {table.doc}"
+        warn(notices.Notice("input", sentence, ("keep",), source=result.model.name))
 
 
 def check_one(model, params, call):
@@ -177,19 +165,7 @@ def _is_set(field, value):
     return names and field.type in ("flags", "list")
 
 
-def check_warnings(model, rows, pool, dims=(), quiet=()):
-    """Issue the model's warnings about its parameters: one about its guarantees, and one about all else.
-
-    quiet: settings of components that may have no effect. Returns the others of which it says so.
-    """
-    every = of_sweep(model, rows, pool, quiet)
-    voided = [notice for notice in every if notice.kind == "guarantee"]
-    others = [notice for notice in every if notice.kind != "guarantee"]
-    for said in filter(None, (others, voided)):
-        warn(*(summed_up(grouped(said, model, rows, pool)) if dims else said))
-    return [notice.names[0] for notice in others if notice.kind == "unused"] if model.components else []
-
-
+@notices.recording()
 def run_recipe(
     recipe: str | Iterable[str],
     *,
@@ -218,8 +194,7 @@ def run_recipe(
     values |= {word: value_of(model, word, text) for word, text in given.items()}
     plan = design.plan(model, (), values)
     model, row = plan.model, plan.rows.reshape(())
-    check_warnings(model, row.reshape(1), plan.pool)
-    unused = Unused(plan)
+    diagnosis = Diagnosis(plan)
     place = (("seed", "1"), ("rep", "0"), ("point", "0"))
     seed, rep, point = (_whole(word, how.get(word, default)) for word, default in place)
     shared = how.get("crn", "true")
@@ -242,9 +217,7 @@ def run_recipe(
         decide=decide,
         **options,
     )
-    unused.after(result._metrics)
-    unused.of_account(result)
-    check_presets(plan, result)
+    diagnosis.finish(result)
     return result
 
 

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import numpy as np
 
 from distlab import _core
-from distlab._base import intervals
+from distlab._base import intervals, notices
 from distlab._base.checks import (
     GIB,
     REPS_MAX,
@@ -20,13 +20,14 @@ from distlab._base.checks import (
     size,
     warn,
 )
+from distlab._diagnostics.collect import Diagnosis
+from distlab._diagnostics.unused import fixed_by_preset
 from distlab._engine import estimate
 from distlab._engine.progress import Progress
-from distlab._engine.run import check_presets, check_warnings
-from distlab._engine.unused import Unused, fixed_by_preset
 from distlab._inputs import design as _design
 from distlab._inputs.design import find_with
 from distlab._outputs import block as _block
+from distlab._outputs.data import ResultData
 from distlab._outputs.gather import gathered
 from distlab._outputs.job import Job, check_token, named
 from distlab._outputs.results import Sweep
@@ -114,7 +115,8 @@ def sweep(
     """
     sampling = _Sampling(reps, reps_max, precision, confidence, seed, crn)
     running = _Running(threads, executor, errors, keep, keep_max, budget, token, progress, checkpoint)
-    return _sweep(model, axes, design, params, sampling, running)
+    with notices.recording():
+        return _sweep(model, axes, design, params, sampling, running)
 
 
 class _Sampling(NamedTuple):
@@ -192,13 +194,9 @@ def _with_workers(job, state, reps, rule, bar, checkpoint, fixed=None):
     plan = state["plan"]
     job.rows, job.pool = np.ascontiguousarray(plan.rows.reshape(-1)), plan.pool
     state["empty"] = _empty(job, state)
-    idle = []
     if job.model.written:
         job.model.runner.check(job, plan.dims)
-    elif not job.mask:
-        idle = check_warnings(job.model, job.rows, job.pool, plan.dims, plan.brought)
-    state["unused"] = Unused(plan, job.keep, fixed)
-    state["unused"].named.update(idle)
+    state["diagnosis"] = Diagnosis(plan, job.keep, fixed, job.mask)
     if job.model.written and job.executor == "threads":
         job.threads = 1  # handlers hold the interpreter's lock
     _find_policies(job, bar)
@@ -268,15 +266,7 @@ def _execute(job, state, reps, rule, bar):
                 break
             reps = min(2 * done, rule.most)
     result = _result(job, blocks, state, final=True)
-    if not result.unrecorded:  # an older checkpoint can lack the metric that a condition tests
-        state["unused"].after(result._metrics)
-        check_presets(state["plan"], result)
-    state["unused"].of_account(result, result._keys.shape)
-    state["unused"].of_axes(result)
-    if result._unsettled:
-        from distlab._engine.settling import warn_of_unsettled
-
-        warn_of_unsettled(result)
+    state["diagnosis"].finish(result)
     return result
 
 
@@ -351,27 +341,18 @@ def _rectangles(job, points, r0, r1, cut):
 
 def _empty(job, state):
     """The Sweep before its first repetition."""
-    plan, none = state["plan"], (len(job.rows), 0)
+    plan = state["plan"]
+    data = ResultData.without_runs(job.model, job.rows, job.pool, state["seed"], plan.mutant)
+    data.budget = job.budget
     return Sweep(
-        model=job.model,
-        rows=job.rows,
-        pool=job.pool,
+        data,
         dims=plan.dims,
         coords=plan.coords,
         about=plan.about,
         aux=plan.aux,
         varied=plan.varied,
-        keys=np.zeros(none, np.uint64),
-        buckets=np.zeros(0, np.uint64),
-        metrics=np.zeros(none, job.model.metrics_dtype),
-        fingerprints=np.zeros(none, np.uint64),
-        series={},
-        tables={},
-        failures=[],
-        seed=state["seed"],
         crn=state["crn"],
         confidence=state["confidence"],
-        mutant=plan.mutant,
     )
 
 

@@ -80,11 +80,11 @@ def _named_rows(model: Model, rows: Array, pool: Sequence[Array]) -> dict[str, l
 def of_result(result: Run | Sweep) -> Receiver:
     """A result that exists."""
     if isinstance(result, Run):
-        return Receiver(result.model, Run, _named_rows(result.model, result._row, result._pool))
+        return Receiver(result.model, Run, _named_rows(result.model, result.data.row, result.data.pool))
     dims: dict[str, list[str]] = {
         dim: at.tolist() if at.dtype.kind == "U" else [] for dim, at in result.coords.items()
     }
-    rows = _named_rows(result.model, result._rows[:1], result._pool)
+    rows = _named_rows(result.model, result.data.rows[:1], result.data.pool)
     return Receiver(result.model, Sweep, rows, dims, list(result.aux))
 
 

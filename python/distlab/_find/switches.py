@@ -22,7 +22,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import notices
 from distlab._base.descriptors import Field
-from distlab._engine.model_notices import of_rows
+from distlab._diagnostics.settings import of_rows
 from distlab._engine.run import run
 from distlab._find.words import stems
 from distlab._inputs import design, example

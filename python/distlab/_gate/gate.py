@@ -18,10 +18,10 @@ import numpy as np
 from distlab._base import intervals, notices
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import integer, naming, one_of, real, unknown, warn
-from distlab._engine import left_out
-from distlab._engine.model_notices import without_effect
+from distlab._diagnostics import left_out
+from distlab._diagnostics.settings import without_effect
+from distlab._diagnostics.unused import unmet, warn_unused
 from distlab._engine.sweep import sweep
-from distlab._engine.unused import unmet, warn_unused
 from distlab._gate import pooled
 from distlab._gate import system as _system
 from distlab._gate.lines import STANDARD, WEIGHTS, Line
@@ -383,7 +383,7 @@ def _outlasts_drift(asked: assertion.Assert, interval: Sequence[float], level: f
 
     level: the value of the column in the treated runs, which is taken to drift like the worst histogram.
     """
-    (value, low, high), size = interval, max(found.size for found in treated._unsettled)
+    (value, low, high), size = interval, max(found.size for found in treated.data.unsettled)
     shift = rule.LONGER * size * abs(value if asked.what == "ratio" else level)
     return size <= DRIFT_SLIGHT and assertion.position(asked, (value, low - shift, high + shift)) == "holds"
 

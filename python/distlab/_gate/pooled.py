@@ -13,6 +13,7 @@ from distlab._engine.sweep import run_blocks
 from distlab._inputs import dotted
 from distlab._inputs.setup import read
 from distlab._outputs import block
+from distlab._outputs.data import ResultData
 from distlab._outputs.gather import gathered
 from distlab._outputs.job import Job
 from distlab._outputs.results import Sweep
@@ -27,25 +28,5 @@ def repeated(
     model = model.for_rows(rows, pool)._counting(pool)
     keep = block.parse_keep(model, dotted.outputs(model, columns))
     job = Job(model, rows, pool, numbers, keep, check_budget(None), threads=threads or 0)
-    empty = Sweep(
-        model=model,
-        rows=rows,
-        pool=pool,
-        dims=(),
-        coords={},
-        about={},
-        aux={},
-        varied=(),
-        keys=np.zeros((1, 0), np.uint64),
-        metrics=np.zeros((1, 0), model.metrics_dtype),
-        fingerprints=np.zeros((1, 0), np.uint64),
-        buckets=np.zeros(0, np.uint64),
-        series={},
-        tables={},
-        failures=[],
-        seed=0,
-        crn=True,
-        confidence=confidence,
-        mutant=None,
-    )
+    empty = Sweep(ResultData.without_runs(model, rows, pool, seed=0), confidence=confidence)
     return gathered(empty, run_blocks(job, 0, len(keys), Progress(False)), numbers, keep)

@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING, Any
 from distlab import _core
 from distlab._base.checks import check_seed, check_trace, one_of, short, unknown
 from distlab._base.tracebacks import traceback_of, user_frames
-from distlab._engine.run import check_decide, check_one, check_warnings
+from distlab._diagnostics.settings import check_warnings
+from distlab._diagnostics.unused import warn_of_account, warn_unused
+from distlab._engine.run import check_decide, check_one
 from distlab._engine.sweep import sweep
-from distlab._engine.unused import warn_of_account, warn_unused
 from distlab._inputs import design, params, shapes
 from distlab._inputs.model import Model, hosted
 from distlab._inputs.network import faults as fault_plan

@@ -152,7 +152,7 @@ class ClusterRun(Run):
         decide = {"choices": self._decided_by, "record": self.choices is not None}
         return run_key(
             self.cluster,
-            self._key,
+            self.data.key,
             seed=self.seed,
             keep=keep,
             trace=trace,
@@ -209,7 +209,7 @@ class _Repeated:
         if run._decided_by is not None:
             return {"seed": str(run.seed)}
         model, row, pool = run.cluster.plan()
-        alone = run._key == _core.row_keys(run.seed, 1, 1, True).flat[0]
+        alone = run.data.key == _core.row_keys(run.seed, 1, 1, True).flat[0]
         call = {"call": [f"run.cluster.run(seed={run.seed}", ")"]} if alone else {}
         return {"seed": str(run.seed), "rep": run.rep, "faults": faults_text(model, row, pool)} | call
 
@@ -218,7 +218,7 @@ class _Repeated:
         cluster = run.cluster.replace(**request.changes) if request.changes else run.cluster
         again = run_key(
             cluster,
-            run._key,
+            run.data.key,
             decide={"choices": run._decided_by, "record": False},
             scene=request,
             played=None if request.changes else run._recording,

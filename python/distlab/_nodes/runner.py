@@ -13,9 +13,9 @@ from distlab import _core
 from distlab._base import browser, shipping
 from distlab._base.aliases import Array
 from distlab._base.checks import plural, warn
+from distlab._diagnostics.settings import check_warnings
+from distlab._diagnostics.unused import warn_unused
 from distlab._engine import executor
-from distlab._engine.run import check_warnings
-from distlab._engine.unused import warn_unused
 from distlab._inputs import params
 from distlab._nodes import mistakes
 from distlab._nodes.errors import NodeError
@@ -25,7 +25,7 @@ from distlab._outputs import account
 from distlab._outputs import block as _block
 
 if TYPE_CHECKING:
-    from distlab._engine.unused import Point
+    from distlab._diagnostics.unused import Point
     from distlab._inputs.design import Dim
     from distlab._inputs.written import WrittenModel
     from distlab._nodes.cluster import Cluster
@@ -150,8 +150,10 @@ class Runner:
                     budget={name: limit for name, limit in job.budget.items() if limit},
                     progress=look,
                 )
-                runs.append((run._metrics, run._buckets, run.fingerprint or 0, dict(run.tables)))
-                accounts.append(account.moved(run._account, p0 + p, r0 + r))
+                runs.append(
+                    (run.data.metrics.reshape(()), run.data.buckets, run.fingerprint or 0, dict(run.tables))
+                )
+                accounts.append(account.moved(run.data.account, p0 + p, r0 + r))
             except WRONG as error:
                 if not job.mask:
                     error.row = len(runs)  # type: ignore[attr-defined]
@@ -164,10 +166,10 @@ class Runner:
 
     def replay(self, sweep: Sweep, point: int, rep: int, **options: Any) -> ClusterRun:
         """Repeat a row in this process; if that gives another run, in a worker like those of the sweep."""
-        model, row, key = sweep.model, sweep._rows[point], int(sweep._keys[point, rep])
-        options |= {"seed": sweep.seed, "at": (point, rep), "kept": (*sweep.tables, *sweep._flat_series)}
-        cluster = self.cluster_at(model, row, sweep._pool)
-        run, wanted = run_key(cluster, key, **options), int(sweep._fingerprints[point, rep]) or None
+        model, row, key = sweep.model, sweep.data.rows[point], int(sweep.data.keys[point, rep])
+        options |= {"seed": sweep.seed, "at": (point, rep), "kept": (*sweep.tables, *sweep.data.series)}
+        cluster = self.cluster_at(model, row, sweep.data.pool)
+        run, wanted = run_key(cluster, key, **options), int(sweep.data.fingerprints[point, rep]) or None
         if self._changed or wanted in (None, run.fingerprint):
             return run
         if run._recording is not None:
@@ -175,7 +177,7 @@ class Runner:
             return run
         if not browser.ACTIVE and self.why_not_sent() is None:
             with executor.workers("processes", 1, written=True) as pool:
-                task = (model, row, sweep._pool, key, options | {"token": None})
+                task = (model, row, sweep.data.pool, key, options | {"token": None})
                 other = pool.submit(_run_there, *task).result()
             if other.fingerprint == wanted:
                 warn(SET_ORDER)

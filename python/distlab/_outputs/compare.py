@@ -16,11 +16,14 @@ import numpy as np
 from distlab._base import codes, grid, intervals
 from distlab._base.checks import boolean, need, real, short, unknown
 from distlab._base.descriptors import Field
+from distlab._base.notices import Notice
+from distlab._inputs.model import Model
 from distlab._outputs import counts, differing, leading, limits, merged, omitted
-from distlab._outputs.layout import Origin, Stored, fitted
+from distlab._outputs.layout import Origin, fitted
 from distlab._outputs.one_run import OneRun
 from distlab._outputs.results import STATS, Sweep
 from distlab._outputs.run import Run
+from distlab._outputs.stored import Stored
 
 if TYPE_CHECKING:
     from distlab._plots.request import Columns
@@ -53,6 +56,9 @@ class Comparison(Stored):
     _sweeps: tuple = ()  # those that were compared; not in pickles
     _random_faults = False
     _kept: dict | None = None  # in a pickle instead: what `_estimates` gives for each column
+    model: Model
+    origin: Origin | None = None
+    warnings: tuple[Notice, ...] = ()
     _differing: tuple = ()  # and what `_settings` gives
 
     def __init__(
@@ -293,9 +299,9 @@ class Comparison(Stored):
         """The sentences below a table or plot: why a limit is open, what a maximum is, and what fails."""
         found = [line for sweep in self._sweeps for line in limits.remarks(sweep, list(columns))]
         found += [field.doc for field, *_ in self._settings() if field.name == differing.CODE]
-        if any(sweep._unsettled for sweep in self._sweeps):
+        if any(sweep.data.unsettled for sweep in self._sweeps):
             found.append("Some of the points have not settled; see the remarks of the sweep.")
-        if failed := sum(len(sweep._failed) for sweep in self._sweeps):
+        if failed := sum(len(sweep.data.failures) for sweep in self._sweeps):
             found.append(f"{failed} of the runs ended with an error; see the failures of the sweep.")
         for column in columns:
             if ((shares := self._left_out(column)[1]) >= omitted.NOTABLE).any():
@@ -326,7 +332,9 @@ class Comparison(Stored):
 def _trials(*sweeps):
     """The ratios that count at most one case in each run."""
     ratios = [metric.name for metric in sweeps[0].model.metrics if metric.type == "ratio"]
-    return frozenset(n for n in ratios if all(np.isin(s._metrics[n]["den"], (0, 1)).all() for s in sweeps))
+    return frozenset(
+        n for n in ratios if all(np.isin(s.data.metrics[n]["den"], (0, 1)).all() for s in sweeps)
+    )
 
 
 def compare(a, b=None, /, *, over=None, baseline=None, confidence=None, paired=None):
@@ -413,7 +421,7 @@ def _two(a, b, confidence, paired):
     if not have_same_grid(a, b):
         raise ValueError(f"compare: the grids differ ({a!r} and {b!r}); use sel() to select a common part")
     a, b = counts.alike([a, b])
-    matched = a.reps == b.reps and np.array_equal(a._keys, b._keys)
+    matched = a.reps == b.reps and np.array_equal(a.data.keys, b.data.keys)
     labels = np.array(["second"])
     return Comparison(
         a.model,

@@ -11,6 +11,7 @@ from distlab._base.checks import unknown
 from distlab._inputs import cells, component_settings, counters, dotted, setup
 from distlab._outputs import named
 from distlab._outputs import theory as _theory
+from distlab._outputs.data import ResultData
 
 Run: TypeAlias = Any  # its module imports this one, and passes the class to `of_run`
 READABLE = ("service", "name", "value", "unit")
@@ -37,34 +38,37 @@ class _Component:
     def __init__(self, whole: Run, name: str) -> None:
         if not isinstance(name, str) or name not in whole.model.components:
             raise unknown("component", name, whole.model.components)
-        point = whole._row.reshape(1)
-        (text,) = component_settings.texts_of(whole.model, name, name, point, whole._pool)
+        point = whole.data.rows
+        (text,) = component_settings.texts_of(whole.model, name, name, point, whole.data.pool)
         model, row, pool = setup.read(text)
         rows, buckets = named.table_of_run(whole, dotted.COMPONENTS)
-        number = cells.row_numbers(dotted.topology(whole.model), name, point, whole._pool)[0]
+        number = cells.row_numbers(dotted.topology(whole.model), name, point, whole.data.pool)[0]
         rows = rows[rows["service"] == number]
         metrics = named.as_metrics(model, model.metrics, rows, np.zeros(len(rows), np.int64), 1)
         own = {f"{name}.{table}": table for table in model.outputs.names}
         tables = {own[table]: lines for table, lines in whole.tables.items() if table in own}
         prefix = f"{name}."
-        counts = {n: whole._counts[prefix + n] for n in whole.model.counters if prefix + n in whole._counts}
+        counts = {
+            n: whole.data.counts[prefix + n] for n in whole.model.counters if prefix + n in whole.data.counts
+        }
         model = counters.with_counters(model, (whole.model.counters[counter] for counter in counts))
-        place = (whole.point, whole.rep)
-        super().__init__(  # type: ignore[call-arg]
-            model,
-            np.array(row),
-            pool,
-            whole._key,
-            whole.seed,
-            tables,
-            metrics.reshape(()),
-            buckets,
-            None,
-            place,
+        table_cells = whole.data.cells
+        data = ResultData(
+            model=model,
+            rows=np.reshape(row, 1),
+            pool=pool,
+            keys=whole.data.keys,
+            seed=whole.seed,
+            metrics=metrics.reshape(1, 1),
+            buckets=buckets,
+            fingerprints=np.zeros((1, 1), np.uint64),
+            tables=tables,
+            cells=table_cells and {own[table]: table_cells[table] for table in own if table in table_cells},
             counts=counts,
+            warnings=whole.warnings,
         )
+        super().__init__(data, (whole.point, whole.rep))  # type: ignore[call-arg]
         self._whole, self._name, self._provenance = whole, name, whole.provenance
-        self._cells = whole._cells and {own[table]: c for table, c in whole._cells.items() if table in own}
 
     def __reduce__(self) -> tuple[object, ...]:
         return self._whole.component, (self._name,)
@@ -146,11 +150,11 @@ def traced(run: Run) -> Run:
 
 def violations(result: Any) -> list[str]:
     """Sentences that name the components which have violated an invariant in the first run with any."""
-    failed = np.flatnonzero(result._metrics["violations"])
+    failed = np.flatnonzero(result.data.metrics["violations"])
     if not failed.size:
         return []
     if "_violated" not in vars(result):
-        if why := result._missing_policy():
+        if why := result.data.explain_missing_policy():
             return [f"An invariant is violated. Finding its component needs a replay, but {why}."]
         one, place = result, ""
         if hasattr(result, "dims"):

@@ -25,9 +25,9 @@ def originals(sweeps: Sequence[Sweep]) -> Array:
         return own
     shared = [field for field in sweeps[0].model.fields if all(field.name in s.model.fields for s in sweeps)]
     columns = [_values(sweeps, field) for field in shared]
-    columns.append(np.concatenate([sweep._fingerprints[:, 0] for sweep in sweeps]))
+    columns.append(np.concatenate([sweep.data.fingerprints[:, 0] for sweep in sweeps]))
     if not sweeps[0].model.exact:
-        columns.append(np.concatenate([sweep._keys[:, 0] for sweep in sweeps]))
+        columns.append(np.concatenate([sweep.data.keys[:, 0] for sweep in sweeps]))
     first, which = cells.distinct(own * 0, *(column for column in columns if (column != column[0]).any()))
     owner = np.repeat(np.arange(len(sweeps)), [sweep.points for sweep in sweeps])
     return np.where(owner[first[which]] < owner, first[which], own)
@@ -35,14 +35,14 @@ def originals(sweeps: Sequence[Sweep]) -> Array:
 
 def _values(sweeps: Sequence[Sweep], field: Field) -> Array:
     """A number for each point, equal where the parameter is. Each sweep numbers its tables in its own way."""
-    if sweeps[0]._rows.dtype[field.name].kind in "biuf" and not field.decision:
-        return np.concatenate([sweep._rows[field.name] for sweep in sweeps])
+    if sweeps[0].data.rows.dtype[field.name].kind in "biuf" and not field.decision:
+        return np.concatenate([sweep.data.rows[field.name] for sweep in sweeps])
     numbers: dict[str, int] = {}
     found = []
     for sweep in sweeps:
-        first, which = cells.distinct(sweep._rows[field.name])
+        first, which = cells.distinct(sweep.data.rows[field.name])
         texts = (
-            policy_text.comparable(params.written(sweep.model, field, sweep._rows[k], sweep._pool))
+            policy_text.comparable(params.written(sweep.model, field, sweep.data.rows[k], sweep.data.pool))
             for k in first
         )
         found.append(np.array([numbers.setdefault(text, len(numbers)) for text in texts])[which])

@@ -7,6 +7,7 @@ for each name, which is NaN where a run has failed or has no such counter. Among
 
 from __future__ import annotations
 
+import dataclasses
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, TypeAlias
@@ -67,7 +68,8 @@ def alike(sweeps: Sequence[Sweep]) -> list[Sweep]:
         return list(sweeps)
     made = [object.__new__(type(sweep)) for sweep in sweeps]
     for copy, sweep in zip(made, sweeps, strict=True):
-        vars(copy).update(vars(sweep), model=with_counters(sweep.model, counters), _cache={})
+        data = dataclasses.replace(sweep.data, model=with_counters(sweep.model, counters))
+        vars(copy).update(vars(sweep), data=data, _cache={})
     return made
 
 

@@ -29,7 +29,7 @@ def settings(a: Sweep, b: Sweep) -> list[Setting]:
     for field in a.model.fields:
         if field.name in b.model.fields and field.name not in named:
             found += [one for one in _of_parameter(a, b, field) if not _is_named(one[0].name, named)]
-    if a._has_own_policy and not any("@" in str(a.picked[name]) for name in picked):
+    if a.data.has_own_policy and not any("@" in str(a.picked[name]) for name in picked):
         found = [*_of_code(a, b), *found]
     if a.mutant != b.mutant:
         found.append((Field(name="mutant"), a.mutant or "none", b.mutant or "none"))
@@ -77,7 +77,7 @@ def field_of(sweep: Sweep, name: str) -> Field:
 
 
 def _of_parameter(a: Sweep, b: Sweep, field: Field) -> list[Setting]:
-    places = [(s.model, s.model.fields[field.name], s._rows[0], s._pool) for s in (a, b)]
+    places = [(s.model, s.model.fields[field.name], s.data.rows[0], s.data.pool) for s in (a, b)]
     if len({policy_text.without_digests(params.written(*place)) for place in places}) == 1:
         return []
     one, other = (params.decode(*place) for place in places)
@@ -117,7 +117,7 @@ def _cell(sweep: Sweep, table: Field, column: Field, row: np.void) -> Any:
     is_blank = value.tobytes() == table.table.empty[column.name].tobytes()
     if is_blank and (column.default is None or dotted.name_column(table)):
         return UNSET
-    value = params.decode(sweep.model, column, row, sweep._pool)
+    value = params.decode(sweep.model, column, row, sweep.data.pool)
     return bool(value) if column.type == "bool" else _small(value, column)
 
 

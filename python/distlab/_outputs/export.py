@@ -72,7 +72,7 @@ def _add_series(sweep, dims, data, coords):
 def sweep_frame(sweep, per, columns=None):
     """The DataFrame of a sweep; see Sweep.frame."""
     pandas = need("pandas", "sweep")
-    kept, per = [*sweep.tables, *sweep._flat_series], sweep.model._output_name(per)
+    kept, per = [*sweep.tables, *sweep.data.series], sweep.model._output_name(per)
     if one_of("per", per, ("rep", "point", *kept)) in kept:
         if columns is not None:
             raise ValueError(f"columns are those of the metrics; select from frame({per!r}) with pandas")
@@ -94,9 +94,9 @@ def sweep_frame(sweep, per, columns=None):
             if not sweep.model.exact:
                 out |= {f"{name}_low": low, f"{name}_high": high}
     frame = pandas.DataFrame(_with_names(sweep, out, per, set(names)))
-    if sweep._failed and per == "rep":
+    if sweep.data.failures and per == "rep":
         codes, texts = np.full(len(frame), "", object), np.full(len(frame), "", object)
-        for p, r, code, text in sweep._failed:
+        for p, r, code, text in sweep.data.failures:
             codes[p * reps + r], texts[p * reps + r] = code, text
         frame["code"], frame["text"] = codes, texts
     frame.attrs.update(_plain(sweep.provenance))
@@ -142,7 +142,7 @@ def _output_frame(sweep, output):
     if output in sweep.tables:
         point, columns = sweep.tables[output]["point"], named.flat_table(sweep, output)
     else:
-        series = sweep._flat_series[output]
+        series = sweep.data.series[output]
         times, rows = len(series["time"]), sweep.points * sweep.reps
         point = np.repeat(np.arange(sweep.points), sweep.reps * times)
         columns = {"rep": np.tile(np.repeat(np.arange(sweep.reps), times), sweep.points)}

@@ -35,7 +35,7 @@ def gathered(
         )
     failures = sorted(failure for block in blocks for failure in block.failures)
     unsettled = account.unsettled([block.trends for block in blocks])
-    result = plan._like(
+    return plan._like(
         keys=keys,
         metrics=metrics,
         fingerprints=fingerprints,
@@ -46,10 +46,9 @@ def gathered(
         failures=failures,
         origin=origin or None,
         unsettled=unsettled,
+        cells=blocks[0].cells if len(blocks) == 1 else None,
+        account=account.merged([block.account for block in blocks]),
     )
-    result._cells = blocks[0].cells if len(blocks) == 1 else None
-    result._account = account.merged([block.account for block in blocks])
-    return result
 
 
 def _counts(blocks: list[_block.Block], shape: tuple[int, ...]) -> dict[str, np.ndarray]:

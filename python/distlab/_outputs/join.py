@@ -11,6 +11,7 @@ import numpy as np
 from distlab._base import policy_text, units
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
+from distlab._base.notices import Notice
 from distlab._base.policy_text import OWN
 from distlab._inputs import cells, component_settings, dotted, params
 from distlab._inputs.written import WrittenModel
@@ -49,10 +50,7 @@ def join(*parts: Sweep) -> Sweep:
         raise ValueError("join: give at least one part")
     if len(given) == 1:
         return given[0]
-    whole = _joined(given)
-    first = {text: k for k, part in reversed(list(enumerate(given))) for text in part._warned}
-    whole._warned = [f"In part {first[text]}: {text}" for text in sorted(first, key=first.__getitem__)]
-    return whole
+    return _joined(given)
 
 
 def _joined(given: tuple[Sweep, ...]) -> Sweep:
@@ -98,7 +96,7 @@ def _renumbered(parts: tuple[Sweep, ...]) -> tuple[Sweep, ...]:
 
 def _check_alike(parts: tuple[Sweep, ...]) -> None:
     first = parts[0]
-    if any(part._has_own_policy for part in parts):
+    if any(part.data.has_own_policy for part in parts):
         from distlab._outputs.own_policies import check_joinable
 
         check_joinable(parts)
@@ -116,7 +114,7 @@ def _check_alike(parts: tuple[Sweep, ...]) -> None:
                 values = ", ".join("none" if value in (None, "") else str(value) for value in (mine, other))
                 raise ValueError(f"join: the parts differ in their {name}: {values}")
         for field in first.model.fields:
-            if field.name in first._varied and field.name in part._varied:
+            if field.name in first.varied and field.name in part.varied:
                 continue
             texts = [_fixed_text(p, field) for p in (first, part)]
             if texts[0] != texts[1]:
@@ -128,10 +126,10 @@ def _check_alike(parts: tuple[Sweep, ...]) -> None:
 
 def _fixed_text(sweep: Sweep, field: Field) -> str:
     """A parameter as text, without the cells or the mean that dimensions set."""
-    model, row, pool = sweep.model, sweep._rows[:1].copy(), params.Pool(sweep._pool)
+    model, row, pool = sweep.model, sweep.data.rows[:1].copy(), params.Pool(sweep.data.pool)
     same = {}
     has_parts = field.decision or field.type in ("table", "distribution")
-    for name in filter(dotted.is_dotted, sweep._varied if has_parts else ()):
+    for name in filter(dotted.is_dotted, sweep.varied if has_parts else ()):
         if dotted.argument_of(model, name):  # rows do not tell which other arguments stayed the same
             continue
         one = dotted.setting(model, name)
@@ -153,7 +151,7 @@ def _fixed_text(sweep: Sweep, field: Field) -> str:
 
 
 def _kept(sweep: Sweep) -> str:
-    return ", ".join([*sweep.tables, *sweep._flat_series])
+    return ", ".join([*sweep.tables, *sweep.data.series])
 
 
 def _union(name: str, every: list[np.ndarray]) -> np.ndarray:
@@ -203,7 +201,10 @@ class _Joined:
             point = int(place[mine])
             other, theirs = self.parts[self.owner[point]], int(self.source[point])
             rows = [
-                (params.changed(p.model, p._rows[k], p._pool), p.array.reshape(p.points, -1)[k].tobytes())
+                (
+                    params.changed(p.model, p.data.rows[k], p.data.pool),
+                    p.array.reshape(p.points, -1)[k].tobytes(),
+                )
                 for p, k in ((part, int(mine)), (other, theirs))
             ]
             if rows[0][1] != rows[1][1] or repr(rows[0][0]) != repr(rows[1][0]):
@@ -219,7 +220,7 @@ class _Joined:
             )
         if (
             not self.parts[0].crn
-            and np.unique(self._take("_keys")).size < self.owner.size * self.parts[0].reps
+            and np.unique(self._take("keys")).size < self.owner.size * self.parts[0].reps
         ):
             raise ValueError(
                 "join: points of different parts have the same random numbers although crn=False; run the "
@@ -228,11 +229,11 @@ class _Joined:
 
     def _take(self, name: str) -> np.ndarray:
         """An array with a row for each point, such as the keys."""
-        first = getattr(self.parts[0], name)
+        first = getattr(self.parts[0].data, name)
         out = np.empty((self.owner.size, *first.shape[1:]), first.dtype)
         for k, part in enumerate(self.parts):
             mine = self.owner == k
-            out[mine] = getattr(part, name)[self.source[mine]]
+            out[mine] = getattr(part.data, name)[self.source[mine]]
         return out
 
     def sweep(self) -> Sweep:
@@ -243,32 +244,36 @@ class _Joined:
         rows, pool = self._rows()
         metrics, buckets = self._metrics()
         tables = {name: self._table(name) for name in first.tables}
+        has_one_budget = all(part.data.budget == first.data.budget for part in self.parts)
         return first._like(
             rows=rows,
             pool=pool,
             coords=self.coords,
             aux=self._aux(),
-            keys=self._take("_keys"),
+            keys=self._take("keys"),
             metrics=metrics,
             buckets=buckets,
-            fingerprints=self._take("_fingerprints"),
-            series={name: self._series(name) for name in first._flat_series},
+            fingerprints=self._take("fingerprints"),
+            series={name: self._series(name) for name in first.data.series},
             tables=tables,
             counts=self._counts(),
             failures=self._failures(),
             origin=origin,
+            cells=None,
+            budget=first.data.budget if has_one_budget else None,
+            warnings=self._warnings(),
             unsettled=self._unsettled(),
         )
 
     def _rows(self) -> tuple[np.ndarray, list[np.ndarray]]:
         """The parameters of all points, and the tables of all parts that they refer to."""
-        rows = self._take("_rows")
+        rows = self._take("rows")
         pool: list[np.ndarray] = []
         for k, part in enumerate(self.parts):
             mine = self.owner == k
             moved = rows[mine]
             _move(moved, len(pool))
-            tables = [table.copy() for table in part._pool]
+            tables = [table.copy() for table in part.data.pool]
             _move_policies(part.model.fields, moved, tables, len(pool))
             rows[mine] = moved
             for table in tables:
@@ -278,19 +283,23 @@ class _Joined:
 
     def _metrics(self) -> tuple[np.ndarray, np.ndarray]:
         """The metrics of all points, and the cells of their histograms."""
-        metrics, base = self._take("_metrics"), 0
+        metrics, base = self._take("metrics"), 0
         for k, part in enumerate(self.parts):
             for metric in part.model.metrics:
                 if metric.type == "histogram":
                     metrics[metric.name]["at"][self.owner == k] += np.uint64(base)
-            base += part._buckets.size
-        return block.ordered(self.parts[0].model, metrics, np.concatenate([p._buckets for p in self.parts]))
+            base += part.data.buckets.size
+        return block.ordered(
+            self.parts[0].model, metrics, np.concatenate([p.data.buckets for p in self.parts])
+        )
 
     def _counts(self) -> counts.Counts:
         found = []
         for k, part in enumerate(self.parts):
             mine = self.owner == k
-            found.append((mine, {name: values[self.source[mine]] for name, values in part._counts.items()}))
+            found.append(
+                (mine, {name: values[self.source[mine]] for name, values in part.data.counts.items()})
+            )
         return counts.joined(found, (self.owner.size, self.parts[0].reps))
 
     def _aux(self) -> dict[str, tuple[str, np.ndarray]]:
@@ -319,7 +328,7 @@ class _Joined:
         return whole[np.argsort(whole["row"], kind="stable")]
 
     def _series(self, name: str) -> dict[str, np.ndarray]:
-        every = [part._flat_series[name] for part in self.parts]
+        every = [part.data.series[name] for part in self.parts]
         if not all(np.array_equal(every[0]["time"], one["time"]) for one in every):
             raise ValueError(
                 f"join: the series {name} has different times in the parts; run them with the same times, "
@@ -335,17 +344,32 @@ class _Joined:
             out[column] = joined
         return out
 
+    def _warnings(self) -> tuple[Notice, ...]:
+        """The warnings of the parts, at their places in the whole."""
+        points: dict[Notice, set[int]] = {}
+        of_whole_parts = set()
+        for part, place in zip(self.parts, self.places, strict=True):
+            for notice in part.warnings:
+                concerned = place[list(notice.points) or slice(None)]
+                points.setdefault(notice._replace(points=()), set()).update(concerned.tolist())
+                if not notice.points:
+                    of_whole_parts.add(notice)
+        for notice in of_whole_parts:
+            if len(points[notice]) == self.owner.size:
+                points[notice].clear()
+        return tuple(notice._replace(points=tuple(sorted(places))) for notice, places in points.items())
+
     def _unsettled(self) -> list[Unsettled]:
         found = []
         for k, (part, place) in enumerate(zip(self.parts, self.places, strict=True)):
-            found += unsettled.moved(part._unsettled, np.where(self.owner[place] == k, place, -1))
+            found += unsettled.moved(part.data.unsettled, np.where(self.owner[place] == k, place, -1))
         return sorted(found, key=lambda one: one.point)
 
     def _failures(self) -> list[tuple[int, int, str, str]]:
         return sorted(
             (int(place[p]), r, code, text)
             for k, (part, place) in enumerate(zip(self.parts, self.places, strict=True))
-            for p, r, code, text in part._failed
+            for p, r, code, text in part.data.failures
             if self.owner[place[p]] == k
         )
 

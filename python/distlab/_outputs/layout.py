@@ -17,12 +17,11 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, notices
+from distlab._base import codes
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import OWN, Field
 from distlab._inputs.model import Model
 from distlab._outputs import block
-from distlab._outputs.account import Entry, Unsettled
 
 if TYPE_CHECKING:
     from numpy.typing import ArrayLike
@@ -387,88 +386,6 @@ class Origin:
                 f"{left}."
             )
         return said
-
-
-class Stored:
-    """A result that can come from a file or a pickle of another version."""
-
-    model: Model
-    origin: Origin | None = None
-    _account: Sequence[Entry] = ()  # of the call that made it; files do not hold it
-    _warned: Sequence[str] = ()  # the sentences of that account which the call has issued
-    _unsettled: Sequence[Unsettled] = ()  # of a sweep
-    _metrics: np.ndarray
-
-    @property
-    def _made_by(self) -> dict[str, str]:
-        """The entry of the provenance that names the version which computed this result."""
-        return {"distlab": self.origin.version if self.origin else _core.VERSION}
-
-    @property
-    def unrecorded(self) -> tuple[str, ...]:
-        """Columns that the version which saved this result did not have. Their values are NaN."""
-        return self.origin.unrecorded if self.origin else ()
-
-    @property
-    def remarks(self) -> list[str]:
-        """Components that have violated an invariant, what the call has warned of after its runs, and
-        differences to this version of distlab if another one saved the result (list of str)."""
-        said = []
-        if self.model.components and hasattr(self, "_metrics"):
-            from distlab._outputs.component_run import violations
-
-            said = violations(self)
-        said += self._warned
-        if self._unsettled:
-            from distlab._outputs import unsettled
-
-            found = self._unsettled
-            if not self._warned:  # what a model has explained before the runs is not among the remarks
-                found = [one._replace(explained=False) for one in found]
-            if notice := unsettled.notice(self.model, found, len(self._metrics)):
-                said.append(notices.text((notice,)))
-        return said + (self.origin.remarks() if self.origin else [])
-
-    @property
-    def main_column(self) -> str:
-        """The column shown first: the model's, or else the first one that was recorded and has a value."""
-        every = (self.model.main_column, *(row.name for row in self.model.columns if not row.choices))
-        known = [name for name in every if name not in self.unrecorded] or every[:1]
-        return next((name for name in known if self._has_values(name)), known[0])
-
-    def _ipython_key_completions_(self) -> list[str]:
-        """The columns, for a shell that does not have the completions of `_find.completion`."""
-        return self.model.columns.names
-
-    def _has_values(self, name: str) -> bool:
-        """Whether a column is more than NaN."""
-        array = getattr(self, "array", None)
-        return array is None or not np.isnan(np.asarray(array[name], float)).all()
-
-    def _columns_of(self, metrics: np.ndarray, buckets: np.ndarray) -> np.ndarray:
-        """All columns of these metrics; columns that were not recorded are NaN."""
-        out = _core.columns(self.model.name, metrics, buckets)
-        for name in self.unrecorded:
-            out[name] = np.nan
-        return out
-
-    def __getstate__(self) -> dict[str, Any]:
-        """The state for a pickle: all attributes, and the names behind the numbers of choices."""
-        state = {name: value for name, value in self.__dict__.items() if name != "_account"}
-        return state | {"stored": {"version": _core.VERSION, "names": numbers(self.model)}}
-
-    def _reopen(self, state: dict[str, Any], rows: str, metrics: str) -> None:
-        """Restore the state of a pickle, whose structs can have the layout of another version."""
-        state = dict(state)
-        stored = state.pop("stored", {"version": "0.1.0"})  # that version did not say so
-        origin = Origin(state["model"], where="a pickled result", **stored).after(state.get("origin"))
-        state[rows] = origin.rows(state[rows])
-        state["_pool"] = origin.pool(state["_pool"], state[rows])
-        state[metrics] = origin.recorded(state[metrics])
-        for part, read in (("tables", origin.table), ("_flat_series", origin.series)):
-            for name in [name for name in state.get(part, ()) if origin.knows(name)]:
-                state[part][name] = read(name, state[part][name])
-        self.__dict__.update(state, origin=origin or None)
 
 
 def unpickled(

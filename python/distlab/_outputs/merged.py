@@ -47,7 +47,7 @@ def column(
     if boolean("per_run", per_run) or is_apart(sweep.model, about.name):
         return _one(sweep, about.name, _level(sweep, confidence), per_run).reshape(*sweep.shape, len(STATS))
     k = names.index(about.name)
-    every = sweep._metrics.size <= FEW_ROWS and len(sweep._cache.get("merged", ())) >= FEW_COLUMNS
+    every = sweep.data.metrics.size <= FEW_ROWS and len(sweep._cache.get("merged", ())) >= FEW_COLUMNS
     first, end = (0, len(names)) if every else (k, k + 1)
     return _remembered(sweep, k, first, end, confidence)
 
@@ -105,12 +105,12 @@ def growing(sweep: Sweep, name: str, point: int, counts: Sequence[int]) -> np.nd
 
         own, key = named.column_of_sweep(sweep, name)
         return own.growing(key, point, counts, sweep.confidence, varies)
-    good = point * sweep.reps + np.flatnonzero(~sweep._mask[point])
+    good = point * sweep.reps + np.flatnonzero(~sweep.data.is_failed[point])
     firsts = [good[:n] for n in counts]
     index, offsets = np.concatenate(firsts), np.cumsum([0, *map(len, firsts)])
-    rows, k = sweep._metrics.reshape(-1), sweep.model.columns.names.index(name)
+    rows, k = sweep.data.metrics.reshape(-1), sweep.model.columns.names.index(name)
     how = (sweep.confidence, None, k, 1, varies)
-    return _core.merge(sweep.model.name, rows, sweep._buckets, index, offsets, *how)[:, 0]
+    return _core.merge(sweep.model.name, rows, sweep.data.buckets, index, offsets, *how)[:, 0]
 
 
 def histograms(sweep: Sweep, metric: str) -> tuple[Array, Array, str, Array, Array, str | None, str]:
@@ -121,7 +121,7 @@ def histograms(sweep: Sweep, metric: str) -> tuple[Array, Array, str, Array, Arr
         rows, _ = named.of_sweep(sweep, named.histogram_column(sweep.model, metric))
         return rows.histograms(metric)
     name = sweep.model.histogram(metric)
-    return sweep._metrics.reshape(-1), sweep._buckets, name, *sweep._groups(), None, sweep.model.name
+    return sweep.data.metrics.reshape(-1), sweep.data.buckets, name, *sweep._groups(), None, sweep.model.name
 
 
 def quantiles(histograms: Any, q: object, shape: tuple[int, ...]) -> Any:
@@ -158,13 +158,15 @@ def _remembered(sweep: Sweep, k: int, first: int, end: int, confidence: float | 
 
 def _variations(sweep: Sweep, first: int, end: int, points: slice = np.s_[:]) -> Array:
     """Whether the columns first..end can differ between the runs of each point."""
-    rows, metrics = (np.ascontiguousarray(array[points]) for array in (sweep._rows, sweep._metrics))
+    rows, metrics = (np.ascontiguousarray(array[points]) for array in (sweep.data.rows, sweep.data.metrics))
     if sweep.model.written:  # the user's nodes can do anything, and the core does not know their parameters
         return np.zeros((len(rows), end - first), np.int8)
     drew = np.ones(len(rows), bool)  # unless all runs deny it, which those of older files cannot
-    if dotted.DRAWS in sweep._counts:
-        drew = (sweep._counts[dotted.DRAWS][points] != 0).any(axis=1)
-    return _core.variations(sweep.model.name, rows, sweep._pool, metrics, drew.tobytes(), first, end - first)
+    if dotted.DRAWS in sweep.data.counts:
+        drew = (sweep.data.counts[dotted.DRAWS][points] != 0).any(axis=1)
+    return _core.variations(
+        sweep.model.name, rows, sweep.data.pool, metrics, drew.tobytes(), first, end - first
+    )
 
 
 def variation(sweep: Sweep, name: str, points: slice = np.s_[:]) -> Array:
@@ -203,7 +205,7 @@ def _merge(
     effects = None if influence is None else np.zeros(index.size)
     varies = _variations(sweep, first, end) if sweep.reps > 1 else None
     how = (confidence, None, first, end - first, varies, per_run, effects)
-    out = _core.merge(model, sweep._metrics.reshape(-1), sweep._buckets, index, offsets, *how)
+    out = _core.merge(model, sweep.data.metrics.reshape(-1), sweep.data.buckets, index, offsets, *how)
     if influence is not None:
         influence[index] = effects
     out[np.diff(offsets) == 0, :, :4] = np.nan

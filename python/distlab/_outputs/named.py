@@ -187,7 +187,7 @@ def column_of_sweep(sweep: Sweep, name: str) -> tuple[Part | counts.Counted, str
     """Like `of_sweep`, for a column that can also be a counter."""
     if not dotted.is_counter(sweep.model, name):
         return of_sweep(sweep, name)
-    found = counts.Counted(sweep.model, name, sweep._rows, sweep._pool, sweep._counts, sweep.reps)
+    found = counts.Counted(sweep.model, name, sweep.data.rows, sweep.data.pool, sweep.data.counts, sweep.reps)
     return found, found.name
 
 
@@ -195,7 +195,7 @@ def column_of_run(run: Run, name: str) -> tuple[Part | counts.Counted, str]:
     """The same for a Run."""
     if not dotted.is_counter(run.model, name):
         return of_run(run, name)
-    found = counts.Counted(run.model, name, run._row, run._pool, run._counts, 1)
+    found = counts.Counted(run.model, name, run.data.row, run.data.pool, run.data.counts, 1)
     return found, found.name
 
 
@@ -203,10 +203,10 @@ def of_sweep(sweep: Sweep, name: str) -> tuple[Part, str]:
     """The part that a column is about, and the name of the column in its table."""
     model, known = sweep.model, sweep._cache.setdefault("parts", {})
     if name not in known:
-        output, keys = locate(model, name, sweep._rows, sweep._pool)
+        output, keys = locate(model, name, sweep.data.rows, sweep.data.pool)
         usable, metric = sweep._cache.setdefault("usable", {}), (output, name.rpartition(".")[2])
         if metric not in usable or output == dotted.COMPONENTS:  # each component has its own metrics
-            usable[metric] = _usable(model, name, output, sweep.tables, sweep._cells)
+            usable[metric] = _usable(model, name, output, sweep.tables, sweep.data.cells)
         kept = usable[metric]
         if kept is None:
             table = _repeated_once(sweep, output)
@@ -228,16 +228,16 @@ def _repeated(sweep: Sweep, output: str) -> tuple[Array, Array, Array]:
     if sweep.model.written:
         raise ValueError(f"repeat the sweep with keep={output!r} and executor='threads' to get this column")
     runs, _ = sweep._groups()
-    rows, keys = sweep._rows, sweep._keys
+    rows, keys = sweep.data.rows, sweep.data.keys
     if not runs.size:
         return np.zeros(0, sweep.model.outputs[output].dtype), np.zeros(0, np.uint64), runs
-    if sweep._failed:
+    if sweep.data.failures:
         rows, keys = rows[runs // sweep.reps], keys.reshape(-1, 1)[runs]
-    sampled = filter(dotted.is_dotted, (*sweep.tables, *sweep._flat_series))  # they add events to a component
+    sampled = filter(dotted.is_dotted, (*sweep.tables, *sweep.data.series))  # they add events to a component
     keep = dict.fromkeys([output, *(name for name in sampled if not name.endswith((".trace", ".history")))])
-    job = Job(sweep.model, np.ascontiguousarray(rows), sweep._pool, keys, keep, check_budget(None))
+    job = Job(sweep.model, np.ascontiguousarray(rows), sweep.data.pool, keys, keep, check_budget(None))
     again = block.run_block(job, (0, keys.shape[0], 0, keys.shape[1]))
-    then = sweep._fingerprints.reshape(-1)[runs]
+    then = sweep.data.fingerprints.reshape(-1)[runs]
     if ((then != 0) & (then != again.fingerprints.reshape(-1))).any():
         warn(f"the table {output} comes from repeated runs, which differ from the saved ones")
     table, offsets = again.outputs[output]
@@ -263,10 +263,10 @@ def _expanded(sweep: Sweep, output: str, metric: str) -> dict[str, Array]:
     """The columns of a histogram in a kept table; NaN if its cells are lost and repeated runs differ."""
     table, about = sweep.tables[output], sweep.model.outputs[output]
     names = [column.name for column in about.expanded if column.metric == metric]
-    rows, buckets = np.zeros(len(table), about.dtype), (sweep._cells or {}).get(output)
+    rows, buckets = np.zeros(len(table), about.dtype), (sweep.data.cells or {}).get(output)
     rows[metric] = table[metric]
     if buckets is None:
-        if why := sweep._missing_policy():
+        if why := sweep.data.explain_missing_policy():
             warn(f"{metric} of {output} is NaN, because it needs a replay, but {why}")
             return {name: np.full(len(table), np.nan) for name in names}
         rows, buckets, runs = _repeated_once(sweep, output)
@@ -283,7 +283,7 @@ def table_of_run(run: Any, output: str) -> tuple[Array, Array]:
     again = vars(run).setdefault("_repeated", {})
     if output not in again:
         one = run._with_tables([output])
-        again[output] = one.tables[output], (one._cells or {}).get(output, np.zeros(0, np.uint64))
+        again[output] = one.tables[output], (one.data.cells or {}).get(output, np.zeros(0, np.uint64))
     return again[output]  # type: ignore[no-any-return]
 
 
@@ -296,8 +296,8 @@ def value_of_run(run: Any, column: Column) -> float:
 
 def of_run(run: Any, name: str) -> tuple[Part, str]:
     """The same for a Run."""
-    output, keys = locate(run.model, name, run._row, run._pool)
-    kept = _usable(run.model, name, output, run.tables, run._cells)
+    output, keys = locate(run.model, name, run.data.row, run.data.pool)
+    kept = _usable(run.model, name, output, run.tables, run.data.cells)
     kept = table_of_run(run, output) if kept is None else kept
     table = (kept[0], kept[1], np.zeros(len(kept[0]), np.int64))
     return _part(run.model, name, output, keys, table, 1), dotted.result(run.model, name).column.name

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
@@ -14,29 +15,7 @@ class OneRun(Sweep):
     """Its only row is `run`."""
 
     def __init__(self, run: Run) -> None:
-        super().__init__(
-            model=run.model,
-            rows=np.array(run._row).reshape(1),
-            pool=run._pool,
-            dims=(),
-            coords={},
-            about={},
-            aux={},
-            varied=(),
-            keys=np.array([[run._key]], np.uint64),
-            metrics=np.array(run._metrics).reshape(1, 1),
-            fingerprints=np.array([[run.fingerprint or 0]], np.uint64),
-            buckets=run._buckets.view(),
-            series={},
-            tables={},
-            failures=[],
-            seed=run.seed,
-            crn=True,
-            confidence=0.95,
-            mutant=run.mutant,
-            origin=run.origin,
-            counts=run._counts,
-        )
+        super().__init__(replace(run.data, tables={}))
         self.run = run
 
     def replay(self, point: object = 0, rep: int = 0, **options: Any) -> Run:

@@ -25,12 +25,14 @@ HEAD = rf"\b(\w+)@({policy_text.DIGEST})d?(?=\()"  # the name and the digest in 
 
 def _along(sweep: Sweep, dim: str) -> dict[str, Policy]:
     """The user's policies on an axis, by their labels."""
-    setting = dotted.policy_setting(sweep.model, dim) if dim in sweep._varied else None
+    setting = dotted.policy_setting(sweep.model, dim) if dim in sweep.varied else None
     if setting is None:
         return {}
     step, found = int(np.prod(sweep.shape[sweep.dims.index(dim) + 1 :])), {}
     for k, label in enumerate(sweep.coords[dim].tolist()):
-        texts = dict(policy_places.stored(sweep.model, sweep._rows[k * step : k * step + 1], sweep._pool))
+        texts = dict(
+            policy_places.stored(sweep.model, sweep.data.rows[k * step : k * step + 1], sweep.data.pool)
+        )
         if text := texts.get(setting.place):
             found[label] = Policy(text, setting.field.decision or "")
     return found
@@ -69,7 +71,7 @@ def versions(sweep: Sweep) -> dict[tuple[str, str], set[str]]:
     found: dict[tuple[str, str], set[str]] = {}
     for field in sweep.model.fields:
         if field.decision or field.type in ("table", "model", "phrase"):
-            text = provenance.field_text(sweep.model, field, sweep._rows, sweep._pool)
+            text = provenance.field_text(sweep.model, field, sweep.data.rows, sweep.data.pool)
             for name, digest in re.findall(HEAD, text):
                 found.setdefault((field.name, name), set()).add(digest)
     return found
@@ -88,12 +90,12 @@ def edited(a: Sweep, b: Sweep) -> dict[str, tuple[str, str]]:
 def with_varied_arguments(sweep: Sweep) -> dict[str, str]:
     """The policies of which only arguments vary, by their setting: "Bucket(size=5)" with the other ones."""
     varied: dict[str, list[str]] = {}
-    for name in sweep._varied:
+    for name in sweep.varied:
         if dotted.policy_argument(sweep.model, name):
             varied.setdefault(name.rpartition(".")[0], []).append(name)
     found = {}
     for place, names in varied.items():
-        texts = set(policy_arguments.texts_at(sweep.model, names[0], sweep._rows, sweep._pool))
+        texts = set(policy_arguments.texts_at(sweep.model, names[0], sweep.data.rows, sweep.data.pool))
         keys = {name.rpartition(".")[2] for name in names}
         shown = {t and policy_text.show(t, only=policy_text.parse(t).arguments.keys() - keys) for t in texts}
         if len(shown) == 1 and (text := shown.pop()):
@@ -120,7 +122,7 @@ def _check_labels(parts: Sequence[Sweep]) -> None:
     """A label does not show an argument that a setting such as ``retry.credit`` has fixed."""
     seen: dict[tuple[str, str], str] = {}
     for part in parts:
-        varied = {n.rpartition(".")[2] for n in part._varied if dotted.policy_argument(part.model, n)}
+        varied = {n.rpartition(".")[2] for n in part.varied if dotted.policy_argument(part.model, n)}
         for dim in part.dims:
             for name, policy in _along(part, dim).items():
                 text = policy_text.show(policy.text, only=policy.arguments.keys() - varied)
@@ -129,7 +131,7 @@ def _check_labels(parts: Sequence[Sweep]) -> None:
 
 
 def _told_apart(a: Sweep, b: Sweep, parameter: str, name: str) -> bool:
-    for setting, dim in a._varied.items():
+    for setting, dim in a.varied.items():
         if dim in b.dims and parameter in dotted.parameters(a.model, [setting]):
             mine, theirs = (set(one.coords[dim].tolist()) for one in (a, b))
             is_label = a.coords[dim].dtype.kind == "U" and not dotted.policy_argument(a.model, setting)
@@ -163,7 +165,7 @@ def _renewed(pool: Sequence[np.ndarray]) -> dict[str, str]:
 
 def check_unchanged(call: str, sweep: Sweep) -> None:
     """Refuse to add rows to a sweep with other code than it names."""
-    changed = _renewed(sweep._pool)
+    changed = _renewed(sweep.data.pool)
     for (_, name), digests in versions(sweep).items():
         if any(f"{name}@{digest}" in changed for digest in digests):
             raise ValueError(

@@ -16,7 +16,6 @@ if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
 
 Whole = TypeVar("Whole", bound="Sweep")
-OF_THE_WHOLE = "Before this part was selected: "  # a run's report names only the first point that it concerns
 
 
 def indices(name: str, values: np.ndarray, wanted: Any) -> np.ndarray:
@@ -48,9 +47,7 @@ def with_coordinates(sweep: Whole, coords: Mapping[str, Any]) -> Whole:
         if np.ndim(found) == 0:
             dropped[name] = sweep.coords[name][found].item()
         keep[name] = np.atleast_1d(found)
-    part = selected(sweep, keep, dropped)
-    part._warned = [OF_THE_WHOLE + text.removeprefix(OF_THE_WHOLE) for text in sweep._warned]
-    return part
+    return selected(sweep, keep, dropped)
 
 
 def selected(sweep: Whole, keep: dict[str, np.ndarray], dropped: Mapping[str, object]) -> Whole:
@@ -66,7 +63,7 @@ def selected(sweep: Whole, keep: dict[str, np.ndarray], dropped: Mapping[str, ob
         tables[name] = table[np.argsort(table["row"], kind="stable")]
     series = {
         name: {c: v if c == "time" else v[flat] for c, v in columns.items()}
-        for name, columns in sweep._flat_series.items()
+        for name, columns in sweep.data.series.items()
     }
     return sweep._like(
         **_rows(sweep, flat, place),
@@ -74,7 +71,7 @@ def selected(sweep: Whole, keep: dict[str, np.ndarray], dropped: Mapping[str, ob
         coords={d: sweep.coords[d][k] for d, k in keep.items() if d not in dropped},
         about={d: a for d, a in sweep.about.items() if d not in dropped},
         aux={n: (d, v[keep[d]]) for n, (d, v) in sweep.aux.items() if d not in dropped},
-        varied={n: d for n, d in sweep._varied.items() if d not in dropped},
+        varied={n: d for n, d in sweep.varied.items() if d not in dropped},
         series=series,
         tables=tables,
         picked={**sweep.picked, **dropped},
@@ -93,7 +90,7 @@ def listed(sweep: Whole, points: Sequence[int]) -> Whole:
         series={},
         tables={},
     )
-    part.model = sweep.model  # which may not be exact although these points are
+    part.data.model = sweep.model  # which may not be exact although these points are
     return part
 
 
@@ -107,11 +104,13 @@ def _places(sweep: Sweep, flat: np.ndarray) -> np.ndarray:
 def _rows(sweep: Sweep, flat: np.ndarray, place: np.ndarray) -> dict[str, Any]:
     """What a sweep has for each row, of these points."""
     return {
-        "rows": np.ascontiguousarray(sweep._rows[flat]),
-        "keys": sweep._keys[flat],
-        "metrics": sweep._metrics[flat],
-        "counts": {name: values[flat] for name, values in sweep._counts.items()},
-        "fingerprints": sweep._fingerprints[flat],
-        "failures": [(int(place[p]), r, c, t) for p, r, c, t in sweep._failed if place[p] >= 0],
-        "unsettled": unsettled.moved(sweep._unsettled, place),
+        "rows": np.ascontiguousarray(sweep.data.rows[flat]),
+        "keys": sweep.data.keys[flat],
+        "metrics": sweep.data.metrics[flat],
+        "counts": {name: values[flat] for name, values in sweep.data.counts.items()},
+        "fingerprints": sweep.data.fingerprints[flat],
+        "failures": [(int(place[p]), r, c, t) for p, r, c, t in sweep.data.failures if place[p] >= 0],
+        "cells": None,
+        "warnings": sweep.data.warnings_of_part(flat.tolist()),
+        "unsettled": unsettled.moved(sweep.data.unsettled, place),
     }

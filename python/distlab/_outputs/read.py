@@ -9,11 +9,13 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import short, warn
+from distlab._base.notices import Notice
 from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find
 from distlab._inputs.written import WrittenModel
-from distlab._outputs import counts, format2
+from distlab._outputs import counts, format2, older
 from distlab._outputs.account import Unsettled
+from distlab._outputs.data import ResultData
 from distlab._outputs.layout import Origin
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
@@ -51,7 +53,6 @@ def read(file, path):
         if header["format"] == format2.FORMAT:
             format2.repair(header["model"], arrays)
         result = (_run if header["kind"] == "run" else _sweep)(origin, header, arrays)
-        result._warned = [str(text) for text in header.get("warned", ())]
     except (IndexError, TypeError) as error:
         raise ValueError(f"{path} is damaged: {error}") from None
     except KeyError as error:
@@ -65,11 +66,46 @@ def read(file, path):
     return result
 
 
-def _inputs(origin, header, arrays):
-    """(rows, pool, metrics) in the layout of this version; those of the file are let go."""
+def _record(origin: Origin, header: JsonObject, arrays: dict[str, Array]) -> ResultData:
+    """The rows of a file in the layout of this version. The largest arrays of the file are let go."""
+    if header["kind"] == "run":
+        arrays["keys"] = np.full((1, 1), header["key"], np.uint64)
+        arrays["fingerprints"] = np.full((1, 1), header.get("fingerprint") or 0, np.uint64)
     rows = origin.rows(arrays.pop("rows"))
     pool = origin.pool([arrays[f"pool_{k}"] for k in range(header["pool"])], rows)
-    return rows, pool, origin.recorded(arrays.pop("metrics"))
+    metrics = origin.recorded(arrays.pop("metrics")).reshape(arrays["keys"].shape)
+    series = {
+        name: origin.series(name, {c: arrays[f"series_{k}_{c}"] for c in columns})
+        for k, (name, columns) in enumerate(header.get("series", {}).items())
+        if origin.knows(name)
+    }
+    model, counted = _counted(origin, header, arrays)
+    data = ResultData(
+        model=model,
+        rows=rows,
+        pool=pool,
+        keys=arrays["keys"],
+        seed=header["seed"],
+        mutant=header["mutant"],
+        budget=header.get("budget"),
+        metrics=metrics,
+        buckets=arrays["buckets"],
+        fingerprints=arrays.get("fingerprints", np.zeros(metrics.shape, np.uint64)),
+        tables=_tables(origin, header, arrays),
+        series=series,
+        counts=counted,
+        failures=[tuple(failure) for failure in header.get("failures", ())],
+        unsettled=[Unsettled(*drift) for drift in header.get("unsettled", ())],
+        origin=origin or None,
+    )
+    if "warnings" in header:
+        data.warnings = tuple(
+            Notice(code, sentence, tuple(names), tuple(table_rows), source, tuple(points))
+            for code, sentence, names, table_rows, source, points, *_ in header["warnings"]
+        )
+    else:
+        data.warnings = older.recover_warnings(data, header.get("warned", ()))
+    return data
 
 
 def _tables(origin, header, arrays):
@@ -85,23 +121,7 @@ def _counted(origin: Origin, header: JsonObject, arrays: dict[str, Array]) -> tu
 
 
 def _run(origin, header, arrays):
-    rows, pool, metrics = _inputs(origin, header, arrays)
-    model, counted = _counted(origin, header, arrays)
-    run = Run(
-        model,
-        rows.reshape(()),
-        pool,
-        header["key"],
-        header["seed"],
-        _tables(origin, header, arrays),
-        metrics.reshape(()),
-        arrays["buckets"],
-        header["mutant"],
-        (header["point"], header["rep"]),
-        header.get("fingerprint"),
-        origin or None,
-        counted,
-    )
+    run = Run(_record(origin, header, arrays), (header["point"], header["rep"]))
     run.choices, run._decided_by = (
         None if header.get(name) is None else Choices(header[name][0], incomplete=header[name][1])
         for name in ("choices", "decided_by")
@@ -112,37 +132,16 @@ def _run(origin, header, arrays):
 
 def _sweep(origin, header, arrays):
     dims = tuple(header["dims"])
-    rows, pool, metrics = _inputs(origin, header, arrays)
-    series = {
-        name: origin.series(name, {c: arrays[f"series_{k}_{c}"] for c in columns})
-        for k, (name, columns) in enumerate(header["series"].items())
-        if origin.knows(name)
-    }
-    model, counted = _counted(origin, header, arrays)
     result = Sweep(
-        model=model,
-        counts=counted,
-        rows=rows,
-        pool=pool,
+        _record(origin, header, arrays),
         dims=dims,
         coords={d: arrays[f"coord_{k}"] for k, d in enumerate(dims)},
         about=header["about"],
         aux={name: (dim, arrays[f"aux_{k}"]) for k, (name, dim) in enumerate(header["aux"])},
         varied=header["varied"],
-        keys=arrays["keys"],
-        metrics=metrics,
-        fingerprints=arrays.get("fingerprints", np.zeros(arrays["keys"].shape, np.uint64)),
-        buckets=arrays["buckets"],
-        series=series,
-        tables=_tables(origin, header, arrays),
-        failures=[tuple(f) for f in header["failures"]],
-        seed=header["seed"],
+        picked=header["picked"],
         crn=header["crn"],
         confidence=header["confidence"],
-        mutant=header["mutant"],
-        picked=header["picked"],
-        origin=origin or None,
-        unsettled=[Unsettled(*found) for found in header.get("unsettled", ())],
     )
     result._cache["provenance"] = header["provenance"]
     return result

@@ -5,7 +5,9 @@ Points are stored as a flat list in the order of the grid; dims, coords and shap
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import dataclasses
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -20,6 +22,7 @@ from distlab._outputs.run import run_row
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Duration
+    from distlab._outputs.data import ResultData
     from distlab._stage.scene import Scene
 
 FIRST_ROWS = 64
@@ -38,6 +41,8 @@ class Sweep(ManyRows):
         The coordinates of each dimension: numbers in SI units, or labels.
     aux : dict
         Parameters that are set by ``dl.axis`` or a design: {name: (dimension, values)}.
+    varied : dict
+        The dimension along which each varied setting changes.
     params : dict
         All parameters that do not vary (SI units; None: off).
     reps, seed, crn, confidence
@@ -52,57 +57,44 @@ class Sweep(ManyRows):
         series with a row for each node, stage or service is such a table.
     failures : list of dict
         Failed rows of a sweep with ``errors="mask"``.
+    warnings : tuple
+        The warnings of the call, each with ``code``, ``subject``, ``points`` and ``sentence``.
     remarks : list of str
-        What the call has warned of after its runs, and differences to the version that saved the result.
+        The warnings as sentences, and differences to the version that saved the result.
     unrecorded : tuple of str
         Columns that the version which saved the result did not have. Their values are NaN.
     """
 
-    _cells: dict | None = None  # of the histograms in kept tables, if the sweep ran as one block
-
     def __init__(
         self,
+        data: ResultData,
         *,
-        model,
-        rows,
-        pool,
-        dims,
-        coords,
-        about,
-        aux,
-        varied,
-        keys,
-        metrics,
-        fingerprints,
-        buckets,
-        series,
-        tables,
-        failures,
-        seed,
-        crn,
-        confidence,
-        mutant,
-        picked=None,
-        origin=None,
-        unsettled=(),
-        counts=None,
-    ):
-        self.model = model.for_rows(rows, pool)
-        self._count(counts)
-        self.dims, self.coords, self.about, self.aux = tuple(dims), coords, about, aux
-        self.shape = tuple(len(coords[d]) for d in self.dims)
-        self.reps, self.seed, self.crn, self.mutant = metrics.shape[1], seed, crn, mutant
-        self.confidence, self.picked, self.origin = confidence, picked or {}, origin
-        self.tables = Named("kept table", tables, model._roles)
-        self._rows, self._pool, self._keys, self._varied = rows, pool, keys, varied
-        self._metrics, self._buckets, self._flat_series, self._failed = metrics, buckets, series, failures
-        self._cache = {}
-        self._fingerprints, self._unsettled = fingerprints, unsettled
-        for array in (rows, keys, metrics, fingerprints, buckets):
+        dims: Sequence[str] = (),
+        coords: Mapping[str, np.ndarray] | None = None,
+        about: Mapping[str, Any] | None = None,
+        aux: Mapping[str, tuple[str, np.ndarray]] | None = None,
+        varied: Mapping[str, str] | None = None,
+        picked: Mapping[str, object] | None = None,
+        crn: bool = True,
+        confidence: float = 0.95,
+    ) -> None:
+        self.data = data
+        self.dims = tuple(dims)
+        self.coords = dict(coords or {})
+        self.about = dict(about or {})
+        self.aux = dict(aux or {})
+        self.varied = dict(varied or {})
+        self.picked = dict(picked or {})
+        self.shape = tuple(len(self.coords[dim]) for dim in self.dims)
+        self.reps = data.metrics.shape[1]
+        self.crn = crn
+        self.confidence = confidence
+        self._cache: dict[Any, Any] = {}
+        for array in (data.rows, data.keys, data.metrics, data.fingerprints, data.buckets):
             array.setflags(write=False)
 
     def __setstate__(self, state):
-        self._reopen(state, "_rows", "_metrics")
+        super().__setstate__(state)
         self._cache = {name: v for name, v in self._cache.items() if name == "provenance"}
 
     # Numbers
@@ -110,29 +102,29 @@ class Sweep(ManyRows):
     @property
     def fingerprints(self):
         """The fingerprint of each row's events: uint64 array of shape (*shape, reps); 0: no events."""
-        return self._fingerprints.reshape(*self.shape, self.reps)
+        return self.data.fingerprints.reshape(*self.shape, self.reps)
 
     @property
     def array(self):
         """All columns of all rows: structured array (*shape, reps), SI units, NaN for failed rows."""
         if "array" not in self._cache:
-            array = self._every_column(self._buckets)
-            if self._failed:
-                array[self._mask] = np.full((), np.nan, np.float64)
+            array = self._every_column()
+            if self.data.failures:
+                array[self.data.is_failed] = np.full((), np.nan, np.float64)
             self._cache["array"] = array.reshape(*self.shape, self.reps)
         return self._cache["array"]
 
     def _groups(self) -> tuple[np.ndarray, np.ndarray]:
         """(index, offsets) of the rows of each point that did not fail."""
-        good = ~self._mask
+        good = ~self.data.is_failed
         return np.flatnonzero(good.reshape(-1)), np.concatenate([[0], np.cumsum(good.sum(axis=1))])
 
     def _has_values(self, name):
         """The first rows mostly tell, and ``array`` of a large sweep takes long."""
         if name in self.model.counters:
-            return not np.isnan(self._counts.get(name, np.nan)).all()
-        first = np.flatnonzero(~self._mask)[:FIRST_ROWS]
-        values = self._columns_of(self._metrics.reshape(-1)[first], self._buckets)[name]
+            return not np.isnan(self.data.counts.get(name, np.nan)).all()
+        first = np.flatnonzero(~self.data.is_failed)[:FIRST_ROWS]
+        values = self._columns_of(self.data.metrics.reshape(-1)[first], self.data.buckets)[name]
         return not np.isnan(values).all() or super()._has_values(name)
 
     def endless(self, column):
@@ -220,13 +212,13 @@ class Sweep(ManyRows):
         if name not in self.model.theory_columns:
             return None
         if "theory" not in self._cache:
-            alive = ~self._mask.all(axis=1)
+            alive = ~self.data.is_failed.all(axis=1)
             if alive.all():  # no copy of the rows
-                out = _core.theory(self.model.name, np.ascontiguousarray(self._rows), self._pool)
+                out = _core.theory(self.model.name, np.ascontiguousarray(self.data.rows), self.data.pool)
             else:
                 out = np.full((self.points, len(self.model.theory_columns)), np.nan)
                 if alive.any():
-                    out[alive] = _core.theory(self.model.name, self._rows[alive], self._pool)
+                    out[alive] = _core.theory(self.model.name, self.data.rows[alive], self.data.pool)
             self._cache["theory"] = out
         return self._cache["theory"][:, self.model.theory_columns.index(name)].reshape(self.shape).copy()
 
@@ -241,7 +233,7 @@ class Sweep(ManyRows):
         """The kept series: {name: {"time": times in s, column: array of shape (*shape, reps, times)}}."""
         folded = {
             name: {c: v if c == "time" else v.reshape(*self.shape, self.reps, -1) for c, v in columns.items()}
-            for name, columns in self._flat_series.items()
+            for name, columns in self.data.series.items()
         }
         return Named("kept series", folded, self.model._roles)
 
@@ -253,7 +245,7 @@ class Sweep(ManyRows):
 
         p = self._point(point)
         r = grid.index("rep", rep, self.reps)
-        return recipe(self.model, self._rows[p], self._pool, self._keys[p, r], self.seed, (p, r))
+        return recipe(self.model, self.data.rows[p], self.data.pool, self.data.keys[p, r], self.seed, (p, r))
 
     def replay(self, point=0, rep=0, *, keep=None, trace=False, budget=None, token=None):
         """Repeat one row bit for bit, for example to keep its output tables or its trace.
@@ -273,14 +265,14 @@ class Sweep(ManyRows):
         """
         p = self._point(point)
         r = grid.index("rep", rep, self.reps)
-        kept = (*self.tables, *self._flat_series)
+        kept = (*self.tables, *self.data.series)
         if self.model.written:
             return self.model.replay(self, p, r, keep=keep, trace=trace, budget=budget, token=token)
-        return run_row(
+        run = run_row(
             self.model,
-            self._rows[p],
-            self._pool,
-            int(self._keys[p, r]),
+            self.data.rows[p],
+            self.data.pool,
+            int(self.data.keys[p, r]),
             self.seed,
             keep=keep,
             trace=trace,
@@ -290,6 +282,8 @@ class Sweep(ManyRows):
             at=(p, r),
             kept=kept,
         )
+        run.data.warnings = self.data.warnings_of_part([p])
+        return run
 
     def show(
         self,
@@ -332,17 +326,10 @@ class Sweep(ManyRows):
         return parts.listed(self, points)
 
     def _like(self, **changes):
-        """A copy of the sweep with some arguments of the constructor changed."""
-        same = {
-            "model": self.model, "rows": self._rows, "pool": self._pool, "dims": self.dims,
-            "coords": self.coords, "about": self.about, "aux": self.aux, "varied": self._varied,
-            "keys": self._keys, "metrics": self._metrics, "fingerprints": self._fingerprints,
-            "buckets": self._buckets, "series": self._flat_series, "tables": self.tables,
-            "failures": self._failed, "seed": self.seed, "crn": self.crn, "confidence": self.confidence,
-            "mutant": self.mutant, "picked": self.picked, "origin": self.origin, "unsettled": self._unsettled,
-            "counts": self._counts,
-        }  # fmt: skip
-        return Sweep(**same | changes)
+        """A copy of the sweep with other arguments of the constructor, or other fields of its record."""
+        names = ("dims", "coords", "about", "aux", "varied", "picked", "crn", "confidence")
+        labels = {name: changes.pop(name, getattr(self, name)) for name in names}
+        return Sweep(dataclasses.replace(self.data, **changes), **labels)
 
     def compare(self, over, baseline=None, **options):
         """Call ``dl.compare`` with this sweep: differences between the values of one dimension."""
@@ -431,7 +418,7 @@ class Sweep(ManyRows):
 
     def __repr__(self):
         grid = " x ".join(f"{d}: {n}" for d, n in zip(self.dims, self.shape, strict=True)) or "one point"
-        failed = f", {len(self._failed)} failed" if self._failed else ""
+        failed = f", {len(self.data.failures)} failed" if self.data.failures else ""
         reps = plural(self.reps, "rep")
         return short(_Text(f"<distlab sweep of {self.model.name}: {grid}, {reps}{failed}>"), 100)
 

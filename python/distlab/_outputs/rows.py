@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from types import MappingProxyType
+from typing import Any
 
 import numpy as np
 
 from distlab._base import codes, grid, units
 from distlab._base.checks import is_nan, text_table, unknown
 from distlab._base.descriptors import Field
+from distlab._base.notices import Notice
 from distlab._base.vocabulary import METRICS
 from distlab._inputs import dotted
 from distlab._inputs import params as _params
-from distlab._outputs.block import has_own_policy
-from distlab._outputs.layout import Stored
+from distlab._inputs.model import Model
+from distlab._outputs.data import ResultData
+from distlab._outputs.layout import Origin
+from distlab._outputs.stored import Stored
 
 
 class Metrics(dict):
@@ -49,43 +51,87 @@ class Metrics(dict):
 
 
 class Rows(Stored):
-    """A result that has, beside its metrics, what the user's policies have counted."""
+    """A result whose rows are in the record ``data``."""
 
-    _pool: Sequence[np.ndarray]
-    _counts: Mapping[str, np.ndarray] = MappingProxyType({})  # see the module `counts`
+    data: ResultData
 
     @property
-    def _has_own_policy(self) -> bool:
-        """If not, the module `own_policies` need not be imported."""
-        return has_own_policy(self._pool)
+    def model(self) -> Model:
+        """The model that was run."""
+        return self.data.model
 
-    def _missing_policy(self) -> str:
-        """Why the runs cannot be repeated if the class of a policy is missing; otherwise empty."""
-        if not self._has_own_policy:
-            return ""
-        from distlab._outputs.own_policies import missing
+    @property
+    def seed(self) -> int:
+        """The seed of the random numbers."""
+        return self.data.seed
 
-        return missing(self.model, vars(self)["_rows" if hasattr(self, "dims") else "_row"], self._pool)
+    @property
+    def mutant(self) -> str | None:
+        """The planted bug, if the environment variable DISTLAB_MUTANT selected one."""
+        return self.data.mutant
 
-    def _count(self, counts: Mapping[str, np.ndarray] | None) -> None:
-        """Keep the counts, and give the model their columns."""
-        if counts:
-            from distlab._outputs.counts import described
+    @property
+    def origin(self) -> Origin | None:
+        """How the version that stored the result differs from this one; None if it does not."""
+        return self.data.origin
 
-            self.model, self._counts = described(self.model, counts), counts
+    @property
+    def tables(self) -> dict[str, np.ndarray]:
+        """The kept output tables, as structured arrays."""
+        return self.data.tables
 
-    def _every_column(self, buckets: np.ndarray) -> np.ndarray:
+    @property
+    def warnings(self) -> tuple[Notice, ...]:
+        """The warnings, each with ``code``, ``subject``, ``points`` and ``sentence``.
+
+        A warning without points concerns the whole result.
+        """
+        return self.data.warnings
+
+    @property
+    def remarks(self) -> list[str]:
+        """Violated invariants of components, the warnings, and differences to the version that saved it."""
+        if not self.model.components:
+            return super().remarks
+        from distlab._outputs.component_run import violations
+
+        return violations(self) + super().remarks
+
+    def __getstate__(self) -> dict[str, Any]:
+        fields = {name: value for name, value in vars(self.data).items() if name != "account"}
+        return super().__getstate__() | {"data": fields}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        """Restore a pickle, whose structs can have the layout of another version."""
+        from distlab._outputs import older
+
+        state = dict(state)
+        stored = state.pop("stored", {"version": "0.1.0"})  # that version did not say so
+        fields = dict(state.pop("data")) if "data" in state else older.take_fields(state)
+        origin = Origin(fields["model"], where="a pickled result", **stored).after(fields.get("origin"))
+        fields["rows"] = origin.rows(fields["rows"])
+        fields["pool"] = origin.pool(fields["pool"], fields["rows"])
+        fields["metrics"] = origin.recorded(fields["metrics"])
+        for part, read in (("tables", origin.table), ("series", origin.series)):
+            kept = fields.get(part, {})
+            fields[part] = {name: read(name, kept[name]) for name in kept if origin.knows(name)}
+        self.data = ResultData(**fields | {"origin": origin or None})
+        if "warnings" not in fields:
+            self.data.warnings = older.recover_warnings(self.data, state.pop("_warned", ()))
+        vars(self).update(state)
+
+    def _every_column(self) -> np.ndarray:
         """The columns of all rows, including the counters."""
-        columns = self._columns_of(self._metrics, buckets)
+        columns = self._columns_of(self.data.metrics, self.data.buckets)
         if not self.model.counters:
             return columns
         from distlab._outputs.counts import beside
 
-        return beside(columns, self.model, self._counts)
+        return beside(columns, self.model, self.data.counts)
 
 
 class OneRow(Rows):
-    """A result for one set of parameters: ``model``, ``_row`` and the ``_pool`` it refers to."""
+    """A result for one set of parameters."""
 
     def field(self, name):
         """The description of a parameter (dict)."""
@@ -98,22 +144,24 @@ class OneRow(Rows):
     @property
     def params(self):
         """All parameters by name (SI units; None: off)."""
-        return {f.name: _params.decode(self.model, f, self._row, self._pool) for f in self.model.fields}
+        return {
+            f.name: _params.decode(self.model, f, self.data.row, self.data.pool) for f in self.model.fields
+        }
 
     @property
     def changed(self):
         """The parameters that differ from their defaults (dict)."""
-        return _params.changed(self.model, self._row, self._pool)
+        return _params.changed(self.model, self.data.row, self.data.pool)
 
 
 class ManyRows(Rows):
-    """A result for a grid of parameters: ``model``, ``_rows`` and the ``_pool`` they refer to."""
+    """A result for a grid of parameters."""
 
     def field(self, name):
         """The description of a dimension or parameter: a dict with name, unit, display, doc and others."""
         if isinstance(name, str) and name in self.about:
-            known = self.model.field(name) if name in self._varied else self.model.fields.get(name)
-            if known and name not in self._varied and len(known.choices) == 1:
+            known = self.model.field(name) if name in self.varied else self.model.fields.get(name)
+            if known and name not in self.varied and len(known.choices) == 1:
                 known = None  # such as an axis "retry" with numbers of attempts, which are no policies
             found = Field(known or {}, **self.about[name])
             if known and found.get("doc") != known.doc:  # an axis that only borrows the name
@@ -128,24 +176,24 @@ class ManyRows(Rows):
     @property
     def params(self):
         """All parameters that do not vary (SI units; None: off)."""
-        row, varying = self._rows[0], self._varying
+        row, varying = self.data.rows[0], self._varying
         fixed = (f for f in self.model.fields if f.name not in varying)
-        return {f.name: _params.decode(self.model, f, row, self._pool) for f in fixed}
+        return {f.name: _params.decode(self.model, f, row, self.data.pool) for f in fixed}
 
     @property
     def _varying(self):
         """The names of the parameters that vary, also through a cell or a mean."""
-        return dotted.parameters(self.model, self._varied)
+        return dotted.parameters(self.model, self.varied)
 
     @property
     def changed(self):
         """The parameters that do not vary and differ from their defaults (dict)."""
-        return _params.changed(self.model, self._rows[0], self._pool, self._varying)
+        return _params.changed(self.model, self.data.rows[0], self.data.pool, self._varying)
 
     @property
     def _fixed(self):
         """What people are shown as its settings: `changed`, and the policies whose arguments vary."""
-        if not self._has_own_policy:
+        if not self.data.has_own_policy:
             return self.changed
         from distlab._outputs.own_policies import with_varied_arguments
 
@@ -153,7 +201,7 @@ class ManyRows(Rows):
 
     def _coordinate(self, dim, wanted):
         """One or several values of a dimension, in which a policy has become its label."""
-        if dim not in self.dims or self.coords[dim].dtype.kind != "U" or not self._has_own_policy:
+        if dim not in self.dims or self.coords[dim].dtype.kind != "U" or not self.data.has_own_policy:
             return wanted
         from distlab._outputs.own_policies import label
 
@@ -170,7 +218,7 @@ class ManyRows(Rows):
     @property
     def points(self):
         """The number of points."""
-        return len(self._rows)
+        return len(self.data.rows)
 
     @property
     def provenance(self):
@@ -180,7 +228,9 @@ class ManyRows(Rows):
             from distlab._inputs.provenance import provenance
 
             self._cache["provenance"] = (
-                provenance(self.model, self._rows, self._pool, self.seed, self.crn, self.reps, self.mutant)
+                provenance(
+                    self.model, self.data.rows, self.data.pool, self.seed, self.crn, self.reps, self.mutant
+                )
                 | self._made_by
             )
         return dict(self._cache["provenance"])
@@ -193,7 +243,7 @@ class ManyRows(Rows):
         """
         return [
             {"point": p, "rep": r, **self.point(p), "code": code, "text": text}
-            for p, r, code, text in self._failed
+            for p, r, code, text in self.data.failures
         ]
 
     def point(self, index):
@@ -207,10 +257,3 @@ class ManyRows(Rows):
         from distlab._pages.results import sweep_bundle
 
         return sweep_bundle(self)
-
-    @property
-    def _mask(self):
-        mask = np.zeros(self._metrics.shape, bool)
-        for p, r, _, _ in self._failed:
-            mask[p, r] = True
-        return mask

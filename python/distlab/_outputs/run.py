@@ -13,6 +13,7 @@ from distlab._base.checks import Named, suggestion, unknown, warn
 from distlab._base.vocabulary import METRICS
 from distlab._inputs import dotted
 from distlab._outputs import block as _block
+from distlab._outputs.data import ResultData
 from distlab._outputs.job import Job, job_of_row
 from distlab._outputs.merged import is_apart, quantiles
 from distlab._outputs.rows import Metrics, OneRow
@@ -55,50 +56,34 @@ class Run(OneRow):
         The choices of the run, if it was made with ``record``, ``choices`` or ``ask``.
     skipped : int or None
         Number of given choices that were skipped because they were not possible at their turn.
+    warnings : tuple
+        The warnings of the call, each with ``code``, ``subject`` and ``sentence``.
     remarks : list of str
-        Differences to this version of distlab, if another version saved the run.
+        The warnings as sentences, and differences to the version that saved the run.
     unrecorded : tuple of str
         Columns that the version which saved the run did not have. Their values are NaN.
     """
 
     choices: Any = None
     skipped = _decided_by = _provenance = None
-    _cells: Any = None  # of the histograms in kept tables; files do not hold them
 
-    def __init__(
-        self,
-        model,
-        row,
-        pool,
-        key,
-        seed,
-        outputs,
-        metrics,
-        buckets,
-        mutant=None,
-        at=(0, 0),
-        fingerprint=None,
-        origin=None,
-        counts=None,
-    ):
-        self.model, self.seed, self.mutant = model.for_rows(row, pool), seed, mutant
-        self.fingerprint, (self.point, self.rep) = fingerprint, at
-        self._row, self._pool, self._key = row, pool, key
-        self._metrics, self._buckets, self.origin = metrics, buckets, origin
-        self.tables, self._trace = Named("kept table", outputs, model._roles), None
-        self._count(counts)
+    def __init__(self, data: ResultData, at: tuple[int, int] = (0, 0)) -> None:
+        self.data = data
+        self.point, self.rep = at
+        self.fingerprint = int(data.fingerprints[0, 0]) or None
+        self._trace = None
         self._read()
 
     def _read(self):
         """Set the attributes that are computed from the struct of metrics and the kept tables."""
         series = {name: rows for name, rows in self.tables.items() if self.model.outputs[name].series}
         self.series = Named("kept series", series, self.model._roles)
-        self._columns = self._every_column(self._buckets)
+        self._columns = self._every_column()
         names = self._columns.dtype.names
         self.metrics = Metrics(self.model, zip(names, self._columns.reshape(-1)[0].tolist(), strict=True))
 
     def __setstate__(self, state):
-        self._reopen(state, "_row", "_metrics")
+        super().__setstate__(state)
         self._read()
 
     def __getattr__(self, name):
@@ -130,7 +115,7 @@ class Run(OneRow):
         """The closed forms that hold for these parameters: a dict of column and value, possibly empty."""
         from distlab._outputs import theory
 
-        return theory.ClosedForms(self.model, self._row, self._pool)
+        return theory.ClosedForms(self.model, self.data.row, self.data.pool)
 
     def why_no_theory(self, column: str) -> str:
         """Why ``theory`` has no value for a column: a sentence, which is empty if it has one."""
@@ -145,10 +130,10 @@ class Run(OneRow):
 
         if self._provenance is not None:
             return dict(self._provenance)
-        place = {"point": self.point, "rep": self.rep, "key": int(self._key)}
+        place = {"point": self.point, "rep": self.rep, "key": self.data.key}
         if self.fingerprint is not None:
             place["fingerprint"] = f"{self.fingerprint:016x}"
-        facts = provenance(self.model, self._row.reshape(1), self._pool, self.seed, None, 1, self.mutant)
+        facts = provenance(self.model, self.data.rows, self.data.pool, self.seed, None, 1, self.mutant)
         return facts | place | self._made_by
 
     def stats(self, column, confidence=0.95):
@@ -165,7 +150,9 @@ class Run(OneRow):
             part, key = named.column_of_run(self, name)
             five = part.merged(key, confidence)[0].tolist()
         else:
-            every = _core.merge(self.model.name, self._metrics.reshape(-1), self._buckets, *ALONE, confidence)
+            every = _core.merge(
+                self.model.name, self.data.metrics.reshape(-1), self.data.buckets, *ALONE, confidence
+            )
             five = every[0, self.model.columns.names.index(name)].tolist()
         five = [np.nan, np.nan, np.nan, np.nan, 0.0] if name in self.unrecorded else five
         return dict(zip(("mean", "low", "high", "se", "n"), five, strict=True))
@@ -181,7 +168,7 @@ class Run(OneRow):
 
             return named.of_run(self, named.histogram_column(self.model, metric))[0].histograms(metric)
         name = self.model.histogram(metric)
-        return self._metrics.reshape(-1), self._buckets, name, *ALONE, None, self.model.name
+        return self.data.metrics.reshape(-1), self.data.buckets, name, *ALONE, None, self.model.name
 
     def quantile(self, metric, q):
         """The q-quantile of a histogram metric in SI units, in the shape of q."""
@@ -229,21 +216,26 @@ class Run(OneRow):
         rows = run.tables[name]
         if not self.model.outputs[name].expanded:
             return rows
-        cells = (run._cells or {}).get(name, np.zeros(0, np.uint64))
+        cells = (run.data.cells or {}).get(name, np.zeros(0, np.uint64))
         model, table = self.model.outputs[name].home(self.model.name)
         return _core.columns(model, rows, cells, table)
 
     def _with_tables(self, names):
         """This run if it has these tables with the cells of their histograms, otherwise its replay."""
         types = {column.type for name in names for column in self.model.outputs[name].columns}
-        if set(names) <= set(self.tables) and (self._cells is not None or "histogram" not in types):
+        if set(names) <= set(self.tables) and (self.data.cells is not None or "histogram" not in types):
             return self
         again, without = self.replay(keep=names), self.origin.metrics if self.origin else ()
         from distlab._outputs import bits
 
-        then, now = (bits.row_bits(r.model, r._metrics, r._buckets, 0, without) for r in (self, again))
+        then, now = (
+            bits.row_bits(r.model, r.data.metrics, r.data.buckets, 0, without) for r in (self, again)
+        )
         for name in bits.differing(then, now)[:1]:
-            warn(f"the repeated run differs from the saved one: {bits.sentence(name, then, now)}")
+            warn(
+                f"the repeated run differs from the saved one: {bits.sentence(name, then, now)}",
+                code="outdated",
+            )
         return again
 
     def to_otlp(self, path, signal="traces", *, start=None):
@@ -300,11 +292,11 @@ class Run(OneRow):
         made with ``ask``, the same choices are made again.
         """
         decide = {"choices": self._decided_by, "record": self.choices is not None}
-        return run_row(
+        again = run_row(
             self.model,
-            self._row,
-            self._pool,
-            self._key,
+            self.data.row,
+            self.data.pool,
+            self.data.key,
             self.seed,
             keep=keep,
             trace=trace,
@@ -315,6 +307,8 @@ class Run(OneRow):
             decide=decide,
             kept=self.tables,
         )
+        again.data.warnings = self.warnings
+        return again
 
     def show(self, window: tuple[Duration, Duration | None] | None = None) -> Scene:
         """The run as a moving picture with captions, in which a click breaks things.
@@ -337,7 +331,7 @@ class Run(OneRow):
 
         choices = None if self._decided_by is None else self._decided_by.array
         place = (self.point, self.rep)
-        return ModelRun(self.model, self._row, self._pool, int(self._key), self.seed, place, choices)
+        return ModelRun(self.model, self.data.row, self.data.pool, self.data.key, self.seed, place, choices)
 
     @property
     def recipe(self):
@@ -349,7 +343,9 @@ class Run(OneRow):
         from distlab._inputs.recipe import recipe
 
         place = (self.point, self.rep)
-        return recipe(self.model, self._row, self._pool, self._key, self.seed, place, self._decided_by)
+        return recipe(
+            self.model, self.data.row, self.data.pool, self.data.key, self.seed, place, self._decided_by
+        )
 
     @property
     def dataset(self):
@@ -462,23 +458,23 @@ def run_of_block(
     decide: dict[str, Any] | None,
 ) -> AnyRun:
     """The result of such a job, as a Run or one of its subclasses."""
-    outputs = {name: rows for name, (rows, _) in block.outputs.items()}
-    key, fingerprint = int(job.keys[0, 0]), int(block.fingerprints[0, 0]) or None
-    result = kind(
-        job.model,
-        row,
-        job.pool,
-        key,
-        seed,
-        outputs,
-        block.metrics.reshape(()),
-        block.buckets,
-        mutant,
-        at,
-        fingerprint,
+    data = ResultData(
+        model=job.model,
+        rows=np.reshape(row, 1),
+        pool=job.pool,
+        keys=job.keys,
+        seed=seed,
+        mutant=mutant,
+        budget=job.budget,
+        metrics=block.metrics,
+        buckets=block.buckets,
+        fingerprints=block.fingerprints,
+        tables={name: rows for name, (rows, _) in block.outputs.items()},
+        cells=block.cells,
         counts=block.counts,
+        account=block.account,
     )
-    result._cells, result._account = block.cells, block.account
+    result = kind(data, at)
     if decide and job.decide.get("record"):
         from distlab._inputs.choices import Choices
 

@@ -8,7 +8,8 @@ series_K_COLUMN and table_K. Structs are stored field by field with their names.
 defaults. Files of version 0.1.0 have neither, so choices released with it must keep their numbers. The module
 `layout` handles fields that were added or removed since a file was saved.
 
-The optional keys `warned` and `unsettled` hold what the remarks say about the runs. If policies have
+The key `warnings` has the members of each Notice, and `unsettled` the measurements of drift. Files of version
+0.3.0 have some sentences under `warned` instead of `warnings`, and no `budget`. If policies have
 counters, `counters` has their units, and `counts` names the arrays that are stacked in the member counts.
 
 Format 2 differs from format 1 in the buckets, which can be squeezed: see `csrc/engine/base/filled.h`.
@@ -94,11 +95,11 @@ def save(result, path):
 def write(result, file, compress=False):
     """Write a Sweep or a Run to an open binary file; compress: large arrays too."""
     header, arrays = _of_sweep(result) if hasattr(result, "dims") else _of_run(result)
-    arrays |= {f"pool_{k}": rows for k, rows in enumerate(result._pool)}
+    arrays |= {f"pool_{k}": rows for k, rows in enumerate(result.data.pool)}
     arrays |= {f"table_{k}": rows for k, rows in enumerate(result.tables.values())}
-    arrays["metrics"], arrays["buckets"] = block.compact(result.model, arrays["metrics"], result._buckets)
+    arrays["metrics"], arrays["buckets"] = block.compact(result.model, arrays["metrics"], result.data.buckets)
     changed = [*getattr(result, "_varying", ()), *result.changed]
-    changed += layout.filled(result.model, arrays["rows"], result._pool)
+    changed += layout.filled(result.model, arrays["rows"], result.data.pool)
     if result.origin:  # fields that the original file did not have are left out again
         arrays["rows"] = layout.packed(arrays["rows"], without=result.origin.parameters)
         arrays["metrics"] = layout.packed(arrays["metrics"], without=result.origin.metrics)
@@ -107,48 +108,48 @@ def write(result, file, compress=False):
         "changed": changed,
         "format": FORMAT,
         "model": result.model.name,
-        "pool": len(result._pool),
+        "pool": len(result.data.pool),
         "seed": result.seed,
         "tables": list(result.tables),
         "mutant": result.mutant,
         "provenance": result.provenance,
+        "budget": result.data.budget,
+        "warnings": result.warnings,
     }
     if result.model.written:
         header["written"] = result.model.written
     if result.model.counters:
         header["counters"] = {name: one.unit for name, one in result.model.counters.items()}
-    if result.model.counters or result._counts:
-        header["counts"] = sorted(result._counts)
-        arrays["counts"] = np.array([result._counts[name] for name in header["counts"]])
-    if result._warned:
-        header["warned"] = list(result._warned)
-    if result._unsettled:
-        header["unsettled"] = list(result._unsettled)
+    if result.model.counters or result.data.counts:
+        header["counts"] = sorted(result.data.counts)
+        arrays["counts"] = np.array([result.data.counts[name] for name in header["counts"]])
+    if result.data.unsettled:
+        header["unsettled"] = list(result.data.unsettled)
     text = np.frombuffer(json.dumps(header).encode(), np.uint8)
     archive.write(file, {"header": text} | arrays, compress)
 
 
 def _of_sweep(sweep):
-    arrays = {"rows": sweep._rows, "keys": sweep._keys, "metrics": sweep._metrics}
-    arrays["fingerprints"] = sweep._fingerprints
+    arrays = {"rows": sweep.data.rows, "keys": sweep.data.keys, "metrics": sweep.data.metrics}
+    arrays["fingerprints"] = sweep.data.fingerprints
     arrays |= {f"coord_{k}": sweep.coords[d] for k, d in enumerate(sweep.dims)}
     arrays |= {f"aux_{k}": values for k, (_, values) in enumerate(sweep.aux.values())}
-    for k, columns in enumerate(sweep._flat_series.values()):
+    for k, columns in enumerate(sweep.data.series.values()):
         arrays |= {f"series_{k}_{name}": values for name, values in columns.items()}
     header = {
-        "kind": "sweep", "dims": sweep.dims, "about": sweep.about, "varied": sweep._varied, "crn": sweep.crn,
-        "aux": [[name, dim] for name, (dim, _) in sweep.aux.items()], "failures": sweep._failed,
-        "series": {n: list(c) for n, c in sweep._flat_series.items()}, "confidence": sweep.confidence,
+        "kind": "sweep", "dims": sweep.dims, "about": sweep.about, "varied": sweep.varied, "crn": sweep.crn,
+        "aux": [[name, dim] for name, (dim, _) in sweep.aux.items()], "failures": sweep.data.failures,
+        "series": {n: list(c) for n, c in sweep.data.series.items()}, "confidence": sweep.confidence,
         "picked": sweep.picked,
     }  # fmt: skip
     return header, arrays
 
 
 def _of_run(run):
-    arrays = {"rows": run._row.reshape(1), "metrics": run._metrics.reshape(1)}
+    arrays = {"rows": run.data.rows, "metrics": run.data.metrics.reshape(1)}
     return {
         "kind": "run",
-        "key": int(run._key),
+        "key": run.data.key,
         "point": run.point,
         "rep": run.rep,
         "fingerprint": run.fingerprint,

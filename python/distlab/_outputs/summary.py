@@ -173,12 +173,14 @@ def summary(sweep: Sweep) -> str:
         lines.append(
             f"{sweep.reps} repetitions, {100 * sweep.confidence:g} % intervals, seed {sweep.seed}, {random}"
         )
-    if sweep._failed:
-        p, r, code, text = sweep._failed[0]
+    if sweep.data.failures:
+        p, r, code, text = sweep.data.failures[0]
         lines.append(
-            f"{plural(len(sweep._failed), 'row')} failed; the first: point {p}, rep {r}: {code}: {text}"
+            f"{plural(len(sweep.data.failures), 'row')} failed; the first: point {p}, rep {r}: {code}: {text}"
         )
-        again = maybe(sweep.model, sweep._rows[p], sweep._pool, sweep._keys[p, r], sweep.seed, (p, r))
+        again = maybe(
+            sweep.model, sweep.data.rows[p], sweep.data.pool, sweep.data.keys[p, r], sweep.seed, (p, r)
+        )
         lines += [f"repeat it with: {again}"] if again else []
     return "\n".join(lines + omitted.remarks(sweep, names) + sweep.remarks)
 

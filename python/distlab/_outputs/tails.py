@@ -23,7 +23,7 @@ def _is_heavy(value: distribution.Distribution | None) -> bool:
 
 def _of_point(sweep: Sweep, point: int) -> Iterator[str]:
     """The coverage of the models' defaults is measured, and random faults have their own allowance."""
-    model, row, pool = sweep.model, sweep._rows.reshape(-1)[point], sweep._pool
+    model, row, pool = sweep.model, sweep.data.rows.reshape(-1)[point], sweep.data.pool
     for field in model.fields:
         if field.type == "distribution" and _is_heavy(params.decode(model, field, row, pool)):
             if field.name in params.changed(model, row, pool):

@@ -53,11 +53,11 @@ def of_sweep(sweep: Sweep, name: str) -> NDArray[np.object_]:
     model = sweep.model
     out = np.full(sweep.points, sentence(model, {}, name), object)
     if name in model.theory_columns:
-        failed = sweep._mask.all(axis=1)
+        failed = sweep.data.is_failed.all(axis=1)
         out[failed] = "All runs of this point failed."
         asked = np.flatnonzero(np.isnan(sweep.theory(name)).reshape(-1) & ~failed)
         if asked.size:
-            rows = reasons(model, sweep._rows[asked], sweep._pool)
+            rows = reasons(model, sweep.data.rows[asked], sweep.data.pool)
             out[asked] = [sentence(model, row, name) for row in rows]
     return out.reshape(sweep.shape)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from distlab._base.aliases import Array
@@ -11,6 +11,7 @@ from distlab._base.notices import Notice
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
     from distlab._outputs.account import Unsettled
+    from distlab._outputs.data import ResultData
 
 LENGTHS = ("duration", "jobs", "request_count", "transaction_count", "commands", "sagas", "records")
 WARMUPS = ("warmup", "warmup_jobs")
@@ -36,15 +37,22 @@ def moved(every: Iterable[Unsettled], place: Array) -> list[Unsettled]:
     return [found._replace(point=int(place[found.point])) for found in every if place[found.point] >= 0]
 
 
-def notice(model: Model, every: Sequence[Unsettled], size: int) -> Notice | None:
-    """About the first point that the model has not explained, in a sweep of `size` points."""
-    points = sorted({found.point for found in every if not found.explained})
-    if not points:
-        return None
+def make_notices(data: ResultData) -> list[Notice]:
+    """Return a notice for each unsettled point, unless a warning says already that it has no steady state.
+
+    It is about the model's main histogram, if that is among the unsettled ones.
+    """
+    model = data.model
     main = model.column(model.main_column).metric
-    here = (found for found in every if found.point == points[0])
-    first = min(here, key=lambda found: (found.name != main, found.name))
-    more = f" and {len(points) - 1} more" if len(points) > 1 else ""
-    place = f" (at point {first.point}{more})" if size > 1 else ""
-    sentence = f"{first.sentence}{place}; {remedy(model, first)}"
-    return Notice("unsettled", sentence, (first.name,), tuple(points), model.name)
+    known = [points for code, points in data.warned_points().items() if code in ("overload", "unsettled")]
+    by_point: dict[int, Notice] = {}
+    for drift in sorted(data.unsettled, key=lambda drift: (drift.point, drift.name != main, drift.name)):
+        if drift.point not in by_point and not any(points[drift.point] for points in known):
+            by_point[drift.point] = Notice(
+                "unsettled",
+                f"{drift.sentence}; {remedy(model, drift)}",
+                (drift.name,),
+                source=model.name,
+                points=(drift.point,) if len(data.rows) > 1 else (),
+            )
+    return list(by_point.values())

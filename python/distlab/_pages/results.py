@@ -233,7 +233,7 @@ def sweep_html(sweep: Sweep, picture: str = "") -> str:
         head += [_heading(sweep.column(n), n) for n in names]
         more = points - min(points, count)
         special = limits.remarks(sweep, names, range(min(points, count))) if count else []
-        many = len(sweep._failed)
+        many = len(sweep.data.failures)
         failed = f" · {many} run{'s' if many != 1 else ''} failed" if many else ""
         return markup.block(
             f"<p><b>{escape(model.name)}</b> · {points} point{'s' if points != 1 else ''}"

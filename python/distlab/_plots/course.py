@@ -60,6 +60,6 @@ def overview(result: Run | Sweep, request: Request) -> Picture | Axes | None:
         else:
             if stack.has_story or (request.x and stack.panels):
                 return stack.draw(request)
-    elif request.ax is None and not request.x and (why := result._missing_policy()):
+    elif request.ax is None and not request.x and (why := result.data.explain_missing_policy()):
         warn(f"the course over time is not shown, because {why}")
     return whole_run.plot(result, None, request) if isinstance(result, Run) and not request.x else None

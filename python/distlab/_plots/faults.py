@@ -82,12 +82,11 @@ def _shared(each: Sequence[Sequence[FaultSpan]]) -> list[FaultSpan]:
 
 
 def _runs(sweep: Sweep, point: int) -> Iterator[Run]:
-    for rep in np.flatnonzero(~sweep._mask[point])[:REPS_SEEN]:
+    for rep in np.flatnonzero(~sweep.data.is_failed[point])[:REPS_SEEN]:
         if sweep.model.written:
             yield sweep.replay(point, int(rep))
             continue
-        row, key, metrics = sweep._rows[point], sweep._keys[point, rep], sweep._metrics[point, rep, ...]
-        yield Run(sweep.model, row, sweep._pool, key, sweep.seed, {}, metrics, sweep._buckets)
+        yield Run(sweep.data.select_run(point, int(rep)))
 
 
 def _of_point(sweep: Sweep, point: int) -> Struck | None:

@@ -23,12 +23,14 @@ POINTS_MAX = 1000  # at which the condition of the parameter is tested
 def reason(sweep: Sweep, dim: str) -> str:
     """Why no metric moves, as a sentence."""
     field = sweep.model.fields.get(dim)
-    if field is not None and field.applies and not sweep._failed and sweep.points <= POINTS_MAX:
-        rows, metrics = (np.ascontiguousarray(a.reshape(-1)) for a in (sweep._rows, sweep._metrics))
+    if field is not None and field.applies and not sweep.data.failures and sweep.points <= POINTS_MAX:
+        rows, metrics = (np.ascontiguousarray(a.reshape(-1)) for a in (sweep.data.rows, sweep.data.metrics))
         known = None if sweep.unrecorded else metrics
-        for _, condition, *_ in _core.inapplicable(sweep.model.name, rows, sweep._pool, (dim,), [], known):
+        for _, condition, *_ in _core.inapplicable(
+            sweep.model.name, rows, sweep.data.pool, (dim,), [], known
+        ):
             return f"{dim} moves no metric: it applies only if {condition}."
-    if sweep._failed:
+    if sweep.data.failures:
         return f"{dim} moves no result in the runs that did not fail; see sweep.failures for the others."
     if sweep.model.exact:
         return f"{dim} moves no result by {LEAST}. Try a wider range, or settings under which it matters."

@@ -108,7 +108,7 @@ def setting(result: Sweep | Run, name: str) -> Array:
     if not isinstance(result, Run) and name not in result.params:  # its coordinates are labels
         if name not in result.model.fields:
             raise ValueError(f"{name} has labels instead of numbers, so it cannot stand in a formula")
-        each = [decode(result.model, field, row, result._pool) for row in result._rows]
+        each = [decode(result.model, field, row, result.data.pool) for row in result.data.rows]
         values = np.array(each, object).reshape(result.shape)
     if field.type != "distribution":
         return values.astype(float)

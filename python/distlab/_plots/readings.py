@@ -52,7 +52,7 @@ def has_changes(output: TableSchema) -> bool:
 
 def settings(result: Run | Sweep) -> Array:
     """The row of parameters of each point."""
-    return np.asarray(result._row if isinstance(result, Run) else result._rows).reshape(-1)
+    return np.asarray(result.data.row if isinstance(result, Run) else result.data.rows).reshape(-1)
 
 
 def reps_of(result: Run | Sweep) -> int:
@@ -63,7 +63,7 @@ def reps_of(result: Run | Sweep) -> int:
 def can_repeat(result: Run | Sweep) -> bool:
     """A file does not hold the code of nodes or policies that a user has written."""
     if result.model.name != _core.HOSTED:
-        return not result._missing_policy()
+        return not result.data.explain_missing_policy()
     return "cluster" in vars(result) if isinstance(result, Run) else result.model.runner is not None
 
 
@@ -89,12 +89,12 @@ def _kept(result: Run | Sweep, name: str) -> Readings | None:
         if isinstance(result, Sweep):
             rows = rows[np.argsort(rows["row"], kind="stable")]
         runs = np.zeros(len(rows), np.int64) if isinstance(result, Run) else rows["row"]
-        return _of_rows(result, name, rows, (result._cells or {}).get(name), runs)
-    if isinstance(result, Run) or name not in result._flat_series:
+        return _of_rows(result, name, rows, (result.data.cells or {}).get(name), runs)
+    if isinstance(result, Run) or name not in result.data.series:
         return None
     if can_repeat(result) and not result.origin:  # a sweep has resampled it, which blurs the times
         return None
-    kept, runs = dict(result._flat_series[name]), result._groups()[0]
+    kept, runs = dict(result.data.series[name]), result._groups()[0]
     times = np.asarray(kept.pop("time"))
     columns = {key: values.reshape(-1, times.size)[runs].ravel() for key, values in kept.items()}
     return Readings(np.repeat(runs, times.size), columns | {"time": np.tile(times, runs.size)})
@@ -110,9 +110,11 @@ def _thinned(rows: Array) -> Array:
 
 
 def _simulate(result: Run | Sweep, names: Sequence[str], rows: Array, runs: Array) -> block.Block:
-    keys = np.array(result._key if isinstance(result, Run) else result._keys, np.uint64).reshape(-1, 1)
+    keys = np.array(result.data.key if isinstance(result, Run) else result.data.keys, np.uint64).reshape(
+        -1, 1
+    )
     each, keep = rows[runs // reps_of(result)], dict.fromkeys(names)
-    job = Job(result.model, each, result._pool, keys[runs], keep, check_budget(None))
+    job = Job(result.model, each, result.data.pool, keys[runs], keep, check_budget(None))
     again: block.Block = block.run_block(job, (0, runs.size, 0, 1))
     return again
 
@@ -125,7 +127,7 @@ def _of_block(result: Run | Sweep, again: block.Block, name: str, runs: Array) -
 
 def _is_same(result: Run | Sweep, again: block.Block, runs: Array) -> bool:
     """By the fingerprints; or by the columns, since taking readings can be an event of its own."""
-    marks = (result.fingerprint or 0) if isinstance(result, Run) else result._fingerprints
+    marks = (result.fingerprint or 0) if isinstance(result, Run) else result.data.fingerprints
     before = np.array(marks, np.uint64).reshape(-1)[runs]
     if before.all() and np.array_equal(before, again.fingerprints.reshape(-1)):
         return True
@@ -164,17 +166,22 @@ def _repeat(result: Run | Sweep, names: Sequence[str]) -> dict[str, Readings]:
         return {name: kept for name in names if (kept := _kept(replayed, name))}
     if not can_repeat(result):
         no_nodes = f"a saved result has no code of its nodes; run them again with keep={names[0]!r}"
-        raise ValueError(result._missing_policy() or no_nodes)
+        raise ValueError(result.data.explain_missing_policy() or no_nodes)
     runs = np.zeros(1, np.int64) if isinstance(result, Run) else result._groups()[0]
     if not runs.size:
         raise ValueError("all runs of this sweep have failed, so there is nothing to plot over time")
     if isinstance(result, Sweep) and result.model.written:
         job = Job(
-            result.model, result._rows, result._pool, result._keys, dict.fromkeys(names), check_budget(None)
+            result.model,
+            result.data.rows,
+            result.data.pool,
+            result.data.keys,
+            dict.fromkeys(names),
+            check_budget(None),
         )
         job.mask, job.seed = bool(result.failures), result.seed
         again = block.run_block(job, (0, result.points, 0, result.reps))
-        return {name: _of_block(result, again, name, np.arange(result._keys.size)) for name in names}
+        return {name: _of_block(result, again, name, np.arange(result.data.keys.size)) for name in names}
     if isinstance(result, Sweep) and all(has_changes(result.model.outputs[name]) for name in names):
         return {name: _changes(result, name, runs) for name in names}
     again = _simulate(result, names, settings(result), runs)

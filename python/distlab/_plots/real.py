@@ -82,9 +82,9 @@ def _same(a: object, b: object) -> bool:
 def _index(sweep: Sweep, dim: str, row: Measured) -> int | None:
     """The place of a measurement on an axis. A label stands for the parameters that it sets."""
     value, coords = _value(sweep, dim, row), sweep.coords[dim]
-    names = [name for name, of in sweep._varied.items() if of == dim and name in sweep.model.fields]
+    names = [name for name, of in sweep.varied.items() if of == dim and name in sweep.model.fields]
     if coords.dtype.kind == "U" and names and (value is None or dim in names):
-        rows = np.moveaxis(sweep._rows.reshape(sweep.shape), sweep.dims.index(dim), 0)
+        rows = np.moveaxis(sweep.data.rows.reshape(sweep.shape), sweep.dims.index(dim), 0)
         for k, first in enumerate(rows.reshape(len(coords), -1)[:, 0]):
             if all(_has_setting(sweep, first, sweep.model.field(name), row) for name in names):
                 return k
@@ -93,7 +93,7 @@ def _index(sweep: Sweep, dim: str, row: Measured) -> int | None:
 
 def _has_setting(sweep: Sweep, parameters: np.void, field: Field, row: Measured) -> bool:
     """Whether a point of the sweep and a measurement agree in one parameter."""
-    own = params.decode(sweep.model, field, parameters, sweep._pool)
+    own = params.decode(sweep.model, field, parameters, sweep.data.pool)
     if isinstance(own, Distribution) and own.kind == "constant":
         own = own.mean
     return _same(_in_si(own, field), _in_si(row.parameters.get(field.name, field.default), field))

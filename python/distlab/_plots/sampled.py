@@ -154,7 +154,7 @@ def _clouds(
     sweep: Sweep, found: Sequence[Quantity], titles: Sequence[str], y: Scale, hue: str | None
 ) -> list[Cloud]:
     values = [one.mean.reshape(-1) * y.factor for one in found]
-    ran = ~np.asarray(sweep._mask.all(axis=1))
+    ran = ~np.asarray(sweep.data.is_failed.all(axis=1))
     groups = {"": ran}
     if hue is not None:
         setting = varied.setting([sweep], hue)
@@ -201,7 +201,7 @@ def _panels(ax: Axes | None, count: int) -> tuple[Figure | None, list[Axes], int
 
 def _marks(sweep: Sweep, found: Sequence[Quantity], clouds: list[Cloud]) -> list[Marks]:
     """The points at the upper edge, and last those whose latency leaves requests out."""
-    values, refused = np.array([cloud.values for cloud in clouds]), sweep._mask.all(axis=1)
+    values, refused = np.array([cloud.values for cloud in clouds]), sweep.data.is_failed.all(axis=1)
     lossy, failure = np.zeros(sweep.points, bool), next((one.failure for one in found if one.failure), "")
     for one in found:
         if one.failed is not None:

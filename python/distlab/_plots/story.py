@@ -11,7 +11,7 @@ import numpy as np
 from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._engine import model_notices
+from distlab._diagnostics import settings as model_notices
 from distlab._outputs import failures, omitted
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
@@ -136,7 +136,7 @@ def cautions(result: Run | Sweep) -> list[str]:
     rows = readings.settings(result)
 
     def sentences(some: Array) -> list[str]:
-        said = model_notices.of_rows(result.model, some, result._pool)
+        said = model_notices.of_rows(result.model, some, result.data.pool)
         return [notice.sentence for notice in said if notice.kind == "model"]
 
     at_point = functools.cache(lambda k: sentences(rows[k : k + 1]))
@@ -148,7 +148,7 @@ def cautions(result: Run | Sweep) -> list[str]:
 
 def reported(result: Run | Sweep) -> list[str]:
     """The first warning of its runs, such as that of a fault which struck nobody."""
-    return [text.replace(f"{result.model.name}: ", "", 1) for text in result._warned[:1]]
+    return [notice.sentence for notice in result.warnings if notice.code in ("unreached", "event")][:1]
 
 
 def note(result: Run | Sweep, slide: bool, *more: str) -> str:

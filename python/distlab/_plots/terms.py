@@ -54,7 +54,7 @@ def key_names(result: Run | Sweep, output: str, point: int) -> list[str]:
         return []
     for table in result.model.fields:
         if table.type == "table" and table.table.name == key.rows_of:
-            return cells.names_of(table, readings.settings(result)[table.name][point], result._pool)
+            return cells.names_of(table, readings.settings(result)[table.name][point], result.data.pool)
     return list(key.choices)
 
 

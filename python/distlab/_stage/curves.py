@@ -86,7 +86,7 @@ class Curves:
             up |= limits.extreme_entry(content.column)
         errors: dict[int, list[str]] = {}
         for first, one in zip(self.points.firsts, self.points.sweeps, strict=True):
-            for point, _, _, text in one._failed:
+            for point, _, _, text in one.data.failures:
                 errors.setdefault(first + point, []).append(text)
         curves = [self._curve(content, part, errors) for one in content.series for part in self._split(one)]
         return {"x": x, "y": up, "curves": curves, "confidence": round(100 * sweep.confidence, 6)}

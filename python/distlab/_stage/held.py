@@ -36,7 +36,7 @@ def checksums(sweep: Sweep, columns: Sequence[str]) -> Array:
 def _check_core(sweep: Sweep) -> None:
     """Raise ValueError unless a page can repeat the runs of this sweep."""
     usual = int(_core.row_keys(sweep.seed, 1, 1, True).flat[0])  # other keys are sent along
-    run = ModelRun(sweep.model, sweep._rows[0], sweep._pool, usual, sweep.seed)
+    run = ModelRun(sweep.model, sweep.data.rows[0], sweep.data.pool, usual, sweep.seed)
     if isinstance(sweep, OneRun):
         run = dataclasses.replace(run, choices=sweep.run._staged().choices)
     if why := page.why_no_core(run):
@@ -48,16 +48,16 @@ def for_core(points: Points) -> JsonObject:
     sweeps, each = [], []
     for k, sweep in enumerate(points.sweeps):
         _check_core(sweep)
-        model, pool, first = sweep.model, sweep._pool, sweep.run.rep if isinstance(sweep, OneRun) else 0
+        model, pool, first = sweep.model, sweep.data.pool, sweep.run.rep if isinstance(sweep, OneRun) else 0
         columns = [name for name in model.columns.names if name not in sweep.unrecorded]
-        base = recipe.settings_of(model, sweep._rows[0], pool)
+        base = recipe.settings_of(model, sweep.data.rows[0], pool)
         base.pop("component_tables", None)  # the scene sets it
         sweeps.append(
             {"model": model.name, "set": base, "seed": str(sweep.seed), "first": first, "columns": columns}
         )
         usual = _core.row_keys(sweep.seed, 1, sweep.reps, True, 0, first).ravel()
         varying = [field for field in model.fields if field.name in sweep._varying]
-        for row, keys, sums in zip(sweep._rows, sweep._keys, checksums(sweep, columns), strict=True):
+        for row, keys, sums in zip(sweep.data.rows, sweep.data.keys, checksums(sweep, columns), strict=True):
             own = {field.name: recipe.exact_text(model, field, row, pool) for field in varying}
             keyed = {} if np.array_equal(keys, usual) else {"keys": list(map(str, keys))}
             each.append({"sweep": k, "set": own, "sums": sums.tolist()} | keyed)

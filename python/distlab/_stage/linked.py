@@ -200,7 +200,7 @@ def _of_services(sweeps: Sequence[Sweep], drawn: set[str]) -> dict[str, str]:
     first = sweeps[0]
     if any(one.model.name != cores.GRAPH for one in sweeps):
         return {}
-    rows = decode(first.model, first.model.field("topology"), first._rows[0], first._pool)
+    rows = decode(first.model, first.model.field("topology"), first.data.rows[0], first.data.pool)
     services = [] if rows is None else [row["name"] for row in rows if row["name"] and not row["model"]]
     names = [f"{service}.{column}" for service in services for column in ("utilisation", "latency_p99")]
     return {name: units.column_title(first.column(name)) for name in names if name not in drawn}

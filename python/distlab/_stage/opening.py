@@ -88,7 +88,7 @@ def of_sweep(sweep: Sweep, point: int, run: str, by: str | None, window: object)
     name = sweep.model.column(sweep.main_column if by is None else by).name
     if name not in sweep.array.dtype.names:
         raise ValueError(f"by must be a column of the whole model, not {name}")
-    errors = [text for where, _, _, text in sweep._failed if where == point]
+    errors = [text for where, _, _, text in sweep.data.failures if where == point]
     if len(errors) == sweep.reps:
         raise ValueError(f"every run of this point has failed: {errors[0]}")
     rep, remark = chosen_repetition(sweep.array[name].reshape(-1, sweep.reps)[point], name, run)

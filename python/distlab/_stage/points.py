@@ -131,7 +131,7 @@ class Points:
         (values, failed), (sweep, at) = self.singles(point, y), self.locate(point)
         return {
             "values": [None if bad else v for v, bad in zip(numbers(values), failed, strict=True)],
-            "seed": f"{int(sweep._keys[at, 0]):x}",
+            "seed": f"{int(sweep.data.keys[at, 0]):x}",
             "worst": self._worst.get(y.rpartition(".")[2]) if y.replace(".", "").isidentifier() else None,
         }
 
@@ -147,7 +147,7 @@ class Points:
     def _scene(self, point: int, rep: int) -> tuple[Scene, JsonObject]:
         """The scene of a run, and what else Opened in _live/linked.js holds."""
         sweep, at = self.locate(point)
-        for text in (text for p, r, _, text in sweep._failed if (p, r) == (at, rep)):
+        for text in (text for p, r, _, text in sweep.data.failures if (p, r) == (at, rep)):
             raise ValueError(f"This run failed: {text}")
         with warnings.catch_warnings():
             warnings.simplefilter("ignore", DistlabWarning)  # the sweep has given them already
@@ -182,15 +182,19 @@ def _singles(sweep: Sweep, text: str) -> tuple[Array, Array]:
         for name in formula.terms
     }
     values = np.broadcast_to(formula(terms), (*sweep.shape, sweep.reps))
-    return values.reshape(-1, sweep.reps), sweep._mask
+    return values.reshape(-1, sweep.reps), sweep.data.is_failed
 
 
 def _difference(sweep: Sweep, point: int, rep: int, run: Run) -> str:
     """How a replay differs from its stored row; empty if it does not."""
     without = sweep.origin.metrics if sweep.origin else ()
-    stored = (sweep._metrics[point, rep : rep + 1], sweep._buckets, int(sweep._fingerprints[point, rep]))
+    stored = (
+        sweep.data.metrics[point, rep : rep + 1],
+        sweep.data.buckets,
+        int(sweep.data.fingerprints[point, rep]),
+    )
     then = bits.row_bits(sweep.model, *stored, without)
-    now = bits.row_bits(run.model, run._metrics, run._buckets, run.fingerprint or 0, without)
+    now = bits.row_bits(run.model, run.data.metrics, run.data.buckets, run.fingerprint or 0, without)
     names = bits.differing(then, now)
     for column in (sweep.column(name) for name in names if name in sweep.model.columns):
         old, new = (units.value_text(np.frombuffer(row[column.name]).item(), column) for row in (then, now))

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any, overload
 from distlab._base import notices
 from distlab._base.aliases import Duration
 from distlab._base.checks import check_seed, short, warn
+from distlab._diagnostics.unused import fixed_by_preset
 from distlab._engine.run import check_one, run
-from distlab._engine.unused import fixed_by_preset
 from distlab._inputs import dotted
 from distlab._inputs.design import find_with
 from distlab._inputs.model import Model

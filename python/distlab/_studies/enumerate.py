@@ -14,8 +14,9 @@ from distlab import _core
 from distlab._base import codes, units
 from distlab._base.aliases import Array
 from distlab._base.checks import DistlabWarning, check_budget, check_seed, integer, need, plural
-from distlab._engine.run import check_one, check_warnings
-from distlab._engine.unused import Unused
+from distlab._diagnostics.settings import check_warnings
+from distlab._diagnostics.unused import Unused
+from distlab._engine.run import check_one
 from distlab._inputs import design
 from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model
@@ -23,6 +24,7 @@ from distlab._markup import markup
 from distlab._markup.report import Report, Table, numeric
 from distlab._outputs.account import Entry
 from distlab._outputs.block import call_core
+from distlab._outputs.data import ResultData
 from distlab._outputs.job import check_token
 from distlab._outputs.rows import OneRow
 from distlab._outputs.run import Run, run_row
@@ -65,21 +67,29 @@ class Enumeration(OneRow):
         mutant: str | None,
         out: Mapping[str, Array],
     ) -> None:
-        self.model, self.seed, self.mutant = model, seed, mutant
-        self._row, self._pool, self._key = row, pool, key
         self.weights, self.fingerprints = out["weights"], out["fingerprints"]
-        self._rows, self._buckets = out["metrics"], out["buckets"]
+        self.data = ResultData(
+            model=model,
+            rows=row.reshape(1),
+            pool=pool,
+            keys=np.broadcast_to(np.uint64(key), (1, self.weights.size)),
+            seed=seed,
+            mutant=mutant,
+            metrics=out["metrics"].reshape(1, -1),
+            buckets=out["buckets"],
+            fingerprints=self.fingerprints.reshape(1, -1),
+        )
         self._choices, self._offsets = out["choices"], out["offsets"]
         self._read()
         for array in (self.weights, self.fingerprints):
             array.setflags(write=False)
 
     def _read(self) -> None:
-        self.metrics = self._columns_of(self._rows, self._buckets)
+        self.metrics = self._columns_of(self.data.metrics[0], self.data.buckets)
         self.metrics.setflags(write=False)
 
     def __setstate__(self, state: dict[str, Any]) -> None:
-        self._reopen(state, "_row", "_rows")
+        super().__setstate__(state)
         self._read()
 
     def __len__(self) -> int:
@@ -150,9 +160,9 @@ class Enumeration(OneRow):
         """One of the runs again, as a Run, keeping output tables."""
         return run_row(
             self.model,
-            self._row,
-            self._pool,
-            self._key,
+            self.data.row,
+            self.data.pool,
+            self.data.key,
             self.seed,
             keep=keep,
             trace=trace,
@@ -267,6 +277,6 @@ def enumerate(
     result = Enumeration(
         plan.model if plan.model._policies else model, row, plan.pool, key, seed, plan.mutant, out
     )
-    result._account = [Entry._make(entry) for entry in out["account"]]
+    result.data.account = [Entry._make(entry) for entry in out["account"]]
     unused.of_account(result)
     return result

@@ -41,7 +41,9 @@ def of_run(run: Any) -> Trace:
     from distlab._inputs import recipe as _recipe
 
     place = (run.point, run.rep)
-    recipe = _recipe.maybe(whole.model, whole._row, whole._pool, run._key, run.seed, place, whole._decided_by)
+    recipe = _recipe.maybe(
+        whole.model, whole.data.row, whole.data.pool, run.data.key, run.seed, place, whole._decided_by
+    )
     given = ", ".join(f"{k} {units.value_text(v, run.field(k))}" for k, v in run.changed.items())
     about = {"parameters": given, "seed": run.seed, "recipe": recipe, "provenance": run.provenance}
     schema = _core.trace_schema(run.model.name) or {}

@@ -114,7 +114,7 @@ def _file(path: str, args: argparse.Namespace) -> int:
                 raise Mistake(f"{path} holds one run: --{option} picks a row of a sweep")
         return _verdict(saved, _values(saved, 0, 0), None, saved.replay, args)
     p, r = _place(saved, args)
-    failed = next(((code, text) for i, j, code, text in saved._failed if (i, j) == (p, r)), None)
+    failed = next(((code, text) for i, j, code, text in saved.data.failures if (i, j) == (p, r)), None)
     values = None if failed else _values(saved, p, r)
     return _verdict(saved, values, failed, lambda **more: saved.replay(p, r, **more), args)
 
@@ -126,7 +126,7 @@ def _place(sweep: Sweep, args: argparse.Namespace) -> tuple[int, int]:
     ]
     p = grid.find_point(sweep.dims, sweep.coords, sweep.shape, numbers[0])
     r = grid.index("rep", numbers[1], sweep.reps)
-    if (p, r, UNFINISHED) in [failure[:3] for failure in sweep._failed]:
+    if (p, r, UNFINISHED) in [failure[:3] for failure in sweep.data.failures]:
         raise Mistake(f"point {p}, rep {r} is not finished in this checkpoint")
     return p, r
 
@@ -134,13 +134,13 @@ def _place(sweep: Sweep, args: argparse.Namespace) -> tuple[int, int]:
 def _values(result: Run | Sweep, p: int, r: int) -> dict[str, bytes]:
     """Every bit that tells two results apart, by name; of a saved one only what was recorded."""
     if isinstance(result, Run):
-        row, mark = result._metrics, result.fingerprint or 0
+        row, mark = result.data.metrics, result.fingerprint or 0
     else:
-        row, mark = result._metrics[p, r], int(result._fingerprints[p, r])
+        row, mark = result.data.metrics[p, r], int(result.data.fingerprints[p, r])
     without = result.origin.metrics if result.origin else ()
     place = () if isinstance(result, Run) else (p, r)
-    counts = {name: np.asarray(values, float)[place].tobytes() for name, values in result._counts.items()}
-    return bits.row_bits(result.model, row, result._buckets, mark, without) | counts
+    counts = {name: np.asarray(values, float)[place].tobytes() for name, values in result.data.counts.items()}
+    return bits.row_bits(result.model, row, result.data.buckets, mark, without) | counts
 
 
 def agree(saved: dict[str, bytes], now: dict[str, bytes]) -> bool:

@@ -157,7 +157,7 @@ def test_tables_have_the_verdict_and_programs_the_code_too(capsys: pytest.Captur
 
 def test_results_from_before_the_column_get_it(mixed: dl.Sweep) -> None:
     sweep, compared = object.__new__(dl.Sweep), object.__new__(dl.Comparison)
-    sweep.__setstate__(mixed.__getstate__() | {"_metrics": packed(mixed._metrics, ["is_linearizable"])})
+    sweep.__setstate__(mixed.__getstate__() | {"_metrics": packed(mixed.data.metrics, ["is_linearizable"])})
     assert sweep.remarks == []
     np.testing.assert_array_equal(sweep.array["is_linearizable"], mixed.array["is_linearizable"])
     state = mixed.compare("r").__getstate__()

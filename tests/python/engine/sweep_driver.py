@@ -55,7 +55,7 @@ class Noted:
 def digest(sweep):
     """Every bit of a result: metrics, histograms, fingerprints, kept tables and series, masked errors."""
     out = hashlib.sha256()
-    for array in (sweep._metrics, sweep._buckets, sweep.fingerprints, *sweep.tables.values()):
+    for array in (sweep.data.metrics, sweep.data.buckets, sweep.fingerprints, *sweep.tables.values()):
         out.update(array.tobytes())
     for columns in sweep.series.values():
         for values in columns.values():

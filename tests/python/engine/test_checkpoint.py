@@ -117,7 +117,7 @@ def test_an_empty_histogram_says_nothing_of_its_worker(path):
     """A call never answered has no latency; where its cells would lie must not depend on who ran it."""
     lost = {"request_loss": [0.5, 1.0], "calls": 50, "reps": 30, "seed": 3}
     one = dl.sweep("links.rpc_ambiguity", threads=1, **lost)
-    assert (one._metrics["latency"]["used"] == 0).any()
+    assert (one.data.metrics["latency"]["used"] == 0).any()
     for how in ({"threads": 2}, {"checkpoint": path}):
         assert digest(dl.sweep("links.rpc_ambiguity", **lost, **how)) == digest(one)
 

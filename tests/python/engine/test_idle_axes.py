@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._engine import unused
+from distlab._diagnostics import unused
 
 STATION = "queueing.station"
 COPY = dl.axis("copy", [1, 2, 3], lambda _: {"jobs": 200})

@@ -86,15 +86,15 @@ def test_a_question_needs_few_bytes_a_row(many: dl.Sweep, use: Callable[[Any], o
 
 def test_saving_does_not_copy_the_rows(many: dl.Sweep, tmp_path: Path) -> None:
     loads(3).save(tmp_path / "few.npz")
-    assert peak_of(lambda: many.save(tmp_path / "many.npz")) < many._rows.nbytes / 2
+    assert peak_of(lambda: many.save(tmp_path / "many.npz")) < many.data.rows.nbytes / 2
     again = dl.load(tmp_path / "many.npz")
-    assert layout.packed(again._rows).tobytes() == layout.packed(many._rows).tobytes()
+    assert layout.packed(again.data.rows).tobytes() == layout.packed(many.data.rows).tobytes()
     assert again.array.tobytes() == many.array.tobytes()
 
 
 @pytest.mark.parametrize("compress", [False, True])
 def test_an_array_written_in_pieces_is_what_numpy_writes(many: dl.Sweep, compress: bool) -> None:
-    arrays = {"rows": many._rows[::2], "metrics": many._metrics, "plain": np.arange(300_000.0)}
+    arrays = {"rows": many.data.rows[::2], "metrics": many.data.metrics, "plain": np.arange(300_000.0)}
     file = io.BytesIO()
     archive.write(file, arrays, compress)
     with zipfile.ZipFile(file) as written:
@@ -125,7 +125,7 @@ def test_the_plan_in_a_checkpoint_is_small(tmp_path: Path) -> None:
     first = loads(6000, checkpoint=path)
     with contextlib.closing(sqlite3.connect(path)) as db:
         (size,) = db.execute("SELECT length(value) FROM sweep WHERE name = 'plan'").fetchone()
-    assert size < first._rows.nbytes / 10
+    assert size < first.data.rows.nbytes / 10
 
 
 def test_more_repetitions_of_many_points_take_few_tasks(tmp_path: Path) -> None:
@@ -140,24 +140,26 @@ def test_more_repetitions_of_many_points_take_few_tasks(tmp_path: Path) -> None:
     assert max((p1 - p0) * (r1 - r0) for p0, p1, r0, r1 in tasks) <= executor.ROWS_MOST
     loads(3000, checkpoint=tmp_path / "sweep.db")
     more, whole = loads(3000, reps=3, checkpoint=tmp_path / "sweep.db"), loads(3000, reps=3)
-    assert more._metrics.tobytes() == whole._metrics.tobytes()
-    assert more._buckets.tobytes() == whole._buckets.tobytes()
+    assert more.data.metrics.tobytes() == whole.data.metrics.tobytes()
+    assert more.data.buckets.tobytes() == whole.data.buckets.tobytes()
 
 
 def test_threads_gather_the_same_cells() -> None:
     one, three = (loads(100, jobs=1000, reps=90, threads=threads) for threads in (1, 3))
-    assert one._buckets.nbytes > 1 << 22  # copied by all threads, and let go on the way
-    assert one._metrics.tobytes() == three._metrics.tobytes()
-    assert one._buckets.tobytes() == three._buckets.tobytes()
+    assert one.data.buckets.nbytes > 1 << 22  # copied by all threads, and let go on the way
+    assert one.data.metrics.tobytes() == three.data.metrics.tobytes()
+    assert one.data.buckets.tobytes() == three.data.buckets.tobytes()
 
 
 @pytest.mark.parametrize("reps", [1, 3])
 def test_columns_one_by_one_are_those_of_all(reps: int, monkeypatch: pytest.MonkeyPatch) -> None:
     sweep = loads(300, reps=reps)
-    rows, (index, offsets) = sweep._metrics.reshape(-1), sweep._groups()
+    rows, (index, offsets) = sweep.data.metrics.reshape(-1), sweep._groups()
     varies = merged._variations(sweep, 0, len(sweep.model.columns))
     alone = [
-        _core.merge(STATION, rows, sweep._buckets, index, offsets[p : p + 2], 0.95, None, 0, -1, varies[p])[0]
+        _core.merge(
+            STATION, rows, sweep.data.buckets, index, offsets[p : p + 2], 0.95, None, 0, -1, varies[p]
+        )[0]
         for p in range(300)
     ]
     monkeypatch.setattr(merged, "AT_ONCE", 3 * 40 * 300)
@@ -174,7 +176,9 @@ def test_columns_one_by_one_are_those_of_all(reps: int, monkeypatch: pytest.Monk
 def test_columns_that_do_not_exist_are_refused(first: int, count: int) -> None:
     sweep = loads(2)
     with pytest.raises(ValueError, match="columns, not"):
-        _core.merge(STATION, sweep._metrics.reshape(-1), sweep._buckets, [0], [0, 1], 0.9, None, first, count)
+        _core.merge(
+            STATION, sweep.data.metrics.reshape(-1), sweep.data.buckets, [0], [0, 1], 0.9, None, first, count
+        )
 
 
 def test_a_few_points_of_many_read_as_among_all() -> None:
@@ -196,7 +200,7 @@ def test_a_row_is_checked_and_filled_as_if_it_came_alone(seed: int) -> None:
     classes = [None, dl.table([{"share": 0.25}, {"share": 0.75}]), dl.table([{"share": 1, "service": "2ms"}])]
     axes = {"classes": classes, "service": ["5ms", "exponential(8ms)"], "jobs": [20, 30]}
     plan = dl.sweep(STATION, **axes, reps=1)
-    row, rows = plan._rows[:1].copy(), []
+    row, rows = plan.data.rows[:1].copy(), []
     for _ in range(400):
         name = rng.choice(["arrival_rate", "servers", "discipline", *axes], p=[0.5] + [0.1] * 5)
         others = {
@@ -205,7 +209,7 @@ def test_a_row_is_checked_and_filled_as_if_it_came_alone(seed: int) -> None:
             "discipline": [0, 1, 2, 99],
         }
         before = row.copy()
-        row[name] = rng.choice(others[name] if name in others else plan._rows[name])
+        row[name] = rng.choice(others[name] if name in others else plan.data.rows[name])
         rows.append(row.tobytes())
         if name in others and row[name] == others[name][-1]:
             row = before
@@ -213,7 +217,7 @@ def test_a_row_is_checked_and_filled_as_if_it_came_alone(seed: int) -> None:
 
     def run(some: np.ndarray) -> tuple[list[bytes], dict[int, str]]:
         out = _core.sweep(
-            STATION, some, np.ones(len(some), np.uint64), pool=plan._pool, threads=1, mask_errors=True
+            STATION, some, np.ones(len(some), np.uint64), pool=plan.data.pool, threads=1, mask_errors=True
         )
         values = _core.columns(STATION, out["metrics"], out["buckets"])
         return [value.tobytes() for value in values], {k: text for k, _, text in out["failures"]}

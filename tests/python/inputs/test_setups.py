@@ -62,7 +62,7 @@ def test_every_model_can_be_the_subject(model):
 
 def test_the_text_is_exact_with_tables_samples_and_mixtures():
     direct, text = dl.run(GRAPH, **SHOP), dl.setup(GRAPH, **SHOP)
-    again = dl.run_setup(text, f"{direct._key:x}")
+    again = dl.run_setup(text, f"{direct.data.key:x}")
     assert again.fingerprint == direct.fingerprint and same(again, direct)
     assert dl.setup(text) == text == dl.setup(GRAPH, dl.changes(**SHOP))
 

@@ -11,7 +11,7 @@ import pytest
 
 import distlab as dl
 from distlab._base import units
-from distlab._engine.unused import never_applying
+from distlab._diagnostics.unused import never_applying
 from distlab._inputs import design
 from distlab._live import catalogue, parts, playground, spec
 from distlab._live.spec import settings

@@ -48,6 +48,6 @@ def test_a_ratio_does_not_replace_a_dimension_of_the_same_name():
 def test_a_sweep_that_was_saved_without_ratios_is_exported(tmp_path):
     old = swept("load")
     for name in RATIOS:
-        del old._flat_series["load"][name]
+        del old.data.series["load"][name]
     old = dl.load(old.save(tmp_path / "old.npz"))
     assert "in_system" in old.dataset and "goodput" not in old.frame("load")

@@ -332,7 +332,7 @@ def test_results_cannot_be_changed_by_accident(sweep):
     before[:] = 0
     assert (sweep.stats("latency_mean")["mean"] > 0).all()
     with pytest.raises(ValueError):
-        sweep._rows["servers"] = 2
+        sweep.data.rows["servers"] = 2
     params = sweep.replay(1).params["service"]
     assert params == sweep.replay(1).params["service"]
 

@@ -124,7 +124,7 @@ def test_nodes_in_python_play_from_the_kernel(tmp_path):
 
 def test_it_says_what_does_not_play():
     sweep = station(arrival_rate=[10, 50])
-    changed = sweep._like(rows=sweep._rows[::-1].copy())
+    changed = sweep._like(rows=sweep.data.rows[::-1].copy())
     assert "no longer replays" in asked(dl.show(changed), "scene", rep=0)["warning"]
     assert "records no system" in dl.show(dl.sweep("queueing.analytic", arrival_rate=[1, 2]))._data()["why"]
     masked = dl.load(STORED / "sweeps/masked.npz")

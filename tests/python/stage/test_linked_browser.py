@@ -94,7 +94,7 @@ def test_keys_and_taps_choose_two_independent_runs_on_a_phone(driver, tmp_path):
 @with_core
 def test_a_page_notices_a_row_that_no_longer_replays(driver, tmp_path):
     sweep = station()
-    page = Page(driver, dl.show(sweep._like(rows=sweep._rows[::-1].copy())), tmp_path)
+    page = Page(driver, dl.show(sweep._like(rows=sweep.data.rows[::-1].copy())), tmp_path)
     page.click(0)
     assert "no longer replays" in page.part(".dl-warning").text
 

@@ -19,7 +19,7 @@ from distlab._base import browser, codes, style, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column
 from distlab._base.notices import WITHOUT_EFFECT, Notice, Said, is_hidden, sentences_of
-from distlab._engine.model_notices import grouped, of_sweep
+from distlab._diagnostics.settings import grouped, of_sweep
 from distlab._inputs import dotted
 from distlab._inputs.literal import literal
 from distlab._markup import markup
@@ -123,9 +123,9 @@ def remarks(sweep: Sweep, said: Sequence[Said], quiet: Collection[str]) -> str:
     said = [left for one in said if (left := _unexpected(one))]
     urgent = [notice for one in said for notice in one if notice.kind in (*WITHOUT_EFFECT, "left_out")]
     texts = [notice.sentence for notice in urgent]
-    every = _unexpected(of_sweep(sweep.model, sweep._rows, sweep._pool, quiet))
+    every = _unexpected(of_sweep(sweep.model, sweep.data.rows, sweep.data.pool, quiet))
     warned = [notice for notice in every if not (urgent and notice.kind == "unused")]
-    for first, points, is_exact in grouped(warned, sweep.model, sweep._rows, sweep._pool):
+    for first, points, is_exact in grouped(warned, sweep.model, sweep.data.rows, sweep.data.pool):
         count = f" ({'' if is_exact else 'at least '}{points} of {sweep.points} points)"
         texts.append(sentences_of(first) + (count if sweep.dims and points else ""))
     return "; ".join(texts or map(sentences_of, said))
@@ -136,7 +136,7 @@ def footnotes(sweep: Sweep, names: Sequence[str]) -> list[str]:
     model = sweep.model
     theory = {name: float(sweep.theory(name)) for name in names if name in model.theory_columns}
     closed = not model.exact and any(map(math.isfinite, theory.values()))
-    why = sentences(reasons(model, sweep._rows, sweep._pool)[0], theory) if closed else []
+    why = sentences(reasons(model, sweep.data.rows, sweep.data.pool)[0], theory) if closed else []
     return why + limits.remarks(sweep, names)
 
 

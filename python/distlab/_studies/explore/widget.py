@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import traitlets
 
 from distlab._base import codes
-from distlab._engine import unused
+from distlab._diagnostics import unused
 from distlab._live import parts
 from distlab._markup import look
 from distlab._pages import twin
@@ -50,7 +50,7 @@ def _numbers(answer: Answer) -> JsonObject:
         names = [c.name for c in now.model.columns if c.part != "se" and not codes.is_repeated(c)]
         notes = views.footnotes(now, names)
     found = {curve: _rows(sweep, names) for curve, sweep in answer.sweeps.items()}
-    idle = unused.never_applying(now.model, now._rows, now._pool)
+    idle = unused.never_applying(now.model, now.data.rows, now.data.pool)
     return {"rows": found, "unused": idle, "notes": notes, "remark": answer.remark, "code": answer.line}
 
 

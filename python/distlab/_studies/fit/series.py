@@ -134,7 +134,7 @@ def sampled(sweep: Sweep, source: Source, times: Array) -> tuple[Array, Array]:
     Of a series without a key, the sweep must have kept these times.
     """
     if source.key is None:
-        kept = sweep._flat_series[source.output]
+        kept = sweep.data.series[source.output]
         place = np.searchsorted(np.asarray(kept["time"]), times)
         return kept[source.column][..., place], kept[block.ROW_TIME][..., place]
     table = sweep.tables[source.output]

@@ -72,7 +72,7 @@ class Trials:
                 swept = sweep(MODEL, **parameters, **self.call)
             if failure == "none":  # every other one is a transient of a stated length
                 steady.examine(swept, self.call["threads"])
-                if any(one.name == "latency" and one.direction > 0 for one in swept._unsettled):
+                if any(one.name == "latency" and one.direction > 0 for one in swept.data.unsettled):
                     self._backlogged.add(key)
             rows = swept.array.reshape(-1)
             found = {

@@ -28,7 +28,7 @@ SIDES = {"maximum": 1, "minimum": -1}
 
 def errors_of(sweep: Sweep) -> Array:
     """The number of runs of each point that ended with an error."""
-    return np.asarray(sweep._mask.reshape(sweep.points, -1).sum(axis=1))
+    return np.asarray(sweep.data.is_failed.reshape(sweep.points, -1).sum(axis=1))
 
 
 class Trials:

@@ -59,7 +59,7 @@ def of(sweeps: Sequence[Sweep], goals: Sequence[Goal]) -> Outcomes:
     parts, first = [], 0
     for sweep in sweeps:
         values = np.array([sweep.mean(goal.column).reshape(-1) for goal in goals])
-        refused = sweep._mask.all(axis=1)
+        refused = sweep.data.is_failed.all(axis=1)
         missed = ~np.array([_goals.met(goal, row) for goal, row in zip(goals, values, strict=True)])
         group = np.arange(sweep.points)
         if varied.of_design(sweep):

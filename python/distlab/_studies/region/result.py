@@ -107,7 +107,7 @@ class FailureRegion:
         self.goals = [goal.text for goal in asked]
         settings, every = outcomes.settings_of(sweeps), outcomes.of(sweeps, asked)
         self._settings, self._seen = outcomes.without_copies(sweeps, settings, every)
-        self._error = next((str(one._failed[0][3]) for one in sweeps if one._failed), "")
+        self._error = next((str(one.data.failures[0][3]) for one in sweeps if one.data.failures), "")
         self._shared_noise = bool(first.crn and not first.model.exact)
         fails, usable = self._seen.fails, ~self._seen.refused
         self._cautions = outcomes.without_value(first, asked, self._seen)

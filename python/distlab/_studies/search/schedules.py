@@ -12,8 +12,9 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import check_seed, integer, one_of, short, size, unknown, warn
 from distlab._base.descriptors import Field
-from distlab._engine.run import check_one, check_warnings
-from distlab._engine.unused import unmet, warn_unused
+from distlab._diagnostics.settings import check_warnings
+from distlab._diagnostics.unused import unmet, warn_unused
+from distlab._engine.run import check_one
 from distlab._inputs import design, recipe
 from distlab._inputs import params as rows
 from distlab._inputs.choices import Choices

@@ -83,7 +83,7 @@ def read(sweep: Sweep, column: str, failed: bool = False) -> tuple[Array, Array]
         values = failures.failed_share(sweep, column)
     else:
         values = sweep[column] if dotted.is_dotted(column) else sweep.array[column]
-    return np.asarray(values, float).reshape(-1), sweep._mask.reshape(-1)
+    return np.asarray(values, float).reshape(-1), sweep.data.is_failed.reshape(-1)
 
 
 @dataclass

@@ -290,7 +290,9 @@ def _mention_doubts(found: Solution, answer: span.Found) -> None:
         names = " and ".join(dict.fromkeys(goal.column for goal in of_runs))
         caution = f"The limit on {names} is about the {pair.reps} runs made; more can move the answer."
         found.notes += (caution,)
-    overloaded = unsettled and cautions.of_row(pair.model, pair._rows[1:], pair._pool)  # its run has warned
+    overloaded = unsettled and cautions.of_row(
+        pair.model, pair.data.rows[1:], pair.data.pool
+    )  # its run has warned
     if said := " ".join(doubts[:-1] if overloaded else doubts):
         warn(Notice("unsettled" if unsettled else "other", said.removesuffix("."), source=model.name))
 

@@ -14,7 +14,7 @@ import numpy as np
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.notices import Notice, sentences_of
-from distlab._engine.model_notices import of_rows, without_effect
+from distlab._diagnostics.settings import of_rows, without_effect
 from distlab._outputs.unsettled import remedy
 
 if TYPE_CHECKING:
@@ -40,30 +40,31 @@ def of_row(model: Model, row: Array, pool: Sequence[Array]) -> str:
 def unsettled(sweep: Sweep) -> dict[int, str]:
     """For each point that has not settled, what shows it and what helps."""
     return {
-        found.point: f"{found.sentence}; {remedy(sweep.model, found)}" for found in reversed(sweep._unsettled)
+        found.point: f"{found.sentence}; {remedy(sweep.model, found)}"
+        for found in reversed(sweep.data.unsettled)
     }
 
 
 def _rows(sweep: Sweep) -> list[Array]:
     """Points from all over a sweep that the model has accepted."""
-    ran = np.flatnonzero(~np.asarray(sweep._mask).all(axis=1))
+    ran = np.flatnonzero(~np.asarray(sweep.data.is_failed).all(axis=1))
     if sweep.model.written or not ran.size:
         return []
     places = np.unique(np.linspace(0, ran.size - 1, POINTS_MAX).round().astype(int))
-    return [sweep._rows[k : k + 1] for k in ran[places]]
+    return [sweep.data.rows[k : k + 1] for k in ran[places]]
 
 
 def warn_without_effect(sweep: Sweep, quiet: Collection[str]) -> None:
     """Name the settings of components that have no effect at any point, apart from the quiet ones."""
-    points = [(sweep.model, row, sweep._pool) for row in _rows(sweep)] if sweep.model.components else []
+    points = [(sweep.model, row, sweep.data.pool) for row in _rows(sweep)] if sweep.model.components else []
     warn(*without_effect(points, quiet)[0])
 
 
 def warn_if_everywhere(sweep: Sweep) -> None:
     """Pass on the warning about the first point, if every point has one or has not settled."""
     rows = _rows(sweep)
-    if rows and all(of_row(sweep.model, row, sweep._pool) for row in rows):
-        first = of_row(sweep.model, rows[0], sweep._pool)
+    if rows and all(of_row(sweep.model, row, sweep.data.pool) for row in rows):
+        first = of_row(sweep.model, rows[0], sweep.data.pool)
         sentence = f"{first} (at the first point; the others have warnings too)"
         warn(Notice("model", sentence, source=sweep.model.name))
     elif len(unsettled(sweep)) == sweep.points:

@@ -19,8 +19,8 @@ import numpy as np
 from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, check_seed, integer, real, warn
+from distlab._diagnostics import unused
 from distlab._engine import executor as executors
-from distlab._engine import unused
 from distlab._engine.checkpoint_file import check_path
 from distlab._engine.progress import Progress
 from distlab._engine.sweep import sweep
@@ -213,10 +213,10 @@ class Runner(Sweeps):
         describe(result, space, points)
         self.unsettled |= {points[k].tobytes(): text for k, text in cautions.unsettled(result).items()}
         rows = result.points * result.reps
-        if result._failed and not self._failed:
-            self._first_failure = result._failed[0][3]
+        if result.data.failures and not self._failed:
+            self._first_failure = result.data.failures[0][3]
         if not self.runs:
-            if len(result._failed) == rows:
+            if len(result.data.failures) == rows:
                 raise ValueError(f"every run ended with an error; the first: {self._first_failure}")
             for remark in remarks:
                 warn(*remark)
@@ -225,7 +225,7 @@ class Runner(Sweeps):
             if said not in self._left_out:
                 warn(*said)
         self._left_out.update(touched)
-        self.runs, self._failed = self.runs + rows, self._failed + len(result._failed)
+        self.runs, self._failed = self.runs + rows, self._failed + len(result.data.failures)
         return result
 
     def cautions(self, points: Array, also: Mapping[str, Sequence[Any] | Array] | None = None) -> list[str]:

@@ -12,7 +12,7 @@ from distlab import _core
 from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import GIB, check_seed, integer, need, one_of, warn
-from distlab._engine import unused
+from distlab._diagnostics import unused
 from distlab._engine.sweep import REPS_MOST, fast_limited, sweep
 from distlab._inputs.design import POINTS_MAX, Axis
 from distlab._outputs.results import Sweep
@@ -137,11 +137,11 @@ def positions(sampler: str, count: int, dimensions: int, rng: np.random.Generato
 
 
 def _tell_failures(result: Sweep) -> None:
-    failed, runs = len(result._failed), result.points * result.reps
+    failed, runs = len(result.data.failures), result.points * result.reps
     if failed == runs:
-        raise ValueError(f"every run ended with an error; the first: {result._failed[0][3]}")
+        raise ValueError(f"every run ended with an error; the first: {result.data.failures[0][3]}")
     if failed:
-        point, _, _, text = result._failed[0]
+        point, _, _, text = result.data.failures[0]
         warn(
             f"{result.model.name}: {failed} of {runs} runs ended with an error and have no results; the "
             f"first, at point {point}: {text}"

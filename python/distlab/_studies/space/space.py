@@ -16,7 +16,7 @@ from distlab._base import codes
 from distlab._base.aliases import Array
 from distlab._base.checks import short
 from distlab._base.descriptors import Column
-from distlab._engine.unused import fixed_by_preset
+from distlab._diagnostics.unused import fixed_by_preset
 from distlab._inputs import axis_values, design, dotted, params, shapes
 from distlab._inputs.model import Model
 from distlab._outputs import named

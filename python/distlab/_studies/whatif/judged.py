@@ -107,7 +107,7 @@ def runs_of(sweep: Sweep, name: str, point: int, seconds: float) -> rule.Runs:
         count(sweep, column, point),
         drift(sweep, column, point),
         drift(sweep, column, 0),
-        length(sweep.model, sweep._rows[point]),
+        length(sweep.model, sweep.data.rows[point]),
         bool(sweep.endless(name).flat[point]),
         heavy=tails.heavy(sweep, column, point),
     )
@@ -126,7 +126,7 @@ def drift(sweep: Sweep, column: Column, point: int) -> rule.Drift | None:
 
     Systems start empty, so values that change too slowly to show a direction are taken to rise.
     """
-    here = [found for found in sweep._unsettled if found.point == point]
+    here = [found for found in sweep.data.unsettled if found.point == point]
     own = [rule.Drift(found.name, found.direction or 1) for found in here if found.name == column.metric]
     return own[0] if own else rule.Drift(here[0].name, 0) if here else None
 

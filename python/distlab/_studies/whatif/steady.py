@@ -13,8 +13,8 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget
+from distlab._diagnostics.settling import model_warnings
 from distlab._engine.progress import Progress
-from distlab._engine.settling import model_warnings
 from distlab._engine.sweep import run_blocks
 from distlab._inputs import params
 from distlab._outputs import account
@@ -43,31 +43,31 @@ def examine(sweep: Sweep, threads: int | None, token: object = None, budget: obj
     """Add such points to those that the sweep has found. A point with faults is about a transient."""
     if sweep.model.exact or sweep.model.written:
         return
-    known, found = {one.point for one in sweep._unsettled}, list(sweep._unsettled)
+    known, found = {one.point for one in sweep.data.unsettled}, list(sweep.data.unsettled)
     name = "latency" if "latency" in sweep.model.metrics else "the system"
     probes: dict[int, Probe] = {}
     for k in (k for k in range(sweep.points) if k not in known and not _has_faults(sweep, k)):
-        row = sweep._rows[k : k + 1]
+        row = sweep.data.rows[k : k + 1]
         said = model_warnings(sweep, row)
         if said and model_warnings(sweep, _longer(sweep, row, FAR_LONGER)) == []:
             found.append(Unsettled(k, name, 1, said[0], explained=True))
         elif probe := _probe(sweep, k):
             probes[k] = probe
     found += _measured(sweep, probes, threads, token, budget) if probes else []
-    sweep._unsettled = sorted(found, key=lambda one: one.point)
+    sweep.data.unsettled = sorted(found, key=lambda one: one.point)
 
 
 def _has_faults(sweep: Sweep, point: int) -> bool:
     model = sweep.model
     if "faults" not in model.fields or model.field("faults").type != "table":
         return False
-    rows = params.decode(model, model.field("faults"), sweep._rows[point], sweep._pool)
+    rows = params.decode(model, model.field("faults"), sweep.data.rows[point], sweep.data.pool)
     return rows is not None and len(rows) > 0
 
 
 def _probe(sweep: Sweep, point: int) -> Probe | None:
     """What to run if the point has too few values or runs for the test."""
-    runs, row = sweep._metrics[point], sweep._rows[point : point + 1]
+    runs, row = sweep.data.metrics[point], sweep.data.rows[point : point + 1]
     counts = [runs[one.name]["count"].mean() for one in sweep.model.metrics if one.type == "histogram"]
     values = float(max(counts, default=0))
     if VALUES_LEAST <= values < _core.SETTLING_VALUES and judged.length(sweep.model, row[0]):
@@ -88,12 +88,12 @@ def _measured(
 ) -> list[Unsettled]:
     """Test some points with runs that serve only this purpose and add no remark."""
     points, reps = list(probes), PROBE_RUNS
-    keys = _core.row_keys(int(sweep._keys.flat[0]), len(points), reps, True).reshape(len(points), reps)
-    rows = np.concatenate([probe.row for probe in probes.values()], dtype=sweep._rows.dtype)
+    keys = _core.row_keys(int(sweep.data.keys.flat[0]), len(points), reps, True).reshape(len(points), reps)
+    rows = np.concatenate([probe.row for probe in probes.values()], dtype=sweep.data.rows.dtype)
     job = Job(
         sweep.model,
         rows,
-        sweep._pool,
+        sweep.data.pool,
         keys,
         {},
         check_budget(budget),

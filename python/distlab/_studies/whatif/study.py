@@ -20,8 +20,8 @@ from distlab._base.aliases import Array, Axes, FilePath, JsonObject
 from distlab._base.checks import need, notices_of, short, unknown, warn
 from distlab._base.files import check_ending, write_text
 from distlab._base.intervals import EXTREMES
+from distlab._diagnostics.unused import standing
 from distlab._engine.sweep import sweep
-from distlab._engine.unused import standing
 from distlab._inputs import system
 from distlab._inputs.design import axis
 from distlab._inputs.table import is_fault

@@ -190,4 +190,4 @@ def test_equal_amplifications_weigh_the_same_in_any_order_of_the_rows():
         for order in (("web", "a", "b"), ("web", "b", "a"))
     )
     assert one.amplification == 2
-    assert one._metrics["amplification"].tolist() == other._metrics["amplification"].tolist()
+    assert one.data.metrics["amplification"].tolist() == other.data.metrics["amplification"].tolist()

@@ -9,6 +9,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
+from distlab._base.checks import warn
 from distlab._base.notices import Kind, Notice, does_not_apply
 from distlab._inputs import dotted
 from distlab._inputs.model import Model
@@ -132,3 +133,16 @@ def _of_point(model: Model, point: Array, pool: Sequence[Array]) -> list[Notice]
         return of_rows(model, point, pool)
     except (TypeError, ValueError, KeyError):  # its run reports the error
         return []
+
+
+def check_warnings(model, rows, pool, dims=(), quiet=()):
+    """Issue the model's warnings about its parameters: one about its guarantees, and one about all else.
+
+    quiet: settings of components that may have no effect. Returns the others of which it says so.
+    """
+    every = of_sweep(model, rows, pool, quiet)
+    voided = [notice for notice in every if notice.kind == "guarantee"]
+    others = [notice for notice in every if notice.kind != "guarantee"]
+    for said in filter(None, (others, voided)):
+        warn(*(summed_up(grouped(said, model, rows, pool)) if dims else said))
+    return [notice.names[0] for notice in others if notice.kind == "unused"] if model.components else []

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab import _core
-from distlab._base import notices
 from distlab._base.checks import warn
 from distlab._base.notices import Notice, does_not_apply
 from distlab._inputs import dotted
@@ -24,8 +23,8 @@ if TYPE_CHECKING:
     from distlab._base.aliases import Array
     from distlab._inputs.design import Plan
     from distlab._inputs.model import Model
-    from distlab._outputs.layout import Stored
     from distlab._outputs.results import Sweep
+    from distlab._outputs.rows import Rows
 
     Point = tuple[Model, Array, Sequence[Array]]  # a model, rows of parameters, and their pool
     Fixed = Callable[[str], Collection[str]]  # takes the name of the model
@@ -112,7 +111,7 @@ class Unused:
         if not plan.model.written:
             self._warn_about_cells()
         if plan.model._policies:
-            from distlab._engine.unused_policies import warn_about
+            from distlab._diagnostics.unused_policies import warn_about
 
             self.named.update(warn_about(plan, self.named))
 
@@ -120,7 +119,7 @@ class Unused:
         """Name the cells of tables whose mechanism is switched off in their row."""
         model = self.plan.model
         if model.components:
-            from distlab._engine.components import service_cells
+            from distlab._diagnostics.components import service_cells
 
             found = service_cells(model, self.plan.rows, self.plan.pool)
             self.named.update(found, (f"{name}{dotted.MEAN}" for name in found))
@@ -129,7 +128,7 @@ class Unused:
         for name in dotted.parameters(model, settings):  # the name of an axis can be any other word
             table = model.field(name)
             if table.type == "table" and any(c.name in model._conditional for c in table.table.columns):
-                from distlab._engine.unused_cells import conditions
+                from distlab._diagnostics.unused_cells import conditions
 
                 found = {k: why for k, why in conditions(self.plan, table).items() if k not in self.named}
                 self.named.update(found)
@@ -142,7 +141,7 @@ class Unused:
         if not self.plan.model.written:
             self._warn_about_system(metrics)
 
-    def of_account(self, result: Stored, shape: Sequence[int] = (1, 1)) -> None:
+    def of_account(self, result: Rows, shape: Sequence[int] = (1, 1)) -> None:
         """Warn of what the runs have reported, unless a setting that took no part is named already."""
         warned = warn_of_account(result, shape, lambda name: name in self.named or self._is_fixed(name))
         for name in warned:
@@ -154,7 +153,7 @@ class Unused:
     def _warn_about_system(self, metrics: np.ndarray) -> None:
         """Name the settings of a system that none of its rows uses."""
         if self.plan.model.components:
-            from distlab._engine.unused_system import BY_RESULT, conditions
+            from distlab._diagnostics.unused_system import BY_RESULT, conditions
 
             found = conditions(self.plan, self.all_kept, metrics)
             if BY_RESULT in found:
@@ -165,7 +164,7 @@ class Unused:
 
     def of_axes(self, sweep: Sweep) -> None:
         """Warn about each axis along which all results are equal, unless a warning has named the reason."""
-        if sweep._failed or sweep.model.written or not (sweep.crn or sweep.model.exact):
+        if sweep.data.failures or sweep.model.written or not (sweep.crn or sweep.model.exact):
             return
         results = "all metrics and kept tables" if self.kept else "all metrics"
         for k, dim in enumerate(sweep.dims):
@@ -185,12 +184,11 @@ class Unused:
 
 
 def warn_of_account(
-    result: Stored, shape: Sequence[int] = (1, 1), is_quiet: Callable[[str], bool] = lambda _name: False
+    result: Rows, shape: Sequence[int] = (1, 1), is_quiet: Callable[[str], bool] = lambda _name: False
 ) -> list[str]:
     """Issue the warnings in the account of a result, and return the settings that took no part."""
-    found = account.notices(result._account, result.model.name, shape)
+    found = account.notices(result.data.account, result.model.name, shape)
     found = [notice for notice in found if notice.kind != "unreached" or not is_quiet(notice.names[0])]
-    result._warned = [notices.text((notice,)) for notice in found]
     for notice in found:
         warn(notice)
     return [notice.names[0] for notice in found if notice.kind == "unreached"]
@@ -283,20 +281,22 @@ def _is_flat(sweep: Sweep, axis: int) -> bool:
     """
     if sweep.model.components and (np.diff(sweep.fingerprints, axis=axis) != 0).any():
         return False  # the metrics of a component may differ
-    metrics = sweep._metrics.reshape(*sweep.shape, sweep.reps)
+    metrics = sweep.data.metrics.reshape(*sweep.shape, sweep.reps)
     sample = np.linspace(0, metrics.size - 1, min(metrics.size, SAMPLE)).astype(int)
     places = np.unravel_index(sample, metrics.shape)
     firsts = (*places[:axis], np.zeros_like(places[axis]), *places[axis + 1 :])
-    here, first = (_core.columns(sweep.model.name, metrics[at], sweep._buckets) for at in (places, firsts))
+    here, first = (
+        _core.columns(sweep.model.name, metrics[at], sweep.data.buckets) for at in (places, firsts)
+    )
     if here.tobytes() != first.tobytes():
         return False
-    counted = (values.reshape(metrics.shape) for values in sweep._counts.values())
+    counted = (values.reshape(metrics.shape) for values in sweep.data.counts.values())
     if any((np.fmax.reduce(values, axis) > np.fmin.reduce(values, axis)).any() for values in counted):
         return False
     before = math.prod(sweep.shape[:axis])
-    series = (values for one in sweep._flat_series.values() for name, values in one.items() if name != "time")
+    series = (values for one in sweep.data.series.values() for name, values in one.items() if name != "time")
     return all(
-        _repeats(array.reshape(before, sweep.shape[axis], -1)) for array in (sweep._metrics, *series)
+        _repeats(array.reshape(before, sweep.shape[axis], -1)) for array in (sweep.data.metrics, *series)
     ) and all(_table_repeats(table, sweep, axis) for table in sweep.tables.values())
 
 

@@ -1,0 +1,68 @@
+"""All warnings of a run or a sweep, in the order in which they are given."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import TYPE_CHECKING
+
+from distlab._base import notices
+from distlab._base.checks import warn
+from distlab._diagnostics.settings import check_warnings
+from distlab._diagnostics.unused import Unused
+from distlab._outputs import unsettled
+from distlab._outputs.results import Sweep
+
+if TYPE_CHECKING:
+    from distlab._diagnostics.unused import Fixed
+    from distlab._inputs.design import Plan
+    from distlab._outputs.data import ResultData
+    from distlab._outputs.run import Run
+
+
+class Diagnosis:
+    """Warns about the settings of a plan when it is made, before the runs, and later about their result.
+
+    Use it within `notices.recording`. `kept` are the names of the kept tables, or None if they are not known.
+    `fixed` finds the settings of a preset, which may have no effect. A point whose parameters are invalid is
+    an error, unless `mask` is set.
+    """
+
+    def __init__(
+        self, plan: Plan, kept: Collection[str] | None = None, fixed: Fixed | None = None, mask: bool = False
+    ) -> None:
+        self._plan = plan
+        without_effect = []
+        if not plan.model.written and not mask:
+            model = plan.model.for_rows(plan.rows)
+            without_effect = check_warnings(model, plan.rows.reshape(-1), plan.pool, plan.dims, plan.brought)
+        self._unused = Unused(plan, kept, fixed)
+        self._unused.named.update(without_effect)
+
+    def finish(self, result: Run | Sweep) -> None:
+        """Warn about what the runs have shown, and store all warnings of the call in the result."""
+        if not result.unrecorded:  # an older checkpoint can lack the metric that a condition tests
+            self._unused.after(result.data.metrics)
+            if self._plan.presets:
+                from distlab._diagnostics.left_out import warn_about
+
+                warn_about(self._plan, result)
+        self._unused.of_account(result, result.data.keys.shape)
+        if isinstance(result, Sweep):
+            self._unused.of_axes(result)
+        result.data.warnings = notices.recorded()
+        if result.data.unsettled:
+            _warn_of_unsettled(result.data)
+            result.data.warnings = notices.recorded()
+
+
+def _warn_of_unsettled(data: ResultData) -> None:
+    """Record the points that have not settled. Warn only of those about which the model has not warned."""
+    explained = [concerned for code, concerned in data.warned_points().items() if code in notices.OF_MODEL]
+    unexplained = []
+    for notice in unsettled.make_notices(data):
+        (point,) = notice.points or (0,)
+        if any(concerned[point] for concerned in explained):
+            notices.record([notice])
+        else:
+            unexplained.append(notice)
+    warn(*unexplained)

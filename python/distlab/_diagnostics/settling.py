@@ -1,0 +1,19 @@
+"""The warning about points of a sweep that have not settled; see <distlab/settling.h>."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from distlab._base.aliases import Array
+from distlab._diagnostics.settings import of_rows
+
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
+
+
+def model_warnings(sweep: Sweep, row: Array) -> list[str] | None:
+    """What the model says about a row; None if it refuses it."""
+    try:
+        return [one.sentence for one in of_rows(sweep.model, row, sweep.data.pool) if one.kind == "model"]
+    except (TypeError, ValueError, KeyError):
+        return None

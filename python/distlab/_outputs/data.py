@@ -1,0 +1,152 @@
+"""The record behind every run and sweep. Other packages read a result through it, as ``result.data``."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._base.checks import Named
+from distlab._outputs.block import has_own_policy
+
+if TYPE_CHECKING:
+    from distlab._base.notices import Code, Notice
+    from distlab._inputs.model import Model
+    from distlab._outputs.account import Entry, Unsettled
+    from distlab._outputs.layout import Origin
+
+FailedRow = tuple[int, int, str, str]  # point, repetition, code and text of the error
+
+
+@dataclass(kw_only=True, eq=False, repr=False)
+class ResultData:
+    """Rows as the core takes and returns them, with their failures, origin and warnings.
+
+    Points are a flat list, without the dimensions of a grid. A run has one point and one repetition.
+    """
+
+    # What was run.
+    model: Model
+    rows: Array  # the parameters of each point
+    pool: Sequence[Array]  # the tables and texts to which the parameters refer
+    keys: Array  # (points, reps): the keys of the random numbers
+    seed: int
+    mutant: str | None = None  # the planted bug
+    budget: Mapping[str, int] | None = None  # None if it is not known
+
+    # What came out.
+    metrics: Array  # (points, reps)
+    buckets: Array  # the cells of the histograms among the metrics
+    fingerprints: Array  # (points, reps); 0 for a run without events
+    tables: dict[str, Array] = field(default_factory=dict)
+    cells: Mapping[str, Array] | None = None  # of the histograms in `tables`; files do not hold them
+    series: dict[str, dict[str, Array]] = field(default_factory=dict)  # of a sweep: (points, reps, times)
+    counts: Mapping[str, Array] = field(default_factory=dict)  # by the user's policies; see `counts`
+
+    # What a reader must know.
+    failures: Sequence[FailedRow] = ()
+    warnings: tuple[Notice, ...] = ()
+    unsettled: Sequence[Unsettled] = ()  # the measurements behind the warnings of that code
+    account: Sequence[Entry] = ()  # what the runs have reported; files and pickles do not hold it
+    origin: Origin | None = None  # of rows that another version stored
+
+    def __post_init__(self) -> None:
+        """Let the model know its components and counters, and the tables their other names."""
+        self.model = self.model.for_rows(self.rows, self.pool)
+        if self.counts:
+            from distlab._outputs.counts import described
+
+            self.model = described(self.model, self.counts)
+        self.tables = Named("kept table", self.tables, self.model._roles)
+
+    @classmethod
+    def without_runs(
+        cls, model: Model, rows: Array, pool: Sequence[Array], seed: int, mutant: str | None = None
+    ) -> ResultData:
+        """Return the record of these points before their first repetition."""
+        shape = (len(rows), 0)
+        return cls(
+            model=model,
+            rows=rows,
+            pool=pool,
+            keys=np.zeros(shape, np.uint64),
+            seed=seed,
+            mutant=mutant,
+            metrics=np.zeros(shape, model.metrics_dtype),
+            buckets=np.zeros(0, np.uint64),
+            fingerprints=np.zeros(shape, np.uint64),
+        )
+
+    def select_run(self, point: int, rep: int) -> ResultData:
+        """Return the parameters and metrics of one row, without kept outputs, counters and warnings."""
+        here = np.s_[point : point + 1, rep : rep + 1]
+        return ResultData(
+            model=self.model,
+            rows=self.rows[point : point + 1],
+            pool=self.pool,
+            keys=self.keys[here],
+            seed=self.seed,
+            metrics=self.metrics[here],
+            buckets=self.buckets,
+            fingerprints=self.fingerprints[here],
+        )
+
+    @property
+    def row(self) -> Array:
+        """The parameters of the only point, in the shape ()."""
+        return self.rows.reshape(())
+
+    @property
+    def key(self) -> int:
+        """The key of the first run."""
+        return int(self.keys[0, 0])
+
+    @property
+    def is_failed(self) -> Array:
+        """Whether each row has failed, in the shape (points, reps)."""
+        is_failed = np.zeros(self.metrics.shape, bool)
+        for point, rep, _, _ in self.failures:
+            is_failed[point, rep] = True
+        return is_failed
+
+    @property
+    def good_runs(self) -> Array:
+        """The number of rows at each point that did not fail."""
+        return np.asarray(np.count_nonzero(~self.is_failed, axis=1))
+
+    def warned_points(self) -> dict[Code, Array]:
+        """Return, for each code among the warnings, whether it concerns each point."""
+        concerned: dict[Code, Array] = {}
+        for notice in self.warnings:
+            if notice.code not in concerned:
+                concerned[notice.code] = np.zeros(len(self.rows), bool)
+            concerned[notice.code][list(notice.points) or slice(None)] = True
+        return concerned
+
+    def warnings_of_part(self, points: Sequence[int]) -> tuple[Notice, ...]:
+        """Return the warnings of a result that consists of these points, in this order."""
+        places: dict[int, list[int]] = {}
+        for place, point in enumerate(points if self.warnings else ()):
+            places.setdefault(point, []).append(place)
+        kept = []
+        for notice in self.warnings:
+            new_points = sorted(place for point in notice.points for place in places.get(point, ()))
+            if new_points or not notice.points:
+                kept.append(notice._replace(points=tuple(new_points) if len(points) > 1 else ()))
+        return tuple(kept)
+
+    @property
+    def has_own_policy(self) -> bool:
+        """Whether a policy of the user takes part. If not, the module `own_policies` need not be imported."""
+        return has_own_policy(self.pool)
+
+    def explain_missing_policy(self) -> str:
+        """Say why the runs cannot be repeated if the class of a policy is missing; otherwise return ""."""
+        if not self.has_own_policy:
+            return ""
+        from distlab._outputs.own_policies import missing
+
+        return missing(self.model, self.rows, self.pool)

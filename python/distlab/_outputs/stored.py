@@ -1,0 +1,70 @@
+"""What runs, sweeps, enumerations and comparisons share: a model, an origin, warnings and remarks."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from distlab import _core
+from distlab._base import notices
+from distlab._outputs.layout import Origin, numbers
+
+if TYPE_CHECKING:
+    from distlab._inputs.model import Model
+
+
+class Stored:
+    """A result that can come from a file or a pickle of another version."""
+
+    if TYPE_CHECKING:
+
+        @property
+        def model(self) -> Model: ...
+        @property
+        def origin(self) -> Origin | None: ...
+        @property
+        def warnings(self) -> tuple[notices.Notice, ...]: ...
+
+    @property
+    def _made_by(self) -> dict[str, str]:
+        """The entry of the provenance that names the version which computed this result."""
+        return {"distlab": self.origin.version if self.origin else _core.VERSION}
+
+    @property
+    def unrecorded(self) -> tuple[str, ...]:
+        """Columns that the version which saved this result did not have. Their values are NaN."""
+        return self.origin.unrecorded if self.origin else ()
+
+    @property
+    def remarks(self) -> list[str]:
+        """The warnings as sentences, and differences to this version if another one saved the result."""
+        sentences = [notices.text([notice]) for notice in notices.summarise(self.warnings)]
+        return sentences + (self.origin.remarks() if self.origin else [])
+
+    @property
+    def main_column(self) -> str:
+        """The column shown first: the model's, or else the first one that was recorded and has a value."""
+        every = (self.model.main_column, *(row.name for row in self.model.columns if not row.choices))
+        known = [name for name in every if name not in self.unrecorded] or every[:1]
+        return next((name for name in known if self._has_values(name)), known[0])
+
+    def _ipython_key_completions_(self) -> list[str]:
+        """The columns, for a shell that does not have the completions of `_find.completion`."""
+        return self.model.columns.names
+
+    def _has_values(self, name: str) -> bool:
+        """Whether a column is more than NaN."""
+        array = getattr(self, "array", None)
+        return array is None or not np.isnan(np.asarray(array[name], float)).all()
+
+    def _columns_of(self, metrics: np.ndarray, buckets: np.ndarray) -> np.ndarray:
+        """All columns of these metrics; columns that were not recorded are NaN."""
+        out = _core.columns(self.model.name, metrics, buckets)
+        for name in self.unrecorded:
+            out[name] = np.nan
+        return out
+
+    def __getstate__(self) -> dict[str, Any]:
+        """The state for a pickle: all attributes, and the names behind the numbers of choices."""
+        return vars(self) | {"stored": {"version": _core.VERSION, "names": numbers(self.model)}}
