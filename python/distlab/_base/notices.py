@@ -50,7 +50,7 @@ class Notice(NamedTuple):
     code: Code
     sentence: str
     names: tuple[str, ...] = ()  # the parameters, cells, services or metrics concerned
-    rows: tuple[int, ...] = ()  # of the table names[0]
+    rows: tuple[int, ...] = ()  # of the table names[0], or of the list of what a preset leaves out
     source: str = ""  # who says it, usually a model
     points: tuple[int, ...] = ()  # for which this sentence holds, ascending; empty: the whole result
 
@@ -69,7 +69,7 @@ def group_by_subject(notices: Iterable[Notice]) -> list[list[Notice]]:
     """Group the notices that say the same of different points. Each group begins with its first point."""
     groups: dict[object, list[Notice]] = {}
     for notice in dict.fromkeys(notices):
-        key = (notice.code, notice.names, notice.source) if notice.points else notice
+        key = (notice.code, notice.names, notice.rows, notice.source) if notice.points else notice
         groups.setdefault(key, []).append(notice)
     return [sorted(group, key=lambda notice: notice.points[:1]) for group in groups.values()]
 

@@ -7,14 +7,14 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, get_args
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base.checks import warn
 from distlab._base.late import public
-from distlab._base.notices import Kind, Notice, collected
+from distlab._base.notices import Notice
 from distlab._inputs import cells, dotted, params, phrase, setup
 from distlab._outputs.results import Sweep
 
@@ -131,16 +131,19 @@ def _touched(origin: OfPreset, everything: _Points) -> Iterator[Notice]:
         parts = list(_components(everything, origin.service, product.model))
     for name, value in origin.constants().items():
         parts[0] = everything, parts[0][1] & (everything.parameter(name, value.__eq__) > 0)
-    for omission in product.omissions:
+    for number, omission in enumerate(product.omissions):
         when = omission.when
-        if when and any(
-            (when.holds(replace(points, settings=settings)) & where).any()
-            for points, where in parts
-            for settings in _settings(origin, when.settings)
-        ):
+        if when is None:
+            continue
+        is_touched = np.zeros(len(everything.rows), bool)
+        for points, where in parts:
+            for settings in _settings(origin, when.settings):
+                is_touched |= when.holds(replace(points, settings=settings)) & where
+        if is_touched.any():
+            touched = () if is_touched.all() else tuple(np.flatnonzero(is_touched).tolist())
             names = tuple(f"{origin.service}.{name}" if origin.service else name for name in when.names)
             sentence = f'a run touches what is left out: "{omission.text}"'
-            yield Notice("left_out", sentence, names, source=_source(origin))
+            yield Notice("left_out", sentence, names, (number,), _source(origin), touched)
 
 
 class _OneRun:
@@ -151,8 +154,7 @@ class _OneRun:
 
     @cached_property
     def _run(self) -> Any:
-        with collected(*get_args(Kind)):
-            return public("run_setup")(self.text, "1")
+        return public("run_setup")(self.text, "1")
 
     def __getitem__(self, column: str) -> Any:
         return self._run[column]

@@ -57,7 +57,7 @@ def warn_of_copies(call: str, points: Array, first: str) -> None:
             f"{many} given more than once ({first}). A point with the same parameters and seed is a copy, "
             "not new evidence, and counts once"
         )
-        warn(Notice("copies", sentence, rows=tuple(points.tolist()), source=call))
+        warn(Notice("copies", sentence, points=tuple(points.tolist()), source=call))
 
 
 def first_copy(sweeps: Sequence[Sweep], original: Array) -> str:

@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import policy_text, units
+from distlab._base import notices, policy_text, units
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
@@ -50,7 +50,10 @@ def join(*parts: Sweep) -> Sweep:
         raise ValueError("join: give at least one part")
     if len(given) == 1:
         return given[0]
-    return _joined(given)
+    with notices.recording() as of_joining:
+        whole = _joined(given)
+    whole.data.warnings += tuple(of_joining)
+    return whole
 
 
 def _joined(given: tuple[Sweep, ...]) -> Sweep:

@@ -78,7 +78,7 @@ def copies(call: Any, *parts: Any, **more: Any) -> tuple[Any, tuple[int, ...]]:
         result = call(*parts, **more)
     (said,) = caught
     assert isinstance(said.message, dl.DistlabWarning) and said.message.notices[0].kind == "copies"
-    return result, said.message.notices[0].rows
+    return result, said.message.notices[0].points
 
 
 def test_copies_in_a_grid_count_once() -> None:
