@@ -198,9 +198,31 @@ static int gather_trends(job *j, dlab_error *err)
     return DLAB_OK;
 }
 
+/* Give the accounts of all rows common numbers. Put the gathered trends in row order, and note the repetition
+ * of each. This relies on every worker having run its rows in ascending order. */
+static int gather_row_accounts(job *j, dlab_error *err)
+{
+    dlab_sweep *s = j->sweep;
+    dlab_row_accounts *accounts = s->row_accounts;
+    if (dlab_rows_reserve(&accounts->trend_reps, s->trends.count, &accounts->parts.memory, err))
+        return err->code;
+    for (size_t row = 0; row < s->row_count; row++) {
+        worker *w = &j->workers[j->owner[row]];
+        dlab_row_account *kept = &accounts->of_rows.rows[row];
+        if (dlab_account_parts_move(&w->account_parts, &accounts->parts, kept, err)) return err->code;
+        for (uint32_t k = 0; k < kept->trend_count; k++) {
+            const size_t place = accounts->trend_reps.count++;
+            DLAB_ROWS_OF(dlab_trend, s->trends)[place] = w->trends.runs.rows[w->trends_gathered++];
+            accounts->trend_reps.rows[place] = (uint32_t)(row % s->reps);
+        }
+    }
+    return DLAB_OK;
+}
+
 int dlab_job_gather(job *j, dlab_error *err)
 {
     if (gather_cells(j, err) || gather_account(j, err) || gather_trends(j, err)) return err->code;
+    if (j->sweep->row_accounts != NULL && gather_row_accounts(j, err)) return err->code;
     for (int t = 0; t < j->n_tables; t++)
         if ((j->sweep->wanted >> t & 1u) != 0 && gather_table(j, t, err)) return err->code;
     return DLAB_OK;

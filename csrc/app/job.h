@@ -3,7 +3,7 @@
 #ifndef DISTLAB_JOB_H
 #define DISTLAB_JOB_H
 #include "app/app.h"
-#include "engine/frame/account.h"
+#include "app/row_accounts.h"
 #include "engine/frame/trends.h"
 
 /* The padding between data that different threads write, so that they share neither a cache line nor an
@@ -28,8 +28,10 @@ typedef struct worker {
     dlab_memory ready_memory; /* counts the memory of `ready` */
     dlab_ready ready;
     uint64_t since_poll;
-    dlab_account of_row, account; /* of the current row; of all that have succeeded */
+    dlab_account of_row, account;     /* of the current row; of all that have succeeded */
+    dlab_account_parts account_parts; /* of its rows, if the sweep has row_accounts */
     dlab_trends trends;
+    size_t trends_gathered;
     char apart[DLAB_APART]; /* from the next worker */
 } worker;
 

@@ -302,7 +302,10 @@ int dlab_study_run(dlab_study *s)
     s->sweep.pool = dlab_tables_pool(&s->tables);
     s->sweep.metrics = p->metrics_rows.rows;
     s->sweep.measure_settling = s->reps >= DLAB_SETTLING_RUNS;
-    if (dlab_sweep_run(&s->sweep, &s->err)) return s->err.code;
+    s->sweep.row_accounts = &p->accounts;
+    const int code = dlab_sweep_run(&s->sweep, &s->err);
+    s->sweep.row_accounts = NULL; /* the user may run a copy of the sweep */
+    if (code != DLAB_OK) return code;
     p->unsettled.row_size = sizeof(dlab_unsettled);
     return dlab_settling_judge(DLAB_ROWS_OF(dlab_trend, s->sweep.trends), s->sweep.trends.count,
                                &p->unsettled, &p->memory, &s->err);
@@ -320,6 +323,7 @@ void dlab_study_close(dlab_study *s)
     dlab_buffer_free(&p->keys, &p->memory);
     dlab_buffer_free(&p->metrics_rows, &p->memory);
     dlab_buffer_free(&p->unsettled, &p->memory);
+    dlab_row_accounts_free(&p->accounts);
     dlab_memory memory = { .used = sizeof *p };
     dlab_memory_free(&memory, p, sizeof *p);
     s->plan = NULL;

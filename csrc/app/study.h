@@ -5,6 +5,7 @@
 #include <distlab/study.h>
 
 #include "app/app.h"
+#include "app/row_accounts.h"
 #include "engine/frame/policy.h"
 #include "engine/frame/warning.h"
 
@@ -25,6 +26,7 @@ struct dlab_study_plan {
     const uint64_t *key; /* of every run, to repeat one that does not follow from the seed; or NULL */
     dlab_buffer points, keys, metrics_rows; /* filled by the run */
     dlab_buffer unsettled;                  /* dlab_unsettled, by point */
+    dlab_row_accounts accounts;             /* what each run has reported */
     dlab_layout params, metrics;            /* last, because they are large and are not zeroed */
 };
 typedef struct dlab_study_plan dlab_study_plan;

@@ -203,16 +203,19 @@ const char *dlab_study_why_no_theory(dlab_study *s, size_t point, const char *co
     return why;
 }
 
-static void warn_from_account(const dlab_study *s, size_t point, dlab_warnings *to)
+static void warn_from_account(dlab_study *s, size_t point, dlab_warnings *to)
 {
-    for (size_t k = 0; k < s->sweep.account.count; k++) {
-        const dlab_account_entry *e = DLAB_ROWS_OF(const dlab_account_entry, s->sweep.account) + k;
-        if (e->point != point || !dlab_account_warns(e)) continue;
+    dlab_buffer entries = { .row_size = sizeof(dlab_account_entry) };
+    dlab_memory memory = { 0 };
+    (void)dlab_row_accounts_warnings(&s->plan->accounts, &s->sweep, point, &entries, &memory, &s->err);
+    for (size_t k = 0; k < entries.count; k++) {
+        const dlab_account_entry *e = DLAB_ROWS_OF(const dlab_account_entry, entries) + k;
         if (e->count <= 1) dlab_warn(to, "%s", e->text);
         else
             dlab_warn(to, "%s (%llu times%s)", e->text, (unsigned long long)e->count,
                       s->sweep.row_count > 1 ? " in one run" : "");
     }
+    dlab_buffer_free(&entries, &memory);
 }
 
 static void warn_of_settling(const dlab_study *s, size_t point, dlab_warnings *to)

@@ -129,6 +129,10 @@ static int open_histograms(job *j, dlab_ctx *ctx, char *metrics)
 static int keep_account(const job *j, worker *w, size_t row)
 {
     if (w->of_row.entries.count == 0) return DLAB_OK;
+    dlab_row_accounts *accounts = j->sweep->row_accounts;
+    if (accounts != NULL &&
+        dlab_account_parts_add(&w->account_parts, &w->of_row, &accounts->of_rows.rows[row], &w->ctx.err))
+        return w->ctx.err.code;
     dlab_account_place(&w->of_row, row / j->sweep->reps, row % j->sweep->reps);
     return dlab_account_merge(&w->account, &w->of_row, &w->ctx.err);
 }
@@ -186,6 +190,11 @@ int dlab_job_row(job *j, worker *w, size_t row)
     w->of_row.disturbed = false;
     const int code = run_row(j, w, row);
     if (code != DLAB_OK || w->of_row.disturbed) w->trends.runs.count = trends;
+    if (j->sweep->row_accounts != NULL) {
+        dlab_row_account *kept = &j->sweep->row_accounts->of_rows.rows[row];
+        if (code == DLAB_OK) kept->trend_count = (uint32_t)(w->trends.runs.count - trends);
+        else *kept = (dlab_row_account){ .outline = 0 };
+    }
     return code;
 }
 
@@ -328,6 +337,7 @@ void dlab_job_close(job *j)
         dlab_ready_close(&w->ready);
         dlab_account_free(&w->of_row);
         dlab_account_free(&w->account);
+        dlab_account_parts_free(&w->account_parts);
         dlab_trends_free(&w->trends);
     }
     if (j->workers != NULL) dlab_memory_free(memory, j->workers, j->n_workers * sizeof(worker));
@@ -387,6 +397,9 @@ int dlab_job_open(job *j, dlab_sweep *s, dlab_error *err)
         s->outputs[t].offsets[0] = 0;
     }
     if (rows == 0) return DLAB_OK;
+    dlab_row_accounts *accounts = s->row_accounts;
+    if (accounts != NULL && dlab_rows_extend(&accounts->of_rows, rows, &accounts->parts.memory, err))
+        return err->code;
     if (j->n_workers > 1 && j->n_histograms > 0 &&
         (j->cells_at = dlab_memory_realloc(&s->memory, NULL, 0, (rows + 1) * sizeof *j->cells_at, err)) ==
             NULL)

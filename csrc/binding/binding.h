@@ -96,8 +96,11 @@ int dlab_py_append(PyObject *list, PyObject *item);
 /* A Python list of those names in a NULL-terminated array whose bit in `mask` is set. */
 PyObject *dlab_py_names(const char *const *names, uint32_t mask);
 
-/* estimator.c: (the trends of a sweep as uint64 words, [(number, name)]). */
+/* estimator.c: (the trends of a sweep as uint64 words, their repetitions, [(number, name)]). */
 PyObject *dlab_py_trends(const dlab_sweep *sweep);
+
+/* row_accounts.c: (rows as uint32 words, statements, outlines, details), or None if no row has an entry. */
+PyObject *dlab_py_row_accounts(const dlab_sweep *sweep);
 
 /* models.c */
 dlab_py_model_info *dlab_py_model_info_of(dlab_py_state *state, const char *name);

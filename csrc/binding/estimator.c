@@ -3,6 +3,7 @@
 
 #include <distlab/estimator.h>
 
+#include "app/row_accounts.h"
 #include "engine/containers/rows.h"
 
 static PyObject *five_numbers(dlab_interval v)
@@ -70,7 +71,8 @@ PyObject *dlab_py_trends(const dlab_sweep *sweep)
     for (size_t i = 0; names != NULL && i < sweep->trend_names.count; i++)
         if (dlab_py_append(names, Py_BuildValue("(IN)", named[i].name, dlab_py_text(named[i].text))) < 0)
             Py_CLEAR(names);
-    return Py_BuildValue("(NN)", dlab_py_numbers(NPY_UINT64, sweep->trends.rows, words), names);
+    PyObject *reps = dlab_py_numbers(NPY_UINT32, sweep->row_accounts->trend_reps.rows, sweep->trends.count);
+    return Py_BuildValue("(NNN)", dlab_py_numbers(NPY_UINT64, sweep->trends.rows, words), reps, names);
 }
 
 static PyObject *describe_unsettled(const dlab_unsettled *u, PyObject *names)

@@ -9,6 +9,7 @@
 #include "binding/node.h"
 #include "binding/policy.h"
 #include "binding/scene.h"
+#include "app/row_accounts.h"
 #include "engine/containers/rows.h"
 
 static const char *const OWNED = "distlab._core.owned";
@@ -142,6 +143,7 @@ typedef struct sweep_call {
     dlab_py_gil gil;
     dlab_py_chooser chooser;
     dlab_sweep sweep;
+    dlab_row_accounts accounts;
     dlab_host host;
     dlab_py_host *nodes; /* borrowed; NULL: the model has no nodes in Python */
 } sweep_call;
@@ -263,10 +265,11 @@ static PyObject *sweep_result(sweep_call *call)
     if (outputs != NULL) cells = cells_of(&call->sweep, call->info, u64);
     if (cells != NULL) failures = failures_of(&call->sweep);
     if (failures != NULL)
-        result = Py_BuildValue("{s:O,s:O,s:O,s:O,s:O,s:O,s:N,s:N}", "metrics", call->metrics, "fingerprints",
-                               call->fingerprints, "buckets", buckets, "outputs", outputs, "cells", cells,
-                               "failures", failures, "account", dlab_py_account(&call->sweep.account),
-                               "trends", dlab_py_trends(&call->sweep));
+        result = Py_BuildValue("{s:O,s:O,s:O,s:O,s:O,s:O,s:N,s:N,s:N}", "metrics", call->metrics,
+                               "fingerprints", call->fingerprints, "buckets", buckets, "outputs", outputs,
+                               "cells", cells, "failures", failures, "account",
+                               dlab_py_account(&call->sweep.account), "row_accounts",
+                               dlab_py_row_accounts(&call->sweep), "trends", dlab_py_trends(&call->sweep));
     if (result != NULL && dlab_py_chooser_result(&call->chooser, &call->sweep, result) < 0) Py_CLEAR(result);
     if (result != NULL && dlab_py_scene_result(call->state, call->sweep.scene, result) < 0) Py_CLEAR(result);
     Py_XDECREF((PyObject *)u64);
@@ -282,6 +285,7 @@ static PyObject *sweep_run(sweep_call *call)
     dlab_error err = { 0 };
     call->sweep.model = call->nodes != NULL ? dlab_hosted_model(call->nodes->hosted) : call->info->model;
     call->sweep.squeeze = call->sweep.measure_settling = true;
+    call->sweep.row_accounts = &call->accounts;
     call->sweep.pool = call->pool.pool;
     call->sweep.models = call->pool.models;
     call->sweep.policies = call->policies.list;
@@ -328,6 +332,7 @@ static PyObject *core_sweep(PyObject *module, PyObject *args, PyObject *kwargs)
     if (call->nodes != NULL) call->nodes->busy = false;
     dlab_scene_close(call->sweep.scene);
     dlab_sweep_free(&call->sweep);
+    dlab_row_accounts_free(&call->accounts);
     dlab_py_policies_close(&call->policies);
     dlab_py_pool_close(&call->pool);
     dlab_py_chooser_close(&call->chooser);
@@ -389,7 +394,7 @@ PyMethodDef dlab_py_run_methods[] = {
           "Returns metrics (1-D, metrics_dtype), fingerprints (uint64, one a row; 0: none), buckets "
           "(uint64),\n"
           "outputs {name: (rows, offsets)}, cells {name: uint64} of outputs with histograms,\n"
-          "trends for `unsettled`, failures [(row, code name, text)] and\n"
+          "trends for `unsettled`, row_accounts, failures [(row, code name, text)] and\n"
           "account [(subject, asked, item, count, point, rep, text)].\n"
           "GIL released; signals and progress(done, total) about\n"
           "every 50 ms, and progress once more when all rows are done.") },

@@ -1,5 +1,5 @@
-/* The account of a sweep: what was asked for warns only if it took part in no run, what happened warns once,
- * and neither depends on threads or on rows that fail. */
+/* The account of a sweep: what was asked for warns only if it took part in no run, what happened warns at
+ * each point, and neither depends on threads or on rows that fail. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -92,15 +92,15 @@ static void assert_warnings(const char *settings, const char *xs, const char *ex
 static void a_thing_warns_only_if_it_takes_part_in_no_run(void **state)
 {
     (void)state;
-    assert_warnings("", "0, 2, 1", "row 2 is not below 0|||");
+    assert_warnings("", "0, 2, 1", "row 2 is not below 0|row 2 is not below 2|row 2 is not below 1|");
     assert_warnings("rows=2", "0, 2, 1", "|||");
     assert_warnings("rows=500", "1", "row 1 is not below 1|");
 }
 
-static void counts_add_up_in_a_run_and_the_first_run_is_told(void **state)
+static void counts_add_up_in_a_run_and_every_point_is_told(void **state)
 {
     (void)state;
-    assert_warnings("", "2, 5, 9", "|refused in turn 0 (6 times in one run)||");
+    assert_warnings("", "2, 5, 9", "|refused in turn 0 (6 times in one run)|refused in turn 0 (14 times in one run)|");
 }
 
 static void a_failed_row_says_nothing(void **state)
@@ -147,7 +147,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_thing_warns_only_if_it_takes_part_in_no_run),
-        cmocka_unit_test(counts_add_up_in_a_run_and_the_first_run_is_told),
+        cmocka_unit_test(counts_add_up_in_a_run_and_every_point_is_told),
         cmocka_unit_test(a_failed_row_says_nothing),
         cmocka_unit_test(an_inner_run_has_the_same_account),
         cmocka_unit_test(a_point_gives_all_of_its_warnings),

@@ -175,14 +175,18 @@ static bool comes_first(const dlab_account_entry *x, const dlab_account_entry *y
     return x->rep != y->rep ? x->rep < y->rep : x->point < y->point;
 }
 
+int dlab_account_add(dlab_account *a, const dlab_account_entry *entry, dlab_error *err)
+{
+    dlab_account_entry *kept = entry_like(a, entry, err);
+    if (kept == NULL) return err->code;
+    if (comes_first(entry, kept)) *kept = *entry;
+    return DLAB_OK;
+}
+
 int dlab_account_merge(dlab_account *a, const dlab_account *other, dlab_error *err)
 {
-    for (size_t k = 0; k < other->entries.count; k++) {
-        const dlab_account_entry *next = entry_at(other, k);
-        dlab_account_entry *e = entry_like(a, next, err);
-        if (e == NULL) return err->code;
-        if (comes_first(next, e)) *e = *next;
-    }
+    for (size_t k = 0; k < other->entries.count; k++)
+        if (dlab_account_add(a, entry_at(other, k), err)) return err->code;
     return DLAB_OK;
 }
 
@@ -192,4 +196,11 @@ int dlab_account_list(const dlab_account *a, dlab_buffer *list, dlab_memory *mem
     if (dlab_buffer_push(list, memory, a->entries.rows, a->entries.count, err)) return err->code;
     qsort(list->rows, list->count, list->row_size, by_key);
     return DLAB_OK;
+}
+
+const dlab_account_entry *dlab_account_find_asked(const dlab_buffer *list, const dlab_account_entry *like)
+{
+    dlab_account_entry key = *like;
+    key.asked = true;
+    return list->count > 0 ? bsearch(&key, list->rows, list->count, list->row_size, by_key) : NULL;
 }

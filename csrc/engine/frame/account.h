@@ -49,10 +49,14 @@ void dlab_asked_row_at(dlab_ctx *ctx, const char *table, size_t row, double time
 /* Say which run this is the account of. */
 void dlab_account_place(dlab_account *account, uint64_t point, uint64_t rep);
 
-/* Add the account of other runs. */
+/* Add one entry of other runs, or their whole account. */
+int dlab_account_add(dlab_account *account, const dlab_account_entry *entry, dlab_error *err);
 int dlab_account_merge(dlab_account *account, const dlab_account *other, dlab_error *err);
 
 /* Append the entries to a buffer, ordered by subject and item. */
 int dlab_account_list(const dlab_account *account, dlab_buffer *list, dlab_memory *memory, dlab_error *err);
+
+/* The entry in such a list that was asked for, and has the subject and item of `like`; or NULL. */
+const dlab_account_entry *dlab_account_find_asked(const dlab_buffer *list, const dlab_account_entry *like);
 
 #endif

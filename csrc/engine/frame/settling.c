@@ -34,7 +34,11 @@ static int in_order(const void *one, const void *other)
     const dlab_trend *x = one, *y = other;
     if (x->point != y->point) return x->point < y->point ? -1 : 1;
     if (x->name != y->name) return x->name < y->name ? -1 : 1;
-    return x->early != y->early ? compare(x->early, y->early) : compare(x->late, y->late);
+    if (x->early != y->early) return compare(x->early, y->early);
+    if (x->late != y->late) return compare(x->late, y->late);
+    if (x->deviation != y->deviation) return compare(x->deviation, y->deviation);
+    if (x->allowance != y->allowance) return compare(x->allowance, y->allowance);
+    return compare(x->shortfall, y->shortfall);
 }
 
 /* The number of trends at the start that have one point and name. */

@@ -81,6 +81,7 @@ typedef struct dlab_sweep {
     dlab_buffer trend_names;  /* out: dlab_trend_name rows; a name can be there several times */
     /* in: your own policies that a parameter may name, terminated by NULL; see <distlab/policy.h> */
     const struct dlab_policy_class *const *policies;
+    struct dlab_row_accounts *row_accounts; /* in: keeps the account of each row for a study; NULL: none */
 } dlab_sweep;
 
 /* Run the sweep. If it fails, the result is nonzero, *err is set and the out buffers are empty. */

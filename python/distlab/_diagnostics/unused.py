@@ -14,7 +14,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import warn
-from distlab._base.notices import Notice, does_not_apply
+from distlab._base.notices import Notice, does_not_apply, group_by_subject
 from distlab._inputs import dotted
 from distlab._inputs.params import decode
 from distlab._outputs import account
@@ -189,8 +189,8 @@ def warn_of_account(
     """Issue the warnings in the account of a result, and return the settings that took no part."""
     found = account.notices(result.data.account, result.model.name, shape)
     found = [notice for notice in found if notice.kind != "unreached" or not is_quiet(notice.names[0])]
-    for notice in found:
-        warn(notice)
+    for group in group_by_subject(found):
+        warn(*group)
     return [notice.names[0] for notice in found if notice.kind == "unreached"]
 
 

@@ -23,7 +23,6 @@ from distlab._base import browser, notices
 from distlab._base.checks import nearest, plural, short, warn
 from distlab._engine.stop import Stop, StopMonitor, Stopped
 from distlab._inputs.model import find
-from distlab._outputs import account
 from distlab._outputs import block as _block
 from distlab._outputs.job import Job, named, row_steps
 
@@ -103,8 +102,8 @@ def _run_rows(task, policies):
             _block.resample(model, block, name, grid)
     block.where = task["where"]
     block.failures = [(p0 + p, r0 + r, code, text) for p, r, code, text in block.failures]
-    block.account = account.moved(block.account, p0, r0)
-    block.trends = block.trends.moved(p0)
+    block.account = block.account.moved(p0, r0)
+    block.trends = block.trends.moved(p0, r0)
     return {"block": _block.to_plain(block), "seconds": time.perf_counter() - began}
 
 

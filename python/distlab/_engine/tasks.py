@@ -19,6 +19,7 @@ from distlab._base.aliases import Json
 from distlab._inputs.model import Model
 from distlab._outputs import block as _block
 from distlab._outputs import layout
+from distlab._outputs.account import Account, Trends
 from distlab._outputs.archive import LARGE, LEVEL
 from distlab._outputs.layout import Origin
 
@@ -65,14 +66,15 @@ def _dtype(told: Any) -> np.dtype:
 def pack(block: _block.Block, mark: str) -> tuple[str, bytes]:
     """(head, body) of a block whose structs have the layout with this hash."""
     plain = _block.to_plain(block)
-    arrays = [(name, plain[name]) for name in ("metrics", "fingerprints", "buckets", "trends")]
+    arrays = [(name, plain[name]) for name in ("metrics", "fingerprints", "buckets")]
+    arrays += [(name, plain[name][1]) for name in ("account", "trends")]
     for name, (rows, offsets) in plain["outputs"].items():
         arrays += [(f"rows/{name}", rows), (f"offsets/{name}", offsets)]
     for name, columns in plain["series"].items():
         arrays += [(f"series/{name}/{column}", values) for column, values in columns.items()]
     arrays += [(f"counts/{name}", values) for name, values in plain["counts"].items()]
     head = {"arrays": [[name, list(a.shape)] for name, a in arrays], "failures": plain["failures"]}
-    head |= {name: plain[name] for name in ("account", "trend_names")}
+    head |= {"row_accounts": plain["account"][0], "row_trends": plain["trends"][0]}
     body = b"".join(a.tobytes() for _, a in arrays)
     if len(body) > LARGE:
         return json.dumps(head | {"layout": mark, "plain": True}), body
@@ -118,7 +120,13 @@ class Reader:
         plain["outputs"] = {name: tuple(pair) for name, pair in plain["outputs"].items()}
         plain["series"] = {name: self.origin.series(name, part) for name, part in plain["series"].items()}
         plain["failures"] = [tuple(failure) for failure in told["failures"]]
-        plain["account"], plain["trend_names"] = told.get("account"), told.get("trend_names")
+        if "row_accounts" in told:
+            plain["account"] = told["row_accounts"], plain["account"]
+            plain["trends"] = told["row_trends"], plain["trends"]
+        else:
+            words = plain.get("trends", Trends().words)
+            plain["account"] = Account.from_entries(told.get("account"), where).to_plain()
+            plain["trends"] = Trends.from_block(words, told.get("trend_names", ()), where).to_plain()
         return _block.from_plain(plain)
 
     def _dtype(self, mark: str, kind: str, name: str) -> np.dtype:

@@ -153,7 +153,7 @@ class Runner:
                 runs.append(
                     (run.data.metrics.reshape(()), run.data.buckets, run.fingerprint or 0, dict(run.tables))
                 )
-                accounts.append(account.moved(run.data.account, p0 + p, r0 + r))
+                accounts.append(run.data.account.moved(p0 + p, r0 + r))
             except WRONG as error:
                 if not job.mask:
                     error.row = len(runs)  # type: ignore[attr-defined]
@@ -161,7 +161,7 @@ class Runner:
                 failures.append((p0 + p, r0 + r, CODES.get(type(error), "EINVAL"), str(error)))
                 runs.append((np.zeros((), job.model.metrics_dtype), np.zeros(0, np.uint64), 0, {}))
         block = _joined(job, where, runs, failures)
-        block.account = account.merged(accounts)
+        block.account = account.Account.join(accounts)
         return block
 
     def replay(self, sweep: Sweep, point: int, rep: int, **options: Any) -> ClusterRun:

@@ -1,25 +1,33 @@
 """The account of runs: what was asked for and whether it took part, and what happened that users must know.
 
-The core keeps it for each block of rows (csrc/engine/frame/account.h). An entry describes the first run in
-which its subject counted, by repetition and then by point, so it does not depend on the division into blocks.
+It is kept for each row, in the parts that csrc/app/row_accounts.h describes. So any selection of stored rows
+gives the warnings of a sweep that has run just those rows.
 Beside it stand the trends of their histograms, which tell whether they have settled (<distlab/settling.h>).
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+import itertools
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 import numpy as np
 
 from distlab import _core
-from distlab._base.aliases import Array
-from distlab._base.notices import Kind, Notice
+from distlab._base.aliases import Array, JsonObject
+from distlab._base.notices import Code, Notice
 
 ROW = 0xFFFFFFFF  # the bits of an item that are the row of a table
 SETTLING = "settling"  # the subject of a model that has tested the settling of its inner runs
 _MEASURES = ("early", "late", "deviation", "allowance", "shortfall")
 TREND = np.dtype([("point", "u8"), ("name", "u4"), *((name, "f4") for name in _MEASURES)])  # a dlab_trend
+ACCOUNT_ROW = np.dtype([(name, "u4") for name in ("point", "rep", "outline", "details")])
+
+Rectangle = tuple[int, int, int, int]  # points p0..p1 by repetitions r0..r1, as Block.where
+Places = tuple[Array, Array]  # the points and the repetitions of some rows; they are broadcast together
+_Key = tuple[str, int]  # subject and item
+_StatementFields = tuple[str, bool, int, bool, bool, bool, str]
+_CoreParts = tuple[Array, Sequence[_StatementFields], Sequence[Array], Sequence[str]]
 
 
 class Entry(NamedTuple):
@@ -34,72 +42,346 @@ class Entry(NamedTuple):
     text: str
 
 
-def moved(entries: Iterable[Entry], points: int, reps: int) -> list[Entry]:
-    """The entries of a block that begins at this point and repetition, with their places in the sweep."""
-    return [entry._replace(point=entry.point + points, rep=entry.rep + reps) for entry in entries]
+class Statement(NamedTuple):
+    """An entry without its place, its count and the end of its sentence, as dlab_statement."""
+
+    name: str
+    asked: bool
+    item: int
+    counted: bool  # it took part, or it happened
+    has_count: bool = False  # the next detail is its count
+    has_ending: bool = False  # the next detail ends its sentence, and those that follow
+    beginning: str = ""
+
+    @property
+    def key(self) -> _Key:
+        """What it is about."""
+        return self.name, self.item
 
 
-def merged(accounts: Sequence[Sequence[Entry] | None]) -> list[Entry]:
-    """The account of several blocks. What was asked for may have taken part in a block that has none."""
-    known = [entries for entries in accounts if entries is not None]
-    complete = len(known) == len(accounts)
-    every = [entry for entries in known for entry in entries if complete or not entry.asked]
-    first: dict[tuple[str, bool, int, int], Entry] = {}
-    for entry in sorted(every, key=lambda entry: (not entry.times, entry.rep, entry.point)):
-        first.setdefault((entry.name, entry.asked, entry.item & ROW, entry.item), entry)
-    return [first[key] for key in sorted(first)]
+Outline = tuple[Statement, ...]
+_ANYTHING_TOOK_PART = Statement("", asked=True, item=0, counted=True)  # stands for an unknown account
 
 
-def notices(entries: Sequence[Entry], source: str, shape: Sequence[int] = (1, 1)) -> list[Notice]:
-    """One notice for each subject that is a reason to warn. `shape` is (points, repetitions)."""
-    took_part = {(entry.name, entry.item): entry.times > 0 for entry in entries if entry.asked}
-    by_name: dict[tuple[str, bool], list[Entry]] = {}
-    missed: dict[str, Entry] = {}
-    for entry in entries:
-        if not entry.asked and (entry.name, entry.item) in took_part:
-            if took_part[entry.name, entry.item]:
-                missed.setdefault(entry.name, entry)
-        elif entry.asked == (entry.times == 0):
-            by_name.setdefault((entry.name, entry.asked), []).append(entry)
-    found = [_notice(some, source, *shape) for some in by_name.values()]
-    return found + [_missed(entry, source, shape[0]) for entry in missed.values()]
+class Account(NamedTuple):
+    """What the runs of some rows have reported. Rows that have reported nothing are left out."""
+
+    rows: Array = np.zeros(0, ACCOUNT_ROW)  # each has an index into the next two
+    outlines: Sequence[Outline] = ()
+    details: Sequence[str] = ()
+
+    @staticmethod
+    def from_core(parts: _CoreParts | None, where: Rectangle) -> Account:
+        """Convert the `row_accounts` of a call of ``_core.sweep`` that has run this rectangle."""
+        if parts is None:
+            return Account()
+        words, fields, outlines, details = parts
+        statements = {number: Statement._make(fields[number]) for number in range(1, len(fields))}
+        rows = _make_rows(where)
+        rows["outline"], rows["details"], _ = words.reshape(-1, 3).T
+        return Account(
+            rows[rows["outline"] > 0],
+            [tuple(map(statements.__getitem__, outline.tolist())) for outline in outlines],
+            details,
+        )
+
+    @staticmethod
+    def from_entries(entries: Iterable[Iterable[object]] | None, where: Rectangle) -> Account:
+        """Convert the entries of a whole block, as in an enumeration or a checkpoint of format 3.
+
+        An entry describes only the first row that has it. So that no selection of rows warns falsely, what
+        has taken part counts for all rows. None is the unknown account of a still older checkpoint: anything
+        may have taken part in its rows.
+        """
+        if entries is None:
+            return Account(_make_rows(where), [(_ANYTHING_TOOK_PART,)], [""])
+        took_part = []
+        warnings_at: dict[tuple[int, int], list[Entry]] = {}
+        for entry in map(Entry._make, entries):
+            if entry.asked and entry.times:
+                took_part.append(Statement(entry.name, asked=True, item=entry.item, counted=True))
+            else:
+                warnings_at.setdefault((entry.point, entry.rep), []).append(entry)
+        rows = _make_rows(where)
+        outlines = [tuple(took_part)]
+        details = [""]
+        for (point, rep), warnings in warnings_at.items():
+            here = (rows["point"] == point) & (rows["rep"] == rep)
+            rows[here] = (point, rep, len(outlines), len(details))
+            statements = [
+                Statement(entry.name, entry.asked, entry.item, entry.times > 0, True, beginning=entry.text)
+                for entry in warnings
+            ]
+            outlines.append((*took_part, *statements))
+            details.append("".join(f"{entry.times}\0" for entry in warnings))
+        return Account(rows if took_part else rows[rows["outline"] > 0], outlines, details)
+
+    def to_plain(self) -> tuple[JsonObject, Array]:
+        """Convert to data for JSON and a flat array of uint64."""
+        numbers: dict[Statement, int] = {}
+        outlines = [
+            [numbers.setdefault(statement, len(numbers)) for statement in outline]
+            for outline in self.outlines
+        ]
+        parts = {"statements": [*map(list, numbers)], "outlines": outlines, "details": list(self.details)}
+        return parts, self.rows.view(np.uint64)
+
+    @staticmethod
+    def from_plain(parts: JsonObject, words: Array) -> Account:
+        """Restore what ``to_plain`` has converted. The array is copied."""
+        statements = [*map(Statement._make, parts["statements"])]
+        outlines = [tuple(map(statements.__getitem__, outline)) for outline in parts["outlines"]]
+        return Account(words.copy().view(ACCOUNT_ROW), outlines, parts["details"])
+
+    def moved(self, points: int, reps: int) -> Account:
+        """Shift all rows by these numbers of points and repetitions."""
+        rows = self.rows.copy()
+        rows["point"] = rows["point"].astype(np.int64) + points
+        rows["rep"] = rows["rep"].astype(np.int64) + reps
+        return self._replace(rows=rows)
+
+    def take(self, sources: Places, targets: Places) -> Account:
+        """Keep only the rows at `sources`, and place them at `targets`. A row may be taken several times."""
+        if not self.rows.size:
+            return self
+        taken, places = _match_places((self.rows["point"], self.rows["rep"]), sources, targets)
+        rows = self.rows[taken]
+        rows["point"], rows["rep"] = places
+        outlines, rows["outline"] = np.unique(rows["outline"], return_inverse=True)
+        details, rows["details"] = np.unique(rows["details"], return_inverse=True)
+        return Account(
+            rows, [self.outlines[k] for k in outlines.tolist()], [self.details[k] for k in details.tolist()]
+        )
+
+    @staticmethod
+    def join(accounts: Iterable[Account]) -> Account:
+        """Combine the accounts of different rows, in any order."""
+        filled = [account for account in accounts if account.rows.size]
+        if len(filled) < 2:
+            return filled[0] if filled else Account()
+        outlines: dict[Outline, int] = {}
+        details: dict[str, int] = {}
+        renumbered = []
+        for account in filled:
+            outline_numbers = [outlines.setdefault(outline, len(outlines)) for outline in account.outlines]
+            detail_numbers = [details.setdefault(text, len(details)) for text in account.details]
+            rows = account.rows.copy()
+            rows["outline"] = np.array(outline_numbers)[rows["outline"]]
+            rows["details"] = np.array(detail_numbers)[rows["details"]]
+            renumbered.append(rows)
+        return Account(np.concatenate(renumbered), list(outlines), list(details))
 
 
-def _missed(entry: Entry, source: str, points: int) -> Notice:
-    """Of a fault at a fixed time that strikes in some runs, and finds nobody in others."""
-    place = f", such as one at point {entry.point}" if points > 1 else ""
-    sentence = f"{entry.text} (in some runs{place}, which therefore lack this fault)"
-    return Notice("unreached", sentence, (entry.name,), (entry.item & ROW,), source)
+def _make_rows(where: Rectangle) -> Array:
+    """The rows of a rectangle in their order, all with outline 0 and details 0."""
+    p0, p1, r0, r1 = where
+    rows = np.zeros((p1 - p0, r1 - r0), ACCOUNT_ROW)
+    rows["point"] = np.arange(p0, p1)[:, None]
+    rows["rep"] = np.arange(r0, r1)
+    return rows.reshape(-1)
 
 
-def _notice(found: Sequence[Entry], source: str, points: int, reps: int) -> Notice:
-    first = found[0]
-    place = f"at point {first.point}" if points > 1 else ""
-    if first.asked:
-        more = f"{len(found) - 1} more took no part either" if len(found) > 1 else ""
-        aside = "; ".join(filter(None, (place and f"{place}, and it takes part at no other", more)))
-        rows = tuple(dict.fromkeys(entry.item & ROW for entry in found))
+def _pack_pairs(high: Array, low: Array) -> Array:
+    """One number for each pair of numbers of 32 bits, in a flat array. They sort like the pairs."""
+    return np.ravel(np.asarray(high).astype(np.int64) << 32 | np.asarray(low).astype(np.int64))
+
+
+def _match_places(held: Places, sources: Places, targets: Places) -> tuple[Array, Places]:
+    """The indices of all records that are held at the sources, and the target of each."""
+    numbers = _pack_pairs(*held)
+    wanted = _pack_pairs(*sources)
+    order = np.argsort(numbers, kind="stable")
+    begins = np.searchsorted(numbers[order], wanted, "left")
+    counts = np.searchsorted(numbers[order], wanted, "right") - begins
+    taken_before = np.cumsum(counts) - counts
+    positions = np.repeat(begins - taken_before, counts) + np.arange(counts.sum())
+    points, reps = np.broadcast_arrays(*targets)
+    return order[positions], (np.repeat(points, counts), np.repeat(reps, counts))
+
+
+class _Reason(NamedTuple):
+    """A statement that is a reason to warn, and where the details of a row complete it."""
+
+    topic: tuple[str, str]  # its subject; and "event", "never" if it took part in no run, or "missed" in some
+    rank: tuple[int, int]  # the row of the table, and the item
+    beginning: str
+    count_at: int | None
+    ending_at: int | None
+
+
+class _Finding(NamedTuple):
+    """What the runs of one point say on one topic: the items, and the first report on the first of them."""
+
+    topic: tuple[str, str]
+    ranks: tuple[tuple[int, int], ...]
+    text: str
+    times: int
+
+
+def _find_reasons(outline: Outline, took_part: set[_Key]) -> Iterator[_Reason]:
+    """The reasons to warn in an outline, given all that has taken part in some run."""
+    asked = {statement.key for statement in outline if statement.asked}
+    is_complete = _ANYTHING_TOOK_PART.key not in took_part
+    detail_numbers = itertools.count()
+    ending_at = None
+    for statement in outline:
+        count_at = next(detail_numbers) if statement.has_count else None
+        if statement.has_ending:
+            ending_at = next(detail_numbers)
+        key = statement.key
+        never_took_part = is_complete and key not in took_part
+        if key not in asked:
+            kind = "event"
+        elif statement.asked and never_took_part:
+            kind = "never"
+        elif not statement.asked and not never_took_part:
+            kind = "missed"
+        else:
+            continue
+        rank = (statement.item & ROW, statement.item)
+        yield _Reason((statement.name, kind), rank, statement.beginning, count_at, ending_at)
+
+
+def _choose_reasons(
+    runs: Iterable[Sequence[_Reason]],
+) -> list[tuple[int, _Reason, tuple[tuple[int, int], ...]]]:
+    """For each topic of these runs: the first run with its first item, that reason, and all items."""
+    by_topic: dict[tuple[str, str], dict[tuple[int, int], tuple[int, _Reason]]] = {}
+    for run, reasons in enumerate(runs):
+        for reason in reasons:
+            by_topic.setdefault(reason.topic, {}).setdefault(reason.rank, (run, reason))
+    return [(*by_rank[min(by_rank)], tuple(sorted(by_rank))) for by_rank in by_topic.values()]
+
+
+def _collect_findings(account: Account) -> dict[_Finding, list[int]]:
+    """Each distinct finding with its points, in the order of the points."""
+    took_part = {part.key for outline in account.outlines for part in outline if part.asked and part.counted}
+    reasons = [list(_find_reasons(outline, took_part)) for outline in account.outlines]
+    if not any(reasons):
+        return {}
+
+    # Of the rows of a point that have the same outline, only the first can add anything.
+    rows = account.rows[np.array([*map(bool, reasons)])[account.rows["outline"]]]
+    rows = rows[np.argsort(_pack_pairs(rows["point"], rows["rep"]), kind="stable")]
+    _, firsts = np.unique(_pack_pairs(rows["point"], rows["outline"]), return_index=True)
+
+    findings: dict[_Finding, list[int]] = {}
+    choices = {}
+    for point, runs in itertools.groupby(rows[np.sort(firsts)].tolist(), key=lambda row: row[0]):
+        _, _, outlines, details = zip(*runs, strict=True)
+        if outlines not in choices:
+            choices[outlines] = _choose_reasons(reasons[outline] for outline in outlines)
+        for run, reason, ranks in choices[outlines]:
+            pieces = account.details[details[run]].split("\0")
+            ending = "" if reason.ending_at is None else pieces[reason.ending_at]
+            times = 1 if reason.count_at is None else int(pieces[reason.count_at])
+            finding = _Finding(reason.topic, ranks, reason.beginning + ending, times)
+            findings.setdefault(finding, []).append(point)
+    return findings
+
+
+def notices(account: Account, source: str, shape: Sequence[int] = (1, 1)) -> list[Notice]:
+    """The warnings in an account, each with all points of its sentence. `shape` is (points, repetitions).
+
+    What all points ask for, and what takes part at none of them, concerns the whole result.
+    """
+    by_topic: dict[tuple[str, str], dict[_Finding, list[int]]] = {}
+    for finding, points in _collect_findings(account).items():
+        by_topic.setdefault(finding.topic, {})[finding] = points
+    warnings = []
+    for name, kind in sorted(by_topic, key=lambda topic: (topic[1] == "missed", topic)):
+        findings = by_topic[name, kind]
+        first = next(iter(findings))
+        is_everywhere = sum(map(len, findings.values())) == shape[0]
+        is_alike = all(finding.ranks == first.ranks for finding in findings)
+        if shape[0] == 1 or (kind == "never" and is_everywhere and is_alike):
+            findings = {first: []}
+        warnings += [_make_notice(finding, points, source, shape) for finding, points in findings.items()]
+    return warnings
+
+
+def _make_notice(finding: _Finding, points: Sequence[int], source: str, shape: Sequence[int]) -> Notice:
+    """Put a finding into words that hold at each of its points, or without points for the whole result."""
+    name, kind = finding.topic
+    code: Code = "unreached"
+    rows = tuple(dict.fromkeys(row for row, _ in finding.ranks))
+    asides = []
+    if kind == "event":
+        code = "unsettled" if name == SETTLING else "event"
+        rows = ()
+        if finding.times > 1:
+            asides.append(f"{finding.times} times{' in one run' if shape[0] * shape[1] > 1 else ''}")
+    elif kind == "missed":
+        asides.append("in some runs, which therefore lack this fault")
     else:
-        times = f"{first.times} times{' in one run' if points * reps > 1 else ''}" if first.times > 1 else ""
-        aside, rows = f"{times} {place}".strip(), (first.point,)
-    sentence = f"{first.text} ({aside})" if aside else first.text
-    kind: Kind = "unreached" if first.asked else "unsettled" if first.name == SETTLING else "model"
-    return Notice(kind, sentence, (first.name,), rows, source)
+        if shape[0] > 1 and not points:
+            asides.append("in the first run, and it takes part in no other")
+        if len(finding.ranks) > 1:
+            asides.append(f"{len(finding.ranks) - 1} more took no part either")
+    sentence = f"{finding.text} ({'; '.join(asides)})" if asides else finding.text
+    return Notice(code, sentence, (name,), rows, source, tuple(points))
 
 
 class Trends(NamedTuple):
-    """The core's records, and the names behind their numbers."""
+    """The core's records, the repetition of each, and the names behind their numbers."""
 
     words: Array = np.zeros(0, np.uint64)
+    reps: Array = np.zeros(0, np.uint32)
     names: Sequence[tuple[int, str]] = ()
 
-    def moved(self, points: int) -> Trends:
-        """Of a block that begins at this point, with their places in the sweep."""
-        if not points:
+    @staticmethod
+    def from_block(words: Array, names: Iterable[tuple[int, str]], where: Rectangle) -> Trends:
+        """Convert records without repetitions, as in a checkpoint of format 3.
+
+        They are given to the block's last repetition, so they count only in sweeps that have all their runs.
+        """
+        reps = np.full(words.view(TREND).size, where[3] - 1, np.uint32)
+        return Trends(words.copy(), reps, sorted(dict(names).items()))
+
+    def to_plain(self) -> tuple[JsonObject, Array]:
+        """Convert to data for JSON and a flat array of uint64."""
+        words = self.words.copy()
+        records = words.view(TREND)
+        records["point"] = _pack_pairs(records["point"], self.reps)
+        used = set(np.unique(records["name"]).tolist())
+        return {name: number for number, name in sorted(self.names) if number in used}, words
+
+    @staticmethod
+    def from_plain(names: JsonObject, words: Array) -> Trends:
+        """Restore what ``to_plain`` has converted. The array is copied."""
+        words = words.copy()
+        records = words.view(TREND)
+        records["point"], reps = np.divmod(records["point"], np.uint64(1 << 32))
+        return Trends(words, reps.astype(np.uint32), [(number, name) for name, number in names.items()])
+
+    def moved(self, points: int, reps: int) -> Trends:
+        """Shift all rows by these numbers of points and repetitions."""
+        if not points and not reps:
             return self
         words = self.words.copy()
-        words.view(TREND)["point"] += np.uint64(points)
-        return Trends(words, self.names)
+        records = words.view(TREND)
+        records["point"] = records["point"].astype(np.int64) + points
+        return Trends(words, (self.reps.astype(np.int64) + reps).astype(np.uint32), self.names)
+
+    def take(self, sources: Places, targets: Places) -> Trends:
+        """Keep only the rows at `sources`, and place them at `targets`. A row may be taken several times."""
+        if not self.reps.size:
+            return self
+        records = self.words.view(TREND)
+        taken, (points, reps) = _match_places((records["point"], self.reps), sources, targets)
+        records = records[taken]
+        records["point"] = points
+        return Trends(records.view(np.uint64), reps.astype(np.uint32), self.names)
+
+    @staticmethod
+    def join(trends: Iterable[Trends]) -> Trends:
+        """Combine the trends of different rows, in any order."""
+        blocks = [Trends(), *trends]
+        return Trends(
+            np.concatenate([block.words for block in blocks]),
+            np.concatenate([block.reps for block in blocks]),
+            sorted({named for block in blocks for named in block.names}),
+        )
 
     def shortened(self, factors: Array) -> Trends:
         """As if the runs of each point were shorter by its factor, which multiplies the variance of means."""
@@ -110,7 +392,7 @@ class Trends(NamedTuple):
         runs["early"] -= 0.75 * more  # these shares keep the mean of the run
         runs["late"] += 0.25 * more
         runs["allowance"] *= stretch
-        return Trends(words, self.names)
+        return self._replace(words=words)
 
 
 class Unsettled(NamedTuple):

@@ -38,7 +38,7 @@ class Block:
         self.cells = {}  # of the histograms in each output table, if the block ran in this process
         self.counts = {}  # see the module `counts`
         self.scene = None  # of one run that was recorded
-        self.account = []  # account.Entry; None if the version that ran these rows kept no account
+        self.account = account.Account()
         self.trends = account.Trends()
 
 
@@ -134,8 +134,8 @@ def run_block(job, where, progress=None):
     block = Block(where, metrics, fingerprints, out["buckets"], dict(out["outputs"]), failures)
     block.decided = {name: out[name] for name in ("choices", "skipped", "incomplete") if name in out}
     block.cells, block.scene = out["cells"], out.get("scene")
-    block.account = account.moved(map(account.Entry._make, out["account"]), p0, r0)
-    block.trends = account.Trends(*out["trends"]).moved(p0)
+    block.account = account.Account.from_core(out["row_accounts"], where)
+    block.trends = account.Trends(*out["trends"]).moved(p0, r0)
     if dotted.COUNTERS in wanted:
         from distlab._outputs.counts import of_table
 
@@ -159,9 +159,8 @@ def to_plain(block):
         "series": block.series,
         "counts": block.counts,
         "failures": block.failures,
-        "account": block.account and [tuple(entry) for entry in block.account],
-        "trends": block.trends.words,
-        "trend_names": block.trends.names,
+        "account": block.account.to_plain(),
+        "trends": block.trends.to_plain(),
     }
 
 
@@ -170,11 +169,10 @@ def from_plain(plain):
     names = ("where", "metrics", "fingerprints", "buckets", "outputs", "failures")
     block = Block(*(plain[name] for name in names))
     block.metrics, block.buckets = _in_own_pages(block.metrics), _in_own_pages(block.buckets)
-    block.series, entries = plain["series"], plain.get("account")
+    block.series = plain["series"]
     block.counts = plain.get("counts", {})
-    block.account = entries and [account.Entry._make(entry) for entry in entries]
-    if "trends" in plain:
-        block.trends = account.Trends(plain["trends"].copy(), plain["trend_names"])
+    block.account = account.Account.from_plain(*plain["account"])
+    block.trends = account.Trends.from_plain(*plain["trends"])
     return block
 
 
@@ -290,7 +288,9 @@ def cut(model, block, r0, r1):
         outputs[name] = rows[np.repeat(mine.reshape(-1), counts)], kept
     failures = [f for f in block.failures if low <= f[1] < high]
     part = Block((p0, p1, low, high), metrics, block.fingerprints[here], buckets, outputs, failures)
-    part.account = block.account and [entry for entry in block.account if low <= entry.rep < high]
+    places = np.arange(p0, p1)[:, None], np.arange(low, high)
+    part.account = block.account.take(places, places)
+    part.trends = block.trends.take(places, places)
     part.counts = {name: values[here] for name, values in block.counts.items()}
     part.series = {
         name: {c: np.ascontiguousarray(v[here]) for c, v in columns.items()}

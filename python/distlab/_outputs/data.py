@@ -10,15 +10,16 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import Named
+from distlab._outputs.account import Account, Unsettled
 from distlab._outputs.block import has_own_policy
 
 if TYPE_CHECKING:
     from distlab._base.notices import Code, Notice
     from distlab._inputs.model import Model
-    from distlab._outputs.account import Entry, Unsettled
     from distlab._outputs.layout import Origin
 
 FailedRow = tuple[int, int, str, str]  # point, repetition, code and text of the error
+NO_ACCOUNT = Account()
 
 
 @dataclass(kw_only=True, eq=False, repr=False)
@@ -50,7 +51,7 @@ class ResultData:
     failures: Sequence[FailedRow] = ()
     warnings: tuple[Notice, ...] = ()
     unsettled: Sequence[Unsettled] = ()  # the measurements behind the warnings of that code
-    account: Sequence[Entry] = ()  # what the runs have reported; files and pickles do not hold it
+    account: Account = NO_ACCOUNT  # what the runs have reported; files and pickles do not hold it
     origin: Origin | None = None  # of rows that another version stored
 
     def __post_init__(self) -> None:

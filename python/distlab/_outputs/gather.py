@@ -47,7 +47,7 @@ def gathered(
         origin=origin or None,
         unsettled=unsettled,
         cells=blocks[0].cells if len(blocks) == 1 else None,
-        account=account.merged([block.account for block in blocks]),
+        account=account.Account.join(block.account for block in blocks),
     )
 
 

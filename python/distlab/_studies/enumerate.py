@@ -22,7 +22,7 @@ from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model
 from distlab._markup import markup
 from distlab._markup.report import Report, Table, numeric
-from distlab._outputs.account import Entry
+from distlab._outputs.account import Account
 from distlab._outputs.block import call_core
 from distlab._outputs.data import ResultData
 from distlab._outputs.job import check_token
@@ -277,6 +277,6 @@ def enumerate(
     result = Enumeration(
         plan.model if plan.model._policies else model, row, plan.pool, key, seed, plan.mutant, out
     )
-    result.data.account = [Entry._make(entry) for entry in out["account"]]
+    result.data.account = Account.from_entries(out["account"], (0, 1, 0, 1))
     unused.of_account(result)
     return result

@@ -53,8 +53,8 @@ def test_every_model_names_a_late_row_and_no_other(model: str) -> None:
 def test_a_row_is_named_only_if_it_changes_nothing(model: str, how: dict[str, Any]) -> None:
     with notices.collected("unreached", "model"):
         runs = [dl.run(model, faults=f"{CRASH}, at={1e-3 * 2**k}", **how) for k in range(24)]
-    named = [run for run in runs if run.remarks]
-    assert 0 < len(named) < len(runs) and all(run.remarks for run in runs[-len(named) :])
+    named = [run for run in runs if any(notice.code == "unreached" for notice in run.warnings)]
+    assert 0 < len(named) < len(runs) and named[0] is runs[-len(named)]
     assert {(run.fingerprint, run.array.tobytes()) for run in named} == {
         (runs[-1].fingerprint, runs[-1].array.tobytes())
     }
@@ -83,7 +83,7 @@ def test_a_point_whose_fault_finds_no_leader_is_named(how: dict[str, Any]) -> No
     (said,) = unreached(dl.sweep, "consensus.raft", election_timeout=[0.15, 1], **crash)
     assert said == (
         "row 0 of faults strikes nobody: there is no leader at 0.9 s "
-        "(in some runs, such as one at point 1, which therefore lack this fault)"
+        "(in some runs, which therefore lack this fault) (at point 1)"
     )
     assert not unreached(dl.sweep, "consensus.raft", election_timeout=[0.15, 0.2], **crash)
 
@@ -185,7 +185,7 @@ def test_a_checkpoint_without_an_account_gives_no_false_warning(tmp_path: Path) 
     assert station(reps=60, checkpoint=path)
     db = sqlite3.connect(path)
     for *place, head, body, _ in db.execute("SELECT * FROM tasks").fetchall():
-        old = json.dumps({name: value for name, value in json.loads(head).items() if name != "account"})
+        old = json.dumps({name: value for name, value in json.loads(head).items() if name != "row_accounts"})
         db.execute(
             "REPLACE INTO tasks VALUES (?, ?, ?, ?, ?, ?, ?)", (*place, old, body, sum_of(*place, old, body))
         )
@@ -194,10 +194,16 @@ def test_a_checkpoint_without_an_account_gives_no_false_warning(tmp_path: Path) 
     assert not station(reps=61, checkpoint=path)
 
 
-def test_what_happened_is_told_once_with_its_first_run() -> None:
-    blocks = [[account.Entry("reads", False, 0, 7 + k, k, 2 - k, "reads were refused")] for k in range(3)]
-    (notice,) = account.notices(account.merged([*blocks, None]), "a.model", (3, 5))
-    assert (notice.kind, notice.sentence) == ("model", "reads were refused (9 times in one run at point 2)")
+def test_what_happened_is_told_for_each_point_with_its_first_run() -> None:
+    blocks = [account.Account.from_entries(None, (0, 3, 4, 5))]
+    for point, rep, times in [(0, 2, 5), (0, 1, 9), (1, 1, 8), (2, 0, 9)]:
+        entry = account.Entry("reads", False, 0, times, point, rep, "reads were refused")
+        blocks.append(account.Account.from_entries([entry], (point, point + 1, rep, rep + 1)))
+    warnings = account.notices(account.Account.join(blocks), "a.model", (3, 5))
+    assert [(notice.code, notice.sentence, notice.points) for notice in warnings] == [
+        ("event", "reads were refused (9 times in one run)", (0, 2)),
+        ("event", "reads were refused (8 times in one run)", (1,)),
+    ]
 
 
 def test_the_result_and_the_command_line_say_it(capsys: pytest.CaptureFixture[str]) -> None:
