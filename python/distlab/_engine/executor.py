@@ -45,7 +45,15 @@ KINDS = {
 
 
 def run_task(task):
-    """Run the rows of one task on one thread; returns {"block", "seconds"}, {"error"} or {"stopped"}."""
+    """Run the rows of one task on one thread; returns {"block", "seconds"}, {"error"} or {"stopped"}.
+
+    The further key "warnings" has the records of its warnings, which only the driver raises.
+    """
+    with notices.recording(), notices.recording() as warnings:  # an inner call raises none
+        return _run_with_policies(task) | {"warnings": [tuple(notice) for notice in dict.fromkeys(warnings)]}
+
+
+def _run_with_policies(task):
     if not task.get("policies") or task["version"] != _core.VERSION:
         return _run_rows(task, [])
     from distlab._policies import interrupt, sending
@@ -54,8 +62,7 @@ def run_task(task):
     try:
         look()
         classes = sending.received(task["policies"])
-        with notices.collected("other") as said:
-            return interrupt.run(lambda: _run_rows(task, classes), look) | {"warnings": said}
+        return interrupt.run(lambda: _run_rows(task, classes), look)
     except Stopped:
         return {"stopped": True}
 
@@ -282,7 +289,8 @@ class Crew:
     """One round of a sweep on an executor: submits tasks, collects blocks, and stops all workers if
     necessary."""
 
-    def __init__(self, job, cutter, tick, before):
+    def __init__(self, job, cutter, tick, before, store=None):
+        self.store = store
         self.job, self.cutter, self.tick, self.before = job, cutter, tick, before
         self.blocks, self.unsaved, self.flying = [], [], {}
         self.arrived = queue.SimpleQueue()
@@ -371,10 +379,10 @@ class Crew:
             raise future.exception()
         else:
             result = future.result()
-        for said in result.get("warnings", ()):
-            if said not in self.warned:
-                self.warned.add(said)
-                warn(*said)
+        for notice in map(notices.Notice._make, result.get("warnings", ())):
+            if notice not in self.warned:
+                self.warned.add(notice)
+                warn(notice)
         if "block" in result:
             block = _block.from_plain(result["block"])
             self.unsaved.append(block)
@@ -424,8 +432,8 @@ class Crew:
         raise named(self.job, where, error)
 
     def _save(self):
-        if self.job.store is not None and self.unsaved:
-            self.job.store.add(self.unsaved)
+        if self.store is not None and self.unsaved:
+            self.store.add(self.unsaved)
         self.blocks += self.unsaved
         self.unsaved = []
 
@@ -447,10 +455,10 @@ class Crew:
             self._save()
 
 
-def run_round(job, r0, r1, bar):
+def run_round(job, r0, r1, bar, store=None):
     """Blocks of repetitions r0..r1 of every point, from the checkpoint or else from the executor."""
     points = len(job.rows)
-    blocks = job.store.blocks(r0, r1) if job.store is not None else []
+    blocks = store.blocks(r0, r1) if store is not None else []
     done = np.zeros((points, r1 - r0), bool)
     for block in blocks:
         p0, p1, b0, b1 = block.where
@@ -458,6 +466,6 @@ def run_round(job, r0, r1, bar):
     tick, before = bar.block(), int(done.sum())
     bar.find(before)
     cutter = Cutter(done, row_weights(job), r0, count_workers(job.executor) or LANES_UNKNOWN)
-    blocks = blocks + Crew(job, cutter, tick, before).run()
+    blocks = blocks + Crew(job, cutter, tick, before, store).run()
     bar.block_done(done.size)
     return blocks

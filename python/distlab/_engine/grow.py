@@ -8,13 +8,11 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab._base import notices
-from distlab._base.checks import GIB, check_budget, short, unknown
-from distlab._engine import executor as _executor
+from distlab._base.checks import GIB, short, unknown
 from distlab._engine import sweep as _sweep
 from distlab._engine.progress import Progress
 from distlab._inputs import design, params
 from distlab._outputs import block
-from distlab._outputs.job import Job, check_token
 from distlab._outputs.join import join
 from distlab._outputs.results import Sweep
 
@@ -68,23 +66,24 @@ def grow(
         from distlab._outputs.own_policies import check_unchanged
 
         check_unchanged("grow", saved)
-    job = Job(saved.model, None, None, None, _keep(saved), check_budget(budget))
-    job.threads, job.keep_max, job.token, job.seed = threads or 0, GIB, check_token(token), saved.seed
-    job.mask = bool(saved.data.failures)
-    job.executor = _executor.check_executor(executor, job.threads)
+    sampling = _sweep.Sampling(saved.reps, saved.reps, {}, saved.seed, True, saved.confidence)
     for name, values in axes.items():
         if name not in saved.dims:
             raise unknown("grow: dimension", name, saved.dims)
-        state = {
-            "seed": saved.seed,
-            "crn": True,
-            "confidence": saved.confidence,
-            "plan": _plan(saved, name, values),
-        }
-        job.keys = None
-        rule = _sweep._Rule(saved.model, None, saved.reps)
+        plan = _plan(saved, name, values)
+        job = _sweep.make_job(
+            plan,
+            saved.seed,
+            keep=_keep(saved),
+            budget=budget,
+            threads=threads or None,
+            errors="mask" if saved.data.failures else "raise",
+            keep_max=GIB,
+            token=token,
+            executor=executor,
+        )
         with notices.recording():
-            new = _sweep._with_workers(job, state, saved.reps, rule, Progress(progress), None)
+            new = _sweep.run_plan(plan, job, sampling, Progress(progress))
         saved = join(saved, new)
     return saved
 

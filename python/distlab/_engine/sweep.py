@@ -1,13 +1,17 @@
 """Sweeps: plan the points, derive a key for each point and repetition, run the core, label the result."""
 
+from __future__ import annotations
+
 import contextlib
 import os
-from typing import NamedTuple
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
 from distlab import _core
 from distlab._base import intervals, notices
+from distlab._base.aliases import Array
 from distlab._base.checks import (
     GIB,
     REPS_MAX,
@@ -16,6 +20,7 @@ from distlab._base.checks import (
     check_seed,
     integer,
     one_of,
+    plural,
     real,
     size,
     warn,
@@ -31,6 +36,11 @@ from distlab._outputs.data import ResultData
 from distlab._outputs.gather import gathered
 from distlab._outputs.job import Job, check_token, named
 from distlab._outputs.results import Sweep
+
+if TYPE_CHECKING:
+    from distlab._diagnostics.unused import Fixed
+    from distlab._engine.checkpoint import Checkpoint
+    from distlab._inputs.model import Model
 
 REPS, REPS_MOST = 20, 1000
 KEYS_AT_ONCE = 1_000_000
@@ -113,64 +123,91 @@ def sweep(
     that a preset sets come before the other parameters, in the preset's order; ``dims`` has the names.
     Raises UnknownNameError (a KeyError), TypeError or ValueError for a wrong argument.
     """
-    sampling = _Sampling(reps, reps_max, precision, confidence, seed, crn)
-    running = _Running(threads, executor, errors, keep, keep_max, budget, token, progress, checkpoint)
     with notices.recording():
-        return _sweep(model, axes, design, params, sampling, running)
+        if hasattr(model, "_swept"):
+            model, axes, design, params, keep, executor = model._swept(axes, design, params, keep, executor)
+        fixed = fixed_by_preset(model, params)
+        model, params = find_with(model, {name: fast_limited(name, value) for name, value in params.items()})
+        plan = _design.plan(model, axes, params, design, check=False)  # the diagnosis checks the points
+        model = plan.model.for_rows(plan.rows)
+        if reps is None:
+            reps = 1 if model.exact else REPS
+        sampling = Sampling(
+            reps=fast_limited("reps", integer("reps", reps, 1, REPS_MAX)),
+            reps_max=integer("reps_max", reps_max, 1, REPS_MAX),
+            precision=_check_precision(model, precision),
+            seed=check_seed(seed, checkpoint),
+            crn=boolean("crn", crn),
+            confidence=real("confidence", confidence, 0, 1, closed=False),
+        )
+        job = make_job(
+            plan,
+            sampling.seed,
+            keep=keep,
+            budget=budget,
+            threads=threads,
+            errors=errors,
+            keep_max=keep_max,
+            token=token,
+            executor=executor,
+        )
+        return run_plan(plan, job, sampling, Progress(progress), checkpoint, fixed)
 
 
-class _Sampling(NamedTuple):
-    """The arguments of a sweep that choose its repetitions, not yet checked."""
+class Sampling(NamedTuple):
+    """The checked arguments of a sweep that choose its repetitions."""
 
-    reps: object
-    reps_max: object
-    precision: object
-    confidence: object
-    seed: object
-    crn: object
-
-
-class _Running(NamedTuple):
-    """The arguments of a sweep that say how its rows are run, not yet checked."""
-
-    threads: object
-    executor: object
-    errors: object
-    keep: object
-    keep_max: object
-    budget: object
-    token: object
-    progress: object
-    checkpoint: object
+    reps: int
+    reps_max: int
+    precision: Mapping[str, float]  # the largest relative half-width of the intervals of some columns
+    seed: int
+    crn: bool
+    confidence: float
 
 
-def _sweep(model, axes, design, params, sampling, running):
-    """Check the arguments, make the plan and the job, and run them."""
-    keep, executor = running.keep, running.executor
-    if hasattr(model, "_swept"):
-        model, axes, design, params, keep, executor = model._swept(axes, design, params, keep, executor)
-    fixed = fixed_by_preset(model, params)
-    model, params = find_with(model, {name: fast_limited(name, value) for name, value in params.items()})
-    state = {"plan": _design.plan(model, axes, params, design, check=False)}  # check_warnings does that
-    model = state["plan"].model.for_rows(state["plan"].rows)
-    reps = (
-        (1 if model.exact else REPS) if sampling.reps is None else integer("reps", sampling.reps, 1, REPS_MAX)
+def _check_precision(model: Model, precision: object) -> dict[str, float]:
+    """Return the relative half-width that is wanted for each column. An exact model needs none."""
+    if precision is None:
+        return {}
+    given = precision if isinstance(precision, dict) else {model.main_column: precision}
+    targets = {
+        model.column(name).name: real("precision", width, 0, 1, closed=False) for name, width in given.items()
+    }
+    return {} if model.exact else targets
+
+
+def make_job(
+    plan: _design.Plan,
+    seed: int,
+    *,
+    keep: object,
+    budget: object,
+    threads: object,
+    errors: object,
+    keep_max: object,
+    token: object,
+    executor: object,
+) -> Job:
+    """Check the arguments that say how rows are run, and return the job before its first repetition."""
+    model = plan.model.for_rows(plan.rows)
+    job = Job(
+        model,
+        np.ascontiguousarray(plan.rows.reshape(-1)),
+        plan.pool,
+        np.zeros((plan.points, 0), np.uint64),
+        _block.parse_keep(model, keep),
+        check_budget(budget),
+        threads=0 if threads is None else integer("threads", threads, 1, 256),
+        mask=one_of("errors", errors, ("raise", "mask")) == "mask",
+        keep_max=size("keep_max", keep_max),
+        token=check_token(token),
+        seed=seed,
     )
-    rule = _Rule(model, sampling.precision, integer("reps_max", sampling.reps_max, 1, REPS_MAX))
-    state |= {"seed": check_seed(sampling.seed, running.checkpoint), "crn": boolean("crn", sampling.crn)}
-    state["confidence"] = real("confidence", sampling.confidence, 0, 1, closed=False)
-    job = Job(model, None, None, None, _block.parse_keep(model, keep), check_budget(running.budget))
-    job.threads = 0 if running.threads is None else integer("threads", running.threads, 1, 256)
-    job.mask = one_of("errors", running.errors, ("raise", "mask")) == "mask"
-    job.keep_max, job.token, job.seed = (
-        size("keep_max", running.keep_max),
-        check_token(running.token),
-        state["seed"],
-    )
-    job.executor = None if executor is None else _executor().check_executor(executor, job.threads)
-    return _with_workers(
-        job, state, fast_limited("reps", reps), rule, Progress(running.progress), running.checkpoint, fixed
-    )
+    if executor is not None:
+        from distlab._engine.executor import check_executor  # this import takes longer than a small sweep
+
+        job.executor = check_executor(executor, job.threads)
+    return job
 
 
 def fast_limited(name: str, value: object) -> object:
@@ -182,46 +219,52 @@ def fast_limited(name: str, value: object) -> object:
     return fast.limited(name, value)
 
 
-def _executor():
-    """The module for executors. Most sweeps have none, and importing it takes longer than a small sweep."""
-    from distlab._engine import executor
-
-    return executor
-
-
-def _with_workers(job, state, reps, rule, bar, checkpoint, fixed=None):
-    """Run the sweep with its checkpoint and its executor open."""
-    plan = state["plan"]
-    job.rows, job.pool = np.ascontiguousarray(plan.rows.reshape(-1)), plan.pool
-    state["empty"] = _empty(job, state)
+def run_plan(
+    plan: _design.Plan,
+    job: Job,
+    sampling: Sampling,
+    bar: Progress,
+    checkpoint: object = None,
+    fixed: Fixed | None = None,
+) -> Sweep:
+    """Run a sweep with its checkpoint and its executor open. Call it within `notices.recording`."""
+    empty = _make_empty_sweep(plan, job, sampling)
     if job.model.written:
         job.model.runner.check(job, plan.dims)
-    state["diagnosis"] = Diagnosis(plan, job.keep, fixed, job.mask)
+    diagnosis = Diagnosis(plan, job.keep, fixed, job.mask)
     if job.model.written and job.executor == "threads":
         job.threads = 1  # handlers hold the interpreter's lock
     _find_policies(job, bar)
-    if checkpoint is None and job.executor in (None, "threads"):
-        job.executor = None
-        return _execute(job, state, reps, rule, bar)
+    if refusal := _check_memory(job, sampling.reps):
+        raise refusal
     with contextlib.ExitStack() as stack:
+        store = None
         if checkpoint is not None:
             from distlab._engine.checkpoint import Checkpoint
 
-            wrong = estimate.check_memory(
-                job.model, job.rows, job.pool, reps, job.keep, job.budget, job.keep_max
-            )
-            if wrong:
-                raise wrong  # before there is a file
+            store = stack.enter_context(Checkpoint(checkpoint, job, empty))
+        if checkpoint is None and job.executor in (None, "threads"):
+            job.executor = None
+        else:
+            job.executor = stack.enter_context(_start_workers(job))
+        with bar:
+            blocks = _run_rounds(job, empty, sampling, bar, store)
+        result = gathered(empty, blocks, job.keys, job.keep, store.origin if store else None, spend=True)
+        diagnosis.finish(result)
+        return result
 
-            job.store = stack.enter_context(Checkpoint(checkpoint, job, state["empty"]))
-        from distlab._inputs.setup import names_own_model
 
-        own = names_own_model(job.model, job.pool)
-        workers = _executor().workers(
-            job.executor, job.threads, own, bool(job.model.written), bool(job.policies)
-        )
-        job.executor = stack.enter_context(workers)
-        return _execute(job, state, reps, rule, bar)
+def _start_workers(job: Job) -> contextlib.AbstractContextManager[Any]:
+    from distlab._engine.executor import workers
+    from distlab._inputs.setup import names_own_model
+
+    has_own_model = names_own_model(job.model, job.pool)
+    return workers(job.executor, job.threads, has_own_model, bool(job.model.written), bool(job.policies))
+
+
+def _check_memory(job: Job, reps: int) -> Exception | None:
+    """Return the error to raise if a result with this many repetitions is too large."""
+    return estimate.check_memory(job.model, job.rows, job.pool, reps, job.keep, job.budget, job.keep_max)
 
 
 def _find_policies(job: Job, bar: Progress) -> None:
@@ -236,76 +279,68 @@ def _find_policies(job: Job, bar: Progress) -> None:
         job.threads = 1
 
 
-def _execute(job, state, reps, rule, bar):
+def _run_rounds(
+    job: Job, empty: Sweep, sampling: Sampling, bar: Progress, store: Checkpoint | None
+) -> list[_block.Block]:
     """Run the first repetitions, then more until the precision is reached."""
-    model, points, blocks, done, missed = job.model, len(job.rows), [], 0, 0
-    with bar:
-        while True:
-            wrong = estimate.check_memory(model, job.rows, job.pool, reps, job.keep, job.budget, job.keep_max)
-            if wrong and not done:
-                raise wrong
-            if wrong:
-                warn(
-                    f"{wrong}; the result has {done} repetitions, and {missed} points do not reach the "
-                    "precision"
-                )
-                break
-            more = _keys(state, points, done, reps)
-            job.keys = more if job.keys is None else np.concatenate([job.keys, more], axis=1)
-            bar.more(more.size)
-            run = run_blocks if job.executor is None else _executor().run_round
-            blocks += run(job, done, reps, bar)
-            done = reps
-            if not rule.targets or not (missed := rule.unmet(_result(job, blocks, state, final=False))):
-                break
-            if done >= rule.most:
-                warn(
-                    f"{model.name}: {missed} of {points} points do not reach the precision with {done} "
-                    "repetitions; increase reps_max"
-                )
-                break
-            reps = min(2 * done, rule.most)
-    result = _result(job, blocks, state, final=True)
-    state["diagnosis"].finish(result)
-    return result
+    blocks = _add_repetitions(job, sampling, sampling.reps, bar, store)
+    while sampling.precision:
+        result = gathered(empty, blocks, job.keys, {}, store.origin if store else None)
+        imprecise = _find_imprecise_points(result, sampling.precision)
+        if not imprecise:
+            break
+        reps = min(2 * result.reps, sampling.reps_max)
+        obstacle = _check_memory(job, reps) if reps > result.reps else "increase reps_max"
+        if obstacle:
+            repetitions = plural(result.reps, "repetition")
+            sentence = f"the intervals do not reach the precision with {repetitions}; {obstacle}"
+            points = imprecise if result.points > 1 else ()
+            warn(notices.Notice("precision", sentence, tuple(sampling.precision), (), job.model.name, points))
+            break
+        del result  # as large as the blocks
+        blocks += _add_repetitions(job, sampling, reps, bar, store)
+    return blocks
 
 
-def _keys(state, points, r0, r1):
+def _add_repetitions(
+    job: Job, sampling: Sampling, reps: int, bar: Progress, store: Checkpoint | None
+) -> list[_block.Block]:
+    """Extend the job to this many repetitions, and return the blocks of the new ones."""
+    points, done = job.keys.shape
+    keys = _derive_keys(sampling, points, done, reps)
+    job.keys = np.concatenate([job.keys, keys], axis=1) if done else keys
+    bar.more(keys.size)
+    if job.executor is None:
+        return run_blocks(job, done, reps, bar)
+    from distlab._engine.executor import run_round
+
+    return run_round(job, done, reps, bar, store)
+
+
+def _derive_keys(sampling: Sampling, points: int, r0: int, r1: int) -> Array:
     """Keys of repetitions r0..r1 of every point, computed in blocks, so that Ctrl-C works in between."""
     keys = np.empty((points, r1 - r0), np.uint64)
     step = max(1, KEYS_AT_ONCE // (r1 - r0))
     for p in range(0, points, step):
         part = keys[p : p + step]
-        different = 1 if state["crn"] else len(part)
-        part[...] = _core.row_keys(state["seed"], different, r1 - r0, state["crn"], p, r0)
+        different = 1 if sampling.crn else len(part)
+        part[...] = _core.row_keys(sampling.seed, different, r1 - r0, sampling.crn, p, r0)
     return keys
 
 
-class _Rule:
-    """The stopping rule: {column: relative half-width} and the largest number of repetitions."""
-
-    def __init__(self, model, precision, most):
-        if precision is not None and not isinstance(precision, dict):
-            precision = {model.main_column: precision}
-        given = {
-            model.column(k).name: real("precision", v, 0, 1, closed=False)
-            for k, v in (precision or {}).items()
-        }
-        self.targets, self.most = {} if model.exact else given, most
-
-    def unmet(self, result):
-        """The number of points whose interval is still too wide, unless their mean is NaN or 0."""
-        open_points = np.zeros(result.shape, bool)
-        for name, target in self.targets.items():
-            s = result.stats(name, per_run=result.column(name).kind in intervals.EXTREMES)
-            counts = np.isfinite(s["mean"]) & (s["mean"] != 0)
-            with np.errstate(invalid="ignore"):
-                half = np.maximum(s["high"] - s["mean"], s["mean"] - s["low"])
-                open_points |= ~(half <= target * np.abs(s["mean"])) & counts
-        return int(open_points.sum())
+def _find_imprecise_points(result: Sweep, precision: Mapping[str, float]) -> tuple[int, ...]:
+    """Return the points at which an interval is still too wide, unless its mean is NaN or 0."""
+    is_imprecise = np.zeros(result.shape, bool)
+    for name, target in precision.items():
+        stats = result.stats(name, per_run=result.column(name).kind in intervals.EXTREMES)
+        mean = stats["mean"]
+        with np.errstate(invalid="ignore"):
+            half_width = np.maximum(stats["high"] - mean, mean - stats["low"])
+            is_imprecise |= ~(half_width <= target * np.abs(mean)) & np.isfinite(mean) & (mean != 0)
+    return tuple(np.flatnonzero(is_imprecise).tolist())
 
 
-def run_blocks(job, r0, r1, bar):
+def run_blocks(job: Job, r0: int, r1: int, bar: Progress) -> list[_block.Block]:
     """Run repetitions r0..r1 of every point, in several blocks only if series are kept at given times."""
     points = len(job.rows)
     fixed = {name: grid for name, grid in job.keep.items() if isinstance(grid, np.ndarray)}
@@ -324,7 +359,7 @@ def run_blocks(job, r0, r1, bar):
     return blocks
 
 
-def _rectangles(job, points, r0, r1, cut):
+def _rectangles(job: Job, points: int, r0: int, r1: int, cut: bool) -> Iterator[tuple[int, int, int, int]]:
     """The whole range, or blocks of about 16 rows per core, to limit the memory for raw series."""
     rows = 16 * (job.threads or _core.cores())
     if not cut:
@@ -339,10 +374,9 @@ def _rectangles(job, points, r0, r1, cut):
             yield (p, min(p + step, points), r0, r1)
 
 
-def _empty(job, state):
+def _make_empty_sweep(plan: _design.Plan, job: Job, sampling: Sampling) -> Sweep:
     """The Sweep before its first repetition."""
-    plan = state["plan"]
-    data = ResultData.without_runs(job.model, job.rows, job.pool, state["seed"], plan.mutant)
+    data = ResultData.without_runs(job.model, job.rows, job.pool, sampling.seed, plan.mutant)
     data.budget = job.budget
     return Sweep(
         data,
@@ -351,12 +385,6 @@ def _empty(job, state):
         about=plan.about,
         aux=plan.aux,
         varied=plan.varied,
-        crn=state["crn"],
-        confidence=state["confidence"],
+        crn=sampling.crn,
+        confidence=sampling.confidence,
     )
-
-
-def _result(job, blocks, state, final):
-    """The Sweep so far; the last one with the kept outputs."""
-    origin = job.store.origin if job.store is not None else None
-    return gathered(state["empty"], blocks, job.keys, job.keep if final else {}, origin, spend=final)

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from dataclasses import KW_ONLY, dataclass, field
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -13,21 +14,34 @@ from distlab._base.checks import GIB, check_budget, check_trace, short
 from distlab._inputs.model import Model
 from distlab._outputs.block import parse_keep
 
+if TYPE_CHECKING:
+    from distlab._policies.running import Classes
 
+
+@dataclass(eq=False, repr=False)
 class Job:
-    """The arguments of a call into the core, except the range of rows; threads 0: one for each CPU core."""
+    """The arguments of a call into the core, except the range of rows."""
 
-    def __init__(
-        self, model, rows, pool, keys, keep, budget, *, threads=0, keep_max=GIB, mask=False, token=None
-    ):
-        self.model, self.rows, self.pool, self.keys = model, rows, pool, keys
-        self.keep, self.budget, self.threads = keep, budget, threads
-        self.keep_max, self.mask, self.token = keep_max, mask, token
-        self.decide = {}  # of one run: choices (uint64 array), record, ask, host
-        self.observe = {}  # of one run: trace_window, scene
-        self.seed = None  # of a sweep: for the recipe in the error message of a failed row
-        self.executor = self.store = None  # of a sweep: what runs the rows, and the checkpoint
-        self.policies = None  # the classes of the user's policies; None: each block looks them up
+    model: Model
+    rows: Array  # the parameters of each point
+    pool: Sequence[Array]
+    keys: Array  # (points, reps); a sweep adds repetitions as it goes on
+    keep: dict[str, Any]  # see `parse_keep`
+    budget: Mapping[str, int]
+    _: KW_ONLY
+    threads: int = 0  # 0: one for each CPU core
+    keep_max: int = GIB
+    mask: bool = False
+    token: _core.Token | None = None
+    policies: Classes | None = None  # the classes of the user's policies; None: each block looks them up
+
+    # Of one run.
+    decide: dict[str, Any] = field(default_factory=dict)  # choices (uint64 array), record, ask, host
+    observe: dict[str, Any] = field(default_factory=dict)  # trace_window, scene
+
+    # Of a sweep.
+    seed: int | None = None  # for the recipe in the error message of a failed row
+    executor: Any = None  # None for the core's threads, a name, or an object with a method `submit`
 
 
 def check_token(token):
