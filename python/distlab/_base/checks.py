@@ -6,6 +6,7 @@ value given and the values accepted.
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import math
 import numbers
@@ -64,16 +65,16 @@ def warn(*statements: str | Notice, code: notices.Code = "input") -> None:
     It is raised as one DistlabWarning that points at the user's line. Plain text gets the `code`.
     """
     records = [Notice(code, part) if isinstance(part, str) else part for part in statements]
-    notices.record(records)
-    left = notices.uncollected(tuple(notices.summarise(records))) if notices.is_outermost_call() else ()
+    left = notices.uncollected(tuple(notices.summarise(notices.record(records))))
     if not left:
         return
     is_mixed = len({notice.code for notice in left}) > 1
     category = DistlabWarning if is_mixed else CATEGORIES.get(left[0].code, DistlabWarning)
     warning = category(notices.text(left))
     warning.notices = left
+    # Where `recording` decorates a function, a frame of contextlib lies between it and its caller.
     depth, frame = 2, sys._getframe(1)
-    while frame.f_back is not None and frame.f_code.co_filename.startswith(HERE):
+    while frame.f_back is not None and frame.f_code.co_filename.startswith((HERE, contextlib.__file__)):
         frame, depth = frame.f_back, depth + 1
     warnings.warn(warning, stacklevel=depth)
 

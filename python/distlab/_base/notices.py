@@ -33,6 +33,8 @@ Code = Literal[
 ]
 WITHOUT_EFFECT: tuple[Code, ...] = ("unused", "unreached", "flat_axis")
 OF_MODEL: tuple[Code, ...] = ("overload", "warmup", "setting", "event")
+# These concern the arguments of a call and not its points, so a study adopts them from all of its runs.
+OF_ARGUMENTS: tuple[Code, ...] = ("input", "own_code", "outdated", "display", "other")
 
 # The coarser words that `Notice.kind` gives, and that lessons can expect.
 Kind = Literal[
@@ -114,38 +116,53 @@ def is_hidden(notice: Notice) -> bool:
     return bool(hides and hides(notice))
 
 
-# The notices of each public call that this thread is in, from the outermost to the innermost.
-_calls: ContextVar[tuple[list[Notice], ...]] = ContextVar("calls", default=())
+class _Call(NamedTuple):
+    """A public call that has not ended; see `recording`."""
+
+    notices: list[Notice]
+    is_study: bool
+    is_silent: bool
+
+
+# The public calls that this thread is in, from the outermost to the innermost.
+_calls: ContextVar[tuple[_Call, ...]] = ContextVar("calls", default=())
 
 
 @contextmanager
-def recording() -> Iterator[list[Notice]]:
+def recording(*, study: bool = False, silent: bool = False) -> Iterator[list[Notice]]:
     """Treat a block as one public call, and yield the list to which its warnings are appended.
 
     Public calls within the block raise no warnings. Their results hold them.
+    A `study` adopts their warnings with the codes OF_ARGUMENTS, and gives no warning twice.
+    A `silent` block raises nothing, and no study adopts anything from it.
     """
-    notices: list[Notice] = []
-    token = _calls.set((*_calls.get(), notices))
+    call = _Call([], study, silent)
+    token = _calls.set((*_calls.get(), call))
     try:
-        yield notices
+        yield call.notices
     finally:
         _calls.reset(token)
 
 
-def record(notices: Iterable[Notice]) -> None:
-    """Append notices to those of the current call, without raising them."""
-    if calls := _calls.get():
-        calls[-1].extend(notices)
+def record(notices: Iterable[Notice]) -> list[Notice]:
+    """Append notices to those of the current call, without raising them. Return those that reach the user."""
+    passed = list(notices)
+    for depth, call in enumerate(reversed(_calls.get())):
+        if depth > 0:
+            adopted = OF_ARGUMENTS if call.is_study else ()
+            passed = [notice._replace(points=()) for notice in passed if notice.code in adopted]
+        if call.is_study and passed:
+            known = set(call.notices)
+            passed = [notice for notice in passed if notice not in known]
+        call.notices.extend(passed)
+        if call.is_silent:
+            return []
+    return passed
 
 
 def recorded() -> tuple[Notice, ...]:
     """The different notices of the current call so far."""
-    return tuple(dict.fromkeys(_calls.get()[-1]))
-
-
-def is_outermost_call() -> bool:
-    """Whether the current call is the one that the user made."""
-    return len(_calls.get()) <= 1
+    return tuple(dict.fromkeys(_calls.get()[-1].notices))
 
 
 Said = tuple[Notice, ...]
