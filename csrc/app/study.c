@@ -17,6 +17,7 @@ dlab_study_plan *dlab_study_open(dlab_study *s)
     if (p == NULL) return NULL;
     memset(p, 0, offsetof(dlab_study_plan, params));
     s->plan = p;
+    p->arena.memory = &p->memory;
     p->base.row_size = p->points.row_size = s->model->params_size;
     p->metrics_rows.row_size = s->model->metrics_size;
     p->keys.row_size = sizeof(uint64_t);
@@ -79,9 +80,12 @@ static void copy_to_base_rows(dlab_study_plan *p, const dlab_field *f)
 int dlab_study_set(dlab_study *s, const char *name, const char *text)
 {
     dlab_study_plan *p = plan_to_set(s, name);
-    const dlab_field *policy = p != NULL ? dlab_study_policy_of(p, name) : NULL;
-    if (policy != NULL && find_axis(p, policy->name) != NULL) return dlab_study_add(s, name, text);
-    if (policy != NULL) return dlab_study_set_argument(s, policy, name, text);
+    if (p != NULL && strchr(name, '.') != NULL) {
+        dlab_dotted *dotted = dlab_study_dotted(s, name);
+        if (dotted == NULL) return s->err.code;
+        dotted->given.count = 0;
+        return dlab_study_note_text(s, &dotted->given, text);
+    }
     const dlab_field *f = find_field(s, p, name);
     if (f != NULL && dlab_set_field(f, p->base.rows, text, &s->tables, &s->err) == DLAB_OK)
         copy_to_base_rows(p, f);
@@ -121,9 +125,13 @@ static dlab_axis *open_axis(dlab_study *s, dlab_study_plan *p, const char *name)
         return NULL;
     }
     axis = &p->axes[p->axis_count];
-    axis->policy = dlab_study_policy_of(p, name);
-    if (axis->policy == NULL) axis->field = find_field(s, p, name);
-    else if (dlab_study_describe_argument(s, axis, name) == DLAB_OK) axis->field = &axis->argument;
+    if (strchr(name, '.') == NULL) {
+        axis->field = find_field(s, p, name);
+    } else if ((axis->dotted = dlab_study_dotted(s, name)) != NULL) {
+        axis->dotted->axis = axis;
+        axis->dotted->given.count = 0;
+        axis->field = &axis->dotted->field;
+    }
     if (axis->field == NULL) return NULL;
     axis->values = (dlab_buffer){ .row_size = dlab_type_size(axis->field->type) };
     p->axis_count++;
@@ -142,14 +150,19 @@ static int add_value(dlab_study *s, dlab_axis *axis, const char *text, double nu
     const int code = text != NULL ? dlab_set_field(&alone, &value, text, &s->tables, &s->err)
                                   : dlab_field_set_number(&alone, &value, number, &s->err);
     if (code == DLAB_OK) (void)dlab_buffer_push(&axis->values, &s->plan->memory, &value, 1, &s->err);
-    return s->err.code;
+    if (s->err.code != DLAB_OK || axis->dotted == NULL) return s->err.code;
+    char digits[DLAB_NAME_BYTES];
+    if (text == NULL) (void)dlab_field_format(&alone, &value, NULL, digits, sizeof digits);
+    return dlab_study_note_text(s, &axis->dotted->values, text != NULL ? text : digits);
 }
 
 int dlab_study_add(dlab_study *s, const char *name, const char *text)
 {
     dlab_study_plan *p = plan_before_run(s);
     dlab_axis *axis = p != NULL ? open_axis(s, p, name) : NULL;
-    return axis == NULL ? s->err.code : add_value(s, axis, text, 0);
+    if (axis == NULL) return s->err.code;
+    if (axis->dotted != NULL) return dlab_study_note_text(s, &axis->dotted->given, text);
+    return add_value(s, axis, text, 0);
 }
 
 /* Values from low to high, evenly spaced as numpy.linspace does it, to the bit. */
@@ -201,15 +214,14 @@ static int add_range(dlab_study *s, dlab_axis *axis, char *text)
     return DLAB_OK;
 }
 
-int dlab_study_axis(dlab_study *s, const char *name, const char *values)
+/* Append the values of a list or a range. */
+static int add_list(dlab_study *s, dlab_axis *axis, const char *values)
 {
-    dlab_study_plan *p = plan_to_set(s, name);
-    dlab_axis *axis = p != NULL ? open_axis(s, p, name) : NULL;
-    if (axis == NULL) return s->err.code;
+    dlab_study_plan *p = s->plan;
     const dlab_field *f = axis->field;
     if (f->type == DLAB_TABLE)
         return dlab_fail(&s->err, DLAB_ETYPE, "%s: give the tables of an axis one by one, dlab_study_add",
-                         name);
+                         f->name);
     size_t size = 0;
     char *const copy = dlab_copy_text(values, &p->memory, &size, &s->err);
     if (copy == NULL) return s->err.code;
@@ -221,6 +233,27 @@ int dlab_study_axis(dlab_study *s, const char *name, const char *values)
     while (s->err.code == DLAB_OK && (piece = dlab_next_piece(&at, ',')) != NULL)
         (void)add_value(s, axis, piece, 0);
     dlab_memory_free(&p->memory, copy, size);
+    return s->err.code;
+}
+
+int dlab_study_axis(dlab_study *s, const char *name, const char *values)
+{
+    dlab_study_plan *p = plan_to_set(s, name);
+    dlab_axis *axis = p != NULL ? open_axis(s, p, name) : NULL;
+    if (axis == NULL) return s->err.code;
+    if (axis->dotted == NULL) return add_list(s, axis, values);
+    axis->dotted->begins_with_list = true;
+    return dlab_study_note_text(s, &axis->dotted->given, values);
+}
+
+int dlab_study_read_axis(dlab_study *s, dlab_axis *axis)
+{
+    const dlab_dotted *dotted = axis->dotted;
+    axis->values.row_size = dlab_type_size(axis->field->type);
+    for (size_t k = 0; k < dotted->given.count && s->err.code == DLAB_OK; k++) {
+        if (k == 0 && dotted->begins_with_list) (void)add_list(s, axis, dotted->given.rows[k]);
+        else (void)add_value(s, axis, dotted->given.rows[k], 0);
+    }
     return s->err.code;
 }
 
@@ -238,11 +271,17 @@ int dlab_study_keep(dlab_study *s, const char *name)
     return DLAB_OK;
 }
 
+size_t dlab_study_axis_position(const dlab_study_plan *p, const dlab_axis *axis, size_t point)
+{
+    for (const dlab_axis *later = axis + 1; later < p->axes + p->axis_count; later++)
+        point /= later->values.count;
+    return point % axis->values.count;
+}
+
 const void *dlab_study_axis_value(const dlab_study_plan *p, int axis, size_t point)
 {
     const dlab_buffer *values = &p->axes[axis].values;
-    for (int a = p->axis_count - 1; a > axis; a--) point /= p->axes[a].values.count;
-    return values->rows + point % values->count * values->row_size;
+    return values->rows + dlab_study_axis_position(p, &p->axes[axis], point) * values->row_size;
 }
 
 /* Write every base row with every combination of axis values. */
@@ -253,11 +292,11 @@ static int write_points(dlab_study *s, dlab_study_plan *p, size_t count)
         char *row = p->points.rows + i * p->points.row_size;
         memcpy(row, p->base.rows + i / (count / p->base.count) * p->base.row_size, p->base.row_size);
         for (int a = 0; a < p->axis_count; a++)
-            if (p->axes[a].policy == NULL)
+            if (p->axes[a].dotted == NULL)
                 memcpy(row + p->axes[a].field->offset, dlab_study_axis_value(p, a, i),
                        p->axes[a].values.row_size);
     }
-    return dlab_study_write_arguments(s);
+    return dlab_study_write_dotted(s, &p->points);
 }
 
 static int write_keys(dlab_study *s, dlab_study_plan *p, size_t points)
@@ -280,6 +319,7 @@ int dlab_study_run(dlab_study *s)
     if (s->confidence == 0) s->confidence = 0.95;
     if (!(s->confidence > 0 && s->confidence < 1))
         return dlab_fail(&s->err, DLAB_ERANGE, "confidence = %g is outside (0, 1)", s->confidence);
+    if (dlab_study_resolve_dotted(s) || dlab_study_write_dotted(s, &p->base)) return s->err.code;
     size_t points = p->base.count;
     bool many = s->reps > DLAB_STUDY_ROWS_MAX;
     for (int a = 0; a < p->axis_count && !many; a++) {
@@ -318,6 +358,11 @@ void dlab_study_close(dlab_study *s)
     if (p == NULL) return;
     if (p->ran) dlab_sweep_free(&s->sweep);
     for (int a = 0; a < p->axis_count; a++) dlab_buffer_free(&p->axes[a].values, &p->memory);
+    for (dlab_dotted *dotted = p->dotted; dotted != NULL; dotted = dotted->next) {
+        dlab_rows_free(&dotted->given, &p->memory);
+        dlab_rows_free(&dotted->values, &p->memory);
+    }
+    dlab_arena_free(&p->arena);
     dlab_buffer_free(&p->base, &p->memory);
     dlab_buffer_free(&p->points, &p->memory);
     dlab_buffer_free(&p->keys, &p->memory);

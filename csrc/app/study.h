@@ -6,15 +6,32 @@
 
 #include "app/app.h"
 #include "app/row_accounts.h"
+#include "engine/frame/change.h"
 #include "engine/frame/policy.h"
 #include "engine/frame/warning.h"
 
+enum { DLAB_DOTTED_BYTES = 4 * DLAB_NAME_BYTES };
+typedef DLAB_TYPED_ROWS(const char *) dlab_value_texts;
+
+/* A setting or an axis whose name has dots; see study_dotted.c. */
+typedef struct dlab_dotted {
+    struct dlab_dotted *next;
+    char name[DLAB_DOTTED_BYTES];
+    struct dlab_axis *axis; /* NULL: it has one value */
+    dlab_value_texts given;
+    bool begins_with_list; /* the first given text is a list or a range */
+    /* The run fills the rest. */
+    char path[DLAB_NAME_MAX + DLAB_DOTTED_BYTES]; /* the name with its table: "topology.db.workers" */
+    int depth;                                    /* lower for a whole than for its parts */
+    dlab_field field;
+    dlab_value_texts values;
+    bool is_written;
+} dlab_dotted;
+
 typedef struct dlab_axis {
     const dlab_field *field;
-    dlab_buffer values;       /* each row holds the bytes of one value */
-    const dlab_field *policy; /* unless it is NULL, `field` is the following argument of this parameter */
-    dlab_field argument;
-    char name[2 * DLAB_NAME_MAX];
+    dlab_buffer values;  /* each row holds the bytes of one value */
+    dlab_dotted *dotted; /* NULL: `field` is a parameter */
 } dlab_axis;
 
 struct dlab_study_plan {
@@ -22,6 +39,9 @@ struct dlab_study_plan {
     dlab_buffer base; /* rows of parameters the axes start from */
     dlab_axis axes[DLAB_AXES_MAX];
     int axis_count;
+    dlab_dotted *dotted;                         /* the first of a list */
+    const dlab_layout *outputs[DLAB_TABLES_MAX]; /* of the tables from which columns have been read */
+    dlab_arena arena;                            /* holds both, and the texts of values */
     bool ran;
     const uint64_t *key; /* of every run, to repeat one that does not follow from the seed; or NULL */
     dlab_buffer points, keys, metrics_rows; /* filled by the run */
@@ -37,10 +57,11 @@ dlab_study_plan *dlab_study_open(dlab_study *study);
 /* The plan of a study that has run and has this point and repetition; otherwise NULL with the error set. */
 dlab_study_plan *dlab_study_ran(dlab_study *study, size_t point, size_t rep);
 
-/* The bytes of the value that an axis has at a point. The last axis varies fastest. */
+/* The number and the bytes of the value that an axis has at a point. The last axis varies fastest. */
+size_t dlab_study_axis_position(const dlab_study_plan *plan, const dlab_axis *axis, size_t point);
 const void *dlab_study_axis_value(const dlab_study_plan *plan, int axis, size_t point);
 
-/* Find a column of the model, or a counter of a policy, whose `field` is DLAB_STUDY_COUNTER. */
+/* Find a column of the model or of a part, or a counter of a policy, whose `field` is DLAB_STUDY_COUNTER. */
 enum { DLAB_STUDY_COUNTER = -1 };
 int dlab_study_column(dlab_study *study, const char *name, dlab_column *column);
 
@@ -53,13 +74,42 @@ void dlab_study_warnings(dlab_study *study, size_t point, dlab_warnings *to);
 /* Whether a metric can differ between the runs of a point; see dlab_metric_variation. */
 dlab_variation dlab_study_variation(dlab_study *s, size_t point, const char *metric);
 
-/* The policy field of which a name such as "retry.credit" is an argument, or NULL. */
-const dlab_field *dlab_study_policy_of(const dlab_study_plan *plan, const char *name);
+/* What follows "WORD." at the start of a name, or NULL. */
+const char *dlab_after_word(const char *name, const char *word);
 
-/* Set such an argument in all base rows; describe it for a new axis; write all such axes into the points. */
-int dlab_study_set_argument(dlab_study *study, const dlab_field *policy, const char *name, const char *text);
-int dlab_study_describe_argument(dlab_study *study, dlab_axis *axis, const char *name);
-int dlab_study_write_arguments(dlab_study *study);
+/* A draft of one of the study's rows, which shares all tables that exist now. */
+dlab_draft dlab_study_draft(dlab_study *study, char *row);
+
+/* Find or add a name with dots; NULL with the error set. */
+dlab_dotted *dlab_study_dotted(dlab_study *study, const char *name);
+
+/* Append a copy of a text, which lasts as long as the study. */
+int dlab_study_note_text(dlab_study *study, dlab_value_texts *texts, const char *text);
+
+/* Find out what the names with dots mean. For each axis among them, this calls the second function, which
+ * turns its given texts into values. */
+int dlab_study_resolve_dotted(dlab_study *study);
+int dlab_study_read_axis(dlab_study *study, dlab_axis *axis);
+
+/* Write the names with dots: into the base rows as far as no axis can affect them, and later into the points. */
+int dlab_study_write_dotted(dlab_study *study, const dlab_buffer *rows);
+
+/* Find a column such as "db.utilisation". If the name cannot be that of a part, the error is `otherwise`. */
+int dlab_study_part_column(dlab_study *study, const char *name, const dlab_error *otherwise,
+                           dlab_column *column);
+
+/* The output table of such a column, or -1. Its `field` is raised by DLAB_FIELDS_MAX times (table + 1). */
+static inline int dlab_study_table_of(const dlab_column *column)
+{
+    return column->field / DLAB_FIELDS_MAX - 1;
+}
+
+/* The layout of any column but a counter. `local` becomes the same column with its index in that layout. */
+const dlab_layout *dlab_study_layout_of(const dlab_study *study, const dlab_column *column,
+                                        dlab_column *local);
+
+/* The output row that holds the column of a part in one run; NULL if there is none, or with the error set. */
+const void *dlab_study_part_row(dlab_study *study, const dlab_column *column, size_t point, size_t rep);
 
 /* A counter: whether some run has it; its value in a row, or NaN; its mean at a point. */
 bool dlab_study_has_counter(const dlab_study *study, const char *name);

@@ -54,7 +54,18 @@ static void put_name(dlab_study *s, page *g, const char *name, const dlab_field 
 static const dlab_field *field_of(const dlab_study *s, const dlab_column *c)
 {
     static const dlab_field counter = { .type = DLAB_DOUBLE };
-    return c->field == DLAB_STUDY_COUNTER ? &counter : &s->plan->metrics.fields[c->field];
+    if (c->field == DLAB_STUDY_COUNTER) return &counter;
+    dlab_column local;
+    const dlab_layout *layout = dlab_study_layout_of(s, c, &local);
+    return &layout->fields[local.field];
+}
+
+static dlab_column_kind kind_of(const dlab_study *s, const dlab_column *c)
+{
+    if (c->field == DLAB_STUDY_COUNTER) return DLAB_COLUMN_MEAN;
+    dlab_column local;
+    const dlab_layout *layout = dlab_study_layout_of(s, c, &local);
+    return dlab_kind_of_column(layout, &local);
 }
 
 static void put_head(dlab_study *s, page *g)
@@ -118,8 +129,7 @@ static void put_limits(dlab_study *s, page *g, double mean, double low, double h
 static void put_merged(dlab_study *s, page *g, const dlab_column *c, dlab_interval x, double scale)
 {
     const dlab_field *f = field_of(s, c);
-    const dlab_column_kind kind =
-        c->field == DLAB_STUDY_COUNTER ? DLAB_COLUMN_MEAN : dlab_kind_of_column(&s->plan->metrics, c);
+    const dlab_column_kind kind = kind_of(s, c);
     const bool varies = x.high - x.low > 1e-12 * fabs(x.mean);
     if (f->type == DLAB_CHOICE && x.n > 0) {
         put(s, g, "%s", x.se > 0 ? "varies" : name_of(f, x.mean));
@@ -196,7 +206,7 @@ static int write_remarks(dlab_study *s, const page *g, FILE *to)
             fprintf(to, "Where all %lld runs agree, up to %.2g %% of further runs may still differ.\n",
                     (long long)g->agreeing, 100 * dlab_zero_bound((double)g->agreeing, s->confidence)) < 0;
     if (g->extreme != NULL) {
-        const bool largest = dlab_kind_of_column(&s->plan->metrics, g->extreme) == DLAB_COLUMN_MAXIMUM;
+        const bool largest = kind_of(s, g->extreme) == DLAB_COLUMN_MAXIMUM;
         failed |= fprintf(to, "%s is the %s value in %zu runs; more runs can go further.\n", g->extreme->name,
                           largest ? "largest" : "smallest", s->reps) < 0;
     }

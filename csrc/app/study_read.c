@@ -33,7 +33,18 @@ static const void *metrics_row(const dlab_study *s, size_t row)
     return s->plan->metrics_rows.rows + row * s->plan->metrics_rows.row_size;
 }
 
-static const uint64_t *buckets(const dlab_study *s) { return DLAB_ROWS_OF(const uint64_t, s->sweep.buckets); }
+static const uint64_t *buckets(const dlab_study *s, const dlab_column *column)
+{
+    const int table = dlab_study_table_of(column);
+    return DLAB_ROWS_OF(const uint64_t, table >= 0 ? s->sweep.outputs[table].cells : s->sweep.buckets);
+}
+
+/* The metrics or the output row that hold a column in one run; NULL if there are none. */
+static const void *row_with_column(dlab_study *s, const dlab_column *column, size_t point, size_t rep)
+{
+    if (dlab_study_table_of(column) >= 0) return dlab_study_part_row(s, column, point, rep);
+    return metrics_row(s, point * s->reps + rep);
+}
 
 const void *dlab_study_params(dlab_study *s, size_t point)
 {
@@ -50,7 +61,7 @@ int dlab_study_column(dlab_study *s, const char *name, dlab_column *column)
 {
     dlab_error why = { .code = DLAB_OK };
     if (dlab_column_find(&s->plan->metrics, name, s->model->name, column, &why) == DLAB_OK) return DLAB_OK;
-    if (!dlab_study_has_counter(s, name)) return dlab_fail(&s->err, why.code, "%s", why.text);
+    if (!dlab_study_has_counter(s, name)) return dlab_study_part_column(s, name, &why, column);
     *column = (dlab_column){ .field = DLAB_STUDY_COUNTER };
     if (snprintf(column->name, sizeof column->name, "%s", name) < (int)sizeof column->name) return DLAB_OK;
     return dlab_fail(&s->err, DLAB_ELIMIT, "%s has more than %zu bytes: read the table policy_counters", name,
@@ -63,7 +74,10 @@ double dlab_study_value(dlab_study *s, size_t point, size_t rep, const char *col
     dlab_column c;
     if (p == NULL || dlab_study_column(s, column, &c)) return NAN;
     if (c.field == DLAB_STUDY_COUNTER) return dlab_study_counter(s, column, point * s->reps + rep);
-    return dlab_column_value(&p->metrics, &c, metrics_row(s, point * s->reps + rep), buckets(s));
+    dlab_column local;
+    const dlab_layout *layout = dlab_study_layout_of(s, &c, &local);
+    const void *row = row_with_column(s, &c, point, rep);
+    return row != NULL ? dlab_column_value(layout, &local, row, buckets(s, &c)) : NAN;
 }
 
 /* Prepare the parameters of a point; false if they are invalid. Close `ready` in either case. */
@@ -114,11 +128,16 @@ dlab_interval dlab_study_merge(dlab_study *s, size_t point, const dlab_column *c
     const void **rows = dlab_memory_realloc(&p->memory, NULL, 0, bytes, &s->err);
     size_t n = 0;
     if (rows == NULL) return out;
-    for (size_t row = point * s->reps; row < (point + 1) * s->reps; row++)
-        if (!has_failed(s, row)) rows[n++] = metrics_row(s, row);
-    const dlab_repetitions all = { .metrics = &p->metrics, .rows = rows, .n = n, .buckets = buckets(s) };
-    const dlab_variation variation = dlab_study_variation(s, point, p->metrics.fields[column->field].name);
-    (void)dlab_column_merge_once(column, &all, variation, s->confidence, &out, &s->err);
+    for (size_t rep = 0; rep < s->reps; rep++) {
+        const void *row = row_with_column(s, column, point, rep);
+        if (row != NULL && !has_failed(s, point * s->reps + rep)) rows[n++] = row;
+    }
+    dlab_column local;
+    const dlab_layout *layout = dlab_study_layout_of(s, column, &local);
+    const dlab_repetitions all = { .metrics = layout, .rows = rows, .n = n, .buckets = buckets(s, column) };
+    const char *metric = layout == &p->metrics ? layout->fields[local.field].name : NULL;
+    const dlab_variation variation = dlab_study_variation(s, point, metric);
+    (void)dlab_column_merge_once(&local, &all, variation, s->confidence, &out, &s->err);
     dlab_memory_free(&p->memory, rows, bytes);
     return out;
 }

@@ -4,6 +4,7 @@
 
 #include "engine/frame/setup_internal.h"
 #include "engine/frame/account.h"
+#include "engine/frame/change.h"
 #include "engine/frame/policy.h"
 #include "engine/frame/trends.h"
 #include "engine/frame/warning.h"
@@ -65,8 +66,9 @@ static dlab_setup *finish(dlab_setup *s, const char *changes, const dlab_demand 
     return NULL;
 }
 
-dlab_setup *dlab_setup_read(const char *text, const dlab_catalogue *catalogue, const dlab_memory *limits,
-                            struct dlab_watch *watch, dlab_error *err)
+/* Like make, for the model with which a text begins, and with its defaults. */
+static dlab_setup *make_named(const char *text, const dlab_catalogue *catalogue, const dlab_memory *limits,
+                              dlab_error *err)
 {
     char name[2 * DLAB_NAME_MAX];
     const size_t length = strcspn(text, "(");
@@ -80,10 +82,32 @@ dlab_setup *dlab_setup_read(const char *text, const dlab_catalogue *catalogue, c
     if (s == NULL) return NULL;
     s->catalogue = *catalogue;
     s->catalogue.depth++;
-    s->watch = watch;
     for (int i = 0; i < s->params.count && err->code == DLAB_OK; i++)
         (void)dlab_field_set_default(&s->params.fields[i], s->row, err);
-    return finish(s, text + length, NULL, err);
+    return s;
+}
+
+dlab_setup *dlab_setup_read(const char *text, const dlab_catalogue *catalogue, const dlab_memory *limits,
+                            struct dlab_watch *watch, dlab_error *err)
+{
+    dlab_setup *s = make_named(text, catalogue, limits, err);
+    if (s == NULL) return NULL;
+    s->watch = watch;
+    return finish(s, text + strcspn(text, "("), NULL, err);
+}
+
+dlab_setup *dlab_setup_draft(const char *text, const dlab_catalogue *catalogue, dlab_draft *draft,
+                             dlab_error *err)
+{
+    const dlab_memory limits = { .budget = (size_t)1 << 30 };
+    dlab_setup *s = make_named(text, catalogue, &limits, err);
+    if (s != NULL && err->code == DLAB_OK &&
+        dlab_setup_change(s, text + strcspn(text, "("), err) == DLAB_OK) {
+        *draft = dlab_draft_of_setup(s);
+        return s;
+    }
+    dlab_setup_close(s);
+    return NULL;
 }
 
 dlab_setup *dlab_setup_open(const char *text, const dlab_catalogue *catalogue, dlab_error *err)

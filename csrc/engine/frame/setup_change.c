@@ -1,46 +1,50 @@
-/* The changes of a setup: "timeout=50ms, arrival_rate*=2, faults+=(...), topology.db.workers=2". A table is
- * copied before it is changed, because other setups can share it. */
+/* The changes of a setup or a study: "timeout=50ms, arrival_rate*=2, faults+=(...), topology.db.workers=2". A table is
+ * copied before it is changed, because other rows can share it. */
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/containers/text.h"
+#include "engine/frame/change.h"
 #include "engine/frame/policy.h"
 #include "engine/frame/setup_internal.h"
 
-static dlab_rows rows_of(const dlab_setup *s, const dlab_field *f)
+static dlab_rows rows_of(const dlab_draft *s, const dlab_field *f)
 {
     dlab_ref ref;
     memcpy(&ref, s->row + f->offset, sizeof ref);
-    const dlab_rows none = { NULL, 0, f->table->row_size };
-    return ref.count > 0 ? dlab_tables_pool(&s->tables).tables[ref.table] : none;
+    const size_t size = f->table->row_size;
+    if (ref.count == 0) return (dlab_rows){ NULL, 0, size };
+    const char *table = dlab_tables_pool(s->tables).tables[ref.table].rows;
+    return (dlab_rows){ table + ref.first * size, ref.count, size };
 }
 
 /* Set a table parameter to a copy of `rows`, with space for `more` rows at its end; NULL with the error
  * set. */
-static char *copy_rows(dlab_setup *s, const dlab_field *f, dlab_rows rows, size_t more, dlab_error *err)
+static char *copy_rows(const dlab_draft *s, const dlab_field *f, dlab_rows rows, size_t more, dlab_error *err)
 {
     dlab_ref ref;
-    char *copy = dlab_tables_add(&s->tables, rows.count + more, rows.row_size, f->name, &ref, err);
+    char *copy = dlab_tables_add(s->tables, rows.count + more, rows.row_size, f->name, &ref, err);
     if (copy == NULL) return NULL;
     if (rows.count > 0) memcpy(copy, rows.rows, rows.count * rows.row_size);
     memcpy(s->row + f->offset, &ref, sizeof ref);
     return copy;
 }
 
-/* The rows of a non-empty table, for writing. They are copied first if they belong to another setup. */
-static char *own_rows(dlab_setup *s, const dlab_field *f, dlab_error *err)
+/* The rows of a non-empty table, for writing. They are copied first if they belong to another row. */
+static char *own_rows(const dlab_draft *s, const dlab_field *f, dlab_error *err)
 {
     dlab_ref ref;
     memcpy(&ref, s->row + f->offset, sizeof ref);
     const dlab_rows rows = rows_of(s, f);
-    return ref.table < s->borrowed ? copy_rows(s, f, rows, 0, err) : (char *)(uintptr_t)rows.rows;
+    return ref.table < s->shared ? copy_rows(s, f, rows, 0, err) : (char *)(uintptr_t)rows.rows;
 }
 
-static int append(dlab_setup *s, const dlab_field *f, const char *value, dlab_error *err)
+static int append(const dlab_draft *s, const dlab_field *f, const char *value, dlab_error *err)
 {
     if (f->type != DLAB_TABLE)
         return dlab_fail(err, DLAB_ETYPE, "+= appends rows to a table, and %s is not a table", f->name);
     const dlab_rows before = rows_of(s, f);
-    if (dlab_set_field(f, s->row, value, &s->tables, err) || before.count == 0) return err->code;
+    if (dlab_set_field(f, s->row, value, s->tables, err) || before.count == 0) return err->code;
     const dlab_rows more = rows_of(s, f);
     char *all = copy_rows(s, f, before, more.count, err);
     if (all != NULL && more.count > 0)
@@ -63,10 +67,11 @@ static int multiply(const dlab_field *f, void *row, const char *value, dlab_erro
 }
 
 /* Apply "=", "+=" or "*=". `how` is the character before the equals sign, or 0. */
-static int assign(dlab_setup *s, const dlab_field *f, void *row, char how, const char *value, dlab_error *err)
+static int assign(const dlab_draft *s, const dlab_field *f, void *row, char how, const char *value,
+                  dlab_error *err)
 {
     if (how == '+') return append(s, f, value, err);
-    return how == '*' ? multiply(f, row, value, err) : dlab_set_field(f, row, value, &s->tables, err);
+    return how == '*' ? multiply(f, row, value, err) : dlab_set_field(f, row, value, s->tables, err);
 }
 
 static const dlab_field *model_column(const dlab_layout *columns)
@@ -77,75 +82,210 @@ static const dlab_field *model_column(const dlab_layout *columns)
 }
 
 /* Add a change to the text of the model in a cell. It is checked when the row is prepared. */
-static int change_model(dlab_setup *s, const dlab_field *column, char *row, const char *name, char how,
+static int change_model(const dlab_draft *s, const dlab_field *column, char *row, const char *name, char how,
                         const char *value, dlab_error *err)
 {
-    const dlab_pool pool = dlab_tables_pool(&s->tables);
+    const dlab_pool pool = dlab_tables_pool(s->tables);
     const char *before = dlab_field_phrase(column, row, &pool), sign[] = { how, '\0' };
     const size_t length = strlen(before), size = length + strlen(name) + strlen(value) + 16;
     const bool has_list = before[length - 1] == ')';
-    char *text = dlab_memory_realloc(&s->tables.memory, NULL, 0, size, err);
+    char *text = dlab_memory_realloc(&s->tables->memory, NULL, 0, size, err);
     if (text == NULL) return err->code;
     (void)snprintf(text, size, "%.*s%s%s%s=(%s))", (int)(length - has_list), before, has_list ? ", " : "(",
                    name, sign, value);
-    (void)dlab_set_field(column, row, text, &s->tables, err);
-    dlab_memory_free(&s->tables.memory, text, size);
+    (void)dlab_set_field(column, row, text, s->tables, err);
+    dlab_memory_free(&s->tables->memory, text, size);
     return err->code;
 }
 
-/* Find the row with which "row.rest" begins, and return the rest; NULL with the error set. Both parts may
- * contain dots, and the longest name counts. */
-static char *find_row(dlab_setup *s, const dlab_field *f, const dlab_layout *columns, char *place,
-                      uint32_t *number, dlab_error *err)
+const char *dlab_draft_find_row(const dlab_draft *s, const dlab_field *table, const char *name,
+                                uint32_t *number, dlab_error *err)
 {
-    const dlab_rows rows = rows_of(s, f);
+    const dlab_rows rows = rows_of(s, table);
+    dlab_arena arena = { .memory = &s->tables->memory };
+    dlab_layout columns;
     dlab_names names;
     dlab_error why = { .code = DLAB_OK };
-    if (dlab_names_open(&names, f->table, columns, rows.rows, (uint32_t)rows.count, &s->arena, err))
-        return NULL;
-    for (size_t length = strlen(place); length-- > 0;) {
-        dlab_name wanted = { "" };
-        if (place[length] != '.' || length >= DLAB_NAME_BYTES) continue;
-        memcpy(wanted.text, place, length);
-        if (dlab_names_find(&names, &wanted, number, &why) != DLAB_OK) continue;
-        place[length] = '\0';
-        return place + length + 1;
+    const char *rest = NULL;
+    if (dlab_layout_init(&columns, table->table->columns, &why) == DLAB_OK &&
+        dlab_names_open(&names, table->table, &columns, rows.rows, (uint32_t)rows.count, &arena, &why) ==
+            DLAB_OK) {
+        for (size_t length = strlen(name); rest == NULL && length-- > 0;) {
+            dlab_name wanted = { "" };
+            if (name[length] != '.' || length >= DLAB_NAME_BYTES) continue;
+            memcpy(wanted.text, name, length);
+            if (dlab_names_find(&names, &wanted, number, &why) == DLAB_OK) rest = name + length + 1;
+        }
     }
-    (void)dlab_fail(err, why.code, "%s", why.text);
+    dlab_arena_free(&arena);
+    if (rest != NULL) return rest;
+    if (why.code != DLAB_OK) (void)dlab_fail(err, why.code, "%s", why.text);
+    else (void)dlab_fail(err, DLAB_ENAME, "the name of a row has at most %d bytes", DLAB_NAME_BYTES - 1);
     return NULL;
 }
 
-/* Change one cell of a table. `place` is "row.column", "row.policy.argument" or "row.model.parameter". */
-static int change_cell(dlab_setup *s, const dlab_field *f, char *place, char how, const char *value,
+/* What a name addresses. */
+typedef struct change_target {
+    const dlab_field *field; /* a parameter, or one of `columns` */
+    char *row;               /* of parameters, or of the table */
+    const char *part;        /* of that field's distribution, policy or model; NULL: the whole field */
+    const dlab_field *rival; /* the column of the row's model, if the name does not rule that model out */
+    dlab_layout columns;
+} change_target;
+
+/* Copy the first word of a name, and return what follows its dot; NULL if there is no dot. */
+static const char *split_first_word(const char *name, dlab_name *word)
+{
+    const size_t length = strcspn(name, ".");
+    (void)snprintf(word->text, sizeof word->text, "%.*s", (int)length, name);
+    return name[length] == '.' ? name + length + 1 : NULL;
+}
+
+/* Move a target from a table to the cell that its part names: "db.workers", "db.retry.credit" or
+ * "db.model.nodes". A blank cell takes the value of its parameter if the change builds on that. */
+static int locate_cell(const dlab_draft *s, char how, const char *value, change_target *target,
                        dlab_error *err)
 {
-    dlab_layout columns;
+    const dlab_field *table = target->field;
+    const char *place = target->part;
     uint32_t number = 0;
-    if (f->type != DLAB_TABLE || strchr(place, '.') == NULL || strcspn(place, ".") >= DLAB_NAME_BYTES)
-        return dlab_fail(err, DLAB_ETYPE, "expected table.row.column, got '%s.%.60s'", f->name, place);
-    if (dlab_layout_init(&columns, f->table->columns, err)) return err->code;
-    char *name = find_row(s, f, &columns, place, &number, err);
-    dlab_arena_reset(&s->arena);
-    char *copy = name != NULL ? own_rows(s, f, err) : NULL;
+    if (strchr(place, '.') == NULL)
+        return dlab_fail(err, DLAB_ETYPE, "expected table.row.column, got '%s.%.60s'", table->name, place);
+    if (dlab_layout_init(&target->columns, table->table->columns, err)) return err->code;
+    const char *name = dlab_draft_find_row(s, table, place, &number, err);
+    char *copy = name != NULL ? own_rows(s, table, err) : NULL;
     if (copy == NULL) return err->code;
-    char *row = copy + number * f->table->row_size, *dot = strchr(name, '.');
-    const dlab_field *model = model_column(&columns);
-    const bool has_model = model != NULL && !dlab_field_is_off(model, row);
-    if (dot != NULL) *dot = '\0';
-    const dlab_field *column = dlab_column_for(&columns, name, value, f->name, has_model ? NULL : err);
-    if (dot != NULL) *dot = '.';
-    if (column == NULL) return has_model ? change_model(s, model, row, name, how, value, err) : err->code;
-    if (column == model && dot != NULL)
-        return has_model ? change_model(s, model, row, dot + 1, how, value, err)
-                         : dlab_fail(err, DLAB_EINVAL, "%s has no %s", place, model->name);
-    if ((how == '*' || dot != NULL) && dlab_field_is_blank(column, row)) {
-        const dlab_field *same = dlab_layout_find(&s->params, column->name, f->name, NULL);
-        if (same != NULL && same->type == column->type) dlab_field_copy(column, row, same, s->row);
+    target->row = copy + number * table->table->row_size;
+
+    const dlab_field *model = model_column(&target->columns);
+    const bool only_columns = model != NULL && strncmp(name, "row.", strlen("row.")) == 0;
+    const bool has_model = model != NULL && !only_columns && !dlab_field_is_off(model, target->row);
+    dlab_name word;
+    target->part = split_first_word(only_columns ? name + strlen("row.") : name, &word);
+    target->field = dlab_column_for(&target->columns, word.text, value, table->name, has_model ? NULL : err);
+    if (target->field == NULL) {
+        target->field = model;
+        target->part = name;
+        return err->code;
     }
-    if (dot == NULL) return assign(s, column, row, how, value, err);
-    if (column->decision != NULL)
-        return dlab_policy_argument_set(column, row, dot + 1, how, value, &s->tables, err);
-    return dlab_fail(err, DLAB_ETYPE, "expected table.row.column, got '%s.%s.%.60s'", f->name, place, name);
+    if (target->field == model) {
+        if (target->part == NULL || has_model) return DLAB_OK;
+        return dlab_fail(err, DLAB_EINVAL, "%.*s has no %s", (int)(name - place - 1), place, model->name);
+    }
+    if (has_model) target->rival = model;
+    if ((how == '*' || target->part != NULL) && dlab_field_is_blank(target->field, target->row)) {
+        const dlab_field *same = dlab_layout_find(s->params, target->field->name, table->name, NULL);
+        if (same != NULL && same->type == target->field->type)
+            dlab_field_copy(target->field, target->row, same, s->row);
+    }
+    return DLAB_OK;
+}
+
+static int locate_target(const dlab_draft *s, const char *name, char how, const char *value,
+                         change_target *target, dlab_error *err)
+{
+    dlab_name word;
+    target->part = split_first_word(name, &word);
+    target->row = s->row;
+    target->rival = NULL;
+    target->field = dlab_layout_find(s->params, word.text, s->model->name, err);
+    if (target->field == NULL) return err->code;
+    const bool is_cell = target->part != NULL && target->field->type == DLAB_TABLE;
+    if (is_cell && locate_cell(s, how, value, target, err)) return err->code;
+
+    const dlab_field *field = target->field;
+    if (target->part == NULL || field->decision != NULL || (is_cell && field->type == DLAB_MODEL))
+        return DLAB_OK;
+    if (field->type != DLAB_DISTRIBUTION)
+        return dlab_fail(err, DLAB_ETYPE,
+                         "expected table.row.column, got '%.80s': %s is not a table, distribution or policy",
+                         name, field->name);
+    if (strcmp(target->part, "mean") == 0 && how == '\0') return DLAB_OK;
+    return dlab_fail(err, DLAB_ETYPE,
+                     "expected %s.mean=VALUE; for any other change, give the whole distribution",
+                     field->name);
+}
+
+static int apply_change(const dlab_draft *s, const char *name, char how, const char *value, dlab_error *err)
+{
+    change_target target;
+    if (locate_target(s, name, how, value, &target, err)) return err->code;
+    const dlab_field *field = target.field;
+    if (target.part == NULL) return assign(s, field, target.row, how, value, err);
+    if (field->type == DLAB_MODEL) return change_model(s, field, target.row, target.part, how, value, err);
+    if (field->type == DLAB_DISTRIBUTION)
+        return dlab_field_set_mean(field, target.row, value, s->tables, err);
+    return dlab_policy_argument_set(field, target.row, target.part, how, value, s->tables, err);
+}
+
+int dlab_draft_set(const dlab_draft *s, const char *name, const char *value, dlab_error *err)
+{
+    size_t size = 0;
+    char *copy = dlab_copy_text(value, &s->tables->memory, &size, err);
+    if (copy != NULL) (void)apply_change(s, name, '\0', dlab_unwrap(copy), err);
+    dlab_memory_free(&s->tables->memory, copy, size);
+    return err->code;
+}
+
+static int describe_argument(const dlab_draft *s, const change_target *target, dlab_field *field,
+                             dlab_error *err)
+{
+    const dlab_pool pool = dlab_tables_pool(s->tables);
+    const dlab_field *policy = target->field;
+    if (!dlab_field_has_own_policy(policy, target->row))
+        return dlab_fail(err, DLAB_EINVAL,
+                         "%s.%s is an argument of your own policy, but %s is a built-in one", policy->name,
+                         target->part, policy->name);
+    if (dlab_policy_field_check(policy, target->row, &pool, err)) return err->code;
+    const char *text = dlab_policy_field_text(policy, target->row, &pool);
+    const dlab_policy_class *of = dlab_policy_class_find(s->catalogue.policies, text, policy->decision, err);
+    return of != NULL ? dlab_policy_argument_find(of, target->part, field, err) : err->code;
+}
+
+/* Fail if users can also set a parameter with the name of this column in the component. */
+static int refuse_rival(const dlab_draft *component, const char *column, dlab_error *err)
+{
+    const dlab_adapter *adapter = dlab_model_adapter(component->model);
+    if (adapter == NULL || dlab_layout_find(component->params, column, "", NULL) == NULL) return DLAB_OK;
+    for (dlab_listed_word word = dlab_first_word(adapter->replaced); word.length > 0;
+         word = dlab_next_word(word))
+        if (dlab_word_is(word, column)) return DLAB_OK;
+    return dlab_fail(err, DLAB_ENAME,
+                     "both the row and its model %s have %s; write row.%s or model.%s for it",
+                     component->model->name, column, column, column);
+}
+
+int dlab_draft_describe(const dlab_draft *s, const char *name, const char *value, dlab_field *field,
+                        dlab_error *err)
+{
+    change_target target;
+    if (locate_target(s, name, '\0', value, &target, err)) return err->code;
+    *field = *target.field;
+    const bool is_in_model = target.part != NULL && field->type == DLAB_MODEL;
+    if (is_in_model || target.rival != NULL) {
+        const dlab_pool pool = dlab_tables_pool(s->tables);
+        const char *text = dlab_field_phrase(is_in_model ? target.field : target.rival, target.row, &pool);
+        dlab_draft component;
+        dlab_setup *setup = dlab_setup_draft(text, &s->catalogue, &component, err);
+        if (setup == NULL) return err->code;
+        if (is_in_model) (void)dlab_draft_describe(&component, target.part, value, field, err);
+        else (void)refuse_rival(&component, field->name, err);
+        dlab_setup_close(setup);
+    }
+    if (target.part != NULL && target.field->type == DLAB_DISTRIBUTION) {
+        field->type = DLAB_DOUBLE;
+        field->optional = false;
+    } else if (target.part != NULL && target.field->decision != NULL && err->code == DLAB_OK) {
+        (void)describe_argument(s, &target, field, err);
+    }
+    field->name = name;
+    field->offset = 0;
+    return err->code;
+}
+
+dlab_draft dlab_draft_of_setup(dlab_setup *s)
+{
+    return (dlab_draft){ s->model, &s->params, s->row, &s->tables, s->borrowed, s->catalogue };
 }
 
 static int change(dlab_setup *s, char *piece, dlab_error *err)
@@ -154,19 +294,14 @@ static int change(dlab_setup *s, char *piece, dlab_error *err)
     if (*piece == '(')
         return dlab_fail(err, DLAB_ETYPE, "expected a matching ')' at the end of '%.60s'", piece);
     if (dlab_split_pair(piece, &name, &value, err)) return err->code;
-    char *last = name + strlen(name) - 1, *dot = strchr(name, '.');
+    char *last = name + strlen(name) - 1;
     if (*last == '*' || *last == '+') {
         how = *last;
         *last = '\0';
         name = dlab_trim(name);
     }
-    if (dot != NULL) *dot = '\0';
-    const dlab_field *f = dlab_layout_find(&s->params, name, s->model->name, err);
-    if (f == NULL) return err->code;
-    value = dlab_unwrap(value);
-    if (dot != NULL && f->decision != NULL)
-        return dlab_policy_argument_set(f, s->row, dot + 1, how, value, &s->tables, err);
-    return dot != NULL ? change_cell(s, f, dot + 1, how, value, err) : assign(s, f, s->row, how, value, err);
+    const dlab_draft draft = dlab_draft_of_setup(s);
+    return apply_change(&draft, name, how, dlab_unwrap(value), err);
 }
 
 int dlab_setup_change(dlab_setup *s, const char *changes, dlab_error *err)

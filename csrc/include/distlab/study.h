@@ -11,7 +11,11 @@
  *
  * The first error is stored in `err`, and later calls do nothing, so it is enough to check err once at the
  * end. Each call also returns err.code. With several axes, the last one varies fastest. The results are bit
- * for bit those of dl.sweep in Python with the same seed. */
+ * for bit those of dl.sweep in Python with the same seed.
+ *
+ * Settings and axes can have dots, as in Python: "db.workers", "service.mean", "retry.credit", or
+ * "db.election_timeout" of a component. dlab_study_run checks these names, and applies each after the value
+ * that it is a part of. A column such as "db.utilisation" needs dlab_study_keep(&study, "services"). */
 #ifndef DISTLAB_STUDY_H
 #define DISTLAB_STUDY_H
 #include <stdio.h>

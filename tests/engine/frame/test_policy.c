@@ -147,6 +147,16 @@ static void arguments_are_axes_and_counters_are_columns(void **state)
     finish(&s, "has no column 'c.bids'");
 }
 
+static void arguments_may_come_before_their_policy(void **state)
+{
+    dlab_study s = study_of("rule.noise=0, rounds=4");
+    dlab_study_axis(&s, "rule.step", "500ms:1s:2");
+    dlab_study_axis(&s, "rule", "Rising(noise=1), Rising(step=9)");
+    dlab_study_run(&s);
+    for (size_t k = 0; k < 4; k++) assert_true(dlab_study_value(&s, k, 0, "total") == (k < 2 ? 10 : 20));
+    finish(&s, "");
+}
+
 static void a_copy_of_the_built_in_rule_has_its_bits_on_any_threads(void **state)
 {
     dlab_study s = study_of("rounds=500");
@@ -295,6 +305,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(arguments_are_axes_and_counters_are_columns),
+        cmocka_unit_test(arguments_may_come_before_their_policy),
         cmocka_unit_test(a_copy_of_the_built_in_rule_has_its_bits_on_any_threads),
         cmocka_unit_test(an_inner_run_has_the_classes_and_passes_its_counters_on),
         cmocka_unit_test(a_policy_that_never_decides_gives_a_warning),

@@ -1,0 +1,106 @@
+/* Results of one part of a model, such as "db.utilisation": a column of the kept output table that has a row
+ * for each service or station. */
+#include <stdio.h>
+#include <string.h>
+
+#include "app/study.h"
+
+/* The table parameter for each of whose rows an output table has one row, or NULL. */
+static const dlab_field *find_named_parameter(const dlab_study_plan *plan, const dlab_table *output)
+{
+    if (output->series || output->events || output->keys > 1 || output->columns[0].table == NULL) return NULL;
+    for (int k = 0; k < plan->params.count; k++) {
+        const dlab_field *field = &plan->params.fields[k];
+        if (field->type == DLAB_TABLE && strcmp(field->table->name, output->columns[0].table->name) == 0)
+            return field;
+    }
+    return NULL;
+}
+
+/* Find the number that the part has at a point, and return the name of its column; NULL with the error set. */
+static const char *find_part(dlab_study *study, const dlab_table *output, size_t point, const char *name,
+                             uint32_t *number, dlab_error *err)
+{
+    const dlab_buffer *points = &study->plan->points;
+    const dlab_draft draft = dlab_study_draft(study, points->rows + point * points->row_size);
+    const dlab_field *table = find_named_parameter(study->plan, output);
+    const char *without_table = dlab_after_word(name, output->name);
+    if (without_table != NULL && strchr(without_table, '.') != NULL) name = without_table;
+    if (dlab_field_check(table, draft.row, &study->sweep.pool, err)) return NULL;
+    return dlab_draft_find_row(&draft, table, name, number, err);
+}
+
+/* The layout of an output table, which is made on first use; NULL with the study's error set. */
+static const dlab_layout *open_output_layout(dlab_study *study, int table)
+{
+    dlab_study_plan *plan = study->plan;
+    if (plan->outputs[table] != NULL) return plan->outputs[table];
+    dlab_layout *layout = dlab_arena_alloc(&plan->arena, 1, sizeof *layout, &study->err);
+    if (layout == NULL || dlab_layout_init(layout, study->model->outputs[table].columns, &study->err))
+        return NULL;
+    plan->outputs[table] = layout;
+    return layout;
+}
+
+int dlab_study_part_column(dlab_study *study, const char *name, const dlab_error *otherwise,
+                           dlab_column *column)
+{
+    const dlab_table *outputs = study->model->outputs;
+    dlab_error no_part = { .code = DLAB_OK };
+    dlab_error no_column = { .code = DLAB_OK };
+    for (int t = 0; strchr(name, '.') != NULL && outputs != NULL && outputs[t].name != NULL; t++) {
+        if (find_named_parameter(study->plan, &outputs[t]) == NULL) continue;
+        uint32_t number;
+        const char *wanted = find_part(study, &outputs[t], 0, name, &number, &no_part);
+        const dlab_layout *layout = wanted != NULL ? open_output_layout(study, t) : NULL;
+        if (layout == NULL || dlab_column_find(layout, wanted, outputs[t].name, column, &no_column)) continue;
+        if ((study->sweep.wanted >> t & 1u) == 0)
+            return dlab_fail(&study->err, DLAB_EINVAL,
+                             "%s needs dlab_study_keep(&study, \"%s\") before the run", name,
+                             outputs[t].name);
+        column->field += (t + 1) * DLAB_FIELDS_MAX;
+        if (snprintf(column->name, sizeof column->name, "%s", name) < (int)sizeof column->name)
+            return DLAB_OK;
+        return dlab_fail(&study->err, DLAB_ELIMIT, "%s has more than %zu bytes: use the number of the row",
+                         name, sizeof column->name - 1);
+    }
+    if (no_column.code != DLAB_OK) {
+        const bool has_components = dlab_model_output(study->model, "components", NULL) >= 0;
+        return dlab_fail(&study->err, no_column.code, "%s: %s%s", name, no_column.text,
+                         has_components ? " (for the metrics of a component, read the table components)"
+                                        : "");
+    }
+    if (no_part.code != DLAB_OK) return dlab_fail(&study->err, no_part.code, "%s: %s", name, no_part.text);
+    return dlab_fail(&study->err, otherwise->code, "%s", otherwise->text);
+}
+
+const dlab_layout *dlab_study_layout_of(const dlab_study *study, const dlab_column *column,
+                                        dlab_column *local)
+{
+    *local = *column;
+    local->field %= DLAB_FIELDS_MAX;
+    const int table = dlab_study_table_of(column);
+    return table >= 0 ? study->plan->outputs[table] : &study->plan->metrics;
+}
+
+const void *dlab_study_part_row(dlab_study *study, const dlab_column *column, size_t point, size_t rep)
+{
+    const dlab_table *output = &study->model->outputs[dlab_study_table_of(column)];
+    uint32_t number;
+    size_t count;
+    const char *row = dlab_study_rows(study, output->name, point, rep, &count);
+    if (row == NULL || find_part(study, output, point, column->name, &number, &study->err) == NULL)
+        return NULL;
+    const char *match = NULL;
+    for (size_t k = 0; k < count; k++, row += output->row_size) {
+        if (dlab_field_number(output->columns, row) != number) continue;
+        if (match != NULL) {
+            (void)dlab_fail(&study->err, DLAB_ETYPE,
+                            "%s has several rows in the table %s: use dlab_study_rows", column->name,
+                            output->name);
+            return NULL;
+        }
+        match = row;
+    }
+    return match;
+}
