@@ -1,48 +1,14 @@
-"""Digests of the user's code, to notice that it has changed since a checkpoint or a result was written.
-
-A class is described by its methods and attributes and those of its bases, a function by its bytecode,
-constants, defaults and closure, and both by the global functions, classes and values that they name. File
-names, line numbers, comments and the order of sets do not count, so the same cell in a new session has the
-same digest. Installed libraries count by their names only. Bytecode differs between versions of Python.
-"""
+"""Short digests, by which results and checkpoints name the user's code. The module `reach` makes them."""
 
 from __future__ import annotations
 
-import dis
-import enum
-import functools
 import hashlib
-import os
 import re
-import sys
-import sysconfig
-import types
-from collections.abc import Iterator
-from typing import Any
 
-import numpy as np
+from distlab._base import late
 
-from distlab._base.stand_in import link_of
-
-DEPTH_MAX = 100
-# In Pyodide, these paths begin with two slashes, and the standard library is in a zip file beside its folder.
-_FOLDERS = [re.sub("^//", "/", sysconfig.get_path(name)) for name in ("stdlib", "purelib", "platlib")]
-LIBRARIES = tuple({folder + os.sep for folder in (*_FOLDERS, os.path.dirname(enum.__file__))})
-PLAIN = (type(None), bool, int, float, complex, str, bytes, range, type(...), np.generic)
-STORED_AS = {  # modules that nodes may use, under the names that the digests in stored files contain
-    "distlab._inputs.named_distributions": "distlab._inputs.laws",
-    "distlab._studies.avro.compatibility": "distlab._studies.schemas",
-    "distlab._studies.caches.miss_ratios": "distlab._studies.miss_ratios",
-    "distlab._studies.explore.call": "distlab._studies.explore",
-    "distlab._studies.explore.explorer": "distlab._studies.explore",
-    "distlab._studies.kafka.study": "distlab._studies.kafka",
-    "distlab._studies.search.result": "distlab._studies.schedule_search",
-    "distlab._studies.search.schedules": "distlab._studies.schedules",
-    "distlab._studies.solve.solution": "distlab._studies.solve",
-    "distlab._studies.whatif.study": "distlab._studies.whatif",
-    "distlab._studies.quorums.systems": "distlab._studies.quorums",
-    "distlab._studies.quorums.search": "distlab._studies.quorum_search",
-}
+# Looks up a function of `_legacy` that knows the digests in the files of releases up to 0.3.0.
+former = late.kept(__name__, "parts", "mark_of", "restate_model", "find_former_digest")
 
 
 def short_hash(data: str | bytes) -> str:
@@ -50,170 +16,7 @@ def short_hash(data: str | bytes) -> str:
     return hashlib.sha256(data.encode(errors="replace") if isinstance(data, str) else data).hexdigest()[:12]
 
 
-def in_library(module: str | None) -> bool:
-    """Whether a module belongs to Python, distlab (except its exercises) or an installed package."""
-    top = (module or "").partition(".")[0]
-    if top == "distlab":
-        return not (module or "").startswith("distlab.exercises")
-    path = getattr(sys.modules.get(top), "__file__", None) or ""
-    return top != "__main__" and (top in sys.stdlib_module_names or path.startswith(LIBRARIES))
-
-
-def parts(value: object, values: bool = True) -> dict[str, str]:
-    """{name: digest} of a value (under "") and of each function, class and global value that it reaches."""
-    walk = Walk()
-    whole = short_hash(walk.text(value, 0))
-    found = walk.found | (walk.values if values else {})
-    return {"": whole} | {name: short_hash(text) for name, text in sorted(found.items())}
-
-
-def of_data(value: object) -> str:
-    """The digest of a value; after a plus, that of what only pickling shows, such as a table's cells."""
-    plain, whole = (short_hash(walk.text(value, 0)) for walk in (Walk(), WholeWalk()))
-    return plain if plain == whole else f"{plain}+{whole}"
-
-
 def agree(one: str, other: str) -> bool:
-    """Whether two digests are of the same value. Stored ones may lack the part after the plus."""
+    """Whether two digests are of the same value. Old files may have or lack a part after a plus."""
     both = re.fullmatch(r"([0-9a-f]{12})\+[0-9a-f]{12}", max(one, other, key=len))
     return one == other or (both is not None and both[1] in (one, other))
-
-
-def modules(value: object) -> set[str]:
-    """The user's modules from which a value reaches code."""
-    walk = Walk()
-    walk.text(value, 0)
-    return {thing.__module__ for _, thing in walk.names.values()}
-
-
-def codes(code: types.CodeType) -> Iterator[types.CodeType]:
-    """A code object and all inside it."""
-    yield code
-    for constant in code.co_consts:
-        if isinstance(constant, types.CodeType):
-            yield from codes(constant)
-
-
-class Walk:
-    """Canonical texts. Named things are described once, in `found`, and referred to by name."""
-
-    def __init__(self) -> None:
-        self.found: dict[str, str] = {}
-        self.values: dict[str, str] = {}  # global variables
-        self.names: dict[int, tuple[str, object]] = {}
-        self._open: set[int] = set()
-
-    def text(self, value: object, depth: int) -> str:
-        if link_of(value) is not None:
-            return "in another process"
-        if isinstance(value, (*PLAIN, enum.Enum)):
-            return repr(value)
-        if isinstance(value, (type, types.FunctionType)):
-            return self._named(value, depth)
-        if isinstance(value, types.ModuleType):
-            return f"module {value.__name__}"
-        if id(value) in self._open or depth > DEPTH_MAX:
-            return "..."
-        self._open.add(id(value))
-        try:
-            return self._compound(value, depth + 1)
-        finally:
-            self._open.remove(id(value))
-
-    def _compound(self, value: Any, depth: int) -> str:
-        text = functools.partial(self.text, depth=depth)
-        if isinstance(value, (set, frozenset)):
-            return f"set({sorted(map(text, value))})"
-        if isinstance(value, (list, tuple)):
-            return f"{type(value).__name__}({', '.join(map(text, value))})"
-        if isinstance(value, (dict, types.MappingProxyType)):
-            return f"dict({sorted(f'{text(k)}: {text(v)}' for k, v in value.items())})"
-        if isinstance(value, np.ndarray):
-            return text(value.tolist())
-        if isinstance(value, types.CodeType):
-            steps = [(step.opname, step.argval) for step in dis.get_instructions(value)]
-            return text([steps, value.co_varnames, value.co_argcount, value.co_exceptiontable])
-        if isinstance(value, functools.partial):
-            return text([value.func, value.args, value.keywords])
-        if isinstance(value, property):
-            return text([value.fget, value.fset])
-        if isinstance(value, types.MethodType):
-            return text([value.__func__, value.__self__])
-        if hasattr(type(value), "_identity"):
-            return text([type(value), value._identity()])
-        if hasattr(value, "__wrapped__"):
-            return text(value.__wrapped__)
-        if isinstance(value, types.BuiltinFunctionType):
-            return value.__qualname__
-        return self._object(value, depth)
-
-    def _object(self, value: object, depth: int) -> str:
-        module = type(value).__module__
-        own = not in_library(module) or module.partition(".")[0] in ("distlab", "types")
-        return self.text([type(value), getattr(value, "__dict__", None) if own else None], depth)
-
-    def _is_library(self, module: str | None) -> bool:
-        return in_library(module)
-
-    def _named(self, value: Any, depth: int) -> str:
-        if self._is_library(value.__module__):
-            return f"{STORED_AS.get(value.__module__, value.__module__)}.{value.__qualname__}"
-        if id(value) not in self.names:
-            name = value.__qualname__.rpartition("<locals>.")[2]
-            while name in self.found:
-                name += "'"
-            self.names[id(value)], self.found[name] = (name, value), ""
-            describe = self._class if isinstance(value, type) else self._function
-            self.found[name] = describe(value, depth + 1)
-        return self.names[id(value)][0]
-
-    def _class(self, kind: type, depth: int) -> str:
-        members = {
-            name: value
-            for name, value in sorted(vars(kind).items())
-            if not name.startswith(("__", "_abc_")) or isinstance(value, types.FunctionType)
-        }
-        return self.text([kind.__bases__, members], depth)
-
-    def _function(self, function: types.FunctionType, depth: int) -> str:
-        names = sorted({name for code in codes(function.__code__) for name in code.co_names})
-        loaded = {
-            step.argval
-            for code in codes(function.__code__)
-            for step in dis.get_instructions(code)
-            if step.opname in ("LOAD_GLOBAL", "LOAD_NAME")
-        }
-        used = {name: function.__globals__[name] for name in sorted(loaded) if name in function.__globals__}
-        for name, value in list(used.items()):
-            if isinstance(value, types.ModuleType) and not in_library(value.__name__):
-                used |= {f"{name}.{inner}": vars(value)[inner] for inner in names if inner in vars(value)}
-        for name, value in used.items():
-            text = self.text(value, depth)
-            if not isinstance(value, (type, types.FunctionType, types.ModuleType)):
-                self.values[name if self.values.get(name, text) == text else f"{name}'"] = text
-                used[name] = None
-        cells = []
-        for cell in function.__closure__ or ():
-            try:
-                cells.append(cell.cell_contents)
-            except ValueError:  # not assigned yet
-                cells.append(None)
-        return self.text(
-            [function.__code__, function.__defaults__, function.__kwdefaults__, cells, used], depth
-        )
-
-
-class WholeWalk(Walk):
-    """It also looks into slots, and into the objects of libraries."""
-
-    def _object(self, value: object, depth: int) -> str:
-        text, kinds = super()._object(value, depth), type(value).__mro__
-        module = kinds[0].__module__
-        is_foreign = in_library(module) and module.partition(".")[0] not in ("distlab", "types")
-        if not is_foreign and not any(vars(kind).get("__slots__") for kind in kinds):
-            return text
-        try:
-            pieces = value.__reduce_ex__(4)
-        except Exception:  # noqa: BLE001 - a class may refuse in any way
-            return text
-        return text + self.text([list(one) if isinstance(one, Iterator) else one for one in pieces], depth)

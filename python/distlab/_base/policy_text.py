@@ -21,7 +21,8 @@ from distlab._base.descriptors import Field
 from distlab._base.units import without_digests as without_digests  # noqa: PLC0414
 
 UNITS = {"s": "s", "1/s": "/s", "byte": "B", "byte/s": "B/s"}  # each as it is written after a number
-DIGEST = "[0-9a-f]{8}"  # in older files a "d" can follow, which is ignored
+DIGEST = "[0-9a-f]{8}"  # of the source
+SUFFIX = "(?:[0-9a-f]{4}|d)?"  # the versions of the libraries that it uses, or a "d" without meaning in old files
 DEPTH_MAX = 8  # of tuples in tuples
 
 Value: TypeAlias = "bool | int | float | str | tuple[Value, ...] | None"
@@ -158,13 +159,18 @@ def show(text: str, *, digest: bool = False, only: Iterable[str] | None = None) 
         for key, value in parts.arguments.items()
         if key in names
     )
-    head = f"{parts.name}@{parts.digest}" if digest and parts.digest else parts.name
+    head = f"{parts.name}@{source_digest(parts.digest)}" if digest and parts.digest else parts.name
     return f"{head}({listed})" if listed else head
 
 
 def comparable(text: str) -> str:
-    """Any text without the "d" that follows some digests in older files."""
-    return re.sub(rf"(?<=\w)(@{DIGEST})d(?=\()", r"\1", text)
+    """Any text in which the digests of policies cover only their source."""
+    return re.sub(rf"(?<=\w)(@{DIGEST}){SUFFIX}(?=\()", r"\1", text)
+
+
+def source_digest(digest: str | None) -> str:
+    """The part of a policy's digest that does not depend on the versions of libraries."""
+    return (digest or "")[:8]
 
 
 def closing(text: str, start: int) -> int:

@@ -18,6 +18,7 @@ from types import ModuleType
 from typing import Any
 
 from distlab._base import digest, extras
+from distlab._base.reach import Reach
 
 ADVICE = "move it to a module that you import, or install cloudpickle"
 
@@ -50,9 +51,8 @@ def _by_value(cloudpickle: ModuleType, value: object, modules: Iterable[str]) ->
 
     file = io.BytesIO()
     before = cloudpickle.list_registry_pickle_by_value()
-    names = {
-        name for name in (*digest.modules(value), *modules) if name not in before and name in sys.modules
-    }
+    used = Reach(value, is_policy=False).modules.union(modules)
+    names = {name for name in used if name not in before and name in sys.modules}
     own = [sys.modules[name] for name in names if name.partition(".")[0] not in ("__main__", "distlab")]
     with contextlib.ExitStack() as stack:
         for module in own:
@@ -81,14 +81,23 @@ def pack(value: object, modules: Iterable[str] = ()) -> tuple[bytes, dict[str, s
         _ByName(file).dump(value)
     except (CannotSend, pickle.PicklingError, TypeError, AttributeError, RuntimeError) as error:
         raise CannotSend(reason or str(error)) from None
-    return file.getvalue(), digest.parts(value, values=False)
+    return file.getvalue(), _list_definitions(value)
+
+
+def _list_definitions(value: object) -> dict[str, str]:
+    """The digests of the classes and functions that a value reaches, by name."""
+    reach = Reach(value, is_policy=False)
+    return {name: part for name, part in sorted(reach.parts.items()) if name not in reach.shared}
 
 
 def unpack(data: bytes, code: dict[str, str] | None) -> Any:
     """The value that `pack` converted, in a worker."""
     value = pickle.loads(data)
-    here = {} if code is None else digest.parts(value, values=False)
-    changed = [name for name in code or () if name and here.get(name) != (code or {})[name]]
+    if not code:
+        return value
+    is_of_earlier_release = "" in code  # in a pickled sweep
+    here = digest.former("parts")(value, values=False) if is_of_earlier_release else _list_definitions(value)
+    changed = [name for name in code if name and here.get(name) != code[name]]
     if changed:
         raise RuntimeError(
             f"the workers import other code for {changed[0]} than this process has; reload its module, or "

@@ -29,7 +29,7 @@ TABLES_AT_ONCE = 1024  # limits the memory for copies of their rows
 
 _EMPIRICAL = _core.DISTRIBUTION_NAMES.index("empirical")
 _MIXTURE = _core.DISTRIBUTION_NAMES.index("mixture")
-_POLICY_HEAD = re.compile(rf"\b(\w+)@({policy_text.DIGEST})d?(?=\()")
+_POLICY_HEAD = re.compile(rf"\b(\w+)@({policy_text.DIGEST}(?:[0-9a-f]{{4}})?)d?(?=\()")
 _DOTTED_WORD = re.compile(r"\b[A-Za-z_][\w.]*")
 
 Pool = Sequence[Array]
@@ -122,10 +122,10 @@ def _encode_columns(
         if is_constant and starts_with_default and not needs_reading:
             continue
         if is_constant:
-            cells = _encode_cells(field, rows[field.name][:1], pool).take(np.zeros(len(rows), np.intp))
+            cells = encode_cells(field, rows[field.name][:1], pool).take(np.zeros(len(rows), np.intp))
         else:
-            cells = _encode_cells(field, rows[field.name], pool)
-        default_words = _encode_cells(field, default[field.name], default_pool).words
+            cells = encode_cells(field, rows[field.name], pool)
+        default_words = encode_cells(field, default[field.name], default_pool).words
         columns[field.name] = Column(cells, (cells.words != default_words).any(axis=1))
     return columns
 
@@ -192,7 +192,7 @@ def _encode_tables(field: Field, references: Sequence[Reference], pool: Pool) ->
 # Cells
 
 
-def _encode_cells(field: Field, values: Array, pool: Pool) -> Cells:
+def encode_cells(field: Field, values: Array, pool: Pool) -> Cells:
     """Encode the stored values of a parameter, or of a column of a table."""
     if field.type == "double":
         return Cells(_encode_doubles(values))

@@ -13,16 +13,24 @@ For the plan in a file of release 0.3.0 or earlier, `stored_identities` tells wh
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import Callable
 
 import numpy as np
 
+from distlab._base import policy_text
 from distlab._base.aliases import Array
+from distlab._base.descriptors import Field
 from distlab._inputs import by_value
 from distlab._inputs.by_value import Cells, Column, Pool
 from distlab._inputs.model import Model, find
 from distlab._inputs.written import WrittenModel
+
+RELEASED_VERSION = 0  # the results version of every model in release 0.3.0
+
+_POLICY = re.compile(r"policy (\w+)@(\w*);")
+_MODEL = re.compile(r"model ([^;]+);")
 
 
 def identities(model: Model, rows: Array, pool: Pool) -> tuple[Array, Array]:
@@ -49,7 +57,52 @@ def stored_identities(stored: Model, rows: Array, pool: Pool, today: Model) -> t
     since, and the user's code still has the digests that the release gave it. Those digests miss some edits,
     so the caller must also repeat a few rows.
     """
-    return identities(stored, rows, pool)
+    if isinstance(stored, WrittenModel):
+        stored = stored.restated(today)
+    points = _encode_points(stored, rows, pool)
+    heads = _restate_policies(pool)
+
+    def restate(code: str) -> str:
+        return _POLICY.sub(lambda match: heads.get(match[0], match[0]), code)
+
+    return _as_digests(points.words), _hash_code(stored, points, restate)
+
+
+def setting_identities(model: Model, rows: Array, pool: Pool, only: Field | None = None) -> Array:
+    """A digest ("V16") for each point of what the user has set: the parameters and the source of policies.
+
+    It compares results, which can come from different versions of models and libraries. With `only`, it covers
+    just that parameter.
+    """
+    rows = rows.reshape(-1)
+    cells = _encode_points(model, rows, pool) if only is None else by_value.encode_cells(only, rows[only.name], pool)
+    if only is None and cells.code is None:
+        return _as_digests(cells.words)
+    digests = cells.words.copy() if only is None else by_value.hash_each(map(bytes, cells.words)).copy()
+    for point, code in enumerate(() if cells.code is None else cells.code):
+        if sources := "".join(policy_text.source_digest(digest) for _, digest in _POLICY.findall(code)):
+            digests[point] = by_value.hash_each([digests[point].tobytes() + sources.encode()])[0]
+    return _as_digests(digests)
+
+
+def list_policies(field: Field, rows: Array, pool: Pool) -> list[tuple[str, str]]:
+    """The distinct names and digests of the user's policies that a parameter holds at any point."""
+    code = by_value.encode_cells(field, rows[field.name], pool).code
+    return [] if code is None else list(dict.fromkeys(_POLICY.findall("".join(dict.fromkeys(code)))))
+
+
+def _restate_policies(pool: Pool) -> dict[str, str]:
+    """Today's code text for that of each stored policy which this session has unchanged."""
+    from distlab._policies import known
+
+    heads = {}
+    for text in {text.partition("(")[0]: text for text in policy_text.in_pool(pool)}.values():
+        with contextlib.suppress(ValueError):  # the class is not known here, or the text is no policy
+            name, digest, arguments, _ = policy_text.parse(text)
+            policy = known.candidates(name, digest, given=arguments)[0]
+            if known.is_unchanged(policy, digest):
+                heads[f"policy {name}@{digest};"] = f"policy {name}@{known.find_present_digest(policy)};"
+    return heads
 
 
 def _as_digests(words: Array) -> Array:
@@ -62,7 +115,7 @@ def _encode_points(model: Model, rows: Array, pool: Pool) -> Cells:
         return by_value.encode_texts([])
     own = {}
     if isinstance(model, WrittenModel):
-        own = {name: _encode_keyword(model, name, rows[name], pool) for name in model.written["own"]}
+        own = {name: _encode_keyword(model, name, rows[name], pool) for name in {*model.written["own"], "nodes"}}
     return by_value.encode_points(model, rows, pool, own)
 
 
@@ -89,6 +142,10 @@ def _hash_code(model: Model, points: Cells, complete: Callable[[str], str]) -> A
 
 
 def _add_versions(code: str) -> str:
-    return re.sub(
-        r"model ([^;]+);", lambda match: f"{match[0]}{getattr(find(match[1]), 'results_version', 0)};", code
-    )
+    """A text that names code, with the results version of each model that has been corrected."""
+
+    def add_version(match: re.Match[str]) -> str:
+        version = getattr(find(match[1]), "results_version", RELEASED_VERSION)
+        return match[0] if version == RELEASED_VERSION else f"{match[0]}version {version};"
+
+    return _MODEL.sub(add_version, code)

@@ -13,8 +13,8 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.descriptors import Field, Fields
-from distlab._base.digest import agree
-from distlab._inputs.model import Model
+from distlab._base.digest import agree, former
+from distlab._inputs.model import Model, hosted
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
@@ -38,8 +38,12 @@ class WrittenModel(Model):
 
     - own: {keyword: type} of the fields that the descriptor does not have, or has with another type
     - given: the keywords of the sweep, which replace those of the cluster
-    - labels: {keyword: {label: [digest of the value, its repr if it is plain data]}}
-    - code: {name: digest} of the classes, functions and global values that the labelled values reach
+    - labels: {keyword: {label: [digest of the value without its code, its repr if it is plain data]}}
+    - label_code: {keyword: {label: digest of the code that the value reaches}}
+    - node: [name, digest] of the node that a number of nodes stands for; None if the nodes have labels
+    - code: {name: digest} of each class, function, global value and library that any of these reach
+
+    Files up to release 0.3.0 lack label_code and node, and their digests were made in another way.
     """
 
     written: dict[str, Any]
@@ -70,15 +74,42 @@ class WrittenModel(Model):
             for name, labels in self.written["labels"].items()
             for label, (digest, _) in labels.items()
         }
-        return {f"the digest of {name}": digest for name, digest in self.written["code"].items()} | values
+        code = {f"the digest of {name}": digest for name, digest in self.written["code"].items()}
+        for name, labels in self.written.get("label_code", {}).items():
+            code |= {f"the code of {name}={label}": digest for label, digest in labels.items() if digest}
+        if self.written.get("node"):
+            code["the digest of nodes"] = self.written["node"][1]
+        return code | values
+
+    @property
+    def has_former_digests(self) -> bool:
+        """Whether release 0.3.0 or an earlier one has described the code."""
+        return "label_code" not in self.written
+
+    def restated(self, today: Model) -> WrittenModel:
+        """The model with today's digests in place of former ones, if today's cluster has the same code."""
+        if not self.has_former_digests or today.runner is None:
+            return self
+        cluster, values = today.runner.code
+        restated: WrittenModel = former("restate_model")(self, values, cluster.nodes[0])
+        return restated
 
     def identify_value(self, name: str, cell: str | float | None) -> tuple[str, str]:
-        """Canonical texts of the value behind a label or number in a row, and of the code that it reaches."""
-        code = repr(sorted(self.written["code"].items())) if name == "workload" or name == "nodes" else ""
-        if not isinstance(cell, str):
-            return repr(cell), code
-        mark, literal = self.written["labels"][name][cell]
-        return literal or mark, code
+        """Canonical texts of the value behind a label or number in a row, and of the code that it reaches.
+
+        Both are empty for a keyword that might as well not be given.
+        """
+        if cell is None and (name in ("network", "workload", "invariants") or name in hosted().fields):
+            return "", ""
+        text = self.written["labels"][name][cell][0] if isinstance(cell, str) else repr(cell)
+        if self.has_former_digests:
+            return text, repr(sorted(self.written["code"].items()))
+        if name == "nodes" and text.isdecimal():
+            node, code = self.written["node"]
+            text = f"{text} of {node}"
+        else:
+            code = self.written["label_code"][name][cell] if isinstance(cell, str) else ""
+        return text, f"keyword {name}={code};" if code else ""
 
     def replay(self, sweep: Sweep, point: int, rep: int, **options: Any) -> Any:
         """Repeat one row of a sweep of this model."""
@@ -90,14 +121,25 @@ class WrittenModel(Model):
         """The model of a sweep that has the points of both."""
         if not isinstance(other, WrittenModel) or other.written["own"] != self.written["own"]:
             raise ValueError("join: the parts differ in the keywords of their clusters, or in their types")
-        mine, theirs = self.code(), other.code()
+        first, second = self, other
+        if first.has_former_digests != second.has_former_digests:
+            first, second = self.restated(other), other.restated(self)
+        if first.has_former_digests != second.has_former_digests:
+            raise ValueError(
+                "join: a part is from distlab 0.3.0 or earlier, and its code is not known to be that of the "
+                "others; join it with a sweep that the unchanged cluster has made in this session"
+            )
+        mine, theirs = first.code(), second.code()
         for name in mine:
             if not agree(mine[name], theirs.get(name, mine[name])):
                 raise ValueError(f"join: the parts differ in {name}")
-        a, b = self.written, other.written
+        a, b = first.written, second.written
         labels = {name: a["labels"][name] | b["labels"][name] for name in a["labels"]}
         given = list(dict.fromkeys(a["given"] + b["given"]))
         both = a | {"labels": labels, "given": given, "code": a["code"] | b["code"]}
+        if not first.has_former_digests:
+            both["label_code"] = {name: a["label_code"][name] | b["label_code"][name] for name in labels}
+            both["node"] = a["node"] or b["node"]
         return WrittenModel(both, self.runner.joined(other.runner) if self.runner and other.runner else None)
 
     def __reduce__(self) -> tuple[object, ...]:

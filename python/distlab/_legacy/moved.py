@@ -142,6 +142,7 @@ HOMES = {
     "_samples.amounts": ["_readers.amounts"],
     "_samples.sheet": ["_readers.sheet"],
     "_samples.logs": ["_readers.logs", "_samples.log_table"],
+    "_base.digest": ["_legacy.node_digests", "_legacy.stored_code"],
     "_base.dotted": ["_inputs.dotted"],
     "_base.editions": ["_legacy.held_cells"],
     "_base.held_cells": ["_legacy.held_cells"],

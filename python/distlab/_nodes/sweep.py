@@ -16,6 +16,7 @@ from distlab._inputs import phrase, shapes
 from distlab._inputs.design import Axis
 from distlab._inputs.table import Table
 from distlab._inputs.written import WrittenModel
+from distlab._nodes import keywords
 from distlab._nodes.runner import Runner, keywords_of
 
 if TYPE_CHECKING:
@@ -55,11 +56,8 @@ def swept(
     labels = _Labels(cluster.model, {name: [value] for name, value in fixed.items()} | seen)
     axes, design, given = call.converted(labels.cell)
     given |= {name: labels.cell(name, value) for name, value in fixed.items()}
-    code = digest.parts([cluster.nodes if "nodes" not in labels.own else (), labels.values])
-    code.pop("")
-    if "nodes" not in labels.own:
-        code["nodes"] = digest.parts(cluster.nodes[0])[""]
-    written = {"own": labels.own, "given": list(seen), "labels": labels.described, "code": code}
+    written = {"own": labels.own, "given": list(seen), "labels": labels.described, "label_code": labels.code}
+    written |= keywords.describe_code(labels.values, cluster.nodes[0])
     runner = Runner(cluster, labels.values)
     model = WrittenModel(written, runner)
     return model, axes, design, given, _keep(model, keep), _executor(runner, executor)
@@ -162,13 +160,14 @@ class _Labels:
         self.own: dict[str, str] = {}
         self.values: dict[str, dict[str, Any]] = {}
         self.described: dict[str, dict[str, list[Any]]] = {}
+        self.code: dict[str, dict[str, str]] = {}
         self._by_id: dict[tuple[str, int], tuple[str, object]] = {}
         for name, values in seen.items():
             kind, field = _kind(values), model.fields.get(name)
             if field is None or field.type == "table" or (name == "nodes" and kind == "phrase"):
                 self.own[name] = kind
             if self.own.get(name) == "phrase":
-                self.values[name], self.described[name] = {}, {}
+                self.values[name], self.described[name], self.code[name] = {}, {}, {}
 
     def cell(self, name: str, value: object) -> object:
         """What a row stores for a value: its label, or the value itself if it needs none."""
@@ -179,27 +178,23 @@ class _Labels:
         return self._by_id[name, id(value)][0]
 
     def _label(self, name: str, value: object) -> str:
-        mark, known = mark_of(name, value), self.described[name]
+        mark, code = keywords.identify_value(name, value)
+        known = self.described[name]
         label = text = _text(name, value)
         for number in itertools.count(2):
-            if label not in known or (
-                known[label][0] == mark and _same_code(self.values[name][label], value)
-            ):
+            # A mark has only the names of functions and classes, and all lambdas have the same.
+            if label not in known or (known[label][0], self.code[name][label]) == (mark, code):
                 break
             label = f"{text} #{number}"
-        self.values[name][label], known[label] = value, [mark, _literal(value)]
+        self.values[name][label] = value
+        self.code[name][label] = code
+        known[label] = [mark, _literal(value)]
         return label
 
 
-def _same_code(one: object, other: object) -> bool:
-    """A mark has only the names of functions and classes, and all lambdas have the same."""
-    return digest.parts(one) | {"": ""} == digest.parts(other) | {"": ""}
-
-
-def mark_of(name: str, value: object) -> str:
+def _mark_value(name: str, value: object) -> str:
     """The digest of the value of a keyword, without the code that it reaches."""
-    value = list(value) if name in ("nodes", "invariants") and isinstance(value, tuple) else value
-    return digest.of_data(value)
+    return keywords.identify_value(name, value)[0]
 
 
 def _exact(number: Any) -> bool:
@@ -264,6 +259,9 @@ def replay_saved(
     if not getattr(getattr(sweep, "model", None), "written", None):
         raise TypeError(f"expected the Sweep of a cluster, got {short(sweep)}")
     written, mine = sweep.model.written, keywords_of(cluster)
+    mark_of, list_code = _mark_value, keywords.list_code
+    if "label_code" not in written:  # a file of release 0.3.0 or earlier
+        mark_of, list_code = digest.former("mark_of"), digest.former("parts")
     values: dict[str, dict[str, Any]] = {}
     for name, labels in written["labels"].items():
         here, values[name] = mark_of(name, mine.get(name)), {}
@@ -272,12 +270,17 @@ def replay_saved(
                 values[name][label] = ast.literal_eval(literal)
             elif name in mine and (digest.agree(mark, here) or len(labels) == 1):
                 values[name][label] = mine[name]
-    code = digest.parts(list(mine.values()))
+    code = list_code(list(mine.values()))
     changed = [name for name, mark in written["code"].items() if code.get(name, mark) != mark]
     changed += [
         name
         for name, labels in written["labels"].items()
         if not all(digest.agree(mark_of(name, one), labels[label][0]) for label, one in values[name].items())
+    ]
+    changed = changed or [
+        name
+        for name, labels in written.get("label_code", {}).items()
+        if any(keywords.identify_value(name, value)[1] != labels[label] for label, value in values[name].items())
     ]
     if changed:
         warn(f"replay: {', '.join(changed[:4])} changed since the sweep, so the run can differ from its row")

@@ -11,16 +11,15 @@ import numpy as np
 
 from distlab._base import notices, policy_text
 from distlab._base.checks import naming
-from distlab._inputs import dotted, policy_arguments, policy_places, provenance
+from distlab._inputs import dotted, identity, policy_arguments, policy_places
 from distlab._policies import known, running
-from distlab._policies.reach import Reach
+from distlab._base.reach import Reach
 from distlab._policies.value import Policy, of_value
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
 
-HEAD = rf"\b(\w+)@({policy_text.DIGEST})d?(?=\()"  # the name and the digest in a policy's text
 
 
 def _along(sweep: Sweep, dim: str) -> dict[str, Policy]:
@@ -71,9 +70,8 @@ def versions(sweep: Sweep) -> dict[tuple[str, str], set[str]]:
     found: dict[tuple[str, str], set[str]] = {}
     for field in sweep.model.fields:
         if field.decision or field.type in ("table", "model", "phrase"):
-            text = provenance.field_text(sweep.model, field, sweep.data.rows, sweep.data.pool)
-            for name, digest in re.findall(HEAD, text):
-                found.setdefault((field.name, name), set()).add(digest)
+            for name, digest in identity.list_policies(field, sweep.data.rows, sweep.data.pool):
+                found.setdefault((field.name, name), set()).add(policy_text.source_digest(digest))
     return found
 
 
@@ -158,8 +156,8 @@ def _renewed(pool: Sequence[np.ndarray]) -> dict[str, str]:
         name, digest, arguments, _ = policy_text.parse(text)
         with suppress(known.UnknownPolicy):
             policy = known.candidates(name, digest, given=arguments)[0]
-            if (now := policy.digest if policy.compiled else Reach(policy.code).digest) != digest:
-                found[f"{name}@{digest}"] = f"{name}@{now}"
+            if not known.is_unchanged(policy, digest):
+                found[f"{name}@{digest}"] = f"{name}@{known.find_present_digest(policy)}"
     return found
 
 
@@ -167,7 +165,7 @@ def check_unchanged(call: str, sweep: Sweep) -> None:
     """Refuse to add rows to a sweep with other code than it names."""
     changed = _renewed(sweep.data.pool)
     for (_, name), digests in versions(sweep).items():
-        if any(f"{name}@{digest}" in changed for digest in digests):
+        if any(head.startswith(f"{name}@{digest}") for head in changed for digest in digests):
             raise ValueError(
                 f"{call}: the code of {name} has changed since this sweep was made; restore it, or start a "
                 "new sweep"
@@ -177,9 +175,7 @@ def check_unchanged(call: str, sweep: Sweep) -> None:
 def as_run(pool: Sequence[np.ndarray]) -> Sequence[np.ndarray]:
     """The pool with the digests of the code that this process runs, for a replay after an edit."""
     for old, new in _renewed(pool).items():
-        if len(old) == len(new):  # rows refer to positions in a text
-            pair = old.encode(), new.encode()
-            pool = [
-                np.frombuffer(t.tobytes().replace(*pair), t.dtype) if t.itemsize == 1 else t for t in pool
-            ]
+        # Rows refer to positions in a text, so the digits for libraries are cut off or filled in.
+        pair = old.encode(), new[: len(old)].ljust(len(old), "0").encode()
+        pool = [np.frombuffer(t.tobytes().replace(*pair), t.dtype) if t.itemsize == 1 else t for t in pool]
     return pool

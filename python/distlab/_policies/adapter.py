@@ -14,7 +14,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import policy_text, tracebacks
 from distlab._base.checks import short, suggestion
-from distlab._base.digest import LIBRARIES
+from distlab._base.libraries import in_library
 from distlab._policies import run_random, signatures
 from distlab._policies.decisions import decisions
 from distlab._policies.reading import REQUIRED, Argument, PolicyClass
@@ -169,7 +169,7 @@ class Adapter:
             text += "; a method gets only the inputs that it names as parameters"
         if any(f"unexpected keyword argument {name!r}" in text for m in self.methods for name in m.inputs):
             text += "; ** gets all inputs, so name those that you pass on, or use functools.wraps"
-        own = [e for e in entries if not e.tb_frame.f_code.co_filename.startswith((*LIBRARIES, "<frozen"))]
+        own = [entry for entry in entries if not in_library(entry.tb_frame.f_globals.get("__name__"))]
         for entry in own[-1:] or entries[:1]:
             text += f"\n  {tracebacks.place(entry.tb_frame.f_code, entry.tb_lineno)}"
         return text.encode(errors="replace").decode()

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from distlab._base import files, policy_text, user_module
 from distlab._base.checks import short, unknown
-from distlab._base.digest import in_library
+from distlab._base.libraries import in_library
 from distlab._policies import compiled, known, reading, signatures
 from distlab._policies.reading import PolicyClass
 

@@ -15,11 +15,13 @@ from collections.abc import Collection, Iterator
 
 from distlab._base import notices
 from distlab._base.checks import suggestion, warn
-from distlab._base.digest import in_library
+from distlab._base.libraries import in_library
 from distlab._base.once import once
+from distlab._base.digest import former
+from distlab._base.policy_text import source_digest
 from distlab._policies import reading, signatures
 from distlab._policies.decisions import decisions
-from distlab._policies.reach import Reach
+from distlab._base.reach import Reach
 from distlab._policies.reading import PolicyClass
 from distlab._policies.signatures import Code
 
@@ -73,12 +75,12 @@ def candidates(
     """The best class for a name, once for each decision that it can make; None stands for any decision."""
     among = [decision] if decision else list(decisions())
     used = [one for one in list(reading.USED.get(name, {}).values())[::-1] if one.decision in among]
-    if same := [one for one in used if one.digest == digest]:
+    if same := [one for one in used if source_digest(one.digest) == source_digest(digest)]:
         return same
     errors: list[Exception] = []
     found = [one for code in _defined(name) for one in _read(code, among, given, errors)] + used
     examples = [one for d in among for code in _examples(name, d) for one in _read(code, [d], given, [])]
-    if same := [one for one in found + examples if one.digest == digest]:
+    if same := [one for one in found + examples if had_source(one, digest)]:
         return [reading.remember(one) for one in same]
     if name != "lambda" and (found := found or ([] if errors or digest else examples)):
         latest = {one.decision: one for one in reversed(found)}
@@ -94,14 +96,42 @@ def candidates(
     )
 
 
+def had_source(policy: PolicyClass, digest: str | None) -> bool:
+    """Whether a class had the source that a digest stands for when it was read."""
+    return source_digest(policy.digest) == source_digest(digest) or _is_former_digest(policy, digest)
+
+
+def _is_former_digest(policy: PolicyClass, digest: str | None) -> bool:
+    """Whether release 0.3.0, which knew libraries only by their folder, would give the class this digest."""
+    if policy.compiled or digest != source_digest(digest) or not digest:
+        return False
+    return bool(former("find_former_digest")(policy.code, once(Reach, policy.code)) == digest)
+
+
+def find_present_digest(policy: PolicyClass) -> str:
+    """The digest of a class with the values that it uses now."""
+    return policy.digest if policy.compiled else once(Reach, policy.code).digest
+
+
+def is_unchanged(policy: PolicyClass, digest: str) -> bool:
+    """Whether a stored digest is that of a class as it is now. Those of 0.3.0 have no versions of libraries."""
+    present = find_present_digest(policy)
+    return digest in (present, source_digest(present)) or _is_former_digest(policy, digest)
+
+
+def _describe_change(policy: PolicyClass, digest: str) -> str:
+    """What has changed since a class had this digest, as the subject of a sentence."""
+    now = policy if policy.compiled else once(Reach, policy.code)
+    if source_digest(now.digest) == source_digest(digest):
+        return f"the version of a library that {policy.name} uses"
+    changed = [name for name, part in now.parts.items() if policy.parts.get(name) != part]
+    return f"{', '.join(changed)}, which {policy.name} uses," if changed else f"the source of {policy.name}"
+
+
 def warn_if_changed(policy: PolicyClass, digest: str | None) -> None:
     """Warn unless a class, with the values that it uses now, has this digest."""
-    now = policy if policy.compiled else once(Reach, policy.code)
-    if digest and now.digest != digest:
-        changed = [name for name, part in now.parts.items() if policy.parts.get(name) != part]
-        what = (
-            f"{', '.join(changed)}, which {policy.name} uses," if changed else f"the source of {policy.name}"
-        )
+    if digest and not is_unchanged(policy, digest):
+        what = _describe_change(policy, digest)
         warn(f"{what} has changed since these settings were made; results can differ from the earlier ones")
 
 

@@ -17,10 +17,10 @@ import numpy as np
 from distlab._base import policy_text, tracebacks
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import warn
-from distlab._base.digest import in_library
+from distlab._base.libraries import in_library
 from distlab._base.once import once
-from distlab._policies import source
-from distlab._policies.reach import Reach, is_global_generator, variables
+from distlab._base import function_source
+from distlab._base.reach import Reach, is_global_generator, variables
 from distlab._policies.reading import PolicyClass
 
 USE_RANDOM = "add `random` to the parameters of the method, which then gets the run's random.Random"
@@ -33,13 +33,13 @@ def _doubts(function: types.FunctionType, unset: set[str]) -> Iterator[tuple[str
     """(what it uses, advice, line) for each source of chance. unset: arguments that are None."""
     names = variables(function)
     value: object = None
-    steps = source.of(function.__code__).steps
+    steps = function_source.of(function.__code__).steps
     for step, after, third in zip(steps, steps[1:], steps[2:] + steps[-1:], strict=False):
         is_date = value is datetime.datetime and step.argument in ("now", "utcnow", "today")
         no_seed = after[:2] == ("CALL", "0") or (after.argument in unset and third[:2] == ("CALL", "1"))
         if step.operation == "STORE_FAST":
             unset = unset - {step.argument}
-        if step.operation in (*source.GLOBALS, "LOAD_DEREF"):
+        if step.operation in (*function_source.GLOBALS, "LOAD_DEREF"):
             value = names.get(step.argument)
         elif step.operation == "LOAD_ATTR" and isinstance(value, types.ModuleType):
             value = getattr(value, step.argument, None)
@@ -71,7 +71,7 @@ def _warn_of_code(name: str, reach: Reach, unset: set[str]) -> bool:
 def _warn_of_imports(name: str, reach: Reach) -> None:
     """A module of the user that a function imports itself is neither digested nor sent to workers."""
     for function in reach.functions:
-        for operation, module, line in source.of(function.__code__).steps:
+        for operation, module, line in function_source.of(function.__code__).steps:
             if operation == "IMPORT_NAME" and module in sys.modules and not in_library(module):
                 warn(
                     f"{name} imports {module} inside a function, so workers and checkpoints miss changes to "

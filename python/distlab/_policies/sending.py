@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from distlab._base import shipping, tracebacks
-from distlab._policies.reach import Reach
+from distlab._base.reach import Reach
 from distlab._policies.running import Classes, in_python
 
 _here: dict[bytes, Classes] = {}  # for workers that are threads: unpickling would overwrite the user's class

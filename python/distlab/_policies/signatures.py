@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection
 from inspect import Parameter
 
 from distlab._base.checks import nearest, suggestion, warn
-from distlab._policies import source
+from distlab._base import function_source
 from distlab._policies.decisions import EVERYWHERE, Method, decisions
 
 Code = Callable[..., object]
@@ -99,7 +99,7 @@ def of_constructor(kind: type) -> list[Parameter]:
         if not any(p.kind is p.VAR_KEYWORD for p in own):
             break
         code = inspect.unwrap(vars(base)["__init__"]).__code__
-        skipped = source.passed_to_base(code)
+        skipped = function_source.passed_to_base(code)
         constants = code.co_consts  # among them, the keywords of its calls
         passed |= {word for one in constants for word in (one if isinstance(one, tuple) else [one])}
     return list(found.values())

@@ -61,7 +61,7 @@ class Policy:
     def _class(self) -> PolicyClass | None:
         """Its class, if this process has that very version."""
         found = known.peek(self.name, self._parts.digest, self._decision)
-        return found if found is not None and found.digest == self._parts.digest else None
+        return found if found is not None and known.had_source(found, self._parts.digest) else None
 
     @cached_property
     def _kinds(self) -> dict[str, Kind]:
@@ -305,7 +305,7 @@ def labels(field: Field, policies: list[Policy]) -> dict[Policy, str]:
     out = {}
     for namesakes in by_name.values():
         chosen = {name for one in namesakes for name in one._chosen()}
-        versions = len({one._parts.digest for one in namesakes}) > 1
+        versions = len({policy_text.source_digest(one._parts.digest) for one in namesakes}) > 1
         for one in namesakes:
             label = policy_text.show(one.text, digest=versions, only=chosen)
             out[one] = f"{label}()" if label in field.choices else label

@@ -11,7 +11,7 @@ import pytest
 
 import distlab as dl
 from distlab._policies import known, reading
-from distlab._policies.reach import Reach
+from distlab._base.reach import Reach
 
 GRAPH, SMALL = "services.graph", {"jobs": 200, "error_probability": 0.3}
 pytestmark = pytest.mark.filterwarnings("error")

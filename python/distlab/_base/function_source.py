@@ -17,8 +17,6 @@ from itertools import pairwise
 from types import CodeType
 from typing import NamedTuple
 
-from distlab._base.digest import codes
-
 ADDING = frozenset({"add", "append", "appendleft", "extend", "put", "setdefault", "update", "write"})
 GLOBALS = ("LOAD_GLOBAL", "LOAD_NAME")
 _FILLERS = ("PUSH_NULL", "PRECALL", "EXTENDED_ARG", "NOP", "RESUME")
@@ -41,6 +39,14 @@ class Source(NamedTuple):
     globals: list[str]
     read: set[str]
     written: set[str]  # added to or assigned, as in `log.append(x)` and `calls[k] += 1`
+
+
+def codes(code: CodeType) -> Iterator[CodeType]:
+    """A code object and all inside it."""
+    yield code
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from codes(constant)
 
 
 def _steps(code: CodeType) -> Iterator[Step]:

@@ -1,0 +1,353 @@
+"""All that a policy or a node reaches: its code, its helpers, and the values in classes, closures and globals.
+
+The digests of these show that code has changed since a checkpoint or a result was written. File names, line
+numbers, comments and the order of sets do not count, so the same cell in a new session has the same digest.
+An installed library counts by its name and version. A value that the code only writes to, such as a list for
+a log, does not count. What the code asks a library for while it runs, such as a file, cannot be seen here.
+
+Files store the digests, so the texts from which they are made must not change.
+"""
+
+from __future__ import annotations
+
+import copyreg
+import dataclasses
+import dis
+import enum
+import functools
+import inspect
+import marshal
+import os
+import random
+import types
+from collections import defaultdict
+from collections.abc import Iterator
+from itertools import chain
+from typing import Any
+
+import numpy as np
+
+from distlab._base import function_source, libraries
+from distlab._base.digest import short_hash
+from distlab._base.stand_in import link_of
+
+DEPTH_MAX = 100
+PLAIN = (type(None), bool, int, float, complex, str, bytes, range, type(...), np.generic)
+STORED_AS = {  # modules that code may use, under the names that the digests in stored files contain
+    "distlab._inputs.named_distributions": "distlab._inputs.laws",
+    "distlab._studies.avro.compatibility": "distlab._studies.schemas",
+    "distlab._studies.caches.miss_ratios": "distlab._studies.miss_ratios",
+    "distlab._studies.explore.call": "distlab._studies.explore",
+    "distlab._studies.explore.explorer": "distlab._studies.explore",
+    "distlab._studies.kafka.study": "distlab._studies.kafka",
+    "distlab._studies.search.result": "distlab._studies.schedule_search",
+    "distlab._studies.search.schedules": "distlab._studies.schedules",
+    "distlab._studies.solve.solution": "distlab._studies.solve",
+    "distlab._studies.whatif.study": "distlab._studies.whatif",
+    "distlab._studies.quorums.systems": "distlab._studies.quorums",
+    "distlab._studies.quorums.search": "distlab._studies.quorum_search",
+}
+LONG = 100  # a longer list or dict of plain values is hashed in one piece
+_SCALARS = {bool, int, float, str, type(None), np.int64, np.float64}
+_TABLES = {list, tuple, dict}
+_CODE = (type, types.FunctionType, types.ModuleType, staticmethod, classmethod, property)
+
+
+def variables(function: types.FunctionType) -> dict[str, object]:
+    """The globals and the variables of the closure that a function names."""
+    names = function_source.of(function.__code__).globals
+    found = {name: function.__globals__[name] for name in names if name in function.__globals__}
+    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
+        try:
+            found[name] = cell.cell_contents
+        except ValueError:  # not assigned yet
+            continue
+    return found
+
+
+def _is_written_by_user(name: str, member: object) -> bool:
+    """False for what Python and dataclasses add to a class, which differs between versions."""
+    if not name.startswith(("__", "_abc_")):
+        return True
+    if not isinstance(member, types.FunctionType) or name.startswith("__annotate"):
+        return False
+    code = getattr(inspect.unwrap(member), "__code__", member.__code__)
+    return "__create_fn__" not in code.co_qualname and member.__module__ not in (
+        "collections",
+        "dataclasses",
+        "typing",
+    )
+
+
+def _is_plain_table(value: Any) -> bool:
+    """Whether a value holds only numbers and text, directly or in rows."""
+    tables = [value]
+    for _ in range(3):
+        items = [*chain(*tables, *(one.values() for one in tables if type(one) is dict))]
+        kinds = set(map(type, items)) - _SCALARS
+        if not kinds or not kinds <= _TABLES:
+            return not kinds
+        tables = [one for one in items if type(one) in _TABLES]
+    return False
+
+
+class Reach:
+    """The reach of a class, a function or any other value at this moment.
+
+    A policy is read even if it is installed, and each of its attributes and defaults is a shared value that
+    counts only if its code reads it. For anything else, such as a node, only global variables are treated so,
+    because invariants and the cluster read its attributes too.
+
+    Attributes
+    ----------
+    digest : str
+        Eight digits for all the code and values, and four more for the versions of libraries, if it uses any.
+    value_digest : str
+        The digest of the value itself, in which classes and functions are only names.
+    parts : dict
+        The digest of each class, function and shared value, by name.
+    shared : frozenset
+        The names of the values among the parts.
+    """
+
+    def __init__(self, code: object, *, is_policy: bool = True) -> None:
+        self.functions: list[types.FunctionType] = []
+        self.iterators: list[str] = []  # shared values whose state cannot be seen
+        self.modules: set[str] = set()  # the user's modules whose code or attributes it uses
+        self.met_modules: set[str | None] = set()  # these, and those of libraries
+        self.read: set[str] = set(getattr(code, "counters", ()) if is_policy else ())
+        self._is_policy = is_policy
+        self._written: set[str] = set()
+        self._home = getattr(code, "__module__", None) if is_policy else None
+        self._definitions: dict[str, str] = {}  # the text of each class and function
+        self._waiting: list[tuple[str, object]] = []
+        # These are indexed by id. They hold their objects, so that no id is used again.
+        self._names: dict[int, tuple[str, object]] = {}
+        self._foreign: dict[int, tuple[object, str]] = {}
+        self._extended: dict[int, object] = {}
+        self._open: set[int] = set()
+
+        whole = self.text(code, 0)
+        if isinstance(code, types.MethodType) and is_policy:
+            self._waiting.append(("its object", code.__self__))
+        values = self._describe_shared_values()
+        self.shared = frozenset(values)
+        self.parts = {name: short_hash(text) for name, text in (self._definitions | values).items()}
+        self.value_digest = short_hash(whole)
+        self.digest = short_hash(repr([whole, sorted(self._definitions.items()), sorted(values.items())]))[:8]
+        owners = filter(None, map(libraries.find_library, self.met_modules - {self._home}))
+        self.libraries = set(owners) - {libraries.PYTHON, libraries.DISTLAB}
+        if self.libraries and libraries.find_library(self._home) != libraries.DISTLAB:
+            self.digest += short_hash(repr(sorted(self.libraries)))[:4]
+
+    def _describe_shared_values(self) -> dict[str, str]:
+        """The texts of the waiting values that count. A value can bring code that reads further ones."""
+        texts: dict[str, str] = {}
+        described: set[tuple[str, int]] = set()
+        while ready := [entry for entry in self._waiting if self._matters(entry[0])]:
+            self._waiting = [entry for entry in self._waiting if not self._matters(entry[0])]
+            for name, value in ready:
+                if (name, id(value)) in described and not self._is_policy:
+                    continue  # its digest must not depend on how many kinds of nodes use it
+                described.add((name, id(value)))
+                texts[name] = texts.get(name, "") + self.text(value, 0) + ";"
+                if isinstance(value, Iterator) and not hasattr(value, "write"):
+                    self.iterators.append(name)
+        return texts
+
+    def text(self, value: object, depth: int) -> str:
+        """The canonical text of a value. Classes and functions are described once, and appear by name."""
+        text = self._content(value, depth)
+        kind = type(value)
+        if kind.__module__ == "builtins" or isinstance(value, type) or id(value) in self._open:
+            return text
+        if link_of(value) is not None:
+            return text
+        # The user's own kind of container, constant or wrapper also has a class and attributes.
+        is_abridged = isinstance(value, dict | list | tuple | set | enum.Enum)
+        attributes = getattr(value, "__dict__", {})
+        if (is_abridged or "__wrapped__" in attributes) and not self._is_library(kind.__module__):
+            if not self._is_policy:
+                self.text(kind, depth + 1)  # an Enum describes its members in its order, not in that of a set
+            if id(value) not in self._extended:
+                self._extended[id(value)] = value
+                own = {k: v for k, v in attributes.items() if not k[:1] == k[-1:] == "_"}
+                text += self.text(self._own_members(own, f"{kind.__name__}."), depth + 1)
+            text += self.text(kind, depth + 1)
+        return text
+
+    def _content(self, value: object, depth: int) -> str:
+        if link_of(value) is not None:
+            return "in another process"
+        if isinstance(value, np.void):
+            value = np.asarray(value)
+        if isinstance(value, np.generic):
+            with np.printoptions(legacy=False):  # the only option that changes the text of a scalar
+                return repr(value)
+        if isinstance(value, (*PLAIN, enum.Enum)):
+            return repr(value)
+        if isinstance(value, (type, types.FunctionType)):
+            return self._named(value, depth)
+        if isinstance(value, types.ModuleType):
+            self.met_modules.add(value.__name__)
+            return f"module {value.__name__}"
+        if id(value) in self._open or depth > DEPTH_MAX:
+            return "..."
+        self._open.add(id(value))
+        try:
+            return self._container(value, depth + 1) or self._compound(value, depth + 1)
+        finally:
+            self._open.remove(id(value))
+
+    def _matters(self, name: str) -> bool:
+        last = name.rpartition(".")[2]
+        return last in self.read or last not in self._written
+
+    def _is_home(self, module: str | None) -> bool:
+        """Whether a module is read even if it is installed: that of the policy, or one of the examples."""
+        return module == self._home or str(module).startswith("distlab.policies")
+
+    def _is_library(self, module: str | None) -> bool:
+        self.met_modules.add(module)
+        return not self._is_home(module) and libraries.in_library(module)
+
+    def _code_among(self, members: dict[str, object], prefix: str = "") -> dict[str, object]:
+        """The members that are code. The others wait until it is known whether any code reads them."""
+        self._waiting += [(prefix + name, v) for name, v in members.items() if not isinstance(v, _CODE)]
+        return {name: value for name, value in members.items() if isinstance(value, _CODE)}
+
+    def _own_members(self, members: dict[str, object], prefix: str) -> dict[str, object]:
+        """The attributes that belong into the text of their owner."""
+        return self._code_among(members, prefix) if self._is_policy else members
+
+    def _named(self, value: Any, depth: int) -> str:
+        if self._is_library(value.__module__):
+            name = f"{STORED_AS.get(value.__module__, value.__module__)}.{value.__qualname__}"
+            is_from_factory = isinstance(value, types.FunctionType) and "<locals>" in name
+            return name + self.text(value.__closure__, depth + 1) if is_from_factory else name
+        if id(value) not in self._names:
+            name = value.__qualname__.rpartition("<locals>.")[2]
+            while name in self._definitions:
+                name += "'"
+            self._names[id(value)] = (name, value)
+            self._definitions[name] = ""
+            if not libraries.in_library(value.__module__):
+                self.modules.add(value.__module__)
+            describe = self._class if isinstance(value, type) else self._function
+            self._definitions[name] = describe(value, depth + 1)
+        return self._names[id(value)][0]
+
+    def _class(self, kind: type, depth: int) -> str:
+        members = {name: v for name, v in sorted(vars(kind).items()) if _is_written_by_user(name, v)}
+        if issubclass(kind, tuple) and "_field_defaults" in members:  # a named tuple
+            generated = {"_make", "_replace", "_asdict", *members["_fields"]}
+            members = {name: v for name, v in members.items() if name not in generated}
+        if issubclass(kind, enum.Enum):
+            members = {k: v for k, v in members.items() if k[:2] == "__" or not k[0] == k[-1] == "_"}
+            members |= kind.__members__
+        fields = dataclasses.fields(kind) if dataclasses.is_dataclass(kind) else ()
+        defaults = [
+            [f.name, *(one for one in (f.default, f.default_factory) if one is not dataclasses.MISSING)]
+            for f in fields
+        ]
+        return self.text([kind.__bases__, self._own_members(members, f"{kind.__name__}."), defaults], depth)
+
+    def _function(self, function: types.FunctionType, depth: int) -> str:
+        code, used = function.__code__, variables(function)
+        written = function_source.of(code)
+        self.functions.append(function)
+        self.read |= written.read
+        self._written |= written.written
+        modules = [(name, value) for name, value in used.items() if isinstance(value, types.ModuleType)]
+        for name, module in modules:
+            for inner in (
+                () if self._is_library(module.__name__) else sorted(written.read & set(vars(module)))
+            ):
+                value = used[f"{name}.{inner}"] = vars(module)[inner]
+                self.modules.add(module.__name__)
+                if isinstance(value, types.ModuleType) and all(value is not seen for _, seen in modules):
+                    modules.append((f"{name}.{inner}", value))
+        last_first = code.co_varnames[: code.co_argcount][::-1]
+        own = {name: used[name] for name in code.co_freevars if name in used}
+        own |= dict(zip(last_first, (function.__defaults__ or ())[::-1], strict=False))
+        own |= function.__kwdefaults__ or {}
+        own |= {f"{function.__name__}.{k}": v for k, v in vars(function).items() if not k.startswith("__")}
+        if self._is_policy:
+            return written.text + self.text(self._code_among(used | own), depth)
+        shared = {name: value for name, value in used.items() if name not in code.co_freevars}
+        return written.text + self.text([self._code_among(shared), own], depth)
+
+    def _container(self, value: Any, depth: int) -> str | None:
+        """The text of an array, a dict, a set, a list or a tuple; None for anything else."""
+        text = functools.partial(self.text, depth=depth)
+        if isinstance(value, np.ndarray):
+            if value.dtype.hasobject or (value.dtype.names and not self._is_policy):  # without padding
+                return text(value.tolist())
+            return f"array({value.dtype}, {value.shape}, {short_hash(value.tobytes())})"
+        if type(value) in _TABLES and len(value) > LONG and _is_plain_table(value):
+            return short_hash(marshal.dumps(value, 2))
+        if isinstance(value, dict):  # its order can decide
+            factory = text(value.default_factory) if isinstance(value, defaultdict) else ""
+            return f"dict{factory}{text(list(value.items()))}"
+        if isinstance(value, types.MappingProxyType):
+            return f"dict({sorted(f'{text(k)}: {text(v)}' for k, v in value.items())})"
+        if isinstance(value, (set, frozenset)):
+            return f"set({sorted(map(text, value))})"
+        if isinstance(value, (list, tuple)):
+            return f"{type(value).__name__}({', '.join(map(text, value))})"
+        return None
+
+    def _compound(self, value: Any, depth: int) -> str:
+        """The text of what wraps or binds a function, or of any other object."""
+        text = functools.partial(self.text, depth=depth)
+        if isinstance(value, types.CellType):
+            return "" if value == types.CellType() else text(value.cell_contents)
+        if isinstance(value, types.MethodType | types.BuiltinMethodType):
+            owner = value.__self__
+            if owner is not None and not isinstance(owner, types.ModuleType):
+                is_built_in = isinstance(value, types.BuiltinMethodType)
+                only_adds = is_built_in and value.__name__ in function_source.ADDING
+                return text([getattr(value, "__func__", value.__name__), None if only_adds else owner])
+        if isinstance(value, types.MethodType):
+            return text([value.__func__, value.__self__])
+        if isinstance(value, types.CodeType):
+            steps = [(step.opname, step.argval) for step in dis.get_instructions(value)]
+            return text([steps, value.co_varnames, value.co_argcount, value.co_exceptiontable])
+        if isinstance(value, functools.partial):
+            return text([value.func, value.args, value.keywords])
+        if isinstance(value, property):
+            return text([value.fget, value.fset])
+        if hasattr(type(value), "_identity"):
+            return text([type(value), value._identity()])
+        if hasattr(value, "__wrapped__"):
+            return text(value.__wrapped__)
+        if isinstance(value, types.BuiltinFunctionType):
+            self.met_modules.add(value.__module__)
+            return value.__qualname__
+        return self._object(value, depth)
+
+    def _is_opaque(self, value: object) -> bool:
+        """Whether the state of an object is left out, because it changes without any edit."""
+        if is_global_generator(value):
+            return True
+        return isinstance(value, Iterator) if self._is_policy else value is os.environ
+
+    def _object(self, value: object, depth: int) -> str:
+        """Any other object is described by what pickle would store of it."""
+        if id(value) not in self._foreign:
+            self._foreign[id(value)] = value, ""
+            try:
+                reduce = copyreg.dispatch_table.get(type(value), lambda one: one.__reduce_ex__(4))
+                stored = "" if self._is_opaque(value) else reduce(value)
+            except Exception:  # noqa: BLE001 - a lock or a file; the type of the error is up to its class
+                stored = str(getattr(value, "__name__", ""))
+            state = [list(part) if isinstance(part, Iterator) else part for part in stored[1:]]
+            text = self.text([type(value), stored if isinstance(stored, str) else state], depth)
+            self._foreign[id(value)] = value, short_hash(text)
+        return self._foreign[id(value)][1]
+
+
+def is_global_generator(value: object) -> bool:
+    """Whether this is the generator behind the functions of `random` or `numpy.random`."""
+    module = np.random if type(value).__name__ == "RandomState" else random
+    return value is getattr(module.random, "__self__", module)

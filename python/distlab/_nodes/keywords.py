@@ -1,0 +1,65 @@
+"""Digests of the values of a cluster's keywords, and of the code that they reach. See WrittenModel."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping
+from typing import Any
+
+from distlab._base import notices
+from distlab._base.digest import short_hash
+from distlab._base.reach import Reach
+from distlab._inputs import identity, params
+from distlab._inputs.model import hosted
+
+Values = Mapping[str, Mapping[str, Any]]  # {keyword: {label: value}}
+
+
+def identify_value(name: str, value: object) -> list[str]:
+    """A text for the value of a keyword without its code, and the digest of that code (empty: none).
+
+    A number has the text that WrittenModel gives it in a numeric field, and so has a list of equal nodes.
+    """
+    if type(value) in (bool, int, float):
+        return [repr(value), ""]
+    if name in ("nodes", "invariants") and isinstance(value, (list, tuple)):
+        value = list(value)
+        if name == "nodes" and len(set(map(id, value))) == 1:
+            text, code = identify_node(value[0])
+            return [f"{len(value)} of {text}", code]
+    field = hosted().fields.get(name)
+    if field is not None and field.type == "table":
+        # The cluster of the point reports what is wrong with a table.
+        with contextlib.suppress(TypeError, ValueError, KeyError), notices.silenced():
+            pool = params.Pool()
+            row = hosted().defaults()
+            params.put(hosted(), row, field, params.convert(hosted(), field, value), pool)
+            return ["#" + identity.point_identities(hosted(), row, pool.arrays).tobytes().hex(), ""]
+    reach = Reach(value, is_policy=False)
+    parts = _list_parts(reach)
+    return [f"#{reach.value_digest}", short_hash(repr(sorted(parts.items()))) if parts else ""]
+
+
+def identify_node(node: object) -> list[str]:
+    """The name of a class or a program, and the digest of its code."""
+    reach = Reach(node, is_policy=False)
+    name = getattr(node, "__name__", None) or getattr(node, "name", "")
+    return [str(name), short_hash(repr([reach.value_digest, sorted(_list_parts(reach).items())]))]
+
+
+def describe_code(values: Values, node: object) -> dict[str, Any]:
+    """The entries `code` and `node` of a WrittenModel. node is the first node of the cluster."""
+    if "nodes" in values and not any(isinstance(nodes, int) for nodes in values["nodes"].values()):
+        return {"code": list_code(values), "node": None}
+    return {"code": list_code([node, values]), "node": identify_node(node)}
+
+
+def list_code(value: object) -> dict[str, str]:
+    """{name: digest} of the classes, functions, global values and libraries that a value reaches."""
+    return _list_parts(Reach(value, is_policy=False))
+
+
+def _list_parts(reach: Reach) -> dict[str, str]:
+    libraries = (library.partition(" ") for library in sorted(reach.libraries))
+    versions = {f"the library {name}": version for name, _, version in libraries}
+    return dict(sorted(reach.parts.items())) | versions
