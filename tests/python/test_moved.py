@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
-from distlab._inputs import design, provenance
+from distlab._inputs import design, provenance, released_text
 
 TEXT = (Path(__file__).parent / "released_names.txt").read_text()
 RELEASED = {
@@ -77,13 +77,13 @@ def test_a_new_parameter_keeps_the_hash_that_names_the_checkpoints_of_studies():
     for line in (Path(__file__).parents[1] / "stored/params_hashes.txt").read_text().splitlines():
         name, released = line.split()
         plan = design.plan(name, (), {}, check=False)
-        found = provenance.params_hash(plan.model, plan.rows.reshape(-1), plan.pool)
-        assert found.startswith(released), f"{name}: a new parameter belongs in provenance.ADDED"
+        found = released_text.released_hash(plan.model, plan.rows.reshape(-1), plan.pool)
+        assert found.startswith(released), f"{name}: a new parameter belongs in released_text.ADDED"
 
 
 def test_a_new_column_keeps_that_hash():
     run = dl.run("services.graph", jobs=200, topology="name=retry, workers=3")
-    assert run.provenance["params_sha256"].startswith("0269541a5b4a34a1")
+    assert released_text.released_hash(run.model, run.data.rows, run.data.pool).startswith("0269541a5b4a34a1")
 
 
 def test_a_scene_that_was_pickled_before_its_model_gained_a_parameter():
@@ -96,7 +96,8 @@ def test_a_new_parameter_counts_in_the_hash_when_it_is_set():
     settings = [{}, {"state_per": "caller"}, {"retry": dl.policies.retry.Retries}]
     settings += [{"topology": f"name=a{cell}"} for cell in ("", ", state_per=service", ", retry=backoff")]
     plans = [design.plan("services.graph", (), given) for given in settings]
-    assert len({provenance.params_hash(p.model, p.rows.reshape(-1), p.pool) for p in plans}) == len(plans)
+    for make_hash in (provenance.params_hash, released_text.released_hash):
+        assert len({make_hash(p.model, p.rows.reshape(-1), p.pool) for p in plans}) == len(plans)
 
 
 def test_an_axis_with_the_name_of_a_new_parameter_keeps_its_numbers():

@@ -16,7 +16,7 @@ import pytest
 from pyodide.ffi import to_js
 
 import distlab as dl
-from distlab._base import browser, digest, editions
+from distlab._base import browser, editions, libraries
 from distlab._pages import cores
 from distlab._studies.explore.latest import Latest
 from distlab.cli import doctor, grade
@@ -76,7 +76,7 @@ def test_progress_is_told_during_a_sweep():
 
 
 def test_libraries_are_not_taken_for_the_code_of_the_user():
-    assert digest.in_library("numpy") and asyncio.__file__.startswith(digest.LIBRARIES)
+    assert libraries.in_library("numpy") and libraries.in_library("asyncio")
 
 
 def test_doctor_counts_what_an_import_would_load():

@@ -79,7 +79,9 @@ def _has_installed(metadata: Path, names: tuple[str, ...]) -> bool:
     if record := _read_text(metadata / "RECORD"):
         is_named = f"\n{'/'.join(names)}." in "\n" + record.replace("\\", "/")
     else:  # Debian's packages and eggs have no list of files
-        is_named = names[0] in _read_text(metadata / "top_level.txt").split() or names[0].lower() == distribution
+        is_named = (
+            names[0] in _read_text(metadata / "top_level.txt").split() or names[0].lower() == distribution
+        )
     return is_named and not re.search(r'"editable":\s*true', _read_text(metadata / "direct_url.json"))
 
 

@@ -102,6 +102,11 @@ def text(notices: Sequence[Notice]) -> str:
     return f"{notices[0].source}: {sentences_of(notices)}" if notices[0].source else sentences_of(notices)
 
 
+def about_own_code(subject: str, sentence: str) -> Notice:
+    """The notice about a policy, a node or a parameter of the user."""
+    return Notice("own_code", sentence, (subject,))
+
+
 def does_not_apply(names: Sequence[str], condition: str, source: str) -> Notice:
     """The notice about settings whose condition fails."""
     *first, last = names

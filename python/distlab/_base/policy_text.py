@@ -22,7 +22,8 @@ from distlab._base.units import without_digests as without_digests  # noqa: PLC0
 
 UNITS = {"s": "s", "1/s": "/s", "byte": "B", "byte/s": "B/s"}  # each as it is written after a number
 DIGEST = "[0-9a-f]{8}"  # of the source
-SUFFIX = "(?:[0-9a-f]{4}|d)?"  # the versions of the libraries that it uses, or a "d" without meaning in old files
+# After it come the versions of the libraries that the policy uses, or in old files a "d" without meaning.
+SUFFIX = "(?:[0-9a-f]{4}|d)?"
 DEPTH_MAX = 8  # of tuples in tuples
 
 Value: TypeAlias = "bool | int | float | str | tuple[Value, ...] | None"

@@ -1,4 +1,4 @@
-"""All that a policy or a node reaches: its code, its helpers, and the values in classes, closures and globals.
+"""All that a policy or node reaches: its code, its helpers, and the values in classes, closures and globals.
 
 The digests of these show that code has changed since a checkpoint or a result was written. File names, line
 numbers, comments and the order of sets do not count, so the same cell in a new session has the same digest.
@@ -351,3 +351,9 @@ def is_global_generator(value: object) -> bool:
     """Whether this is the generator behind the functions of `random` or `numpy.random`."""
     module = np.random if type(value).__name__ == "RandomState" else random
     return value is getattr(module.random, "__self__", module)
+
+
+def digest_value(value: object) -> str:
+    """A key for any value. Unlike its repr, it covers every digit, sample and cell, and all code."""
+    reach = Reach(value, is_policy=False)
+    return reach.value_digest + reach.digest

@@ -71,14 +71,15 @@ def stored_identities(stored: Model, rows: Array, pool: Pool, today: Model) -> t
 def setting_identities(model: Model, rows: Array, pool: Pool, only: Field | None = None) -> Array:
     """A digest ("V16") for each point of what the user has set: the parameters and the source of policies.
 
-    It compares results, which can come from different versions of models and libraries. With `only`, it covers
-    just that parameter.
+    It compares results, which can come from different versions of models and libraries. With `only`, it
+    covers just that parameter.
     """
-    rows = rows.reshape(-1)
-    cells = _encode_points(model, rows, pool) if only is None else by_value.encode_cells(only, rows[only.name], pool)
-    if only is None and cells.code is None:
-        return _as_digests(cells.words)
-    digests = cells.words.copy() if only is None else by_value.hash_each(map(bytes, cells.words)).copy()
+    if only is None:
+        cells = _encode_points(model, rows, pool)
+    else:
+        cells = by_value.encode_cells(only, rows[only.name].reshape(-1), pool)
+    is_digest = cells.words.shape[1] == 2
+    digests = np.array(cells.words if is_digest else by_value.hash_each(map(bytes, cells.words)))
     for point, code in enumerate(() if cells.code is None else cells.code):
         if sources := "".join(policy_text.source_digest(digest) for _, digest in _POLICY.findall(code)):
             digests[point] = by_value.hash_each([digests[point].tobytes() + sources.encode()])[0]
@@ -115,7 +116,9 @@ def _encode_points(model: Model, rows: Array, pool: Pool) -> Cells:
         return by_value.encode_texts([])
     own = {}
     if isinstance(model, WrittenModel):
-        own = {name: _encode_keyword(model, name, rows[name], pool) for name in {*model.written["own"], "nodes"}}
+        own = {
+            name: _encode_keyword(model, name, rows[name], pool) for name in {*model.written["own"], "nodes"}
+        }
     return by_value.encode_points(model, rows, pool, own)
 
 

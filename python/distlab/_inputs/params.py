@@ -345,12 +345,11 @@ def choice_text(field: Field, code: SupportsInt, pool: Sequence[np.ndarray]) -> 
 
 
 def written(model: Model, field: Field, row: Array | np.void, pool: Sequence[np.ndarray]) -> str:
-    """One field of one row as canonical text; equal distributions and tables have equal texts."""
+    """One field of one row as exact text. It must not be a table, which the module `identity` compares."""
+    assert field.type != "table"
     value = decode(model, field, row, pool)
     if field.decision and row[field.name] >= OWN:
         return repr(value.text)
-    if isinstance(value, np.ndarray):
-        return repr(value.tolist())
     if isinstance(value, Distribution):
         return f"{value.kind} {value.key()[1:]!r}"
     return repr(sorted(value)) if isinstance(value, frozenset) else repr(value)
@@ -496,7 +495,10 @@ def changed(model, row, pool, but=()):
     for field in model.fields:
         if field.name in but:
             continue
-        resized = field.type == "table" and row[field.name]["count"] != base[field.name]["count"]
-        if resized or written(model, field, row, pool) != written(model, field, base, own.arrays):
+        if field.type == "table":
+            is_changed = row[field.name]["count"] > 0
+        else:
+            is_changed = written(model, field, row, pool) != written(model, field, base, own.arrays)
+        if is_changed:
             out[field.name] = decode(model, field, row, pool)
     return out

@@ -50,11 +50,8 @@ def recipe(
     if model.written:
         raise ValueError("a command cannot name the code of your nodes; use replay(point, rep) instead")
     words = [*HEAD, model.name]
-    own = params.Pool()
-    base = params.base_row(model, own)
-    for field in model.fields:
-        if params.written(model, field, row, pool) != params.written(model, field, base, own.arrays):
-            words.append(f"{field.name}={_value_text(model, field, row, pool)}")
+    for name in params.changed(model, row, pool):
+        words.append(f"{name}={_value_text(model, model.fields[name], row, pool)}")
     words += _place(seed, at, int(key))
     if choices is not None:
         words.append(f"choices={choices}")

@@ -87,7 +87,7 @@ class WrittenModel(Model):
         return "label_code" not in self.written
 
     def restated(self, today: Model) -> WrittenModel:
-        """The model with today's digests in place of former ones, if today's cluster has the same code."""
+        """The model with today's digests in place of former ones, as far as today's cluster is the same."""
         if not self.has_former_digests or today.runner is None:
             return self
         cluster, values = today.runner.code

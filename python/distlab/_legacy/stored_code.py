@@ -5,13 +5,14 @@ from __future__ import annotations
 import ast
 from typing import Any
 
-from distlab._base import libraries
+from distlab._base import libraries, policy_text
 from distlab._base.digest import agree
 from distlab._base.reach import Reach
 from distlab._inputs.written import WrittenModel
 from distlab._legacy import node_digests
 from distlab._nodes import keywords
 
+UNKNOWN = "unknown"  # in place of the digest of code that is not today's
 FUNCTIONS_MAX = 500  # walking all of a large library takes minutes
 
 
@@ -25,11 +26,11 @@ class _ReachByFolder(Reach):
 
 
 def find_former_digest(code: object, reach: Reach) -> str | None:
-    """The digest that 0.3.0 gave a policy with this reach; None unless it took other modules for libraries."""
+    """The digest that 0.3.0 gave a policy; None unless it took other modules for libraries."""
     if all(libraries.in_library(module) == node_digests.in_library(module) for module in reach.met_modules):
         return None
     try:
-        return _ReachByFolder(code).digest
+        return policy_text.source_digest(_ReachByFolder(code).digest)
     except Exception:  # noqa: BLE001 - the inner objects of a library can refuse in any way
         return None
 
@@ -37,7 +38,8 @@ def find_former_digest(code: object, reach: Reach) -> str | None:
 def restate_model(stored: WrittenModel, values: keywords.Values, node: object) -> WrittenModel:
     """The stored model with today's digests for each label that stands for one of today's values.
 
-    node is the first node of today's cluster. If any code has changed, the model is returned as it is.
+    node is the first node of today's cluster. If any code has changed, only the values get today's digests,
+    so that the stored rows are outdated rows of the same points.
     """
     written = stored.written
     matched = {
@@ -50,19 +52,22 @@ def restate_model(stored: WrittenModel, values: keywords.Values, node: object) -
     del code[""]
     if is_counted:
         code["nodes"] = node_digests.parts(node)[""]
-    if not code.items() <= written["code"].items():
-        return stored
+    changed = {name: UNKNOWN for name, part in code.items() if written["code"].get(name) != part}
 
     labels = {
         name: {label: [f"former {mark}", literal] for label, (mark, literal) in described.items()}
         for name, described in written["labels"].items()
     }
-    label_code = {name: dict.fromkeys(described, "unknown") for name, described in labels.items()}
+    label_code = {name: dict.fromkeys(described, UNKNOWN) for name, described in labels.items()}
     for name, by_label in matched.items():
         for label, value in by_label.items():
-            text, label_code[name][label] = keywords.identify_value(name, value)
+            text, reached = keywords.identify_value(name, value)
+            label_code[name][label] = UNKNOWN if changed and reached else reached
             labels[name][label] = [text, labels[name][label][1]]
     today = keywords.describe_code(matched, node)
+    today["code"] |= changed
+    if changed and today["node"]:
+        today["node"][1] = UNKNOWN
     return WrittenModel(written | today | {"labels": labels, "label_code": label_code}, stored.runner)
 
 
@@ -70,7 +75,9 @@ def _match_labels(name: str, labels: dict[str, list[Any]], values: Any, node: ob
     """Today's value for each stored label that has one, first in today's order, in which namesakes count."""
     marks = {label: node_digests.mark_of(name, value) for label, value in values.items()}
     matched = {
-        label: value for label, value in values.items() if label in labels and agree(marks[label], labels[label][0])
+        label: value
+        for label, value in values.items()
+        if label in labels and agree(marks[label], labels[label][0])
     }
     # A mark has only the names of functions, so it identifies a value under another label only without code.
     data = {marks[label]: value for label, value in values.items() if len(node_digests.parts(value)) == 1}

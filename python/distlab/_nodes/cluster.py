@@ -8,7 +8,8 @@ from functools import cache
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
-from distlab._base.checks import check_seed, check_trace, one_of, short, unknown
+from distlab._base import notices
+from distlab._base.checks import check_seed, check_trace, one_of, short, unknown, warn
 from distlab._base.tracebacks import traceback_of, user_frames
 from distlab._diagnostics.settings import check_warnings
 from distlab._diagnostics.unused import warn_of_account, warn_unused
@@ -78,6 +79,7 @@ class Cluster:
 
     _as_maelstrom = False  # whether the clients behave like Maelstrom's
     _evidence: Evidence | None = None
+    _warnings: tuple[notices.Notice, ...] = ()  # raised when it was made; its results keep them
 
     def __init__(
         self,
@@ -111,7 +113,9 @@ class Cluster:
         self.params = keywords
         if new := [name for name in self.params if name not in checked]:
             code = [node for node in self.nodes if isinstance(node, type)] + list(self.invariants)
-            mistakes.check_own(new, [*built_in, *options, *ARGUMENTS], code)
+            for notice in mistakes.check_own(new, [*built_in, *options, *ARGUMENTS], code):
+                warn(notice)
+                self._warnings += (notice,)
         self.plan()
 
     @property
@@ -155,9 +159,12 @@ class Cluster:
         network = _network(keywords.pop("network", None))
         mine = {"nodes": self.nodes, "workload": self.workload, "invariants": self.invariants}
         other = object.__new__(type(self))
+        if self._warnings:
+            other._warnings = self._warnings
         other._set(mine | self.settings | self.options | self.params | network | keywords, self.params)
         return other
 
+    @notices.recording()
     def run(
         self,
         *,
@@ -177,6 +184,7 @@ class Cluster:
         ``run.valid`` and ``run.why``.
         """
         cluster = self.replace(**keywords) if keywords else self
+        notices.record(cluster._warnings)
         seed, decide = check_seed(seed), check_decide(choices, record, ask)
         model, row, pool = cluster.plan()
         check_warnings(model, row.reshape(1), pool)
@@ -191,6 +199,7 @@ class Cluster:
             error.__traceback__ = traceback_of(user_frames(error.__traceback__))
             raise
         warn_of_account(run)
+        run.data.warnings = notices.recorded()
         return run
 
     def sweep(self, *axes: Axis, **keywords: Any) -> Sweep:

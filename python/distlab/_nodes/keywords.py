@@ -30,7 +30,7 @@ def identify_value(name: str, value: object) -> list[str]:
     field = hosted().fields.get(name)
     if field is not None and field.type == "table":
         # The cluster of the point reports what is wrong with a table.
-        with contextlib.suppress(TypeError, ValueError, KeyError), notices.silenced():
+        with contextlib.suppress(TypeError, ValueError, KeyError), notices.recording(silent=True):
             pool = params.Pool()
             row = hosted().defaults()
             params.put(hosted(), row, field, params.convert(hosted(), field, value), pool)

@@ -5,11 +5,12 @@ from __future__ import annotations
 import contextlib
 import difflib
 import inspect
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING
 
-from distlab._base.checks import RESERVED, nearest, short, warn
+from distlab._base.checks import RESERVED, nearest, short
+from distlab._base.notices import Notice, about_own_code
 from distlab._core import UnknownNameError
 from distlab._nodes.node import EVENTS, Node
 
@@ -133,8 +134,8 @@ def unread(cluster: Cluster, names: Iterable[str]) -> list[str]:
     return [name for name in conditional if name not in read]
 
 
-def check_own(names: Iterable[str], built_in: Iterable[str], code: Iterable[object]) -> None:
-    """Raise an error or warn if a user parameter resembles a built-in one, or if no node reads it."""
+def check_own(names: Iterable[str], built_in: Iterable[str], code: Iterable[object]) -> Iterator[Notice]:
+    """Raise an error or yield a notice if a user parameter resembles a built-in one, or no node reads it."""
     built_in, read = list(built_in), mentioned(code)
     for name in names:
         if name in RESERVED:
@@ -145,13 +146,15 @@ def check_own(names: Iterable[str], built_in: Iterable[str], code: Iterable[obje
             raise UnknownNameError(f"no node reads self.params.{name}; did you mean {word!r} of run?")
         alike = _alike(name, built_in)
         if name in read and alike and abs(len(alike) - len(name)) <= 1:
-            warn(
+            sentence = (
                 f"{name} is your own parameter and does not set the built-in {alike}; give it a name that "
                 "differs more"
             )
+            yield about_own_code(name, sentence)
         elif alike and name not in read:
             raise UnknownNameError(f"no node reads self.params.{name}; did you mean the built-in {alike!r}?")
         elif name not in read:
             near = nearest(name, built_in)
             hint = f"; did you mean the built-in {near!r}?" if near else ""
-            warn(f"{name} has no effect, because no node reads self.params.{name}{hint}")
+            sentence = f"{name} has no effect, because no node reads self.params.{name}{hint}"
+            yield about_own_code(name, sentence)

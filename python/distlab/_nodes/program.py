@@ -22,6 +22,7 @@ from distlab import _core
 from distlab._base import browser
 from distlab._base.checks import boolean, real, short, warn
 from distlab._base.digest import short_hash
+from distlab._base.notices import about_own_code
 from distlab._nodes.child import CAN_SEE_THREADS
 from distlab._nodes.evidence import Evidence, Log
 from distlab._nodes.maelstrom import SOURCE, UNTYPED, Incarnation, Sent
@@ -259,7 +260,7 @@ def session(
             _session.reset(before)
             evidence.recording = made.finish()
         if (text := made.pace.warning()) is not None:
-            warn(text)
+            warn(about_own_code("nodes", text))
 
 
 class _StandIn(Node):

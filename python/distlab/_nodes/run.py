@@ -14,6 +14,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.checks import Named, short, text_table, warn
+from distlab._base.notices import Notice, about_own_code
 from distlab._histories.history import History
 from distlab._markup.markup import escape
 from distlab._nodes import disk, program, set_order
@@ -118,7 +119,10 @@ class ClusterRun(Run):
             self._trace = NodeTrace(self.tables["trace"], self._schema, model=self.cluster.title, about=about)
             if len(self._trace.chosen(kinds="send")) < self.metrics["messages"] and len(self._trace) > 10_000:
                 first = self._trace.array["time"][self._trace.chosen(kinds="send")[:1]].sum()
-                warn(f"the trace keeps only the last events, from {first:g} s on; give trace=(begin, end)")
+                sentence = (
+                    f"the trace keeps only the last events, from {first:g} s on; give trace=(begin, end)"
+                )
+                warn(Notice("display", sentence, ("trace",)))
         return self._trace
 
     def diagram(
@@ -268,7 +272,10 @@ def run_key(
     finally:
         stage.close()
     if random.getstate() != random_state and threading.current_thread() is threading.main_thread():
-        warn("the module random was used during the run, so the seed does not repeat it; use self.random")
+        sentence = (
+            "the module random was used during the run, so the seed does not repeat it; use self.random"
+        )
+        warn(about_own_code("nodes", sentence))
     return run
 
 

@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING, Any, ClassVar
 import numpy as np
 
 from distlab import _core
-from distlab._base import browser, shipping
+from distlab._base import browser, notices, shipping
 from distlab._base.aliases import Array
 from distlab._base.checks import plural, warn
+from distlab._base.notices import Notice, about_own_code
 from distlab._diagnostics.settings import check_warnings
 from distlab._diagnostics.unused import warn_unused
 from distlab._engine import executor
@@ -35,7 +36,6 @@ if TYPE_CHECKING:
 
 CODES = {NodeError: "NODE", ProgramError: "PROGRAM", _core.BudgetError: "EBUDGET", MemoryError: "ENOMEM"}
 WRONG = (ValueError, TypeError, KeyError, *CODES)
-POINTS_CHECKED = 1000  # points validated before the first run; the rest are validated when they run
 SET_ORDER = (
     "the nodes depend on the order of a set of texts, which differs between Python processes; iterate over "
     "sorted(...) of it. The row was repeated in a worker, where the order is fixed"
@@ -112,11 +112,19 @@ class Runner:
 
     def check(self, job: Job, dims: Sequence[Dim]) -> None:
         """Raise the error of a wrong point, and issue warnings, before any process starts."""
-        for row in () if job.mask else job.rows[:POINTS_CHECKED]:
-            model, row, pool = self.cluster_at(job.model, row, job.pool).plan()
-            if _core.warnings(model.name, row.reshape(1), pool):
-                check_warnings(model, row.reshape(1), pool)
-                break
+        notices.record(self.code[0]._warnings)
+        points_of: dict[Notice, list[int]] = {}
+        for point, row in enumerate(job.rows):
+            with contextlib.suppress(*(WRONG if job.mask else ())):
+                model, parameters, pool = self.cluster_at(job.model, row, job.pool).plan()
+                with notices.recording(silent=True) as warnings:
+                    check_warnings(model, parameters.reshape(1), pool)
+                for notice in warnings:
+                    points_of.setdefault(notice, []).append(point)
+        if len(job.rows) > 1:
+            warn(*(notice._replace(points=tuple(points)) for notice, points in points_of.items()))
+        else:
+            warn(*points_of)
         if names := mistakes.unread(self.code[0], job.model.written["given"] + [*self.code[0].settings]):
             warn_unused(self._points(job), names, job.keep)
 
@@ -173,17 +181,20 @@ class Runner:
         if self._changed or wanted in (None, run.fingerprint):
             return run
         if run._recording is not None:
-            warn("this is a new run: a sweep does not record what programs send, and they did something else")
+            sentence = (
+                "this is a new run: a sweep does not record what programs send, and they did something else"
+            )
+            warn(about_own_code("nodes", sentence))
             return run
         if not browser.ACTIVE and self.why_not_sent() is None:
             with executor.workers("processes", 1, written=True) as pool:
                 task = (model, row, sweep.data.pool, key, options | {"token": None})
                 other = pool.submit(_run_there, *task).result()
             if other.fingerprint == wanted:
-                warn(SET_ORDER)
+                warn(about_own_code("nodes", SET_ORDER))
                 other.cluster = cluster
                 return other
-        warn(NOT_THE_SAME)
+        warn(about_own_code("nodes", NOT_THE_SAME))
         return run
 
 

@@ -16,6 +16,7 @@ from functools import lru_cache
 from types import CodeType, FunctionType
 
 from distlab._base.checks import warn
+from distlab._base.notices import about_own_code
 from distlab._nodes.node import Node
 
 IDS = ("peers", "node_ids", "id", "src")
@@ -37,11 +38,12 @@ def check(classes: Iterable[type], states: Iterable[Mapping[str, object] | None]
             tuple(m.__code__ for members in own for m in members if isinstance(m, FunctionType)), kinds
         )
         if place is not None:
-            warn(
+            sentence = (
                 f"{kind.__name__}.{place[0]}, line {place[1]}, uses the order of the set {place[2]}. Python "
                 "orders a set of texts differently in each process, so the same seed can give another "
                 f"result; write sorted({place[2]})"
             )
+            warn(about_own_code(kind.__name__, sentence))
             return
 
 

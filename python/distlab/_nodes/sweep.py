@@ -11,6 +11,7 @@ import numpy as np
 
 from distlab._base import browser, digest
 from distlab._base.checks import short, warn
+from distlab._base.notices import about_own_code
 from distlab._inputs import params as _params
 from distlab._inputs import phrase, shapes
 from distlab._inputs.design import Axis
@@ -71,7 +72,8 @@ def _executor(runner: Runner, executor: object) -> object:
         return "processes" if executor is None else executor
     if executor is not None:
         raise TypeError(f"the cluster cannot run in other processes: {why}")
-    warn(f"the sweep runs in this process, on one core: {why}")
+    sentence = f"the sweep runs in this process, on one core: {why}"
+    warn(about_own_code("executor", sentence))
     return "threads"
 
 
@@ -280,10 +282,15 @@ def replay_saved(
     changed = changed or [
         name
         for name, labels in written.get("label_code", {}).items()
-        if any(keywords.identify_value(name, value)[1] != labels[label] for label, value in values[name].items())
+        if any(
+            keywords.identify_value(name, value)[1] != labels[label] for label, value in values[name].items()
+        )
     ]
     if changed:
-        warn(f"replay: {', '.join(changed[:4])} changed since the sweep, so the run can differ from its row")
+        sentence = (
+            f"replay: {', '.join(changed[:4])} changed since the sweep, so the run can differ from its row"
+        )
+        warn(about_own_code(", ".join(changed), sentence))
     model = WrittenModel(
         written | {"given": sweep.model.fields.names}, Runner(cluster, values, bool(changed))
     )

@@ -6,12 +6,11 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from distlab._base import policy_text
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
-from distlab._inputs import cells, params
+from distlab._inputs import cells, identity
 from distlab._outputs.results import Sweep
 
 
@@ -37,16 +36,11 @@ def _values(sweeps: Sequence[Sweep], field: Field) -> Array:
     """A number for each point, equal where the parameter is. Each sweep numbers its tables in its own way."""
     if sweeps[0].data.rows.dtype[field.name].kind in "biuf" and not field.decision:
         return np.concatenate([sweep.data.rows[field.name] for sweep in sweeps])
-    numbers: dict[str, int] = {}
-    found = []
-    for sweep in sweeps:
-        first, which = cells.distinct(sweep.data.rows[field.name])
-        texts = (
-            policy_text.comparable(params.written(sweep.model, field, sweep.data.rows[k], sweep.data.pool))
-            for k in first
-        )
-        found.append(np.array([numbers.setdefault(text, len(numbers)) for text in texts])[which])
-    return np.concatenate(found)
+    digests = [
+        identity.setting_identities(data.model, data.rows, data.pool, data.model.fields[field.name])
+        for data in (sweep.data for sweep in sweeps)
+    ]
+    return np.unique(np.concatenate(digests), return_inverse=True)[1]
 
 
 def warn_of_copies(call: str, points: Array, first: str) -> None:

@@ -9,7 +9,7 @@ import numpy as np
 
 from distlab._base import policy_text, units
 from distlab._base.descriptors import Field
-from distlab._inputs import component_settings, dotted, params
+from distlab._inputs import by_value, component_settings, dotted, params
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
@@ -78,7 +78,8 @@ def field_of(sweep: Sweep, name: str) -> Field:
 
 def _of_parameter(a: Sweep, b: Sweep, field: Field) -> list[Setting]:
     places = [(s.model, s.model.fields[field.name], s.data.rows[0], s.data.pool) for s in (a, b)]
-    if len({policy_text.without_digests(params.written(*place)) for place in places}) == 1:
+    values = (by_value.encode_cells(own, np.array([row[own.name]]), pool) for _, own, row, pool in places)
+    if len({cells.words.tobytes() for cells in values}) == 1:
         return []
     one, other = (params.decode(*place) for place in places)
     if field.type == "table" and one is not None and other is not None and len(one) == len(other) <= ROWS_MAX:
@@ -102,12 +103,20 @@ def _of_cells(a: Sweep, b: Sweep, table: Field, one: np.ndarray, other: np.ndarr
         row = str(rows[0][key]) if key else f"{units.field_title(table)}, row {k + 1}"
         for column in table.table.columns:
             first, second = _cell(a, table, column, rows[0]), _cell(b, table, column, rows[1])
-            if str(first) == str(second):
+            if str(first) == str(second) and not _differ_unseen(a, b, column, rows):
                 continue
             if row in a.model.components and column.type == "phrase" and _kind(first) == _kind(second):
                 yield from _of_component(a, row, first, second)
             else:
                 yield from _of_values(a, column | {"name": f"{row}.{column.name}"}, first, second)
+
+
+def _differ_unseen(a: Sweep, b: Sweep, column: Field, rows: tuple[np.void, np.void]) -> bool:
+    """Whether two cells hold different distributions, whose texts round numbers and abridge samples."""
+    if column.type != "distribution":
+        return False
+    first = params.decode(a.model, column, rows[0], a.data.pool)
+    return bool(first != params.decode(b.model, column, rows[1], b.data.pool))
 
 
 def _cell(sweep: Sweep, table: Field, column: Field, row: np.void) -> Any:

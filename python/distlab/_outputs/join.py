@@ -8,12 +8,12 @@ from typing import Any
 
 import numpy as np
 
-from distlab._base import notices, policy_text, units
+from distlab._base import notices, units
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
 from distlab._base.policy_text import OWN
-from distlab._inputs import cells, component_settings, dotted, params
+from distlab._inputs import by_value, cells, component_settings, dotted, identity, params
 from distlab._inputs.written import WrittenModel
 from distlab._outputs import block, copies, counts, unsettled
 from distlab._outputs.account import Unsettled
@@ -128,7 +128,7 @@ def _check_alike(parts: tuple[Sweep, ...]) -> None:
 
 
 def _fixed_text(sweep: Sweep, field: Field) -> str:
-    """A parameter as text, without the cells or the mean that dimensions set."""
+    """A text that identifies a parameter, without the cells or the mean that dimensions set."""
     model, row, pool = sweep.model, sweep.data.rows[:1].copy(), params.Pool(sweep.data.pool)
     same = {}
     has_parts = field.decision or field.type in ("table", "distribution")
@@ -150,7 +150,7 @@ def _fixed_text(sweep: Sweep, field: Field) -> str:
             same[name.removesuffix(dotted.MEAN)] = model.field(one.tables[0]).table.empty[one.field.name]
     if same:
         cells.apply(model, row, same, pool)
-    return policy_text.comparable(params.written(model, field, row[0], pool.arrays))
+    return identity.setting_identities(model, row, pool.arrays, field).tobytes().hex()
 
 
 def _kept(sweep: Sweep) -> str:
@@ -175,6 +175,7 @@ class _Joined:
         self.coords = {d: _union(d, [part.coords[d] for part in parts]) for d in self.dims}
         self.shape = tuple(len(self.coords[d]) for d in self.dims)
         self.owner = np.full(int(np.prod(self.shape)), -1)  # number of the part that each point is from
+        self._digests: dict[int, np.ndarray] = {}
         self.places = [self._place(part) for part in parts]
         self.source = np.zeros(self.owner.size, np.int64)  # number of the point in its part
         for k, (part, place) in enumerate(zip(parts, self.places, strict=True)):
@@ -198,6 +199,12 @@ class _Joined:
         named = zip(self.dims, at, strict=True)
         return ", ".join(f"{d}={units.value_text(self.coords[d][k], {'optional': True})}" for d, k in named)
 
+    def _identify_points(self, part: Sweep) -> np.ndarray:
+        """The digests of the points of a part. Labels of clusters, and code, are compared elsewhere."""
+        if id(part) not in self._digests:
+            self._digests[id(part)] = by_value.encode_points(part.model, part.data.rows, part.data.pool).words
+        return self._digests[id(part)]
+
     def _check_equal(self, part: Sweep, place: np.ndarray) -> None:
         """Points that an earlier part has, too, must have the same parameters and results."""
         for mine in np.flatnonzero(self.owner[place] >= 0):
@@ -205,12 +212,12 @@ class _Joined:
             other, theirs = self.parts[self.owner[point]], int(self.source[point])
             rows = [
                 (
-                    params.changed(p.model, p.data.rows[k], p.data.pool),
+                    self._identify_points(p)[k].tobytes(),
                     p.array.reshape(p.points, -1)[k].tobytes(),
                 )
                 for p, k in ((part, int(mine)), (other, theirs))
             ]
-            if rows[0][1] != rows[1][1] or repr(rows[0][0]) != repr(rows[1][0]):
+            if rows[0] != rows[1]:
                 raise ValueError(f"join: two parts have different results at {self.at(point) or 'the point'}")
 
     def _check_whole(self) -> None:

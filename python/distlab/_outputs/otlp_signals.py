@@ -18,6 +18,7 @@ from distlab import _core
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
+from distlab._inputs import provenance, released_text
 from distlab._outputs import span_names
 from distlab._outputs.block import quotients
 
@@ -56,14 +57,23 @@ def attributes(values: Mapping[str, object]) -> list[dict[str, Any]]:
     ]
 
 
+def _name_parameters(run: Run) -> str:
+    """The hash of the parameters from which ids are made, so that a run keeps the ids of earlier releases."""
+    model, rows, pool = run.model, run.data.rows, run.data.pool
+    recorded: str = run.provenance["params_sha256"]
+    is_from_earlier_release = recorded != provenance.params_hash(model, rows, pool)
+    if is_from_earlier_release or released_text.omits_values(model, rows.reshape(()), pool):
+        return recorded
+    return released_text.released_hash(model, rows, pool)
+
+
 class Source:
     """A run with a date: its times, ids and resources."""
 
     def __init__(self, run: Run, zero: int) -> None:
         self.run, self.zero, self.end = run, zero, length(run)
         self.names = [*span_names.service_names(run), span_names.CLIENT]
-        about = run.provenance
-        self.name = hashlib.sha256(f"{about['params_sha256']} {about['key']}".encode()).hexdigest()[:16]
+        self.name = hashlib.sha256(f"{_name_parameters(run)} {run.data.key}".encode()).hexdigest()[:16]
 
     def time(self, seconds: float) -> str:
         """A simulated time in ns since 1970; what has not happened (NaN) gets the end of the run."""

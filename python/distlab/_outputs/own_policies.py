@@ -13,13 +13,11 @@ from distlab._base import notices, policy_text
 from distlab._base.checks import naming
 from distlab._inputs import dotted, identity, policy_arguments, policy_places
 from distlab._policies import known, running
-from distlab._base.reach import Reach
 from distlab._policies.value import Policy, of_value
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
     from distlab._outputs.results import Sweep
-
 
 
 def _along(sweep: Sweep, dim: str) -> dict[str, Policy]:
@@ -142,7 +140,7 @@ def _told_apart(a: Sweep, b: Sweep, parameter: str, name: str) -> bool:
 def missing(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) -> str:
     """The error that running these rows would give for a class that this process lacks; empty if none."""
     try:
-        with notices.collected("other"):
+        with notices.recording(silent=True):
             running.classes_of(model, rows.reshape(-1), pool)
     except known.UnknownPolicy as error:
         return str(error)

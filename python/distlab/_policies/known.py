@@ -15,13 +15,14 @@ from collections.abc import Collection, Iterator
 
 from distlab._base import notices
 from distlab._base.checks import suggestion, warn
-from distlab._base.libraries import in_library
-from distlab._base.once import once
 from distlab._base.digest import former
+from distlab._base.libraries import in_library
+from distlab._base.notices import about_own_code
+from distlab._base.once import once
 from distlab._base.policy_text import source_digest
+from distlab._base.reach import Reach
 from distlab._policies import reading, signatures
 from distlab._policies.decisions import decisions
-from distlab._base.reach import Reach
 from distlab._policies.reading import PolicyClass
 from distlab._policies.signatures import Code
 
@@ -62,7 +63,7 @@ def _read(code: Code, among: list[str], given: Collection[str], errors: list[Exc
     found = []
     for decision in likely or among:
         try:
-            with notices.collected("other"):
+            with notices.recording(silent=True):
                 found.append(reading.checked(code, decision, given))
         except (TypeError, ValueError) as error:
             errors.append(error)
@@ -114,7 +115,7 @@ def find_present_digest(policy: PolicyClass) -> str:
 
 
 def is_unchanged(policy: PolicyClass, digest: str) -> bool:
-    """Whether a stored digest is that of a class as it is now. Those of 0.3.0 have no versions of libraries."""
+    """Whether a stored digest is that of a class as it is now. Those of 0.3.0 cover no libraries."""
     present = find_present_digest(policy)
     return digest in (present, source_digest(present)) or _is_former_digest(policy, digest)
 
@@ -132,7 +133,10 @@ def warn_if_changed(policy: PolicyClass, digest: str | None) -> None:
     """Warn unless a class, with the values that it uses now, has this digest."""
     if digest and not is_unchanged(policy, digest):
         what = _describe_change(policy, digest)
-        warn(f"{what} has changed since these settings were made; results can differ from the earlier ones")
+        sentence = (
+            f"{what} has changed since these settings were made; results can differ from the earlier ones"
+        )
+        warn(about_own_code(policy.name, sentence))
 
 
 def peek(name: str, digest: str | None, decision: str | None) -> PolicyClass | None:

@@ -14,10 +14,10 @@ from distlab._base import policy_text
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import nearest, short, suggestion
 from distlab._base.once import once
+from distlab._base.reach import Reach
 from distlab._base.stand_in import beside_code
 from distlab._policies import signatures
 from distlab._policies.decisions import EVERYWHERE, Method, decisions
-from distlab._base.reach import Reach
 from distlab._policies.signatures import VARIADIC, Code, name_of
 
 REQUIRED = Parameter.empty

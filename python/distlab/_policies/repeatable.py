@@ -14,12 +14,12 @@ from collections.abc import Callable, Iterator, Sequence
 
 import numpy as np
 
-from distlab._base import policy_text, tracebacks
+from distlab._base import function_source, policy_text, tracebacks
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import warn
 from distlab._base.libraries import in_library
+from distlab._base.notices import about_own_code
 from distlab._base.once import once
-from distlab._base import function_source
 from distlab._base.reach import Reach, is_global_generator, variables
 from distlab._policies.reading import PolicyClass
 
@@ -63,7 +63,8 @@ def _warn_of_code(name: str, reach: Reach, unset: set[str]) -> bool:
         for what, advice, line in _doubts(function, unset):
             where = tracebacks.place(function.__code__, line)
             effect = "no simulated time passes" if what == "time.sleep" else "a seed does not repeat its runs"
-            warn(f"{name} uses {what}, so {effect}; {advice}\n  {where}")
+            sentence = f"{name} uses {what}, so {effect}; {advice}\n  {where}"
+            warn(about_own_code(name, sentence))
             return True
     return False
 
@@ -73,10 +74,11 @@ def _warn_of_imports(name: str, reach: Reach) -> None:
     for function in reach.functions:
         for operation, module, line in function_source.of(function.__code__).steps:
             if operation == "IMPORT_NAME" and module in sys.modules and not in_library(module):
-                warn(
+                sentence = (
                     f"{name} imports {module} inside a function, so workers and checkpoints miss changes to "
                     f"it; import it at the top\n  {tracebacks.place(function.__code__, line)}"
                 )
+                warn(about_own_code(name, sentence))
 
 
 def _global_generators() -> dict[str, object]:
@@ -103,15 +105,19 @@ def watched(
         if generators.get(module, state) != state:
             names = ", ".join(dict.fromkeys(one.name for one in classes))
             advice = USE_RANDOM if module == "random" else USE_NUMPY
-            warn(f"the module {module} was used while {names} ran, so a seed does not repeat it; {advice}")
+            sentence = (
+                f"the module {module} was used while {names} ran, so a seed does not repeat it; {advice}"
+            )
+            warn(about_own_code(names, sentence))
     for one, reach in zip(classes, before, strict=True):
         _warn_of_imports(one.name, reach)
         after = Reach(one.code)
         names_shared = one.shared | (after.shared - reach.shared)
         changed = {name for name in names_shared if reach.parts.get(name) != after.parts.get(name)}
         if changed := changed | set(reach.iterators):
-            warn(
+            sentence = (
                 f"{one.name} changes {', '.join(sorted(changed))}, which all its callers and runs share, "
                 "so a run depends on those before it; keep state in attributes that __init__ sets on self"
             )
+            warn(about_own_code(one.name, sentence))
     return result

@@ -11,6 +11,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import policy_text
 from distlab._base.checks import warn
+from distlab._base.notices import about_own_code
 from distlab._policies import interrupt, known, repeatable
 from distlab._policies.adapter import Adapter
 
@@ -86,5 +87,5 @@ def call(
         raise error from (errors.pop() if errors else None)
     for one, adapter in adapters.items():
         if mistake := adapter.replaced_method():
-            warn(f"{one.name}: {mistake}")
+            warn(about_own_code(one.name, f"{one.name}: {mistake}"))
     return result

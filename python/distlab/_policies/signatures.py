@@ -8,8 +8,9 @@ import types
 from collections.abc import Callable, Collection
 from inspect import Parameter
 
-from distlab._base.checks import nearest, suggestion, warn
 from distlab._base import function_source
+from distlab._base.checks import nearest, suggestion, warn
+from distlab._base.notices import about_own_code
 from distlab._policies.decisions import EVERYWHERE, Method, decisions
 
 Code = Callable[..., object]
@@ -137,12 +138,13 @@ def check_class(kind: type, decision: str, used: Collection[str]) -> None:
         raise TypeError(f"{name} needs the method {missing[0]} ({listed}){hint}")
     for p in of_constructor(kind):
         if p.name in methods[0].inputs and p.name not in EVERYWHERE and p.default is not p.empty:
-            warn(
+            sentence = (
                 f"{name}.__init__ does not get the model's {p.name}, since a default makes it an argument of "
                 "your own; remove the default, or rename it"
             )
+            warn(about_own_code(name, sentence))
     inputs = {one for m in methods for one in m.inputs}
     for one in (one for one in idle if one[0] != "_"):
         taken = set(list(inspect.signature(member(one)).parameters)[1:])
         if one.startswith(("on_", "record_")) or (taken and taken <= inputs):
-            warn(f"{name}.{one} is never called: {listed}")
+            warn(about_own_code(name, f"{name}.{one} is never called: {listed}"))

@@ -187,7 +187,7 @@ def is_policy(value: object) -> bool:
 
 def decisions_of(value: object) -> list[str]:
     """The decisions that a value can make; none if it is not a policy."""
-    with suppress(TypeError, ValueError), notices.collected("other"):
+    with suppress(TypeError, ValueError), notices.recording(silent=True):
         if isinstance(value, str):
             return [one.decision for one in known.candidates(policy_text.parse(value).name, None)]
         if isinstance(value, Policy) and value._made_of is None:

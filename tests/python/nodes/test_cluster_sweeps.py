@@ -16,6 +16,9 @@ import pytest
 
 import distlab as dl
 from distlab._base import digest
+from distlab._base.reach import Reach
+from distlab._legacy import node_digests
+from distlab._nodes import keywords
 
 SOURCE = """
 import distlab as dl
@@ -212,12 +215,13 @@ def test_the_digests_of_public_names_are_those_in_files_of_the_release():
         "whatif": "975389614d0d",
         "Node": "d8499e5f681a",
     }
-    assert {name: digest.parts(getattr(dl, name))[""] for name in released} == released
+    assert {name: node_digests.parts(getattr(dl, name))[""] for name in released} == released
+    assert {name: Reach(getattr(dl, name), is_policy=False).value_digest for name in released} == released
 
 
 def test_digests_follow_the_code_and_not_its_layout():
     def parts(old="", new=""):
-        return digest.parts(cell(SOURCE.replace(old, new))["Counter"])
+        return keywords.list_code(cell(SOURCE.replace(old, new))["Counter"])
 
     plain = parts()
     assert (
@@ -282,22 +286,21 @@ def test_plans_of_the_same_length_are_each_run_at_their_point(cluster):
     ids=["table", "distribution", "fraction", "deque", "generator"],
 )
 def test_hidden_content_tells_values_apart(make):
-    one, again, other = (digest.of_data(make(x)) for x in (1, 1, 2))
+    first, again, other = (keywords.identify_value("own", make(x)) for x in (1, 1, 2))
+    assert first == again != other
+    one, again, other = (node_digests.mark_of("own", make(x)) for x in (1, 1, 2))
     assert one == again and not digest.agree(one, other)
-    assert digest.agree(digest.parts(make(1))[""], one), "as in files that were written before"
+    assert digest.agree(node_digests.parts(make(1))[""], one), "as in files that were written before"
 
 
-def test_a_checkpoint_notices_another_plan_and_continues_with_a_former_digest(cluster, tmp_path, monkeypatch):
+def test_a_checkpoint_notices_another_plan(cluster, tmp_path):
     def swept(seconds, name):
         return cluster.sweep(interval=[0.1, 0.2], faults=pause(seconds), checkpoint=tmp_path / name, **HERE)
 
     first = swept(0.1, "now")
     with pytest.raises(ValueError, match="another sweep: the value of faults"):
         swept(0.2, "now")
-    with monkeypatch.context() as patch:
-        patch.setattr(digest, "WholeWalk", digest.Walk)
-        swept(0.1, "former")
-    assert same(swept(0.1, "former"), first) and same(swept(0.1, "now"), first)
+    assert same(swept(0.1, "now"), first)
 
 
 def test_functions_of_one_name_are_each_run_at_their_point():

@@ -10,8 +10,8 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._policies import known, reading
 from distlab._base.reach import Reach
+from distlab._policies import known, reading
 
 GRAPH, SMALL = "services.graph", {"jobs": 200, "error_probability": 0.3}
 pytestmark = pytest.mark.filterwarnings("error")

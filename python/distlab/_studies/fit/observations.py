@@ -15,6 +15,7 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Column, Field
+from distlab._base.reach import digest_value
 from distlab._inputs import dotted
 from distlab._outputs import merged
 from distlab._studies.space.runner import Runner
@@ -80,7 +81,7 @@ class Observations:
     def settings(self, ignored: Collection[str] = ()) -> tuple[Array, Array]:
         """The first row of each distinct set of conditions, and the number of that set for each row."""
         compared = [values for name, values in self.conditions.items() if name not in ignored]
-        keys = [tuple(repr(values[row]) for values in compared) for row in range(self.rows)]
+        keys = [digest_value([values[row] for values in compared]) for row in range(self.rows)]
         numbers = {key: k for k, key in enumerate(dict.fromkeys(keys))}
         setting = np.array([numbers[key] for key in keys])
         return np.unique(setting, return_index=True)[1], setting

@@ -11,6 +11,7 @@ import numpy as np
 
 from distlab._base.aliases import FilePath, Quantity
 from distlab._base.checks import DistlabWarning, check_seed, integer, one_of, real, seconds
+from distlab._base.reach import digest_value
 from distlab._engine.sweep import sweep
 from distlab._inputs.model import find
 from distlab._real.products.kafka.config import JAVA, LIBRDKAFKA, MODEL, Config, Doubt
@@ -65,7 +66,7 @@ class Trials:
     def counts(self, config: Config, failure: str) -> Counts:
         """The value of each column in each repetition."""
         parameters = self.parameters(config, failure)
-        key = repr(parameters)
+        key = digest_value(parameters)
         if key not in self._done:
             with warnings.catch_warnings():  # the model's remarks use its own names; Config.notes has Kafka's
                 warnings.simplefilter("ignore", DistlabWarning)
@@ -85,7 +86,7 @@ class Trials:
 
     def falls_behind(self, config: Config) -> bool:
         """Whether the runs without a failure, if they were made, show that writes take ever longer."""
-        return repr(self.parameters(config, "none")) in self._backlogged
+        return digest_value(self.parameters(config, "none")) in self._backlogged
 
     def advice(self, config: Config, failure: str) -> Iterator[Advice]:
         """For each symptom: apply all remedies, then take back each one that is not needed."""

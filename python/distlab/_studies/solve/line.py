@@ -15,7 +15,7 @@ from distlab._base.checks import integer
 from distlab._base.descriptors import Field
 from distlab._engine.sweep import REPS_MAX
 from distlab._inputs import dotted
-from distlab._inputs.provenance import params_hash
+from distlab._inputs.released_text import released_hash
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.runner import Sweeps
@@ -97,7 +97,7 @@ class Line:
 
     def _key(self, values: Array) -> bytes:
         plan, outputs = self._plan, dotted.outputs(self.model, self.columns)
-        fixed = params_hash(plan.model, plan.rows.reshape(-1), plan.pool)
+        fixed = released_hash(plan.model, plan.rows.reshape(-1), plan.pool)
         about = (self.model.name, fixed, self.field.name, self.reps, self._given_seed, outputs)
         return repr((about, values.tolist())).encode("utf-8", "surrogateescape")
 

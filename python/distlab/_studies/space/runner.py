@@ -26,7 +26,7 @@ from distlab._engine.progress import Progress
 from distlab._engine.sweep import sweep
 from distlab._inputs import design, dotted
 from distlab._inputs.model import Model, has_digests
-from distlab._inputs.provenance import params_hash
+from distlab._inputs.released_text import default_print_options, released_hash
 from distlab._inputs.setup import names_own_model
 from distlab._outputs.job import check_token
 from distlab._outputs.results import Sweep
@@ -134,7 +134,7 @@ class Runner(Sweeps):
     def switch(self, space: Space) -> None:
         """Go on with another space of the same model, such as one with shorter runs."""
         self.space, plan = space, space.plan
-        self._call = params_hash(plan.model, plan.rows.reshape(-1), plan.pool), check_budget(self._budget)
+        self._call = released_hash(plan.model, plan.rows.reshape(-1), plan.pool), check_budget(self._budget)
 
     def __enter__(self) -> Self:
         space = self.space
@@ -238,7 +238,7 @@ class Runner(Sweeps):
         return [cautions.of_row(model, row, plan.pool) for row in plan.rows.reshape(-1, 1)]
 
     def _key(self, points: Array, *more: object) -> bytes:
-        with np.printoptions(threshold=2**62, floatmode="unique"):
+        with default_print_options(), np.printoptions(threshold=2**62, floatmode="unique"):
             about = (self.space.model.name, self._call, self.space.names, list(map(str, self.space.factors)))
             text = repr((about, more))
         return text.encode("utf-8", "surrogateescape") + np.ascontiguousarray(points, float).tobytes()

@@ -11,6 +11,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.checks import short
+from distlab._base.reach import digest_value
 
 Settings = dict[str, Any]  # keywords of `dl.run`
 DATA = (str, int, float, type(None))
@@ -77,7 +78,7 @@ def _rows(system: Settings) -> Mapping[str, Settings]:
 
 
 def _is_same(one: object, other: object) -> bool:
-    return type(one) is type(other) and repr(one) == repr(other)
+    return type(one) is type(other) and digest_value(one) == digest_value(other)
 
 
 def _topology(given: object, system: Settings, parts: Mapping[str, Settings]) -> Settings:
