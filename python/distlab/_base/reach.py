@@ -179,8 +179,8 @@ class Reach:
     def _content(self, value: object, depth: int) -> str:
         if link_of(value) is not None:
             return "in another process"
-        if isinstance(value, np.void):
-            value = np.asarray(value)
+        if isinstance(value, np.void) and any(isinstance(cell, np.ndarray | tuple) for cell in value.item()):
+            value = np.asarray(value)  # the text of a record rounds and abridges the arrays in it
         if isinstance(value, np.generic):
             with np.printoptions(legacy=False):  # the only option that changes the text of a scalar
                 return repr(value)

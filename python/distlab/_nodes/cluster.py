@@ -164,7 +164,6 @@ class Cluster:
         other._set(mine | self.settings | self.options | self.params | network | keywords, self.params)
         return other
 
-    @notices.recording()
     def run(
         self,
         *,
@@ -183,23 +182,24 @@ class Cluster:
         Raises NodeError if a handler raises an exception. A reply or a state that is wrong is a result: see
         ``run.valid`` and ``run.why``.
         """
-        cluster = self.replace(**keywords) if keywords else self
-        notices.record(cluster._warnings)
-        seed, decide = check_seed(seed), check_decide(choices, record, ask)
-        model, row, pool = cluster.plan()
-        check_warnings(model, row.reshape(1), pool)
-        kept = parse_keep(model, keep, check_trace(trace)[0])
-        warn_unused([(model, row, pool)], mistakes.unread(cluster, cluster.settings), kept)
-        key = int(_core.row_keys(seed, 1, 1, True).flat[0])
-        try:
-            run = run_key(
-                cluster, key, seed=seed, keep=keep, trace=trace, budget=budget, token=token, decide=decide
-            )
-        except errors.NodeError as error:  # a notebook then shows the user's lines, not distlab's
-            error.__traceback__ = traceback_of(user_frames(error.__traceback__))
-            raise
-        warn_of_account(run)
-        run.data.warnings = notices.recorded()
+        with notices.recording():
+            cluster = self.replace(**keywords) if keywords else self
+            notices.record(cluster._warnings)
+            seed, decide = check_seed(seed), check_decide(choices, record, ask)
+            model, row, pool = cluster.plan()
+            check_warnings(model, row.reshape(1), pool)
+            kept = parse_keep(model, keep, check_trace(trace)[0])
+            warn_unused([(model, row, pool)], mistakes.unread(cluster, cluster.settings), kept)
+            key = int(_core.row_keys(seed, 1, 1, True).flat[0])
+            try:
+                run = run_key(
+                    cluster, key, seed=seed, keep=keep, trace=trace, budget=budget, token=token, decide=decide
+                )
+            except errors.NodeError as error:  # a notebook then shows the user's lines, not distlab's
+                error.__traceback__ = traceback_of(user_frames(error.__traceback__))
+                raise
+            warn_of_account(run)
+            run.data.warnings = notices.recorded()
         return run
 
     def sweep(self, *axes: Axis, **keywords: Any) -> Sweep:

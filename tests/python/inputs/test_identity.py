@@ -11,6 +11,8 @@ from distlab._base.descriptors import Field, Fields
 from distlab._inputs import design, identity, params, provenance, released_text
 from distlab._inputs.model import find
 
+pytestmark = pytest.mark.filterwarnings("ignore:empirical")  # of the few samples
+
 GRAPH = "services.graph"
 SHOP = "name=web, calls=db; name=db"
 

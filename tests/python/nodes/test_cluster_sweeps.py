@@ -251,7 +251,7 @@ STICKING = SOURCE.replace("self.seen = {}", "self.seen = {}; stick(self)") + STU
 def test_a_stopped_sweep_leaves_no_worker_and_resumes(number, tmp_path):
     path = tmp_path / "sweep.sqlite"
     call = "interval=[0.1, 0.2], reps=2, threads=1, progress=lambda done, _: done == 2 and print(flush=True)"
-    with script(f"{STICKING}cluster.sweep({call}, checkpoint={str(path)!r})", STICK="1") as driver:
+    with script(f"exec({STICKING!r}); cluster.sweep({call}, checkpoint={str(path)!r})", STICK="1") as driver:
         lines = []
         while len(lines) < 2:  # two rows are done, and the worker is in a handler that never returns
             lines += [driver.stdout.readline()]
