@@ -44,7 +44,10 @@ def warn_of_mean(column: Column) -> None:
     """Warn if this column, which is about to be averaged, holds codes."""
     if column.choices:
         advice = "count the names in frame(), or compare the codes of single runs"
-        warn(f"{_described(column)}, so its mean is not a measurement; {_advice(column, advice)}")
+        warn(
+            f"{_described(column)}, so its mean is not a measurement; {_advice(column, advice)}",
+            code="display",
+        )
 
 
 def _described(column: Column) -> str:

@@ -59,4 +59,4 @@ def cover(figure: Figure) -> None:
             text.set_fontfamily(list(dict.fromkeys([*text.get_fontfamily(), *families])))
             if unknown:
                 advice = IN_BROWSER if browser.ACTIVE else ON_DESKTOP
-                warn(f"no installed font has the letters {unknown[:20]!r}; {advice}")
+                warn(f"no installed font has the letters {unknown[:20]!r}; {advice}", code="display")

@@ -177,7 +177,7 @@ def run_recipe(
     ``read(model, texts)`` takes out the parameters that name files: it returns (other texts, their values).
     """
     from distlab._inputs.choices import Choices
-    from distlab._inputs.recipe import WORDS, value_of, with_texts, words_of
+    from distlab._inputs.recipe import BUDGET_WORDS, WORDS, value_of, with_texts, words_of
 
     name, given = words_of(recipe)
     if "(" in name:  # a setup, with the key of one run of an experiment
@@ -203,7 +203,7 @@ def run_recipe(
     key = int(_core.row_keys(seed, 1, 1, shared == "true", point, rep).flat[0])
     key = _whole("key", how["key"], 16) if "key" in how else key
     decide = {"choices": Choices(how["choices"]) if "choices" in how else None, "record": False}
-    budget = {"steps": _whole("budget", how["budget"])} if "budget" in how else None
+    budget = {limit: _whole(word, how[word]) for limit, word in BUDGET_WORDS.items() if word in how}
     options = {"keep": None, "trace": False, "token": None} | more
     result = run_row(
         model,

@@ -32,7 +32,8 @@ from distlab._inputs.table import table
 
 TEXT_MAX = 100_000
 HEAD = ("distlab", "replay")
-WORDS = ("seed", "rep", "point", "crn", "key", "choices", "budget")
+BUDGET_WORDS = {"steps": "budget", "memory": "budget_memory"}  # for the limits of one run
+WORDS = ("seed", "rep", "point", "crn", "key", "choices", *BUDGET_WORDS.values())
 
 
 def recipe(
@@ -43,10 +44,10 @@ def recipe(
     seed: int,
     at: tuple[int, int],
     choices: Choices | None = None,
-    steps: int = 0,
+    budget: Mapping[str, int] | None = None,
 ) -> str:
     """The recipe of a run, from the row and pool of its parameters, its key, the seed, (point, rep), the
-    Choices that it repeats, and the budget in steps (0: none)."""
+    Choices that it repeats, and its budget, in which 0 is the default."""
     if model.written:
         raise ValueError("a command cannot name the code of your nodes; use replay(point, rep) instead")
     words = [*HEAD, model.name]
@@ -55,8 +56,8 @@ def recipe(
     words += _place(seed, at, int(key))
     if choices is not None:
         words.append(f"choices={choices}")
-    if steps:
-        words.append(f"budget={steps}")
+    if budget:
+        words += [f"{word}={budget[limit]}" for limit, word in BUDGET_WORDS.items() if budget[limit]]
     if any("@" in word for word in words):
         from distlab._policies.in_files import options
 

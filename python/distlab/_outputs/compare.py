@@ -14,11 +14,11 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from distlab._base import codes, grid, intervals
-from distlab._base.checks import boolean, need, real, short, unknown
+from distlab._base.checks import boolean, real, short, unknown
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
 from distlab._inputs.model import Model
-from distlab._outputs import counts, differing, leading, limits, merged, omitted
+from distlab._outputs import compared_warnings, counts, differing, leading, limits, merged, omitted
 from distlab._outputs.layout import Origin, fitted
 from distlab._outputs.one_run import OneRun
 from distlab._outputs.results import STATS, Sweep
@@ -50,6 +50,8 @@ class Comparison(Stored):
         Confidence level of the intervals.
     reps : int or tuple of int
         Number of repetitions, for each sweep if they differ.
+    warnings : tuple
+        Those of the sweeps. Their ``points`` are the rows of ``table`` in which either side is concerned.
     """
 
     _trials: frozenset[str] = frozenset()  # ratios that count at most one case in each run
@@ -60,6 +62,8 @@ class Comparison(Stored):
     origin: Origin | None = None
     warnings: tuple[Notice, ...] = ()
     _differing: tuple = ()  # and what `_settings` gives
+    _value_warnings: tuple[Notice, ...] = ()  # see `compared_warnings`
+    _good_runs: dict[str, np.ndarray] | None = None  # of both sides of each difference; not in older pickles
 
     def __init__(
         self,
@@ -162,6 +166,15 @@ class Comparison(Stored):
     def _of(self, *sweeps):
         self._sweeps = sweeps
         self._random_faults = any(limits.has_random_faults(one, self.model.main_column) for one in sweeps)
+        baseline, variants = self._sides("", lambda sweep, _: np.arange(sweep.points).reshape(sweep.shape))
+        self._value_warnings = compared_warnings.number_by_value(sweeps, np.append(baseline, variants))
+        self.warnings = compared_warnings.number_by_difference(
+            self._value_warnings, baseline.size, variants.size
+        )
+        self._good_runs = {
+            "good_runs": sweeps[-1].data.good_runs[variants.ravel()],
+            "baseline_good_runs": sweeps[0].data.good_runs[np.resize(baseline, variants.size)],
+        }
         return self
 
     @property
@@ -264,8 +277,10 @@ class Comparison(Stored):
         return rows
 
     def frame(self, column=None):
-        """``table`` as a pandas DataFrame (needs the sweep extra)."""
-        return need("pandas", "sweep").DataFrame(self.table(column))
+        """``table`` as a pandas DataFrame, with good runs and warnings (needs the sweep extra)."""
+        from distlab._outputs.export import comparison_frame
+
+        return comparison_frame(self, column)
 
     def plot(self, column=None, ax=None, *, title=None, slide=False):
         """Plot what changed most, or the differences of one column (needs the notebooks extra).
@@ -299,8 +314,6 @@ class Comparison(Stored):
         """The sentences below a table or plot: why a limit is open, what a maximum is, and what fails."""
         found = [line for sweep in self._sweeps for line in limits.remarks(sweep, list(columns))]
         found += [field.doc for field, *_ in self._settings() if field.name == differing.CODE]
-        if any(sweep.data.unsettled for sweep in self._sweeps):
-            found.append("Some of the points have not settled; see the remarks of the sweep.")
         if failed := sum(len(sweep.data.failures) for sweep in self._sweeps):
             found.append(f"{failed} of the runs ended with an error; see the failures of the sweep.")
         for column in columns:

@@ -1,12 +1,25 @@
 """Convert results to xarray Datasets and pandas DataFrames. Both libraries are optional."""
 
+from __future__ import annotations
+
 import os
+from collections.abc import Container, Mapping
+from typing import TYPE_CHECKING, TypeVar
 
 import numpy as np
 
+from distlab._base import units
+from distlab._base.aliases import Array
 from distlab._base.checks import need, one_of, short
-from distlab._outputs import block, cells, differing, merged, named, varied
+from distlab._outputs import block, cells, differing, merged, named, varied, warned
 
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+    from distlab._outputs.compare import Comparison
+    from distlab._outputs.results import Sweep
+
+Values = TypeVar("Values")
 OF_ONE_PART = ("params_sha256", "points")  # differ between parts of a sweep; xarray joins equal attributes
 
 
@@ -28,6 +41,82 @@ def _plain(provenance):
     }
 
 
+def rename_apart(added: Mapping[str, Values], taken: Container[str]) -> dict[str, Values]:
+    """Return these columns, with underscores after each name that an axis or a metric has already."""
+    renamed = {}
+    for name, values in added.items():
+        free_name = name
+        while free_name in taken:
+            free_name += "_"
+        renamed[free_name] = values
+    return renamed
+
+
+def _append_columns(frame: DataFrame, added: Mapping[str, Array], points: Array) -> None:
+    """Append columns that have a value for each point. `points` has the point of each row."""
+    for name, values in rename_apart(added, frame.columns).items():
+        frame[name] = values[points]
+
+
+def _select_with_none(settings: Mapping[str, Array]) -> dict[str, Array]:
+    """Return the numeric settings that are None, and therefore NaN, at some point."""
+    numeric = {name: values for name, values in settings.items() if values.dtype.kind == "f"}
+    return {name: values for name, values in numeric.items() if np.isnan(values).any()}
+
+
+def _make_group_columns(settings: Mapping[str, Array]) -> dict[str, Array]:
+    """Return a copy of each setting in which None is -1, or below all values if some are negative.
+
+    pandas and seaborn drop the rows of a NaN. A column of text would make `groupby(...).mean()` fail.
+    """
+    return {
+        f"{name}_group": np.where(np.isnan(values), values[np.isfinite(values)].min(initial=0) - 1, values)
+        for name, values in _select_with_none(settings).items()
+    }
+
+
+def _name_values(sweep: Sweep, setting: str, values: Array) -> Array:
+    """Return the values of a setting as text, such as "10 ms" and "off"."""
+    field = sweep.field(setting if setting in sweep.dims else setting.removesuffix("_given"))
+    levels, which = np.unique(values, return_inverse=True)
+    texts = [units.value_text(level, field | {"optional": True}, 12) for level in levels.tolist()]
+    return np.asarray(np.array(texts)[which])
+
+
+def _describe_rows(frame: DataFrame, sweep: Sweep, points: Array, counts_runs: bool) -> None:
+    """Append the groups, good runs and warnings of the rows' points. Other columns keep their positions."""
+    added = _make_group_columns(_places(sweep)) | warned.describe_points(sweep.data)
+    if not counts_runs:
+        del added["good_runs"]
+    _append_columns(frame, added, points)
+    frame.attrs.update(warned.make_attributes(sweep.warnings))
+
+
+def _describe_flags() -> dict[str, object]:
+    """Return the attributes of the variable `warned`, as the CF conventions describe bit fields."""
+    return {
+        "units": "1",
+        "long_name": "Warnings, with one bit for each code.",
+        "flag_masks": np.array(list(warned.BITS.values()), np.int32),
+        "flag_meanings": " ".join(warned.BITS),
+    }
+
+
+def _make_point_variables(sweep: Sweep) -> dict[str, tuple[object, ...]]:
+    """Return the good runs and the warnings as variables with the dimensions of a metric.
+
+    Their names and attributes are the same for every sweep, so that xarray can join parts.
+    """
+    variables = {
+        "good_runs": (sweep.data.good_runs, _attrs({}, "Runs of the point that did not fail.")),
+        "warned": (warned.compute_flags(sweep.warnings, sweep.points), _describe_flags()),
+    }
+    return {
+        name: ((*sweep.dims, "rep"), np.repeat(values, sweep.reps).reshape(*sweep.shape, sweep.reps), attrs)
+        for name, (values, attrs) in variables.items()
+    }
+
+
 def sweep_dataset(sweep):
     """The Dataset of a sweep; see Sweep.dataset."""
     xarray = need("xarray", "sweep")
@@ -44,6 +133,7 @@ def sweep_dataset(sweep):
     for column in sweep.model.columns:
         data[column.name] = (dims, np.ascontiguousarray(array[column.name]), _attrs(column))
     _add_series(sweep, dims, data, coords)
+    data |= rename_apart(_make_point_variables(sweep), {*data, *coords})
     attrs = {name: value for name, value in _plain(sweep.provenance).items() if name not in OF_ONE_PART}
     return xarray.Dataset(data, coords, attrs)
 
@@ -80,6 +170,14 @@ def sweep_frame(sweep, per, columns=None):
     if columns is not None and not isinstance(columns, (str, list, tuple)):
         raise TypeError(f"columns must be the name of a column or a list of names, not {short(columns)}")
     asked = [columns] if isinstance(columns, str) else columns
+    labels = {
+        f"{setting}_name": _name_values(sweep, setting, values)
+        for setting, values in _select_with_none(_places(sweep)).items()
+        if f"{setting}_name" in (asked or ())
+    }
+    counts_runs = asked is None or "good_runs" in asked or bool(sweep.data.failures)
+    if asked:
+        asked = [name for name in asked if name not in (*labels, "good_runs") or name in sweep.model.columns]
     names = sweep.model.columns.names if asked is None else [sweep.column(name).name for name in asked]
     reps = sweep.reps if per == "rep" else 1
     out = {dim: np.repeat(values, reps) for dim, values in _places(sweep).items()}
@@ -99,6 +197,9 @@ def sweep_frame(sweep, per, columns=None):
         for p, r, code, text in sweep.data.failures:
             codes[p * reps + r], texts[p * reps + r] = code, text
         frame["code"], frame["text"] = codes, texts
+    points = np.repeat(np.arange(sweep.points), reps)
+    _append_columns(frame, labels, points)
+    _describe_rows(frame, sweep, points, counts_runs)
     frame.attrs.update(_plain(sweep.provenance))
     return frame
 
@@ -157,14 +258,28 @@ def _output_frame(sweep, output):
             columns[name] = known[np.where(codes >= 0, codes, -1).astype(int)]
     taken = (columns.keys() & sweep.aux.keys()) - set(sweep.dims)
     places = {f"{name}_given" if name in taken else name: values for name, values in places.items()}
-    return pandas.DataFrame({dim: values[point] for dim, values in places.items()} | columns)
+    frame = pandas.DataFrame({dim: values[point] for dim, values in places.items()} | columns)
+    _describe_rows(frame, sweep, point, bool(sweep.data.failures))
+    return frame
+
+
+def comparison_frame(comparison: Comparison, column: str | None) -> DataFrame:
+    """The DataFrame of a comparison; see Comparison.frame."""
+    frame: DataFrame = need("pandas", "sweep").DataFrame(comparison.table(column))
+    added = _make_group_columns({dim: frame[dim].to_numpy() for dim in comparison.dims})
+    added |= comparison._good_runs or {}
+    added |= warned.make_export_columns(comparison.warnings, len(frame))
+    _append_columns(frame, added, np.arange(len(frame)))
+    frame.attrs.update(warned.make_attributes(comparison.warnings))
+    return frame
 
 
 def to_netcdf(result, path):
     """Write the Dataset of a sweep or a run; returns the path."""
     need("h5netcdf", "files"), need("h5py", "files")
     path = os.fspath(path)
-    result.dataset.assign_attrs(_plain(result.provenance)).to_netcdf(path, engine="h5netcdf")
+    attrs = _plain(result.provenance) | warned.make_attributes(result.warnings)
+    result.dataset.assign_attrs(attrs).to_netcdf(path, engine="h5netcdf")
     return path
 
 
@@ -181,6 +296,7 @@ def run_dataset(run):
         f"time_{name}": (f"time_{name}", rows["time"], {"units": "s", "long_name": "Simulated time."})
         for name, rows in run.series.items()
     }
+    data |= rename_apart({"warned": ((), warned.compute_flags(run.warnings, 1)[0], _describe_flags())}, data)
     return xarray.Dataset(data, coords, _plain(run.provenance))
 
 
@@ -199,4 +315,7 @@ def run_frame(run):
         | ({"name": cells.choice_text(run.metrics[c.name], c.choices)} if c.choices else {})
         for c in run.model.columns
     ]
-    return pandas.DataFrame(rows).set_index("column")
+    frame = pandas.DataFrame(rows).set_index("column")
+    _append_columns(frame, warned.make_export_columns(run.warnings, 1), np.zeros(len(frame), int))
+    frame.attrs.update(warned.make_attributes(run.warnings))
+    return frame

@@ -71,10 +71,9 @@ def named(job, where, error):
     if job.model.written:
         advice = f"With errors='mask' the sweep goes on, and its replay({p}, {r}) repeats this row."
         return type(error)(f"{place}{text}\n{advice}")
-    steps = job.budget["steps"]
     from distlab._inputs.recipe import maybe
 
-    again = maybe(job.model, job.rows[p], job.pool, job.keys[p, r], job.seed, (p, r), steps=steps)
+    again = maybe(job.model, job.rows[p], job.pool, job.keys[p, r], job.seed, (p, r), budget=job.budget)
     repeat = "\nRepeat" if "\n" in text else "; repeat"
     return type(error)(f"{place}{text}" + (f"{repeat} it with: {again}" if again else ""))
 

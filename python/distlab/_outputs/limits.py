@@ -15,7 +15,7 @@ import numpy as np
 from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.intervals import EXTREMES, MISSES_AN_UPSET, RANDOM_FAULTS
-from distlab._outputs import omitted, tails
+from distlab._outputs import omitted, tails, warned
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Column
@@ -50,7 +50,17 @@ def other_runs(runs: float, confidence: float) -> float:
     return -math.expm1(math.log1p(-confidence) / runs)
 
 
+def _find_overloaded(sweep: Sweep) -> Array:
+    """Return whether each point has a warning of overload."""
+    if "overloaded" not in sweep._cache:
+        overloads = (notice for notice in sweep.warnings if notice.code == "overload")
+        sweep._cache["overloaded"] = warned.compute_flags(overloads, sweep.points) > 0
+    return np.asarray(sweep._cache["overloaded"])
+
+
 def _reason(sweep: Sweep, column: Column, point: int, stats: Mapping[str, Array]) -> Reason:
+    if _find_overloaded(sweep)[point]:
+        return Reason("overload", "there is no steady state for more runs to measure")
     runs, se = int(stats["n"].flat[point]), stats["se"].flat[point]
     agree = Reason("agree", f"all {runs} runs agree, which does not tell how far a rare run is off")
     if column.kind != "quantile" or column.q is None:

@@ -239,7 +239,9 @@ def _repeated(sweep: Sweep, output: str) -> tuple[Array, Array, Array]:
     again = block.run_block(job, (0, keys.shape[0], 0, keys.shape[1]))
     then = sweep.data.fingerprints.reshape(-1)[runs]
     if ((then != 0) & (then != again.fingerprints.reshape(-1))).any():
-        warn(f"the table {output} comes from repeated runs, which differ from the saved ones")
+        warn(
+            f"the table {output} comes from repeated runs, which differ from the saved ones", code="outdated"
+        )
     table, offsets = again.outputs[output]
     sizes = np.diff(offsets).astype(np.intp)
     return table, again.cells.get(output, np.zeros(0, np.uint64)), np.repeat(runs, sizes)
@@ -267,7 +269,7 @@ def _expanded(sweep: Sweep, output: str, metric: str) -> dict[str, Array]:
     rows[metric] = table[metric]
     if buckets is None:
         if why := sweep.data.explain_missing_policy():
-            warn(f"{metric} of {output} is NaN, because it needs a replay, but {why}")
+            warn(f"{metric} of {output} is NaN, because it needs a replay, but {why}", code="display")
             return {name: np.full(len(table), np.nan) for name in names}
         rows, buckets, runs = _repeated_once(sweep, output)
         if not np.array_equal(runs, np.sort(table["row"])):

@@ -103,7 +103,7 @@ def spans(source: Source) -> Iterator[Item]:
         return
     rows, statuses = source.run.tables["spans"], span_names.choices(source.run, "spans", "status")
     if not len(rows):
-        warn("no request was traced, so the file has no spans: increase span_sampling")
+        warn("no request was traced, so the file has no spans: increase span_sampling", code="display")
     places: dict[int, Place] = {}
     for row in _dicts(rows[np.argsort(rows["trace"], kind="stable")]):
         number, status, service = row["span"], statuses[row["status"]], source.names[row["service"]]
@@ -134,7 +134,7 @@ def _stored_spans(source: Source) -> Iterator[Item]:
     rows = source.run.tables["spans"]
     statuses, sides = (span_names.choices(source.run, "spans", column) for column in ("status", "side"))
     if not len(rows):
-        warn("no span was stored, so the file has none: increase sample_rate")
+        warn("no span was stored, so the file has none: increase sample_rate", code="display")
     for row in _dicts(rows):
         side, status, service = sides[row["side"]], statuses[row["status"]], source.names[row["service"]]
         trace = {"traceId": source.id("trace", row["trace"], 16), "flags": SAMPLED}
@@ -193,7 +193,10 @@ def metrics(source: Source) -> Iterator[Item]:
     """Metrics of one data point each, for every column of the series at the end of every interval."""
     run, interval = source.run, source.run.params["interval"]
     if not len(run.tables["load"]):
-        warn("the run is shorter than one interval, so the file has no metrics: decrease interval")
+        warn(
+            "the run is shorter than one interval, so the file has no metrics: decrease interval",
+            code="display",
+        )
     for table, prefix in SERIES.items():
         rows, output = run.tables[table], run.model.outputs[table]
         keys = [rows[c].tolist() if c in (rows.dtype.names or ()) else [-1] * len(rows) for c in PLACE]

@@ -245,7 +245,9 @@ class Sweep(ManyRows):
 
         p = self._point(point)
         r = grid.index("rep", rep, self.reps)
-        return recipe(self.model, self.data.rows[p], self.data.pool, self.data.keys[p, r], self.seed, (p, r))
+        data = self.data
+        budget = data.budget if data.is_failed[p, r] else None
+        return recipe(self.model, data.rows[p], data.pool, data.keys[p, r], self.seed, (p, r), budget=budget)
 
     def replay(self, point=0, rep=0, *, keep=None, trace=False, budget=None, token=None):
         """Repeat one row bit for bit, for example to keep its output tables or its trace.
@@ -354,6 +356,13 @@ class Sweep(ManyRows):
 
         A column such as ``linearizable``, whose numbers stand for choices, has ``linearizable_name`` beside
         it. Read that, or ``is_linearizable``: the mean of a code is not a measurement.
+
+        The last columns are ``good_runs``, the number of the point's runs that did not fail, and one such as
+        ``warned_overload`` for each code among the warnings, which is 1 at the points concerned. With
+        ``columns`` or a kept output, ``good_runs`` is added only if a run has failed, or if it is named.
+
+        On an axis such as ``capacity=[None, 10]``, None is NaN, which pandas and seaborn drop. Group by
+        ``capacity_group``, in which it is -1, or add ``"capacity_name"`` to ``columns`` for text.
         """
         from distlab._outputs.export import sweep_frame
 

@@ -35,7 +35,9 @@ def _workbook(result, path):
     pandas = need("pandas", "sweep")
     with pandas.ExcelWriter(path, engine="openpyxl") as writer:
         result.frame().to_excel(writer)
-        for row in writer.sheets["Sheet1"].iter_rows():
+        if remarks := result.remarks:
+            pandas.DataFrame({"remarks": remarks}).to_excel(writer, sheet_name="remarks", index=False)
+        for row in (row for sheet in writer.sheets.values() for row in sheet.iter_rows()):
             for cell in row:
                 if cell.data_type in ("f", "e"):
                     cell.data_type, cell.quotePrefix = "s", True

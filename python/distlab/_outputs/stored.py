@@ -39,7 +39,9 @@ class Stored:
     @property
     def remarks(self) -> list[str]:
         """The warnings as sentences, and differences to this version if another one saved the result."""
-        sentences = [notices.text([notice]) for notice in notices.summarise(self.warnings)]
+        from distlab._outputs.warned import select_visible
+
+        sentences = [notices.text([notice]) for notice in notices.summarise(select_visible(self.warnings))]
         return sentences + (self.origin.remarks() if self.origin else [])
 
     @property

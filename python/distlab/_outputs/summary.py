@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import textwrap
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -10,8 +11,7 @@ import numpy as np
 from distlab._base import units
 from distlab._base.checks import plural, short, text_table
 from distlab._base.descriptors import Column
-from distlab._inputs.recipe import maybe
-from distlab._outputs import cells, failures, limits, omitted, varied
+from distlab._outputs import cells, failures, limits, omitted, varied, warned
 from distlab._outputs.main_columns import default_column, main_columns, shown_columns, shown_counters
 
 if TYPE_CHECKING:
@@ -89,14 +89,15 @@ def table(sweep: Sweep) -> str:
     names = list(dict.fromkeys([*names[:2], *shown_counters(part), *names[2:]]))
     inputs, hidden = _inputs(sweep, spots)
     texts = {name: _column(part, name) for name in names}
-    fitting, constant = _fitting(inputs, texts), []
+    marks = [[heading, *column] for heading, column in warned.make_table_columns(sweep.data, spots).items()]
+    fitting, constant = _fitting(inputs + marks, texts), []
     if set(moved) - set(fitting) and len(spots) > 1 and len(set(fitting[names[0]][1:])) == 1:
         # A headline that is the same in every row gives its room to what the axes change.
-        without = _fitting(inputs, {name: texts[name] for name in names[1:]})
+        without = _fitting(inputs + marks, {name: texts[name] for name in names[1:]})
         if set(moved) & set(without) - set(fitting):
             head, value, *_ = fitting[names[0]]
             fitting, constant = without, [f"in every row: {head} = {value}"]
-    columns = [*inputs, *fitting.values()]
+    columns = [*inputs, *fitting.values(), *marks]
     notes = [f"{len(spots)} of {sweep.points} points"] if len(spots) < sweep.points else []
     if not sweep.model.exact and sweep.reps > 1:
         notes.append(f"{100 * sweep.confidence:g} % intervals")
@@ -148,17 +149,17 @@ def summary(sweep: Sweep) -> str:
     names = [sweep.main_column, *shown_counters(sweep)]
     lines = [repr(sweep)[1:-1]]
     spots = sorted({0, sweep.points // 2, sweep.points - 1})
+    marks = warned.make_table_columns(sweep.data, spots)
     for name in names:
         rows = []
         known, column = sweep._at(spots).theory(name), sweep.column(name)
         for k, (p, text) in enumerate(zip(spots, cells.texts(sweep, name, spots, unit=True), strict=True)):
             closed = "" if known is None or np.isnan(known[k]) else float(known[k])
             at = _place(sweep, p)
-            rows.append(
-                (at or "one point", text, closed if closed == "" else units.value_text(closed, column))
-            )
+            theory = closed if closed == "" else units.value_text(closed, column)
+            rows.append((at or "one point", text, theory, *(texts[k] for texts in marks.values())))
         heading = "" if known is None else limits.theory_name(sweep, column)
-        lines.append(text_table(rows, ("point", name, heading)))
+        lines.append(text_table(rows, ("point", name, heading, *marks)))
         if known is not None:
             lines += dict.fromkeys(filter(None, sweep._at(spots).why_no_theory(name)))
     lines += limits.remarks(sweep, names, spots)
@@ -178,10 +179,8 @@ def summary(sweep: Sweep) -> str:
         lines.append(
             f"{plural(len(sweep.data.failures), 'row')} failed; the first: point {p}, rep {r}: {code}: {text}"
         )
-        again = maybe(
-            sweep.model, sweep.data.rows[p], sweep.data.pool, sweep.data.keys[p, r], sweep.seed, (p, r)
-        )
-        lines += [f"repeat it with: {again}"] if again else []
+        with contextlib.suppress(ValueError):  # not every row has a recipe
+            lines.append(f"repeat it with: {sweep.recipe(p, r)}")
     return "\n".join(lines + omitted.remarks(sweep, names) + sweep.remarks)
 
 

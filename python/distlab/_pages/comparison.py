@@ -9,7 +9,7 @@ from distlab._base import units
 from distlab._base.checks import text_table
 from distlab._markup import markup
 from distlab._markup.markup import Number, escape
-from distlab._outputs import leading
+from distlab._outputs import leading, warned
 from distlab._outputs.leading import Change
 from distlab._plots import sides
 from distlab._plots.sides import Sides
@@ -33,6 +33,11 @@ def _shown(comparison: Comparison) -> list[str]:
     return list(dict.fromkeys([*(one.column.name for one in comparison._leading()), comparison.main_column]))
 
 
+def _format_marks(comparison: Comparison) -> list[str]:
+    """Return the codes of the warnings at each difference; an empty list if none has any."""
+    return warned.format_marks(warned.compute_marks(comparison.warnings, math.prod(comparison.shape)))
+
+
 def _lead(named: Sides) -> list[str]:
     """The largest change of each leading column."""
     changes, rows = named.comparison._leading(), []
@@ -51,13 +56,14 @@ def compare_text(comparison: Comparison, column: str | None) -> str:
     named, about = Sides(comparison), comparison.column(column or comparison.main_column) | {"choices": None}
     rows, lines = comparison.table(about.name), []
     same = "equal" if comparison.model.exact else "interval includes 0"
+    marks = _format_marks(comparison)
     for k, row in enumerate(rows[:ROWS_SHOWN]):
         at = ", ".join(f"{d}={units.value_text(row[d], comparison.field(d))}" for d in comparison.dims)
         at = named.variant(k) if comparison._is_of_two else at
         text = units.interval_text(row["difference"], row["low"], row["high"], about)
         is_known = not math.isnan(row["difference" if comparison.model.exact else "low"])
         verdict = same if is_known and not row["differs"] else ""
-        lines.append((at, text, f"x {units.number(row['ratio'], 4)}", verdict))
+        lines.append((at, text, f"x {units.number(row['ratio'], 4)}", verdict, *marks[k : k + 1]))
     kind = "paired, common random numbers" if comparison.paired else "unpaired (Welch)"
     kind = "exact" if comparison.model.exact else f"{kind}, {100 * comparison.confidence:g} %"
     base = f'"{named.names[0]}"' if comparison._is_of_two else f"{comparison.over}={comparison.baseline}"
@@ -67,7 +73,7 @@ def compare_text(comparison: Comparison, column: str | None) -> str:
     return "\n".join([*lead, *table, *comparison._notes(*shown), *comparison.remarks])
 
 
-def _rows(named: Sides, change: Change, count: int) -> list[list[str]]:
+def _rows(named: Sides, change: Change, count: int, marks: list[str]) -> list[list[str]]:
     """The largest differences of a column, in the order of the sweep."""
     comparison, column = named.comparison, change.column
     heading = f"{escape(units.column_title(column))} <span class=q>{markup.code(column.name)}</span>"
@@ -79,6 +85,7 @@ def _rows(named: Sides, change: Change, count: int) -> list[list[str]]:
             *(Number(escape(cell)) for cell in _cells(comparison, change, at)),
             Number(units.number(ratios[at], 3)),
             "yes" if change.clear[at] else "no",
+            *marks[at : at + 1],
         ]
         for k, at in enumerate(sorted(change.order[:count].tolist()))
     ]
@@ -91,6 +98,8 @@ def compare_html(comparison: Comparison) -> str:
     numbers = (named.names[0], "variant" if size > 1 else named.names[1], "difference", "ratio")
     head = [*(["", ""] if size > 1 else [""]), *(Number(escape(text, 120)) for text in numbers)]
     head.append("differs" if comparison.model.exact else "interval excludes 0")
+    if marks := _format_marks(comparison):
+        head.append(warned.HEADING)
     notes = [*comparison._notes(*names), *comparison.remarks]
 
     def build(count: int) -> str:
@@ -98,7 +107,7 @@ def compare_html(comparison: Comparison) -> str:
         return markup.block(
             f"<p><b>{escape(named.headline(changes), 240)}</b></p>",
             markup.quiet(escape(f"{comparison.model.name} · {named.choice(changes)}")),
-            markup.table(head, [row for change in shown for row in _rows(named, change, count)]),
+            markup.table(head, [row for change in shown for row in _rows(named, change, count, marks)]),
             *(f"<p>{escape(text)}</p>" for text in notes),
             markup.quiet(
                 f"{more}{escape(named.method())} · "

@@ -16,7 +16,7 @@ from distlab._base import front_end, units
 from distlab._base.descriptors import Column, Field
 from distlab._markup import markup
 from distlab._markup.markup import escape
-from distlab._outputs import cells, failures, limits, omitted, summary, varied
+from distlab._outputs import cells, failures, limits, omitted, summary, varied, warned
 from distlab._outputs.main_columns import COLUMNS_SHOWN, main_columns, shown_columns, shown_counters
 from distlab._pages.names import identifier, label, settings
 from distlab._pages.spark import curve
@@ -219,6 +219,9 @@ def sweep_html(sweep: Sweep, picture: str = "") -> str:
     inputs = {d: varied.at(sweep, d, range(min(points, ROWS_SHOWN))) for d in dims + design[:SETTINGS_SHOWN]}
     described = [_design_line(sweep) if design and d == varied.POINT else _dim_line(sweep, d) for d in dims]
 
+    marks = warned.make_table_columns(sweep.data, range(min(points, ROWS_SHOWN)))
+    remarks = omitted.remarks(sweep, main) + sweep.remarks
+
     def build(count: int) -> str:
         rows = []
         for i in range(min(points, count)):
@@ -228,9 +231,11 @@ def sweep_html(sweep: Sweep, picture: str = "") -> str:
                 )
                 for d, values in inputs.items()
             ]
-            rows.append(row + [markup.Number(escape(text[i], 60)) for text in texts])
+            row += [markup.Number(escape(text[i], 60)) for text in texts]
+            rows.append(row + [column[i] for column in marks.values()])
         head = [_heading(_field(sweep, d) | {"name": d}, d) for d in inputs]
         head += [_heading(sweep.column(n), n) for n in names]
+        head += [markup.with_class(heading, "h") for heading in marks]
         more = points - min(points, count)
         special = limits.remarks(sweep, names, range(min(points, count))) if count else []
         many = len(sweep.data.failures)
@@ -247,7 +252,7 @@ def sweep_html(sweep: Sweep, picture: str = "") -> str:
                 "<code>.plot()</code> · <code>dl.show(sweep)</code> leads from each point to its runs"
             ),
             markup.quiet("<br>".join(map(escape, special))),
-            *(f"<p>{escape(text)}</p>" for text in omitted.remarks(sweep, main) + sweep.remarks),
+            *(f"<p>{escape(text)}</p>" for text in remarks),
             *map(markup.quiet, described),
             markup.quiet(settings(sweep)),
         )

@@ -281,13 +281,13 @@ class Chart:
             sweep, dim = content.sources[0].result, content.sources[0].plan.x
             assert isinstance(sweep, Sweep)
             reason = idle.reason(sweep, dim)
-            warn(f"{sweep.model.name}: {reason}" + idle.advice(sweep, " "))
+            warn(f"{sweep.model.name}: {reason}" + idle.advice(sweep, " "), code="display")
             if len(self.panels) > 1 or self.kind == "heat" or self.lying:
                 self.words.append(reason)
             else:
                 idle.write(axes[0], reason, sweep)
         if request.ax is not None and request.real is not None and not any(one.points for one in self.first):
-            warn(_real.note([], request.real))
+            warn(_real.note([], request.real), code="display")
         if request.guess is None:
             return ""
         last = len(self.first[0].at) - 1 if self.kind == "bars" else float(self.first[0].at[-1])

@@ -19,10 +19,10 @@ from distlab._base import labels, style, units
 from distlab._base.aliases import Axes, FloatArray
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
-from distlab._outputs import omitted
+from distlab._outputs import omitted, warned
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import bands, painted, quantity, scales, series
+from distlab._plots import bands, painted, quantity, scales, series, warning_marks
 from distlab._plots import heat as _heat
 from distlab._plots import real as _real
 from distlab._plots.marks import HARM, Faults, mark_faults
@@ -96,7 +96,10 @@ def scales_of(first: Series, x: str | None, y: str | None) -> tuple[Scale, Scale
     field = first.x or Field(name="")
     said, drawn = units.split_label(x)[1], units.field_unit(field)
     if not first.names and said != drawn and {said, drawn} <= TIME_UNITS:
-        warn(f"x = {x!r}, but the axis is in {drawn}; dl.axis(..., unit='s', display={said!r}) changes that")
+        warn(
+            f"x = {x!r}, but the axis is in {drawn}; dl.axis(..., unit='s', display={said!r}) changes that",
+            code="display",
+        )
     title = units.field_title(field)
     across = Scale(x or title) if x or first.names else scales.scale_of(field, title)
     is_fraction = not np.any(np.abs(first.mean) > 1)  # unless the caller's function made percentages
@@ -171,7 +174,8 @@ def runs(
     if known is not None:
         ax.plot(line.at, known, color=style.INK, linewidth=1.3, zorder=4)
         labels.end(ax, float(known[-1]), "true mean", style.INK)
-    bands.write_key(ax, omitted.remarks(sweep, [name]))
+    drawn = [] if line.warned is None else [warning_marks.draw(ax, line.at, middle, line.warned)]
+    bands.write_key(ax, omitted.remarks(sweep, [name]) + warning_marks.make_key(*drawn))
     labels.note(ax, float(line.at[0]), float(rows[0, :shown].max()), "a dot is one run", style.COLOURS[0])
     share = f"{units.column_title(line.column)} (% of the closed form)" if relative else None
     across, up = scales_of(line, x, y or share)
@@ -259,7 +263,9 @@ def distribution(
         keep = (shown > 0) & (share > 1e-3)
         seen.extend(right[keep])
         ax.plot(right[keep], 100 * shown[keep], color=look.colour, linewidth=2.2, zorder=4)
-        words = "\n".join(filter(None, (str(name), _failures(result, field.name))))
+        codes = warned.format_marks(warning_marks.compute_marks(result).ravel()[:1])
+        warning = f"warning: {codes[0]}" if codes else ""
+        words = "\n".join(filter(None, (str(name), _failures(result, field.name), warning)))
         labels.note(ax, *_middle(right[keep], 100 * shown[keep]), words, look.colour, weight="bold")
     ax.set_xscale("log")
     style.plain_log(ax.xaxis, seen)
@@ -294,6 +300,7 @@ def change(ax: Axes, before: Mapping[str, object], after: Mapping[str, object], 
     if [s.name for s in first] != [s.name for s in second]:
         raise ValueError("before and after must have the same names")
     spreads = []
+    drawn = []
     for k, (a, b) in enumerate(zip(first, second, strict=True)):
         for one, colour in ((a, style.QUIET), (b, style.COLOURS[0])):
             ax.plot(one.mean[:1], [k], "o", color=colour, markersize=8, zorder=4)
@@ -301,13 +308,15 @@ def change(ax: Axes, before: Mapping[str, object], after: Mapping[str, object], 
                 labels.note(
                     ax, one.mean[0], k, f"{omitted.percent(one.failed[0])} of the {one.failure}", HARM
                 )
+            if one.warned is not None:
+                drawn.append(warning_marks.draw(ax, one.mean[:1], np.array([k]), one.warned[:1], colour))
             agree = None if one.agree is None else one.agree[:1]
             mean, low, high = one.mean[:1], one.low[:1], one.high[:1]
             spreads.append(bands.Intervals(np.array([k]), mean, low, high, colour, agree=agree))
         arrow = {"arrowstyle": "->", "color": style.QUIET}
         ax.annotate("", (b.mean[0], k), (a.mean[0], k), arrowprops=arrow, zorder=3)
     words = bands.finish(ax, bands.draw(ax, spreads, across=True), across=True)
-    bands.write_key(ax, [*words, *remarks(first)])
+    bands.write_key(ax, [*words, *remarks(first), *warning_marks.make_key(*drawn)])
     labels.note(ax, float(first[0].mean[0]), 0, "before", style.QUIET)
     labels.note(ax, float(second[0].mean[0]), 0, "after", style.COLOURS[0])
     ax.set_yticks(range(len(first)), [s.name for s in first])

@@ -12,9 +12,9 @@ from distlab._base.aliases import Array, Axes
 from distlab._base.checks import short
 from distlab._base.descriptors import Column
 from distlab._base.intervals import EXTREMES
-from distlab._outputs import leading, omitted
+from distlab._outputs import leading, omitted, warned
 from distlab._outputs.leading import Change
-from distlab._plots import bands, captions, scales, sides, story
+from distlab._plots import bands, captions, scales, sides, warning_marks
 from distlab._plots.marks import HARM
 from distlab._plots.painter import DASHED, LOSSY, Painter
 from distlab._plots.plan import is_numeric, suits_log
@@ -82,7 +82,7 @@ def plot_compare(
 def _note(named: Sides, changes: Sequence[Change], words: Sequence[str]) -> str:
     comparison = named.comparison
     notes = comparison._notes(*(one.column.name for one in changes))
-    notes += [text for sweep in comparison._sweeps for text in story.reported(sweep)]
+    notes += warning_marks.make_footnote(comparison.warnings, changes[0].value.size)
     for one in changes:
         if np.isnan(one.base).any() or np.isnan(one.value).any():
             notes.append(f"{units.column_title(one.column)} has no value at some points.")
@@ -148,6 +148,8 @@ def _forest(ax: Axes, comparison: Comparison, column: Column, rows: Mapping[int,
             ax.plot(mean[mine], places[mine], "o", color=colour, ms=6, mfc=face, zorder=3, label=label)
             spreads.append(bands.Intervals(places[mine], mean[mine], low[mine], high[mine], colour))
     words = bands.finish(ax, bands.draw(ax, spreads, [0], across=True), across=True)
+    flags = warned.compute_marks(comparison.warnings, found["mean"].size)[chosen]
+    words += warning_marks.make_key(warning_marks.draw(ax, mean, places, flags))
     for place, text in zip(
         places, sides.differences(comparison, units.in_percent(column), chosen), strict=True
     ):
@@ -175,6 +177,7 @@ def _values(named: Sides, change: Change) -> tuple[Series, Scale]:
     if has_limits and (estimates := comparison._estimates(column.name)):
         low, high = (np.concatenate([side[..., k].ravel() for side in estimates]) for k in (2, 3))
     found = Series("", np.arange(mean.size, dtype=float), mean, low, high, column=column)
+    found = found._replace(warned=warned.compute_marks(comparison._value_warnings, mean.size))
     if has_limits and column.kind != "quantile":
         runs = (comparison._a[column.name], comparison._b[column.name])
         same = np.append(*((side == side[..., :1]).all(axis=-1) for side in runs))

@@ -11,7 +11,7 @@ from distlab._base import codes, style, units
 from distlab._base.aliases import Axes
 from distlab._base.intervals import Interval
 from distlab._outputs import cells, limits, omitted
-from distlab._plots import captions, scales
+from distlab._plots import captions, scales, warning_marks
 from distlab._plots.painter import Painter
 from distlab._plots.plan import dim_field
 from distlab._plots.scales import Scale
@@ -68,6 +68,7 @@ def plot_convergence(
     special += limits.remarks(sweep, [name], [place])
     if (failed := omitted.failed_share(sweep, name)) is not None:
         special += filter(None, [omitted.sentence(sweep.model, name, failed.flat[place])])
+    special += warning_marks.make_footnote(sweep.data.warnings_of_part([place]))
     note = " · ".join([sweep.model.name, *where, f"after {sweep.reps}: {final}", *band, *special])
     title = f"{what} against the number of repetitions"
     return style.finish(figure, ax, note, f"{sweep.model.name}: {title}", title, slide=slide)

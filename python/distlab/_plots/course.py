@@ -56,10 +56,13 @@ def overview(result: Run | Sweep, request: Request) -> Picture | Axes | None:
         except _core.BudgetError as error:
             if request.x:
                 raise
-            warn(f"the course over time is not shown, because the run cannot be repeated: {error}")
+            warn(
+                f"the course over time is not shown, because the run cannot be repeated: {error}",
+                code="display",
+            )
         else:
             if stack.has_story or (request.x and stack.panels):
                 return stack.draw(request)
     elif request.ax is None and not request.x and (why := result.data.explain_missing_policy()):
-        warn(f"the course over time is not shown, because {why}")
+        warn(f"the course over time is not shown, because {why}", code="display")
     return whole_run.plot(result, None, request) if isinstance(result, Run) and not request.x else None

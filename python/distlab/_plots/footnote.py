@@ -7,10 +7,10 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab._base import units
-from distlab._outputs import limits, omitted, tails
+from distlab._outputs import limits, omitted, tails, warned
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import bands, captions, story, zeros
+from distlab._plots import bands, captions, warning_marks, zeros
 from distlab._plots import real as _real
 from distlab._plots.content import Content, Source
 
@@ -62,11 +62,24 @@ def _cautions(content: Content, source: Source, has_theory: bool) -> list[str]:
             parts.append(f"no {'' if same else 'clear '}effect on {unmoved}")
         if has_theory:
             parts += _gap_in_theory(sweep, source.measured)
-        if sweep.points <= omitted.POINTS_MAX and not sweep.failures:
-            parts += story.cautions(sweep)[: 1 + len(story.reported(sweep))]
         if sweep.failures:
             parts.append(f"{_counted(len(sweep.failures), 'failed run')} left out")
     return [f"{source.name}: {part}" if source.name else part for part in parts]
+
+
+def _tell_warnings(sources: Sequence[Source]) -> list[str]:
+    """Return the warnings of the most seriously affected result, and the names of others that have any."""
+    visible = [(source, warned.select_visible(source.result.warnings)) for source in sources]
+    affected = [(source, stored) for source, stored in visible if stored]
+    if not affected:
+        return []
+    worst, told = min(affected, key=lambda pair: min(map(warning_marks.rank, pair[1])))
+    parts = warning_marks.make_footnote(told, len(worst.result.data.rows))
+    if any(stored != told for _, stored in visible) and worst.name:
+        parts[0] = f"{worst.name}: {parts[0]}"
+        if others := [source.name for source, _ in affected if source is not worst]:
+            parts.append(f"also with warnings: {', '.join(others)}")
+    return parts
 
 
 def _missing(content: Content, words: Sequence[str]) -> list[str]:
@@ -104,4 +117,5 @@ def text(content: Content, shapes: Sequence[str], words: Sequence[str], has_theo
         parts.append(tails.sentence(setting))
     parts += _missing(content, words)
     parts += [part for one in sources for part in _cautions(content, one, has_theory)]
+    parts += _tell_warnings(sources)
     return " · ".join(dict.fromkeys(parts))

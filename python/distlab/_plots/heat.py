@@ -11,7 +11,7 @@ import numpy as np
 from distlab._base import style, units
 from distlab._base.aliases import Array, Axes
 from distlab._outputs import omitted
-from distlab._plots import painted, painter, scales
+from distlab._plots import painted, painter, scales, warning_marks
 from distlab._plots.marks import HARM
 from distlab._plots.scales import Scale
 from distlab._plots.series import Series
@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from matplotlib.colors import Normalize
 
 ROWS_NAMED = 16
+DARK = 0.55  # up to this share of the range of colours, a cell needs white ink
 
 
 def colours(found: Sequence[Series], y: Scale) -> Normalize:
@@ -59,7 +60,19 @@ def paint(
     if every == 1 and grid.shape[1] <= letters / 4:
         _numbers(ax, grid, y, norm, letters)
     words = ["white: no finite value"] if not np.isfinite(grid).all() else []
-    return [*words, *painter.remarks(found), *_failures(ax, found)]
+    return [*words, *painter.remarks(found), *_failures(ax, found), *_mark_warnings(ax, found, grid, norm)]
+
+
+def _mark_warnings(ax: Axes, lines: Sequence[Series], grid: Array, norm: Normalize) -> list[str]:
+    """Draw an asterisk in the upper left corner of each cell that has a warning, and return its key."""
+    flags = np.array([np.zeros(len(line.at)) if line.warned is None else line.warned for line in lines])
+    rows, places = np.indices(grid.shape)
+    is_dark = np.ma.filled(norm(np.ma.masked_invalid(grid)) < DARK, False)
+    drawn = [
+        warning_marks.draw(ax, places - 0.36, rows + 0.25, np.where(cells, flags, 0), ink, beside=False)
+        for cells, ink in ((is_dark, "white"), (~is_dark, style.INK))
+    ]
+    return warning_marks.make_key(*drawn)
 
 
 def _cell(value: float, y: Scale) -> str:
@@ -73,7 +86,7 @@ def _numbers(ax: Axes, grid: Array, y: Scale, norm: Normalize, letters: int) -> 
     texts = {place: _cell(float(value), y) for place, value in np.ndenumerate(grid) if not np.isnan(value)}
     if (max(map(len, texts.values()), default=0) + 1) * grid.shape[1] <= letters:
         for (row, place), text in texts.items():
-            is_dark = np.isfinite(grid[row, place]) and norm(grid[row, place]) < 0.55
+            is_dark = np.isfinite(grid[row, place]) and norm(grid[row, place]) < DARK
             ink = "white" if is_dark else style.INK
             ax.text(place, row, text, ha="center", va="center", color=ink, fontsize=9)
 

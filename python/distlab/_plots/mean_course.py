@@ -21,7 +21,7 @@ from distlab._base.descriptors import Column, Field
 from distlab._outputs import omitted
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import captions, quantity, readings, terms
+from distlab._plots import captions, quantity, readings, terms, warning_marks
 from distlab._plots.formula import Formula
 from distlab._plots.plan import PANELS_MAX, dim_field
 from distlab._plots.request import Request
@@ -333,6 +333,7 @@ def lines(result: Run | Sweep, text: str, request: Request) -> list[Series]:
     key = None if course.first.row else terms.key_of(course.output)
     hue, panels = _plan(result, request, key is not None)
     read(result, [course])
+    marks = warning_marks.compute_marks(result).ravel()
     found = []
     for point, names in enumerate(point_names(result)):
         for one in course.lines(point):
@@ -342,7 +343,10 @@ def lines(result: Run | Sweep, text: str, request: Request) -> list[Series]:
                 shade = field, names[hue].removeprefix(f"{units.field_title(field)}: ")
             name = ", ".join(filter(None, (hue and names[hue], one.name)))
             panel = tuple(names[dim] for dim in panels)
-            found.append(one._replace(name=name, panel=panel, hue=shade))
+            warned = np.zeros(one.at.size, int)
+            if marks.size > 1:  # a line stands for one point, so only its last value is marked
+                warned[np.flatnonzero(np.isfinite(one.mean))[-1:]] = marks[point]
+            found.append(one._replace(name=name, panel=panel, hue=shade, warned=warned))
     if not found:
         raise ValueError(
             f"with these settings, the series {course.first.output!r} has no rows for {text}. "

@@ -17,7 +17,7 @@ from numpy.typing import ArrayLike
 from distlab._base import labels, style, verbatim
 from distlab._base.aliases import Array, Axes
 from distlab._outputs import limits, omitted
-from distlab._plots import bands, captions, painted, scales, zeros
+from distlab._plots import bands, captions, painted, scales, warning_marks, zeros
 from distlab._plots import real as _real
 from distlab._plots.marks import HARM
 from distlab._plots.quantity import NO_RECOVERY
@@ -223,7 +223,17 @@ class Painter:
                 text.set_y(self.ax.get_ylim()[0])
         if self.naming == "legend":
             style.legend(self.ax)
-        return [*words, *remarks(found), *self._infinite(found, colours), *self._failures(found, colours)]
+        words += [*remarks(found), *self._infinite(found, colours), *self._failures(found, colours)]
+        return words + self._mark_warnings(found, colours)
+
+    def _mark_warnings(self, lines: Sequence[Series], colours: list[ColorType]) -> list[str]:
+        """Draw an asterisk beside each point that has a warning, and return its key."""
+        drawn = [
+            warning_marks.draw(self.ax, *self._xy(line.at, line.mean), line.warned, colour)
+            for line, colour in zip(lines, colours, strict=True)
+            if line.warned is not None
+        ]
+        return warning_marks.make_key(*drawn)
 
     def _closed_forms(self, found: Sequence[Series]) -> None:
         """Dark dashed lines on top, with one name. A value without a neighbour is a single dash."""

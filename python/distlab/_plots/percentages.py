@@ -60,11 +60,15 @@ def checked_label(label: str | None, counts: Counts) -> str | None:
     found = list(counts)
     for name, values in found:
         if not _are_fractions(values):
-            warn(f"{label!r} is not a label for {name}, which is a count; the axis has its usual one")
+            warn(
+                f"{label!r} is not a label for {name}, which is a count; the axis has its usual one",
+                code="display",
+            )
             return None
     if found and not ABOUT_RUNS.search(label):
         warn(
             f"{found[0][0]} is a count, so {label!r} can only be the share of the runs in which it is 1; "
-            'say so, as in "Runs with a failure (%)", or divide the count by its total'
+            'say so, as in "Runs with a failure (%)", or divide the count by its total',
+            code="display",
         )
     return label

@@ -23,6 +23,7 @@ from distlab._inputs.params import decode
 from distlab._outputs import limits, merged, omitted, varied
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
+from distlab._plots import warning_marks
 from distlab._plots.formula import Formula
 
 NO_RECOVERY = "runs never recover"  # their time is only a lower bound
@@ -45,6 +46,7 @@ class Quantity(NamedTuple):
     measured: tuple[str, ...] = ()  # the columns behind it
     convert: Callable[[Array], Array] | None = None  # from its only term
     point: Array | None = None  # the numbers of the points
+    warned: Array | None = None  # the flags of their warnings
 
 
 def of_column(result: Sweep | Run, name: str) -> Quantity:
@@ -53,7 +55,9 @@ def of_column(result: Sweep | Run, name: str) -> Quantity:
     stats = result.stats(column.name)
     mean, low, high = (np.asarray(stats[key], float) for key in ("mean", "low", "high"))
     found = Quantity(column, mean, low, high, np.asarray(limits.all_agree(stats, column)))
-    found = found._replace(measured=(column.name,), convert=np.asarray)
+    found = found._replace(
+        measured=(column.name,), convert=np.asarray, warned=warning_marks.compute_marks(result)
+    )
     if rule := omitted.left_out(result.model, column.name):
         found = found._replace(failed=omitted.failed_share(result, column.name), failure=rule.what)
     if column.name == "recovery_time" and "recovered" in result.model.columns:
@@ -132,7 +136,7 @@ def of(result: Sweep | Run, text: str) -> Quantity:
     elif parts and not isinstance(result, Run) and result.reps > 1:
         low, high = _within_corners(formula, values, parts, *_together(result, mean, ends))
     agree = (low < high) & np.all([part.agree | (part.low == part.high) for part in parts.values()], axis=0)
-    found = Quantity(formula.column, mean, low, high, agree)
+    found = Quantity(formula.column, mean, low, high, agree, warned=warning_marks.compute_marks(result))
     known = {name: part.theory for name, part in parts.items() if part.theory is not None}
     if parts and len(known) == len(parts):
         found = found._replace(theory=formula(fixed | known))

@@ -186,7 +186,9 @@ def _repeat(result: Run | Sweep, names: Sequence[str]) -> dict[str, Readings]:
         return {name: _changes(result, name, runs) for name in names}
     again = _simulate(result, names, settings(result), runs)
     if result.origin and not _is_same(result, again, runs):
-        warn("the course over time comes from repeated runs, which differ from the saved ones")
+        warn(
+            "the course over time comes from repeated runs, which differ from the saved ones", code="outdated"
+        )
     if (rows := _finer(result, _of_block(result, again, names[0], runs))) is not None:
         try:
             finer = _simulate(result, names, rows, runs)

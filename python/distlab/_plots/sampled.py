@@ -19,7 +19,7 @@ from distlab._base.descriptors import Column
 from distlab._outputs import limits, omitted, varied
 from distlab._outputs.main_columns import shown_columns
 from distlab._outputs.varied import Setting
-from distlab._plots import captions, percentages, quantity, scales, zeros
+from distlab._plots import captions, percentages, quantity, scales, warning_marks, zeros
 from distlab._plots.painter import DOTTED, LOSSY
 from distlab._plots.plan import dim_field
 from distlab._plots.quantity import Quantity
@@ -94,10 +94,14 @@ def plot(sweep: Sweep, request: Request) -> Picture | Axes:
         raise ValueError(f'xlabel needs the setting that it names, such as x="{settings[0].name}"')
     figure, panels, across = _panels(ax, len(settings))
     points, marks = drawn(sweep.points), _marks(sweep, found, clouds)
+    flags = warning_marks.compute_marks(sweep).ravel()
     width, linear = 84 // across, []
     for panel, setting in zip(panels, settings, strict=True):
         axis = SettingAxis(setting, logx, own_unit=ax is not None, label=request.xlabel)
         _draw(panel, axis, clouds, marks, points, 40 if len(settings) == 1 else 12)
+        for cloud in clouds:
+            of_cloud = np.where(cloud.members, flags, 0)[points]
+            warning_marks.draw(panel, axis.places(points), cloud.values[points], of_cloud, beside=False)
         axis.dress(panel.xaxis, width)
         if logx and not axis.log:
             linear.append(units.in_sentence(axis.title))
@@ -115,7 +119,10 @@ def plot(sweep: Sweep, request: Request) -> Picture | Axes:
     measured = [sweep.column(name) for one in found for name in one.measured]
     if logy and panels[0].get_yscale() != "log":
         linear.append("y")
-    note = " · ".join([note, *limits.extreme_notes(sweep, measured), *map(zeros.stays_linear, linear)])
+    cautions = warning_marks.make_key(flags) + warning_marks.make_footnote(sweep.warnings, sweep.points)
+    note = " · ".join(
+        [note, *limits.extreme_notes(sweep, measured), *map(zeros.stays_linear, linear), *cautions]
+    )
     what = units.split_label(label)[0] or ", ".join(titles)
     along = units.split_label(request.xlabel)[0] or axis.title
     title = f"{what} against {units.in_sentence(along) if len(panels) == 1 else 'each setting'}"

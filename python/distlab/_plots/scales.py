@@ -125,7 +125,10 @@ def scale_of(
     if own in meant:
         factor = size / meant[own]
         if factor != 1 and any(math.isclose(factor, number) for number in field.get("factors", ())):
-            warn(f"the unit in {label!r} has the same factor as {field['formula']!r}, so it counts once")
+            warn(
+                f"the unit in {label!r} has the same factor as {field['formula']!r}, so it counts once",
+                code="display",
+            )
             factor = 1.0
         return Scale(label, None, factor)
     if said and (
@@ -139,7 +142,8 @@ def scale_of(
     if meant:
         name = field.get("formula", field.name)
         warn(
-            f"{label!r} is not a label for {name}, whose unit is {own or 'none'}; the axis has its usual one"
+            f"{label!r} is not a label for {name}, whose unit is {own or 'none'}; the axis has its usual one",
+            code="display",
         )
         return usual
     return usual._replace(label=label and units.with_unit(label, unit))

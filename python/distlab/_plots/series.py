@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
     from distlab._plots.quantity import Quantity
 
-ALONG = ("mean", "low", "high", "theory", "agree", "typical", "failed", "point")  # a value at each place
+ALONG = ("mean", "low", "high", "theory", "agree", "typical", "failed", "point", "warned")  # for each place
 NO_FIELD, NO_COLUMN = Field(name="x"), Column(name="y")  # of the caller's own numbers
 
 
@@ -50,6 +50,7 @@ class Series(NamedTuple):
     dots: bool = True  # whether its points have markers
     steps: bool = False  # each value holds until the next
     point: Array | None = None  # the number of each place among the points of its sweep
+    warned: Array | None = None  # the flags of the warnings at each place
 
     @property
     def has_witness(self) -> bool:

@@ -12,7 +12,7 @@ from distlab._base.style import Picture
 from distlab._outputs import failures
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import faults, marks, mean_course, percentages, scales, story, terms
+from distlab._plots import faults, marks, mean_course, percentages, scales, story, terms, warning_marks
 from distlab._plots.painter import Painter
 from distlab._plots.request import Request
 from distlab._plots.series import Series
@@ -153,7 +153,8 @@ class Stack:
         stalls = [] if self.has_faults else story.stalled(self.panels[0])
         phrases = [*stalls, *story.failed(self.result), *self.growing]
         title = self._title(phrases) if request.title is None else request.title
-        words += [*self.words, *story.untold(phrases, title), *story.cautions(self.result)]
+        words += [*self.words, *story.untold(phrases, title)]
+        words += warning_marks.make_footnote(self.result.warnings)
         if any(x.factor * span.begin > axes[0].get_xlim()[1] for span in self.spans):
             words.append("faults after the end of the lines are not marked")
         if warmup := self.result.params.get("warmup"):

@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-import functools
 import math
 from collections.abc import Sequence
 
 import numpy as np
 
 from distlab._base import units
-from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._diagnostics import settings as model_notices
 from distlab._outputs import failures, omitted
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
-from distlab._plots import captions, marks, readings
+from distlab._plots import captions, marks
 from distlab._plots.series import Series
 
 TOLD_MAX = 3
@@ -127,28 +124,6 @@ def title(result: Run | Sweep, phrases: Sequence[str]) -> str:
 def untold(phrases: Sequence[str], heading: str) -> list[str]:
     """Those that are not in the title."""
     return [phrase for phrase in phrases if phrase.lower() not in heading.lower()]
-
-
-def cautions(result: Run | Sweep) -> list[str]:
-    """What the runs have reported, and what the model says of these settings, such as overload."""
-    if result.model.written or (isinstance(result, Run) and type(result) is not Run):
-        return []
-    rows = readings.settings(result)
-
-    def sentences(some: Array) -> list[str]:
-        said = model_notices.of_rows(result.model, some, result.data.pool)
-        return [notice.sentence for notice in said if notice.kind == "model"]
-
-    at_point = functools.cache(lambda k: sentences(rows[k : k + 1]))
-    return reported(result) + [
-        text if all(text in at_point(k) for k in range(len(rows))) else f"at some points, {text}"
-        for text in sentences(rows)
-    ]
-
-
-def reported(result: Run | Sweep) -> list[str]:
-    """The first warning of its runs, such as that of a fault which struck nobody."""
-    return [notice.sentence for notice in result.warnings if notice.code in ("unreached", "event")][:1]
 
 
 def note(result: Run | Sweep, slide: bool, *more: str) -> str:

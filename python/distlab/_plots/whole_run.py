@@ -12,7 +12,7 @@ from distlab._base.descriptors import Column
 from distlab._base.style import Picture
 from distlab._outputs import failures, omitted
 from distlab._outputs.run import Run
-from distlab._plots import cumulative, over_time, painted, percentages, scales, story
+from distlab._plots import cumulative, over_time, painted, percentages, scales, story, warning_marks
 from distlab._plots.marks import HARM, mark_faults
 from distlab._plots.request import Request
 
@@ -45,7 +45,8 @@ def _finish(
         ax.set_title(request.title)
     phrases = story.failed(run)
     title = (story.title(run, phrases) or shown) if request.title is None else request.title
-    note = story.note(run, request.slide, *words, *story.untold(phrases, title), *story.cautions(run))
+    cautions = warning_marks.make_footnote(run.warnings)
+    note = story.note(run, request.slide, *words, *story.untold(phrases, title), *cautions)
     caption = f"{run.model.name}: {units.in_sentence(shown)}"
     return style.finish(figure, ax, note, caption, title, slide=request.slide)
 

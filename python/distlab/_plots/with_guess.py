@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Callable
 from dataclasses import replace
 
+from distlab._base import notices
 from distlab._base.aliases import Axes
 from distlab._base.checks import warn
 from distlab._base.style import Picture
@@ -43,9 +43,9 @@ def _has_columns(picture: Picture) -> bool:
     return not lines or any(one.series.column is not NO_COLUMN for one in lines)
 
 
-def _tried(paint: Paint, request: Request) -> tuple[Picture | None, list[warnings.WarningMessage]]:
+def _tried(paint: Paint, request: Request) -> tuple[Picture | None, list[notices.Notice]]:
     """The picture if there is one, and its warnings, which matter only if it is shown."""
-    with warnings.catch_warnings(record=True, action="always") as said:
+    with notices.recording(), notices.recording() as said:  # only an outermost call raises them
         try:
             made = paint(request)
         except (TypeError, ValueError):
@@ -53,9 +53,9 @@ def _tried(paint: Paint, request: Request) -> tuple[Picture | None, list[warning
     return made if isinstance(made, Picture) else None, said
 
 
-def _repeat(said: list[warnings.WarningMessage]) -> None:
-    for one in said:
-        warnings.warn_explicit(one.message, one.category, one.filename, one.lineno)
+def _repeat(recorded: list[notices.Notice]) -> None:
+    for notice in recorded:
+        warn(notice)
 
 
 def _own(paint: Paint, request: Request) -> Picture:
@@ -67,7 +67,7 @@ def _own(paint: Paint, request: Request) -> Picture:
         if without is None:
             raise
         _repeat(said)
-        warn(f"the plot leaves out its levels: {error}")
+        warn(f"the plot leaves out its levels: {error}", code="display")
         return without
     assert isinstance(made, Picture)
     return made

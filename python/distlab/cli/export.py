@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
-from distlab._base.checks import need, unknown
+from distlab._base.checks import need, unknown, warn
 from distlab._base.files import check_file, replace
 from distlab._engine.load import load
 from distlab._engine.run import run_recipe
@@ -221,6 +221,7 @@ def _of_file(path: str, args: argparse.Namespace) -> tuple[Any, int]:
     if args.table is None:
         if picks:
             raise Mistake(f"{picks[0]} picks the row of --trace or --table; a result is written whole")
+        warn(*saved.warnings)
         return saved, EXIT_DONE
     _check_table(saved.model, args)
     if args.table in saved.tables and not picks:

@@ -2,7 +2,8 @@
 line.
 
 Exit codes: 0 the same result (or, for a line, done), 1 a different result, 2 a user's mistake, 3 unknown: it
-differs, but another version of distlab made the file, or the saved row had exhausted a budget.
+differs, but another version of distlab made the file, or the saved row had exhausted a budget that the file
+does not hold.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import grid
-from distlab._base.checks import plural
+from distlab._base.checks import plural, warn
 from distlab._engine.checkpoint import UNFINISHED
 from distlab._engine.load import load
 from distlab._engine.run import run_recipe
@@ -158,8 +159,9 @@ def _verdict(
     """Replay the row, print whether it matches the saved one, and return the exit code."""
     version, model = saved.provenance["distlab"], saved.model
     run, error = None, None
+    budget = {limit: amount for limit, amount in (saved.data.budget or {}).items() if amount}
     try:
-        run = replay()
+        run = replay(budget=budget)
     except (ValueError, TypeError, KeyError, MemoryError, RuntimeError) as told:
         if isinstance(told, _core.Cancelled) or (failed is None and not hasattr(told, "row")):
             raise
@@ -169,6 +171,7 @@ def _verdict(
         lines = [f"saved: {failed[1] if failed else 'a result'}", f"now:   {error or 'a result'}"]
         what = f"it fails as it did: {error}"
     else:
+        warn(*run.warnings)
         again = _values(run, 0, 0)
         same = agree(values, again)
         lines = _differences(values, again)
@@ -180,8 +183,8 @@ def _verdict(
     else:
         print("\n".join([f"{model.name}: a different result", *lines]))
         code = EXIT_BROKEN if version == _core.VERSION else EXIT_UNKNOWN
-        if failed is not None and failed[0] == "ELIMIT":
-            print("a file does not hold the budget of its sweep, so the row ran with the default budget")
+        if failed is not None and failed[0] == "ELIMIT" and saved.data.budget is None:
+            print("the file does not hold the budget of its sweep, so the row ran with the default budget")
             code = EXIT_UNKNOWN
     if version != _core.VERSION:
         print(f"the file was made by distlab {version}, this is {_core.VERSION}: results may differ")

@@ -9,12 +9,12 @@ from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from distlab._base import codes
+from distlab._base import codes, notices
 from distlab._base import units as _units
-from distlab._base.checks import pieces
+from distlab._base.checks import pieces, plural, warn
 from distlab._base.late import public
 from distlab._inputs import design, dotted
-from distlab._outputs import named, omitted
+from distlab._outputs import named, omitted, warned
 from distlab._outputs.component_run import violations
 from distlab.cli import from_file, options
 from distlab.cli.sweep_table import _print_sweep
@@ -98,6 +98,11 @@ def _sweep_options(call: argparse._ArgumentGroup) -> None:
     call.add_argument("--save", metavar="FILE.npz", help="save the result; dl.load reads it")
     options.add(call, "executor")
     call.add_argument("--checkpoint", metavar="FILE", help="keep finished rows; the same command goes on")
+    call.add_argument(
+        "--errors",
+        choices=("raise", "mask"),
+        help="stop at a failed row, or leave it out (default raise; with --vary mask)",
+    )
     options.add(call, "progress")
     call.add_argument("--x", metavar="NAME", help="parameter along the x axis of --plot")
     call.add_argument("--y", metavar="A,B", help="columns of --plot")
@@ -133,6 +138,7 @@ def _run(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
                 "params": _texts(model, run.params),
                 "metrics": {n: float(run[n]) for n in names},
                 "theory": {n: float(v) for n, v in theory.items() if n in names},
+                "warnings": warned.make_records(run.warnings),
             }
             | ({"names": said} if said else {})
             | ({"why_no_theory": why} if why else {})
@@ -146,7 +152,8 @@ def _print_table(model: Model, call: dict[str, Any], args: argparse.Namespace) -
     """The rows of one output table in SI units, with the columns of `Run.table`."""
     if args.plot:
         raise Mistake("--plot draws the metrics; leave out --table or --plot")
-    table = model(**call, keep=args.table).table(args.table)
+    run = model(**call, keep=args.table)
+    table = run.table(args.table)
     known = list(table.dtype.names)
     head = [name.strip() for name in args.columns.split(",")] if args.columns else known
     for name in head:
@@ -162,10 +169,17 @@ def _print_table(model: Model, call: dict[str, Any], args: argparse.Namespace) -
 
     rows = [[cell(name, row[name].item()) for name in head] for row in table]
     if args.format == "json":
-        write_json({"model": model.name, "rows": [dict(zip(head, row, strict=True)) for row in rows]})
+        records = [dict(zip(head, row, strict=True)) for row in rows]
+        write_json({"model": model.name, "rows": records, "warnings": warned.make_records(run.warnings)})
     else:
         write_rows(args.format, head, rows)
     return EXIT_DONE
+
+
+def _write_rows_of_run(run: Run, form: str, head: list[str], rows: list[list[Any]]) -> None:
+    """Print a table, or CSV with a column for each code among the warnings, as in `Run.frame`."""
+    marks = warned.make_export_columns(run.warnings, 1) if form == "csv" else {}
+    write_rows(form, [*head, *marks], [row + [1] * len(marks) for row in rows])
 
 
 def print_run(run: Run, names: list[str], form: str) -> None:
@@ -174,7 +188,7 @@ def print_run(run: Run, names: list[str], form: str) -> None:
     rows = [[n, float(run[n]), model.column(n).unit or "", float(theory.get(n, math.nan))] for n in names]
     if form == "table":
         rows = [_display(model, row) for row in rows]
-    write_rows(form, ["column", "value", "unit", "closed_form"], rows)
+    _write_rows_of_run(run, form, ["column", "value", "unit", "closed_form"], rows)
     for sentence in (*run.theory.reasons(names), *omitted.remarks(run, names)) if form == "table" else ():
         print(sentence)
     _print_violations(run)
@@ -203,7 +217,7 @@ def _sweep_call(args: argparse.Namespace) -> dict[str, Any]:
         if getattr(args, name) is not None and not args.vary:
             raise Mistake(f"--{name} needs settings to sample, for example: --vary NAME=LOW:HIGH")
     call = options.of_runs(args, "reps", "confidence", "points")
-    for name in ("checkpoint", "crn", "sampler"):  # the sweep refuses an empty name of a checkpoint
+    for name in ("checkpoint", "crn", "sampler", "errors"):  # the sweep refuses an empty name of a checkpoint
         if getattr(args, name) is not None:
             call[name] = getattr(args, name)
     return call
@@ -216,6 +230,14 @@ def _plan(model: Model, vary: dict[str, Any], values: dict[str, Any]) -> design.
     from distlab._studies.space.space import Space
 
     return Space(model, vary, values, axes=True).plan
+
+
+def _run_sample(model: Model, **arguments: object) -> Sweep:
+    """Run a sample and print all its warnings, including those that `dl.sample` only stores."""
+    with notices.recording() as raised:
+        sample: Sweep = public("sample")(model, **arguments)
+    warn(*(sample.warnings or raised))
+    return sample
 
 
 def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
@@ -233,7 +255,7 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
         plan = _plan(model, vary, values)
         keep = {named.locate(plan.model, name, plan.rows, plan.pool)[0] for name in parts} - {""}
         call["keep"] = None if args.checkpoint else keep  # a checkpoint does not depend on what is printed
-    sweep = public("sample")(model, vary=vary, **call, **values) if vary else model.sweep(**call, **values)
+    sweep = _run_sample(model, vary=vary, **call, **values) if vary else model.sweep(**call, **values)
     if args.format == "table" and not args.columns:
         names = shown_columns(sweep, COLUMNS_SHOWN)
     if args.save:  # before anything is printed: a reader such as `head` can end the output at any line
@@ -244,4 +266,8 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
         pictures.plot_sweep(sweep, x=args.x, y=y, hue=args.hue).save(args.plot)
     _print_sweep(sweep, names, args.format, bool(args.columns))
     _print_violations(sweep)
+    if failures := sweep.data.failures:
+        point, rep, _, text = failures[0]
+        count = plural(len(failures), "failed row")
+        print(f"{count} left out; the first is at point {point}, rep {rep}: {text}", file=sys.stderr)
     return EXIT_DONE

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import sys
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -12,7 +13,8 @@ from distlab._base import units as _units
 from distlab._base.aliases import Array
 from distlab._base.checks import is_nan
 from distlab._base.descriptors import Field
-from distlab._outputs import cells, limits, omitted, varied
+from distlab._outputs import cells, limits, omitted, varied, warned
+from distlab._outputs.export import rename_apart
 from distlab.cli.terminal import write_json, write_rows
 
 if TYPE_CHECKING:
@@ -54,6 +56,9 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
                 names_there = said.get(n)
                 row += [names_there[i]] if names_there else []
         rows.append(row)
+    if form != "table":
+        described = warned.describe_points(sweep.data)
+        _append_columns(head, rows, {name: values.tolist() for name, values in described.items()})
     if form == "json":
         write_json(
             {
@@ -63,12 +68,15 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
                 "confidence": sweep.confidence,
                 "provenance": dict(sweep.provenance),
                 "points": [dict(zip(head, r, strict=True)) for r in rows],
+                "warnings": warned.make_records(sweep.warnings),
+                "failures": sweep.failures,
             }
         )
         return
     while form == "table" and not asked and len(names) > COLUMNS_LEAST and _width(head, rows) > WIDTH:
         names, head, rows = names[:-1], head[:-1], [row[:-1] for row in rows]
     if form == "table":
+        _append_columns(head, rows, warned.make_table_columns(sweep.data, range(sweep.points)))
         units = [_units.field_unit(sweep.column(n)) for n in names]
         note = ", ".join(f"{n} in {u}" for n, u in zip(names, units, strict=True) if u)
         how = ", ".join(filter(None, (varied.sample_text(sweep), limits.heading(sweep))))
@@ -76,6 +84,14 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
     write_rows(form, head, rows, right=[*names, *(n for n, v in settings.items() if v.dtype.kind != "U")])
     for sentence in limits.remarks(sweep, names) + omitted.remarks(sweep, names) if form == "table" else ():
         print(sentence, file=sys.stderr)  # a script may read the table's last line
+
+
+def _append_columns(head: list[str], rows: list[list[object]], added: Mapping[str, Sequence[object]]) -> None:
+    """Extend the head and the rows by these columns."""
+    for name, values in rename_apart(added, head).items():
+        head.append(name)
+        for row, value in zip(rows, values, strict=True):
+            row.append(value)
 
 
 def _width(head: list[str], rows: list[list[object]]) -> int:

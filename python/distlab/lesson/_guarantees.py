@@ -6,18 +6,18 @@ cells warn of those, of a broken guarantee, or of runs that have not settled.
 
 from __future__ import annotations
 
-import re
 import warnings
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
-from distlab._base.checks import GuaranteeWarning, SettlingWarning, notices_of
+from distlab._base.checks import (
+    ANY_TEXT,
+    CATEGORIES,
+    LESSON_FILTERS,
+    notices_of,
+)
 from distlab._base.notices import Notice
 from distlab.lesson import _page
-
-ANY_TEXT = "."  # tells these filters from one that the learner has set
-SILENT = (GuaranteeWarning, SettlingWarning)
-FILTERS = [("ignore", re.compile(ANY_TEXT, re.IGNORECASE), category, None, 0) for category in SILENT]
 
 
 @dataclass
@@ -35,7 +35,7 @@ class _Unexpected:
     def hides(self, notice: Notice) -> bool:
         """Whether the lesson expects it in this cell. `notices.is_hidden` asks too."""
         is_named = not {notice.source, *notice.names}.isdisjoint(self.expected.get(notice.kind, ()))
-        return is_named and (self.always or FILTERS[0] in warnings.filters)
+        return is_named and (self.always or LESSON_FILTERS[0] in warnings.filters)
 
 
 def expect(expected: Mapping[str, Sequence[str]], always: bool = False) -> None:
@@ -48,7 +48,7 @@ def expect(expected: Mapping[str, Sequence[str]], always: bool = False) -> None:
 
 def silence(_result: object = None) -> None:
     """Give neither warning. That includes the time between cells, when sliders and forms run models."""
-    for category in SILENT:
+    for category in CATEGORIES.values():
         warnings.filterwarnings("ignore", ANY_TEXT, category)
 
 
@@ -70,4 +70,4 @@ def end_silence() -> None:
 
 def _lift() -> None:
     if isinstance(warnings.filters, list):
-        warnings.filters[:] = [one for one in warnings.filters if one not in FILTERS]
+        warnings.filters[:] = [one for one in warnings.filters if one not in LESSON_FILTERS]

@@ -1,0 +1,47 @@
+"""The warnings of a comparison: those of its sweeps, with other numbers for the points.
+
+The *values* of a comparison are the points of the baseline, followed by those of each variant. Its
+*differences* are the rows of its table, one for each value of a variant.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from distlab._base.aliases import Array
+from distlab._base.notices import Notice
+from distlab._outputs import warned
+
+if TYPE_CHECKING:
+    from distlab._outputs.results import Sweep
+
+
+def number_by_value(sweeps: Sequence[Sweep], order: Array) -> tuple[Notice, ...]:
+    """Return the warnings with the numbers of values as points. order: each value's point in its sweep."""
+    if len(sweeps) == 1:
+        return sweeps[0].data.warnings_of_part(order.tolist())
+    concerned: dict[Notice, list[int]] = {}
+    for side, sweep in enumerate(sweeps):
+        for notice in sweep.warnings:
+            values = concerned.setdefault(notice._replace(points=()), [])
+            if warned.is_marked(notice):
+                values += (side * sweep.points + point for point in notice.points or range(sweep.points))
+    return tuple(notice._replace(points=tuple(values)) for notice, values in concerned.items())
+
+
+def number_by_difference(of_values: Sequence[Notice], side_size: int, count: int) -> tuple[Notice, ...]:
+    """Return the warnings with the numbers of the `count` differences as points.
+
+    A warning about one of the `side_size` points of the baseline concerns every difference from it.
+    """
+    renumbered = [notice for notice in of_values if not notice.points]
+    for notice in of_values:
+        of_variants = {value - side_size for value in notice.points if value >= side_size}
+        baseline = [value for value in notice.points if value < side_size]
+        of_baseline = {row for value in baseline for row in range(value, count, side_size)}
+        for start, rows in (("in the baseline, ", of_baseline - of_variants), ("", of_variants)):
+            if rows:
+                points = tuple(sorted(rows)) if count > 1 else ()
+                renumbered.append(notice._replace(sentence=start + notice.sentence, points=points))
+    return tuple(renumbered)

@@ -1,0 +1,113 @@
+"""How stored warnings appear in tables, plots and exports. Nothing here asks a model or raises a warning.
+
+The codes at a point are held as flags: an integer with one bit for each code.
+"""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, get_args
+
+import numpy as np
+
+from distlab._base import notices
+from distlab._base.aliases import Array, JsonObject
+from distlab._base.checks import CATEGORIES, LESSON_FILTERS
+from distlab._base.notices import Code, Notice
+
+if TYPE_CHECKING:
+    from distlab._outputs.data import ResultData
+
+BITS: dict[Code, int] = {code: 1 << place for place, code in enumerate(get_args(Code))}
+# These question the numbers themselves, so they mark all points if they concern the whole result.
+ABOUT_NUMBERS: tuple[Code, ...] = (*notices.OF_MODEL, "unsettled", "guarantee", "precision")
+HEADING = "warnings"  # of the column in a table for people
+
+
+def select_visible(stored: Sequence[Notice]) -> Sequence[Notice]:
+    """Return the warnings without those that the running lesson expects, which could give away an answer."""
+    if LESSON_FILTERS[0] in warnings.filters:
+        stored = [notice for notice in stored if notice.code not in CATEGORIES]
+    hidden = set(filter(notices.is_hidden, stored))
+    if not hidden:
+        return stored
+    # Where the model warns, a drift is stored but not raised, so a lesson has no reason to list it.
+    explanations = [notice.points for notice in hidden if notice.code in notices.OF_MODEL]
+    explained = {point for points in explanations for point in points}
+    for notice in stored:
+        if notice.code == "unsettled" and (() in explanations or explained.intersection(notice.points)):
+            hidden.add(notice)
+    return [notice for notice in stored if notice not in hidden]
+
+
+def compute_flags(stored: Iterable[Notice], point_count: int) -> Array:
+    """Return the flags of each point. A warning about the whole result concerns every point."""
+    concerned: dict[Code, list[int]] = {}
+    flags = np.zeros(point_count, np.int32)
+    for notice in stored:
+        concerned.setdefault(notice.code, []).extend(notice.points or range(point_count))
+    for code, points in concerned.items():
+        flags[points] |= BITS.get(code, BITS["other"])  # a later version can have stored a new code
+    return flags
+
+
+def is_marked(notice: Notice) -> bool:
+    """Whether tables and plots mark its points. A setting without effect gets only its sentence."""
+    return bool(notice.points) or notice.code in ABOUT_NUMBERS
+
+
+def compute_marks(stored: Sequence[Notice], point_count: int) -> Array:
+    """Return the flags that tables and plots show at each point."""
+    return compute_flags(filter(is_marked, select_visible(stored)), point_count)
+
+
+def list_codes(flags: Array | int) -> list[Code]:
+    """Return the codes that occur in any of these flags."""
+    union = flags if isinstance(flags, int) else int(np.bitwise_or.reduce(flags, axis=None))
+    return [code for code, bit in BITS.items() if union & bit]
+
+
+def format_marks(flags: Array) -> list[str]:
+    """Return a cell such as "overload, warmup" for each point; no cells if all would be empty."""
+    texts = {value: ", ".join(list_codes(value)) for value in set(flags.tolist())}
+    return [texts[value] for value in flags.tolist()] if flags.any() else []
+
+
+def make_table_columns(data: ResultData, points: Sequence[int]) -> dict[str, list[str]]:
+    """Return the last columns of a table of these points, by heading. Only those that tell something."""
+    columns = {}
+    if data.failures:
+        columns["good_runs"] = [str(count) for count in data.good_runs[list(points)]]
+    if cells := format_marks(compute_marks(data.warnings, len(data.rows))[list(points)]):
+        columns[HEADING] = cells
+    return columns
+
+
+def make_export_columns(stored: Sequence[Notice], point_count: int) -> dict[str, Array]:
+    """Return a column such as warned_overload for each code, which is 1 at the points concerned.
+
+    They hold integers: with booleans or text, a numeric frame would convert to an array of objects.
+    """
+    flags = compute_flags(select_visible(stored), point_count)
+    return {f"warned_{code}": np.sign(flags & BITS[code]) for code in list_codes(flags)}
+
+
+def describe_points(data: ResultData) -> dict[str, Array]:
+    """Return the last columns of an exported sweep: the good runs and the warnings of each point."""
+    return {"good_runs": data.good_runs} | make_export_columns(data.warnings, len(data.rows))
+
+
+def make_records(stored: Iterable[Notice]) -> list[JsonObject]:
+    """Return the warnings as they are written in JSON."""
+    return [{**notice._asdict(), "subject": notice.subject} for notice in stored]
+
+
+def make_attributes(stored: Sequence[Notice]) -> dict[str, str]:
+    """Return the attribute of a frame or file that has the records, if there are any.
+
+    It is JSON text, which netCDF can hold, and which pandas need not copy in each operation.
+    """
+    import json
+
+    return {"warnings": json.dumps(make_records(stored))} if stored else {}

@@ -1,0 +1,86 @@
+"""The stored warnings in a plot: a small asterisk beside each point concerned, its key, and a footnote."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from distlab._base import notices, style
+from distlab._base.aliases import Array, Axes
+from distlab._base.notices import Code, Notice
+from distlab._outputs import warned
+
+if TYPE_CHECKING:
+    from matplotlib.typing import ColorType
+
+    from distlab._outputs.results import Sweep
+    from distlab._outputs.run import Run
+
+GID = "warned"
+SPELLED_OUT = (*warned.ABOUT_NUMBERS, "unreached")  # a footnote gives only the code of other warnings
+FEW_POINTS = 40  # more get smaller marks
+FOOTNOTE_MAX = 200  # characters, beyond which further warnings are only named
+
+
+def compute_marks(result: Run | Sweep) -> Array:
+    """Return the flags of the warnings at each point, in the shape of the result."""
+    return warned.compute_marks(result.warnings, len(result.data.rows)).reshape(getattr(result, "shape", ()))
+
+
+def draw(
+    ax: Axes, x: Array, y: Array, flags: Array, colour: ColorType = style.INK, beside: bool = True
+) -> Array:
+    """Draw an asterisk above and left of each point that has flags, or on it. Return the flags drawn."""
+    from matplotlib.collections import PathCollection
+    from matplotlib.path import Path
+    from matplotlib.transforms import IdentityTransform
+
+    is_marked = (flags > 0) & np.isfinite(x) & np.isfinite(y)
+    if is_marked.any():
+        asterisk = Path.unit_regular_asterisk(6)
+        shift = np.array([-2.3, 2.3]) if beside else 0  # in radii
+        marks = PathCollection(
+            [Path(np.asarray(asterisk.vertices) + shift, asterisk.codes)],
+            sizes=[9 if flags.size <= FEW_POINTS else 4],
+            offsets=np.column_stack([x[is_marked], y[is_marked]]),
+            offset_transform=ax.transData,
+            transform=IdentityTransform(),
+            facecolors="none",
+            edgecolors=[colour],
+            linewidths=0.7,
+            zorder=6,
+            gid=GID,
+        )
+        ax.add_collection(marks, autolim=False)
+    return np.asarray(flags[is_marked], int)
+
+
+def make_key(*drawn: Array) -> list[str]:
+    """Return the words that explain the asterisks with these flags, if there are any."""
+    codes = warned.list_codes(np.concatenate(drawn)) if drawn else []
+    return [f"∗: has a warning ({', '.join(codes)})"] if codes else []
+
+
+def rank(notice: Notice) -> tuple[bool, int]:
+    """Return a key that sorts the most serious warning first."""
+    return notice.code not in SPELLED_OUT, warned.BITS.get(notice.code, warned.BITS["other"])
+
+
+def make_footnote(stored: Sequence[Notice], point_count: int = 1) -> list[str]:
+    """Return the sentence of the most serious warning, others that fit, and the codes of the rest."""
+    groups = notices.group_by_subject(warned.select_visible(stored))
+    groups.sort(key=lambda group: rank(group[0]))
+    parts: list[str] = []
+    untold: list[Code] = []
+    for notice, *_ in groups:
+        start = "at some points, " if 0 < len(notice.points) < point_count else ""
+        fits = not parts or sum(map(len, parts)) + len(notice.sentence) <= FOOTNOTE_MAX
+        if fits and notice.code in SPELLED_OUT:
+            parts.append(start + notice.sentence)
+        else:
+            untold.append(notice.code)
+    if untold:
+        parts.append(f"see .warnings for: {', '.join(dict.fromkeys(untold))}")
+    return parts
