@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "app/app.h"
+#include "engine/base/drain.h"
 #include "engine/base/estimator.h"
 #include "engine/frame/metric_rules.h"
 
@@ -25,8 +26,10 @@ static int merge_histograms(const dlab_field *f, const dlab_repetitions *r, dlab
         memcpy(one, (const char *)r->rows[i] + f->offset, sizeof *one);
         if (one->count > 0) dlab_histogram_merge(&m->sum, one, r->buckets);
     }
+    /* Short runs fill few cells, and each interval searches them many times, so they are squeezed. */
     m->all = m->sum;
-    if (dlab_histogram_pack(&m->all, &m->pool, &m->memory, err)) return err->code;
+    if (dlab_histogram_drain(&m->all, &m->pool, &m->memory, err)) return err->code;
+    m->sum.count = 0; /* no cell is left to clear */
     m->field = f;
     return DLAB_OK;
 }

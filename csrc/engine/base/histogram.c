@@ -461,6 +461,18 @@ double dlab_histogram_quantile(const dlab_histogram *h, const uint64_t *pool, do
     return low + (high - low) * (((double)(rank - below) - 0.5) / (double)cell.count);
 }
 
+/* Skip cells in groups while they lie below the bucket `index`. Returns the number of values in them. */
+static inline uint64_t skip_cells_below(dlab_filled *cell, uint32_t index)
+{
+    uint64_t skipped = 0;
+    dlab_filled ahead = *cell;
+    for (uint64_t more; (more = dlab_filled_skip(&ahead, UINT64_MAX)) > 0 && ahead.index < index;) {
+        skipped += more;
+        *cell = ahead;
+    }
+    return skipped;
+}
+
 double dlab_histogram_cdf(const dlab_histogram *h, const uint64_t *pool, double x)
 {
     if (h->count <= 0 || isnan(x)) return NAN;
@@ -469,7 +481,10 @@ double dlab_histogram_cdf(const dlab_histogram *h, const uint64_t *pool, double 
     const uint32_t index = dlab_histogram_index((int64_t)floor(x));
     dlab_filled cell = dlab_filled_of(h, pool);
     uint64_t below = 0;
-    while (dlab_filled_next(&cell) && cell.index < index) below += cell.count;
+    while (dlab_filled_next(&cell) && cell.index < index) {
+        below += cell.count;
+        below += skip_cells_below(&cell, index);
+    }
     const uint64_t here = cell.index == index ? cell.count : 0;
     double low, high;
     bucket_range(h, index, &low, &high);

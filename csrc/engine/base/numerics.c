@@ -86,14 +86,19 @@ double dlab_deviance(double x, double mean, double difference)
     }
 }
 
-double dlab_gamma_term(double a, double x)
+/* The costly part of dlab_gamma_term that does not depend on x. An inverse function computes it once. */
+static double gamma_constant(double a) { return a < 1 ? dlab_log_gamma(a + 1) : dlab_stirling_rest(a); }
+
+static double gamma_term(double a, double x, double constant)
 {
     if (!(a >= 0) || !(x >= 0)) return NAN;
     if (x == 0) return a == 0;
     if (a == 0) return exp(-x);
-    if (a < 1) return exp(a * log(x) - x - dlab_log_gamma(a + 1));
-    return exp(-dlab_stirling_rest(a) - dlab_deviance(a, x, a - x)) / sqrt(two_pi * a);
+    if (a < 1) return exp(a * log(x) - x - constant);
+    return exp(-constant - dlab_deviance(a, x, a - x)) / sqrt(two_pi * a);
 }
+
+double dlab_gamma_term(double a, double x) { return gamma_term(a, x, gamma_constant(a)); }
 
 /* Gamma(a + b + 1) / (Gamma(a + 1) Gamma(b + 1)) x^a y^b with y = 1 - x: the binomial term. */
 static double binomial_term(double a, double b, double x, double y)
@@ -128,18 +133,19 @@ static double log_gamma_1p(double a)
     return a * (a * sum - 0.57721566490153286061);
 }
 
+/* P(a, x) divided by dlab_gamma_term(a, x). */
 static double gamma_p_series(double a, double x)
 {
     double sum = 1, term = 1;
     for (int n = 1; n < TERMS_MAX; n++) {
         term *= x / (a + n);
         sum += term;
-        if (term < sum * (DBL_EPSILON / 4)) return sum * dlab_gamma_term(a, x);
+        if (term < sum * (DBL_EPSILON / 4)) return sum;
     }
     return NAN;
 }
 
-/* DLMF 8.9.2 in its even part, by the modified Lentz method. */
+/* Q(a, x) divided by dlab_gamma_term(a, x): DLMF 8.9.2 in its even part, by the modified Lentz method. */
 static double gamma_q_fraction(double a, double x)
 {
     const double tiny = DBL_MIN / DBL_EPSILON;
@@ -153,7 +159,7 @@ static double gamma_q_fraction(double a, double x)
         if (fabs(c) < tiny) c = tiny;
         d = 1 / d;
         h *= d * c;
-        if (fabs(d * c - 1) <= 2 * DBL_EPSILON) return h * a * dlab_gamma_term(a, x);
+        if (fabs(d * c - 1) <= 2 * DBL_EPSILON) return h * a;
     }
     return NAN;
 }
@@ -181,7 +187,8 @@ static double gamma_uniform(double a, double x, bool upper)
     return upper ? 0.5 * erfc(z) + rest : 0.5 * erfc(-z) - rest;
 }
 
-static double gamma_tail(double a, double x, bool upper)
+/* P(a, x), or Q(a, x) if `upper`. `term` is dlab_gamma_term(a, x). */
+static double gamma_tail(double a, double x, double term, bool upper)
 {
     if (!(a > 0) || !(a <= gamma_max) || !(x >= 0)) return NAN;
     if (a > fraction_max && fabs(x - a) < 1e-4 * a) return gamma_uniform(a, x, upper);
@@ -189,16 +196,16 @@ static double gamma_tail(double a, double x, bool upper)
     if (isinf(x)) return upper ? 0 : 1;
     if (x < a + 1) {
         if (upper && a < 0.1 && x < 1.1) return gamma_q_small(a, x);
-        const double p = gamma_p_series(a, x);
+        const double p = gamma_p_series(a, x) * term;
         return upper ? 1 - p : p;
     }
-    const double q = gamma_q_fraction(a, x);
+    const double q = gamma_q_fraction(a, x) * term;
     return upper ? q : 1 - q;
 }
 
-double dlab_gamma_p(double a, double x) { return gamma_tail(a, x, false); }
+double dlab_gamma_p(double a, double x) { return gamma_tail(a, x, dlab_gamma_term(a, x), false); }
 
-double dlab_gamma_q(double a, double x) { return gamma_tail(a, x, true); }
+double dlab_gamma_q(double a, double x) { return gamma_tail(a, x, dlab_gamma_term(a, x), true); }
 
 /* Continued fraction DLMF 8.17.22, good below the mean. */
 static double beta_fraction(double a, double b, double x)
@@ -244,7 +251,8 @@ double dlab_beta_i(double a, double b, double x) { return beta_tail(a, b, x, 1 -
 /* The equation of an inverse function: log F(u) = log p, where F is the smaller tail and u ranges over all
  * reals. */
 typedef struct target {
-    double a, b; /* b = 0: gamma over log x, else beta over the logit */
+    double a, b;     /* b = 0: gamma over log x, else beta over the logit */
+    double constant; /* gamma_constant(a), for gamma */
     double log_p;
     bool upper;
 } target;
@@ -254,8 +262,9 @@ static double target_miss(const target *t, double u, double *slope)
     double tail, density;
     if (t->b == 0) {
         const double x = exp(u);
-        tail = gamma_tail(t->a, x, t->upper);
-        density = t->a * dlab_gamma_term(t->a, x);
+        const double term = gamma_term(t->a, x, t->constant);
+        tail = gamma_tail(t->a, x, term, t->upper);
+        density = t->a * term;
     } else {
         const double x = 1 / (1 + exp(-u)), y = 1 / (1 + exp(u));
         tail = beta_tail(t->a, t->b, x, y, t->upper);
@@ -293,7 +302,7 @@ static double gamma_inverse(double a, double p, double q)
     if (!(a > 0) || !(a <= gamma_max) || !(p >= 0) || !(q >= 0)) return NAN;
     if (p == 0) return 0;
     if (q == 0) return INFINITY;
-    const target t = { .a = a, .log_p = log(fmin(p, q)), .upper = q < p };
+    const target t = { .a = a, .constant = gamma_constant(a), .log_p = log(fmin(p, q)), .upper = q < p };
     /* P(a, x) <= x^a / Gamma(a + 1) gives a lower bound that is sharp for small x. */
     const double floor = (log(p) + dlab_log_gamma(a + 1)) / a;
     if (floor < -745) return 0;

@@ -41,6 +41,8 @@ static bool is_fault_rate(const dlab_field *f)
     static const char *const rates[] = { "crash_rate", "pause_rate",     "partition_rate",
                                          "cut_rate",   "gray_rate",      "jump_rate",
                                          "step_crash", "step_partition", NULL };
+    /* This is asked for every parameter of every point, and two searches rule out most names. */
+    if (strstr(f->name, "_rate") == NULL && strstr(f->name, "step_") == NULL) return false;
     for (const char *const *rate = rates; *rate != NULL && f->type == DLAB_DOUBLE; rate++)
         if (strstr(f->name, *rate) != NULL) return true;
     return false;
@@ -141,6 +143,7 @@ static bool varies(const dlab_model *model, const dlab_when *row, const void *pa
            (drew && strcmp(row->names, "*") == 0 && dlab_row_has_own_policy(model->params, params, pool));
 }
 
+/* binding/rows.c reuses the answer between points, so its point_traits must have all that is read here. */
 dlab_variation dlab_metric_variation(const dlab_model *model, const char *metric, const void *params,
                                      const dlab_pool *pool, bool missed, bool drew)
 {
