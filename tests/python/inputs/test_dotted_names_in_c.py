@@ -15,12 +15,12 @@ GRAPH = "services.graph"
 REPS = 3
 SHOP = "name=web, calls=db, service=1ms; name=db"
 SYSTEM = f"{SHOP}, model=consensus.raft"
-# Each with its text for C.
+SAMPLES = np.geomspace(0.001, 0.02, 1000).tolist()
+SAMPLES_IN_C = f"samples({' '.join(map(repr, SAMPLES))})"
+# Distributions that Python cannot take as text, each with its text for C.
 WITH_SAMPLES = {
-    dl.empirical([0.001, 0.002, 0.007]): "samples(0.001 0.002 0.007)",
-    dl.mixture(
-        (0.7, dl.empirical([0.001, 0.003])), (0.3, "9ms")
-    ): "mixture(0.7: samples(0.001 0.003), 0.3: 9ms)",
+    dl.empirical(SAMPLES): SAMPLES_IN_C,
+    dl.mixture((0.7, dl.empirical(SAMPLES)), (0.3, "9ms")): f"mixture(0.7: {SAMPLES_IN_C}, 0.3: 9ms)",
 }
 DISTRIBUTIONS = [
     "constant(3ms)",
