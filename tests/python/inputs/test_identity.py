@@ -10,6 +10,7 @@ import distlab as dl
 from distlab._base.descriptors import Field, Fields
 from distlab._inputs import design, identity, params, provenance, released_text
 from distlab._inputs.model import find
+from distlab._outputs.otlp_signals import Source
 
 pytestmark = pytest.mark.filterwarnings("ignore:empirical")  # of the few samples
 
@@ -217,3 +218,12 @@ def test_parts_with_other_samples_in_a_cell_are_not_joined():
     assert dl.join(sweep(1, 0.002), sweep(2, 0.002)).points == 2
     with pytest.raises(ValueError, match="different values of topology"):
         dl.join(sweep(1, 0.002), sweep(2, 0.003))
+
+
+def test_exported_traces_keep_the_ids_of_the_release_unless_those_ignored_samples():
+    def name_run(service):
+        run = dl.run(GRAPH, topology={"a": {"service": service}}, jobs=100, keep="load")
+        return Source(run, 0).name
+
+    assert name_run("lognormal(mean=1ms, scv=2)") == "82c7ab0fb7590671"
+    assert name_run(dl.empirical([0.001, 0.002])) != name_run(dl.empirical([0.001, 0.003]))
