@@ -62,13 +62,13 @@ static int split_entry(dlab_account_parts *parts, const dlab_account_entry *entr
         if (add_detail(parts, ending, err)) return err->code;
     }
 
-    const size_t subject_size = strlen(entry->subject) + 1;
+    const size_t name_size = strlen(entry->subject) + 1;
     const size_t beginning_length = (size_t)(ending - sentence);
-    memcpy(statement.words, entry->subject, subject_size);
-    memcpy(statement.words + subject_size, sentence, beginning_length);
-    statement.words[subject_size + beginning_length] = '\0';
+    memcpy(statement.words, entry->subject, name_size);
+    memcpy(statement.words + name_size, sentence, beginning_length);
+    statement.words[name_size + beginning_length] = '\0';
     _Static_assert(offsetof(dlab_statement, words) == sizeof(uint64_t) + 4, "padding would be compared");
-    const size_t size = offsetof(dlab_statement, words) + subject_size + beginning_length + 1;
+    const size_t size = offsetof(dlab_statement, words) + name_size + beginning_length + 1;
     return add_statement(parts, (dlab_byte_string){ (const char *)&statement, size }, err);
 }
 

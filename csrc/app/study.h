@@ -91,7 +91,7 @@ int dlab_study_note_text(dlab_study *study, dlab_value_texts *texts, const char 
 int dlab_study_resolve_dotted(dlab_study *study);
 int dlab_study_read_axis(dlab_study *study, dlab_axis *axis);
 
-/* Write the names with dots: into the base rows as far as no axis can affect them, and later into the points. */
+/* Write the names with dots: into the base rows as far as no axis affects them, and later into the points. */
 int dlab_study_write_dotted(dlab_study *study, const dlab_buffer *rows);
 
 /* Find a column such as "db.utilisation". If the name cannot be that of a part, the error is `otherwise`. */

@@ -17,7 +17,7 @@ static const dlab_field *find_named_parameter(const dlab_study_plan *plan, const
     return NULL;
 }
 
-/* Find the number that the part has at a point, and return the name of its column; NULL with the error set. */
+/* Find the number of the part at a point, and return the name of its column; NULL with the error set. */
 static const char *find_part(dlab_study *study, const dlab_table *output, size_t point, const char *name,
                              uint32_t *number, dlab_error *err)
 {

@@ -100,7 +100,8 @@ static void a_thing_warns_only_if_it_takes_part_in_no_run(void **state)
 static void counts_add_up_in_a_run_and_every_point_is_told(void **state)
 {
     (void)state;
-    assert_warnings("", "2, 5, 9", "|refused in turn 0 (6 times in one run)|refused in turn 0 (14 times in one run)|");
+    assert_warnings("", "2, 5, 9",
+                    "|refused in turn 0 (6 times in one run)|refused in turn 0 (14 times in one run)|");
 }
 
 static void a_failed_row_says_nothing(void **state)

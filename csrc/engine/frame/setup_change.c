@@ -1,4 +1,4 @@
-/* The changes of a setup or a study: "timeout=50ms, arrival_rate*=2, faults+=(...), topology.db.workers=2". A table is
+/* The changes of a row: "timeout=50ms, arrival_rate*=2, faults+=(...), topology.db.workers=2". A table is
  * copied before it is changed, because other rows can share it. */
 #include <stdio.h>
 #include <string.h>
