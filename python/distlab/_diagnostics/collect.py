@@ -51,11 +51,11 @@ class Diagnosis:
             self._unused.of_axes(result)
         result.data.warnings = notices.recorded()
         if result.data.unsettled:
-            _warn_of_unsettled(result.data)
+            warn_of_unsettled(result.data)
             result.data.warnings = notices.recorded()
 
 
-def _warn_of_unsettled(data: ResultData) -> None:
+def warn_of_unsettled(data: ResultData) -> None:
     """Record the points that have not settled. Warn only of those about which the model has not warned."""
     explained = [concerned for code, concerned in data.warned_points().items() if code in notices.OF_MODEL]
     unexplained = []

@@ -1,129 +1,67 @@
-"""Checkpoints: an SQLite file with the finished tasks of one sweep. Only the driver writes it.
+"""The checkpoint of a running sweep: an SQLite file that stores rows under their identity.
 
-The file has two tables. The table `sweep` describes the sweep by these entries:
+`row_store` describes the file, `stock` finds the rows of a call in it, and `reuse` checks them. Only the
+driver writes the file. Every write is one transaction, so nothing that was written is lost if the driver is
+killed. A call that is refused changes nothing. In JupyterLite, writes reach the file a little later; see
+`working_copy`.
 
-- `model`, `version`
-- `plan`: the Sweep before its first repetition, as a saved result (an .npz archive with parameters,
-  dimensions, labels and seed)
-- `call`: the other arguments that determine a row, kept outputs and budget
-- `layout HASH`: the positions of fields in the stored structs
-- `build HASH`: the builds of distlab that wrote rows
-
-The table `tasks` has a row for each finished task, a rectangle of points and repetitions; see the module
-`tasks`.
-
-The format is the `user_version` of the file. Format 3 differs from format 2 in the cells of histograms, which
-are squeezed, and in large tasks, which are not compressed; a file of format 2 is continued as format 3.
-Format 1, of distlab 0.1.0, has hashes instead of the plan and the layout. Repeating the call that made such a
-file converts it. If its rows are not what this build computes, the call converts a copy, which `load` reads.
-
-Rows of another build are used if this build computes the same results for a few of them; see `evidence`.
-Every write is one transaction, so nothing that was written is lost if the driver is killed. A file is checked
-before it is changed: a damaged file, or one of another program or another sweep, is never modified.
-In JupyterLite, writes reach the file a little later; see `working_copy`.
+The entry `grid SEED` names a call that has stored rows with this seed and crn=False. The entry
+`outdated CALL` says why a later call could not use the rows of that one.
 """
 
-import contextlib
-import functools
-import hashlib
-import io
-import json
-import os
-import sqlite3
+from __future__ import annotations
 
-import numpy as np
+import contextlib
+import json
+from collections.abc import Iterator, Sequence
+from typing import Self
 
 from distlab import _core
-from distlab._base import browser, digest, policy_text
-from distlab._base.checks import plural
-from distlab._engine import evidence, format1, tasks
-from distlab._engine.checkpoint_file import MARK, SWEEP_TABLE, TASKS_TABLE, File, check_path, sum_of
+from distlab._base import browser, notices
+from distlab._base.aliases import Array
+from distlab._base.checks import plural, warn
+from distlab._engine import differences, migration, tasks
+from distlab._engine.calls import describe_job
+from distlab._engine.checkpoint_file import FORMAT, check_path
+from distlab._engine.reuse import Reuse
+from distlab._engine.row_store import RowStore, combine_identities, name_plan, pack_plan
+from distlab._engine.stock import Pick, Stock
 from distlab._engine.working_copy import WorkingCopy
-from distlab._inputs import provenance
-from distlab._inputs.setup import names_own_model
-from distlab._outputs import block as _block
-from distlab._outputs import save
-from distlab._outputs.gather import gathered
+from distlab._inputs.identity import identities
+from distlab._outputs.block import Block, resample_at_given_times
+from distlab._outputs.job import Job
 from distlab._outputs.layout import Origin
-from distlab._outputs.read import read
+from distlab._outputs.results import Sweep
 
-FORMAT = 3
-UNFINISHED = "UNFINISHED"
-
-
-@functools.cache
-def _build():
-    """A hash of the C core."""
-    with open(_core.__file__, "rb") as file:
-        return hashlib.sha256(file.read()).hexdigest()[:16]
+SUBJECT = ("checkpoint",)  # of warnings about the file, which are no part of the result
 
 
-# Identity of a sweep
-
-
-def _call_of(job):
-    """The arguments besides the plan that determine a row, as JSON values."""
-    keep = {
-        name: grid.tolist() if isinstance(grid, np.ndarray) else grid is None or int(grid)
-        for name, grid in job.keep.items()
-    }
-    return {"keep": keep, "steps": job.budget["steps"], "memory": job.budget["memory"]}
-
-
-def identity(plan, call):
-    """Everything that determines the rows of a sweep, as {name: text}; long texts are replaced by a hash."""
-    out = {
-        "model": plan.model.name, "seed": str(plan.seed), "crn": str(plan.crn), "points": str(plan.points),
-        "keep": format1.short(repr(call["keep"])),
-        "budget steps": str(call["steps"]), "budget memory": str(call["memory"]),
-        **plan.model.code(),
-    }  # fmt: skip
-    for field in plan.model.fields:
-        text = provenance.field_text(plan.model, field, plan.data.rows, plan.data.pool)
-        out[f"parameter {field.name}"] = format1.short(policy_text.comparable(text))
-    return out
-
-
-def _differences(there, here):
-    """The differences between two sweeps, as text."""
-    names = [name for name in here | there if there.get(name) != here.get(name)]
-    lines = [
-        f"{name.removeprefix('parameter ')} is {there.get(name, 'unknown')} in the file and "
-        f"{here.get(name, 'unknown')} in this call"
-        for name in (["model"] if "model" in names else names)
-    ]
-    lines = list(map(policy_text.without_digests, lines))
-    return "; ".join(lines[:4]) + (f"; and {len(lines) - 4} more" if len(lines) > 4 else "")
-
-
-# Contents of the file
-
-
-class _Content:
-    """The contents of the table `sweep` since format 2: the plan, the call, and a reader for the tasks."""
-
-    def __init__(self, path, there):
-        where = f"checkpoint {path}"
-        self.plan = read(io.BytesIO(there["plan"]), where)
-        self.call = json.loads(there["call"])
-        self.origin = Origin(self.plan.model, there["version"], where)
-        layouts = {n.removeprefix("layout "): text for n, text in there.items() if n.startswith("layout ")}
-        self.reader = tasks.Reader(self.origin, layouts, there.get("first layout"))
-
-
-class Checkpoint(File):
+class Checkpoint(RowStore):
     """The file of a running sweep, open and locked. Context manager.
 
-    plan is the Sweep before its first repetition. origin is the Origin of the rows in the file, or None.
+    plan is the Sweep before its first repetition. `origin` notes what the reused rows have not recorded.
     """
 
-    def __init__(self, path, job, plan):
+    def __init__(self, path: object, job: Job, plan: Sweep) -> None:
         super().__init__(check_path(path))
-        self.job, self.plan, self.call = job, plan, _call_of(job)
-        self.origin, self._blocks = None, []
+        self.origin = Origin(job.model, _core.VERSION, f"checkpoint {self.path}")
+        self._job = job
+        self._plan = plan
+        pool = job.pool
+        if job.policies:
+            from distlab._outputs.own_policies import as_run
+
+            pool = as_run(pool)  # settings that were made before an edit still have the earlier digest
+        self._identities = combine_identities(plan, *identities(plan.model, job.rows, pool))
+        self._packed_plan = pack_plan(plan)
+        self._layout_mark, self._layout = tasks.layout_today(job.model)
+        self._call = describe_job(job)
+        self._call.plan = name_plan(self._packed_plan, self._identities)
+        self._entries: dict[str, str | None] = {}  # to be written with the call
+        self._reasons: set[str] = set()  # for outdated rows, of which the user has been told
         self._copy: WorkingCopy | None = None
 
-    def __enter__(self):
+    def __enter__(self) -> Self:
         super().__enter__()
         try:
             with self.in_words():
@@ -132,9 +70,11 @@ class Checkpoint(File):
                         self._copy = WorkingCopy(self.path, self.db)
                     self.db = self._copy.db
                 self.db.execute("PRAGMA locking_mode = EXCLUSIVE")
-                self.db.execute("BEGIN EXCLUSIVE")
-                self._open()
-                self.db.execute("COMMIT")
+            with self._transaction():
+                self._prepare_file()
+                self._number = self.count_calls() + 1
+                self._stock = Stock(self, self._call, self._identities)
+                self._reuse = Reuse(self, self._stock, self._job, self._call, self._plan.crn)
         except BaseException:
             self.db.close()
             raise
@@ -142,190 +82,157 @@ class Checkpoint(File):
 
     def __exit__(self, *exc: object) -> None:
         with contextlib.closing(self.db):
+            del self._reuse, self._stock  # they refer to this object, and can be large
             if self._copy is not None:
                 self._copy.store()
 
-    def _open(self):
-        if self.db.execute("SELECT count(*) FROM sqlite_master").fetchone()[0] == 0:
-            self.db.execute(f"PRAGMA application_id = {MARK}")
-            self.db.execute(SWEEP_TABLE)
-            self.db.execute(TASKS_TABLE)
-            self._describe()
-            return
-        there = self.entries()
-        if self.db.execute("SELECT count(*) FROM tasks").fetchone()[0] == 0:
-            self._describe()  # that sweep ended before its first task was finished, so nothing is lost
-        elif there.get("model") != self.job.model.name:
-            self._check({"model": there.get("model")}, {"model": self.job.model.name})
-        elif self.form == format1.FORMAT:
-            self._open_first(there)
-        else:
-            content = _Content(self.path, there)
-            self._check_code(content.plan)
-            self._check(identity(content.plan, content.call), identity(self.plan, self.call))
-            del content.plan  # as large as the plan of this call
-            if odd := self._take(content.reader, there):
-                raise self._outdated(there, odd, self.path)
-            new = [entry for entry in self._of_this_build().items() if entry[0] not in there]
-            if new:
-                self.db.executemany("INSERT INTO sweep VALUES (?, ?)", new)
-            if self.form != FORMAT:
-                self.db.execute(f"PRAGMA user_version = {FORMAT}")
-
-    def _open_first(self, there):
-        """Open a file of format 1, with the parameters of this call."""
-        here = format1.identity(self.plan, self.call, there)
-        self._check({n: text for n, text in there.items() if n not in format1.ABOUT_THE_BUILD}, here)
-        known = format1.layout_of(self.job.model, there["layout"])
-        if known is None:
-            raise ValueError(
-                f"checkpoint {self.path} was written by an unreleased build of distlab {there['version']}; "
-                "only that build can read it"
-            )
-        first, text = tasks.layout_text(known, {})
-        origin = Origin(self.job.model, there["version"], f"checkpoint {self.path}")
-        about_rows = {f"layout {first}": text, "first layout": first, "version": there["version"]}
-        if odd := self._take(tasks.Reader(origin, {first: text}, first), there):
-            raise self._outdated(there, odd, self._convert_copy(about_rows))
-        self._describe(about_rows)
-
-    def _convert_copy(self, about_rows: dict[str, str]) -> str:
-        """Write the file in the current format beside itself, and return that path.
-
-        The file itself stays as it is, so that the build which wrote it can continue it.
-        """
-        path = f"{self.path}.converted"
-        if os.path.exists(path):
-            return path
-        self.db.execute("ROLLBACK")
-        with contextlib.closing(sqlite3.connect(":memory:", isolation_level=None)) as copy:
-            self.db.backup(copy)
-            self._describe(about_rows, copy)
-            copy.execute("DELETE FROM sweep WHERE name LIKE 'build %'")  # this build wrote none of its rows
-            with contextlib.closing(sqlite3.connect(path)) as file:
-                copy.backup(file)
-        return path
-
-    def _outdated(self, there: dict[str, str], odd: str, readable: str) -> ValueError:
-        """The error for rows that do not belong beside those of this build."""
-        if self.plan.data.has_own_policy and f"build {_build()}" in there:
-            return ValueError(
-                f"checkpoint {self.path} has rows that your policy does not repeat: {odd}. Something that it "
-                "uses has changed, or its random numbers are not those of the run; use a new file"
-            )
-        return ValueError(
-            f"checkpoint {self.path} was written by a build of distlab {there['version']} whose results "
-            f"differ from this one ({_core.VERSION}): {odd}. Continue with that build, or use a new file; "
-            f"dl.load({str(readable)!r}) reads the rows that are finished"
-        )
-
-    def _of_this_build(self):
-        """The entries for this build and its layout of rows."""
-        mark, text = tasks.layout_today(self.job.model)
-        return {f"build {_build()}": _core.VERSION, f"layout {mark}": text}
-
-    def _describe(self, more=None, db=None):
-        """Write the description of the sweep in the current format, to this file or another database."""
-        file, db = io.BytesIO(), db or self.db
-        save.write(self.plan, file, compress=True)  # points are much alike; SQLite takes at most 1e9 bytes
-        entries = {
-            "model": self.job.model.name, "version": _core.VERSION, "plan": file.getvalue(),
-            "call": json.dumps(self.call), **self._of_this_build(),
-        }  # fmt: skip
-        db.execute("DELETE FROM sweep")
-        db.executemany("INSERT INTO sweep VALUES (?, ?)", list((entries | (more or {})).items()))
-        db.execute(f"PRAGMA user_version = {FORMAT}")
-
-    def _check(self, there, here):
-        """Raise an error if the file belongs to another sweep."""
-        if there.keys() != here.keys() or not all(digest.agree(there[name], here[name]) for name in here):
-            raise ValueError(f"checkpoint {self.path} belongs to another sweep: {_differences(there, here)}")
-
-    def _check_code(self, plan):
-        """Raise an error if the rows of the file come from another version of a policy."""
-        if not plan.data.has_own_policy:
-            return
-        from distlab._outputs import own_policies
-
-        if names := own_policies.edited(plan, self.plan):
-            raise ValueError(
-                f"checkpoint {self.path}: the code of {' and '.join(names)} has changed since its rows were "
-                f"made; restore it, or use a new file. dl.load({self.path!r}) reads the finished rows"
-            )
-        own_policies.check_unchanged(f"checkpoint {self.path}", self.plan)
-
-    def _take(self, reader, there):
-        """Load the rows of the file. Return how this build's results differ from them, or None."""
-        self._blocks, self.origin = self.blocks_of(reader), reader.origin
-        masked = sum(len(block.failures) for block in self._blocks)
-        if masked and not self.job.mask:
-            raise ValueError(
-                f"checkpoint {self.path} contains {plural(masked, 'failed row')}; "
-                "use errors='mask' to continue"
-            )
-        # A digest does not cover all that a policy can depend on, such as a file that it reads.
-        runs_own_code = self.plan.data.has_own_policy or names_own_model(self.job.model, self.job.pool)
-        if f"build {_build()}" in there and not runs_own_code:
-            return None
-        return evidence.difference(self.job, self.plan.crn, self._blocks, self.origin)
-
-    # Rows
-
-    def blocks(self, r0, r1):
-        """The blocks of the file, restricted to repetitions r0..r1; each row appears once."""
-        parts = (_block.cut(self.job.model, block, r0, r1) for block in self._blocks)
-        return [part for part in parts if part is not None]
-
-    def add(self, blocks):
-        """Write finished blocks in one transaction."""
-        rows, (layout, _) = [], tasks.layout_today(self.job.model)
-        for block in blocks:
-            p0, p1, r0, r1 = block.where
-            row = (p0, r0, p1 - p0, r1 - r0, *tasks.pack(block, layout))
-            rows.append((*row, sum_of(*row)))
+    @contextlib.contextmanager
+    def _transaction(self) -> Iterator[None]:
         try:
             with self.in_words():
-                self.db.execute("BEGIN IMMEDIATE")
-                self.db.executemany("INSERT OR REPLACE INTO tasks VALUES (?, ?, ?, ?, ?, ?, ?)", rows)
+                self.db.execute("BEGIN EXCLUSIVE")
+                yield
                 self.db.execute("COMMIT")
         except BaseException:
             self.back()
             raise
-        self.total += sum(block.metrics.size for block in blocks)
+
+    def _prepare_file(self) -> None:
+        """Bring the file to the current format, or refuse it."""
+        self.examine()
+        if self.form is None:
+            self.create_tables()
+            return
+        there = {"model": self.read_entry("model")}
+        here = {"model": self._job.model.name}
+        if there != here and self.has_rows():
+            difference = differences.list_differences(there, here)
+            raise ValueError(f"checkpoint {self.path} belongs to another sweep: {difference}")
+        if self.form == FORMAT:
+            migration.translate_digests(self, self._plan, self._identities)
+        else:
+            migration.convert_file(self, self._plan, self._call)
+        if not self._plan.crn and (number := self.read_entry(f"grid {self._plan.seed}")):
+            packed, stored = self.read_packed_plan(self.read_call(json.loads(number)))
+            if stored["point"].tobytes() != self._identities["point"].tobytes():
+                raise ValueError(
+                    f"checkpoint {self.path} belongs to another sweep: "
+                    f"{differences.compare_plans(self.unpack_plan(packed), self._plan)}. With crn=False the "
+                    "random numbers of a row depend on its place in the grid; use the same grid or a new file"
+                )
+
+    def take(self, r0: int, r1: int) -> list[Block]:
+        """Return the stored rows that serve as repetitions r0..r1, and prepare the file for the others."""
+        picks, outdated = self._reuse.choose_rows(r0, r1)
+        blocks = []
+        for block in self._stock.read_blocks(picks, self.origin):
+            resample_at_given_times(self._job.model, block, self._job.keep)
+            blocks.append(block)
+            self.total += block.metrics.size
+        writers = {pick.offer.batch.call for pick in picks}
+        if writers and self.origin.remarks():
+            self.origin.version = self._stock.read_call(min(writers)).version
+        with self.in_words():
+            if outdated:
+                self._warn_of_outdated(outdated)
+            elif picks:
+                self._entries |= dict.fromkeys(f"outdated {number}" for number in writers)
+            elif r0 == 0:
+                self._explain_no_reuse()
+        if migration.CONVERTED_CALL in writers and not self._reasons:
+            self._entries[migration.FORMER_DIGESTS] = None
+        self._call.reps = r1
+        self._call.generations = sorted({*self._call.generations, *(pick.offer.generation for pick in picks)})
+        if any(generation.endswith(f" {self._call.build}") for generation in self._reuse.distrusted):
+            self._call.build = None  # new rows must not join a generation that is distrusted
+        if self.total < self._plan.points * r1:
+            self._call.warnings = [notice for notice in notices.recorded() if notice.names != SUBJECT]
+            self._record_call()
+        return blocks
+
+    def add(self, finished: Sequence[tuple[Block, Array]]) -> None:
+        """Write blocks in one transaction. Each comes with the numbers of its points in the sweep."""
+        with self._transaction():
+            for block, points in finished:
+                head, body = tasks.pack(block, self._layout_mark)
+                self.write_batch(self._number, block.where, self._identities[points], head, body)
+            if not self._plan.crn:
+                self.write_entry(f"grid {self._plan.seed}", str(self._number))
+        self.total += sum(block.metrics.size for block, _ in finished)
         if self._copy is not None:
             self._copy.store_if_due()
 
+    def finish(self, result: Sweep) -> None:
+        """Record the warnings of the result. A call that only repeats the latest one writes nothing."""
+        result.data.warnings = tuple(notice for notice in result.warnings if notice.names != SUBJECT)
+        self._call.warnings = list(result.warnings)
+        self._call.is_finished = True
+        with self.in_words():
+            latest = self.count_calls()
+            has_run_rows = latest == self._number
+            if not has_run_rows and self._repeats(latest):
+                return
+        try:
+            self._record_call()
+        except OSError as error:  # the result is complete, and a file that is only read may be read-only
+            self._warn("input", f"{error}. The result is complete, but dl.load does not give it")
 
-# Reading a checkpoint without its call
+    def _repeats(self, number: int) -> bool:
+        """Whether this call has given the result of that one."""
+        earlier = self.read_call(number)
+        names = ("plan", "reps", "keep", "columns", "steps", "memory", "is_finished")
+        is_alike = all(getattr(earlier, name) == getattr(self._call, name) for name in names)
+        own = {offer.generation for offer in self._stock.offers if offer.batch.call == number}
+        has_same_rows = own.union(earlier.generations).issuperset(self._call.generations)
+        return is_alike and has_same_rows and not self._reuse.entries
 
+    def _record_call(self) -> None:
+        entries = {"model": self._job.model.name, f"layout {self._layout_mark}": self._layout}
+        with self._transaction():
+            self.write_plan(self._packed_plan, self._identities)
+            self.write_call(self._number, self._call)
+            for name, value in {**entries, **self._entries, **self._reuse.entries}.items():
+                self.write_entry(name, value)
 
-def load(path):
-    """The Sweep in a checkpoint; rows that are not finished are marked as failed."""
-    with File(path) as file, file.in_words():
-        if file.form == format1.FORMAT:
-            raise ValueError(
-                f"checkpoint {path} has format 1, which does not contain the parameters; repeat the call of "
-                f"dl.sweep that made it to convert it to format {FORMAT}"
+    def _read_plan(self, number: int) -> Sweep | None:
+        """The plan of an earlier call, or None if it has parameters that this version does not know."""
+        packed, _ = self.read_packed_plan(self.read_call(number))
+        with notices.recording(silent=True), contextlib.suppress(ValueError):
+            return self.unpack_plan(packed)
+        return None
+
+    def _warn(self, code: notices.Code, sentence: str) -> None:
+        warn(notices.Notice(code, sentence, SUBJECT))
+
+    def _warn_of_outdated(self, picks: Sequence[Pick]) -> None:
+        """Say why these rows run again, and how to read them. The first pick is from the latest call."""
+        latest = picks[0].offer
+        reason = self._reuse.distrusted.get(latest.generation)
+        if reason is None:
+            stored = self._read_plan(latest.batch.call)
+            reason = differences.name_changed_code(self._plan if stored is None else stored, self._plan)
+        self._entries |= {f"outdated {pick.offer.batch.call}": reason for pick in picks}
+        if reason not in self._reasons:
+            self._reasons.add(reason)
+            rows = plural(sum(pick.reps.size for pick in picks), "outdated row")
+            self._warn(
+                "outdated",
+                f"checkpoint {self.path} has {rows}, because {reason}. Outdated rows are run again, and stay "
+                f"in the file: dl.load({self.path!r}, call={latest.batch.call}) reads them",
             )
-        file.db.execute("BEGIN")
-        content = _Content(path, file.entries())
-        blocks = file.blocks_of(content.reader)
-    if not blocks:
-        raise ValueError(f"checkpoint {path} has no finished rows yet")
-    plan, origin = content.plan, content.origin.after(content.plan.origin)
-    reps = max(block.where[3] for block in blocks)
-    keys = np.asarray(_core.row_keys(plan.seed, plan.points, reps, plan.crn)).reshape(plan.points, reps)
-    there = np.zeros(keys.shape, bool)
-    for block in blocks:
-        there[block.where[0] : block.where[1], block.where[2] : block.where[3]] = True
-    if not there.all():
-        origin.notes.append(f"Unfinished checkpoint: {there.sum()} of {there.size} rows are finished.")
-    keep = {
-        name: np.array(times) if isinstance(times, list) else None if times is True else times
-        for name, times in content.call["keep"].items()
-    }
-    whole = gathered(plan, blocks, keys, keep, origin, spend=True)
-    lacking = [(int(p), int(r), UNFINISHED, "not finished yet") for p, r in np.argwhere(~there)]
-    result = whole._like(failures=sorted([*whole.data.failures, *lacking]))
-    result._cache["provenance"] = plan.provenance | {"reps": reps} | result._made_by
-    return result
+
+    def _explain_no_reuse(self) -> None:
+        """Say what differs, if the file has rows and none of them serves."""
+        number = self.find_last_writer()
+        if number is None or self._stock.offers:  # these have failed, or are other repetitions
+            return
+        if self._stock.unsuitable:
+            earlier = self.read_call(self._stock.unsuitable[-1].batch.call)
+            reason = differences.list_differences(*map(differences.describe_limits, (earlier, self._call)))
+        elif (stored := self._read_plan(number)) is None:
+            reason = "it has parameters of a later version"
+        elif self._stock.of_other_code:
+            reason = differences.name_changed_code(stored, self._plan)
+        else:
+            reason = differences.compare_plans(stored, self._plan)
+        self._warn("input", f"checkpoint {self.path} has no row that this sweep can reuse: {reason}")

@@ -7,19 +7,22 @@ import os
 import sqlite3
 import stat
 import zlib
+from pathlib import Path
+from urllib.parse import quote
 
-from distlab._base.checks import short
+from distlab._base.checks import plural, short
 from distlab._core import UnknownNameError
 
-FORMATS = (1, 2, 3)
+FORMAT, FORMATS = 4, (1, 2, 3, 4)  # that is written, and read; the `user_version` of the file
 MARK = 0x444C4142  # application_id of our files: "DLAB"
 MAGIC = b"SQLite format 3\0"
 WAIT_SECONDS = 1.0
 DAMAGED = ("SQLITE_CORRUPT", "SQLITE_NOTADB", "SQLITE_ERROR")
-SWEEP_TABLE = "CREATE TABLE sweep (name TEXT PRIMARY KEY, value TEXT NOT NULL)"
-TASKS_TABLE = """CREATE TABLE tasks (point INTEGER, rep INTEGER, points INTEGER NOT NULL,
-    reps INTEGER NOT NULL, head TEXT NOT NULL, body BLOB NOT NULL, sum TEXT NOT NULL,
-    PRIMARY KEY (point, rep))"""
+CHECKED_BYTES = 1 << 24  # of a larger file, only what a call reads is checked
+
+
+class UnfinishedWrite(OSError):
+    """A sweep was killed while it wrote, and only a writer can undo that with the journal of the file."""
 
 
 def check_path(path):
@@ -45,8 +48,9 @@ def sum_of(*columns):
 class File:
     """An SQLite file with a checkpoint. Context manager. form is its format, or None for a new file."""
 
-    def __init__(self, path):
-        self.path, self.total = path, 0
+    def __init__(self, path, read_only=False):
+        self.path, self.read_only = path, read_only
+        self.total = 0  # rows of the running sweep that the file has
 
     def __enter__(self):
         try:
@@ -56,7 +60,8 @@ class File:
                 raise
             raise type(error)(f"checkpoint {self.path} cannot be opened: {error.strerror}") from None
         with self.in_words():
-            self.db = sqlite3.connect(self.path, timeout=WAIT_SECONDS, isolation_level=None)
+            name = _read_only_uri(self.path) if self.read_only else self.path
+            self.db = sqlite3.connect(name, timeout=WAIT_SECONDS, isolation_level=None, uri=self.read_only)
         return self
 
     def __exit__(self, *exc):
@@ -74,23 +79,22 @@ class File:
         except (KeyError, IndexError, AttributeError, json.JSONDecodeError, zlib.error) as error:
             raise self.damaged(f"{type(error).__name__}: {error}") from None
 
-    def entries(self):
-        """The entries of the table `sweep` by name, after a check of the whole file."""
-        check = self.db.execute("PRAGMA quick_check(1)").fetchone()[0]
-        if check != "ok":
-            raise self.damaged(check)
-        return dict(self.db.execute("SELECT name, value FROM sweep"))
+    def examine(self) -> None:
+        """Check the file and set `form`. Its first bytes can be from a write that SQLite has undone since."""
+        self.form = self.db.execute("PRAGMA user_version").fetchone()[0] or None
+        if self.form != FORMAT or os.path.getsize(self.path) <= CHECKED_BYTES:
+            check = self.db.execute("PRAGMA quick_check(1)").fetchone()[0]
+            if check != "ok":
+                raise self.damaged(check)
 
-    def blocks_of(self, reader):
-        """The blocks of all tasks; reader is a `tasks.Reader`."""
-        out = []
-        every = self.db.execute("SELECT * FROM tasks ORDER BY point, rep")
-        for p, r, points, reps, head, body, told in every:
-            if told != sum_of(p, r, points, reps, head, body):
-                raise self.damaged("wrong checksum")
-            out.append(reader.read((p, p + points, r, r + reps), head, body))
-            self.total += points * reps
-        return out
+    def has_rows(self) -> bool:
+        """Whether any row is stored."""
+        table = "batches" if self.form == FORMAT else "tasks"
+        return self.form is not None and bool(self.db.execute(f"SELECT 1 FROM {table} LIMIT 1").fetchone())
+
+    def entries(self):
+        """The entries of the table `sweep` by name."""
+        return dict(self.db.execute("SELECT name, value FROM sweep"))
 
     def back(self):
         """Undo an incomplete transaction."""
@@ -110,10 +114,19 @@ class File:
             return BlockingIOError(f"checkpoint {self.path} is in use by another sweep")
         if isinstance(error, UnicodeDecodeError) or name.startswith(DAMAGED):
             return self.damaged(text)
+        if self.read_only:
+            kind = UnfinishedWrite if name == "SQLITE_READONLY_ROLLBACK" else OSError
+            return kind(f"checkpoint {self.path} cannot be read: {text}")
+        saved = f"{plural(self.total, 'finished row')} {'is' if self.total == 1 else 'are'} saved"
         return OSError(
-            f"checkpoint {self.path} cannot be written: {text}. {self.total} finished rows are saved; "
+            f"checkpoint {self.path} cannot be written: {text}. {saved if self.total else 'No row is lost'}; "
             "solve the problem and repeat the call to continue"
         )
+
+
+def _read_only_uri(path: str) -> str:
+    absolute = Path(path).absolute().as_posix().removeprefix("/")
+    return f"file:///{quote(os.fsencode(absolute), safe='/:')}?mode=ro"
 
 
 def look(path):

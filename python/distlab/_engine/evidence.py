@@ -1,86 +1,90 @@
-"""Check whether rows of another build can be combined with those of this build, by repeating a few of them.
+"""Check whether stored rows can be combined with new ones, by running a few of them again.
 
-A hash cannot tell whether a change in the code of a model changes its results. Therefore up to ROWS_MAX rows
-of a checkpoint, at points spread over the sweep, are repeated. They must be the same bit for bit: metrics,
-histograms, counters, fingerprint, kept outputs, and errors of failed rows.
+No hash can tell whether a change of the core, or of a file that a policy reads, changes the results. The rows
+must be the same bit for bit: metrics, histograms, counters, fingerprint, kept outputs, and the kind of error.
 """
 
 from __future__ import annotations
 
+import dataclasses
+from collections.abc import Sequence
+from typing import NamedTuple
+
 import numpy as np
 
 from distlab import _core
+from distlab._engine.executor import run_round
+from distlab._engine.progress import Progress
 from distlab._inputs.dotted import DRAWS
-from distlab._inputs.model import Model
 from distlab._outputs import bits
-from distlab._outputs import block as _block
+from distlab._outputs.block import Block, resample_at_given_times, run_block
 from distlab._outputs.job import Job
-from distlab._outputs.layout import Origin
+from distlab._outputs.layout import Origin, packed
 
-ROWS_MAX, SHARE = 8, 10
-
-
-def chosen(blocks: list[_block.Block]) -> list[tuple[int, int, _block.Block]]:
-    """(point, rep, block) of the rows to compare: one in SHARE, at most ROWS_MAX, each at another point."""
-    rows = sum(block.metrics.size for block in blocks)
-    first: dict[int, tuple[int, int, _block.Block]] = {}
-    for block in blocks:
-        for point in range(block.where[0], block.where[1]):
-            first.setdefault(point, (point, block.where[2], block))
-    spread = np.linspace(0, len(first) - 1, min(ROWS_MAX, 1 + rows // SHARE, len(first)))
-    every = [first[point] for point in sorted(first)]
-    return [every[int(k)] for k in spread]
+ROWS_MAX = 8
+SHARE = 10  # one row in this many is repeated, up to ROWS_MAX
 
 
-def difference(job: Job, crn: bool, blocks: list[_block.Block], origin: Origin) -> str | None:
-    """Repeat a few rows; return the first difference as text, or None."""
-    picked = chosen(blocks)
-    again = _run(job, crn, [(point, rep) for point, rep, _ in picked])
-    for k, (point, rep, block) in enumerate(picked):
-        then = _all_bits(job.model, block, point - block.where[0], rep - block.where[2], origin)
-        now = _all_bits(job.model, again, k, 0, origin)
-        odd = bits.differing(then, now)
-        if odd:
-            return f"{bits.sentence(odd[0], then, now)} (point {point}, rep {rep})"
-    return None
+class Sample(NamedTuple):
+    """A stored row: its place in the sweep, and its values by name."""
+
+    point: int
+    rep: int
+    values: dict[str, bytes]
 
 
-def _run(job: Job, crn: bool, places: list[tuple[int, int]]) -> _block.Block:
-    """Run these rows as the sweep would, as the points of one block."""
-    keys = [[int(_core.row_keys(job.seed, 1, 1, crn, *place).flat[0])] for place in places]
-    few = Job(
-        job.model,
-        job.rows[[point for point, _ in places]],
-        job.pool,
-        np.array(keys, np.uint64),
-        job.keep,
-        job.budget,
-        threads=job.threads,
-        keep_max=job.keep_max,
-        mask=True,
-        token=job.token,
-    )
-    block = _block.run_block(few, (0, len(places), 0, 1))
-    for name, grid in job.keep.items():
-        if isinstance(grid, np.ndarray):
-            _block.resample(job.model, block, name, grid)
-    return block
+def count_samples(rows: int) -> int:
+    """Return how many of so many reused rows can be repeated at a small cost."""
+    return min(ROWS_MAX, rows // SHARE)
 
 
-def _all_bits(model: Model, block: _block.Block, p: int, r: int, origin: Origin) -> dict[str, bytes]:
-    """All values of a row of a block, by name."""
-    place = (block.where[0] + p, block.where[2] + r)
-    failed = next((code for *where, code, _ in block.failures if tuple(where) == place), "")
-    if failed:
-        return {"failure": failed.encode()}
-    mark = int(block.fingerprints[p, r])
-    out = bits.row_bits(model, block.metrics[p, r], block.buckets, mark, origin.metrics) | {"failure": b""}
-    out |= {name: values[p, r].tobytes() for name, values in block.counts.items() if name != DRAWS}
-    k = p * block.metrics.shape[1] + r
-    for name, (rows, offsets) in block.outputs.items():
-        mine = rows[int(offsets[k]) : int(offsets[k + 1])]
-        known = [column for column in rows.dtype.names if column not in origin.columns.get(name, ())]
-        out |= {f"values of {name}.{column}": mine[column].tobytes() for column in known}
+def spread_evenly(rows: int, count: int) -> list[int]:
+    """Return the indices of `count` rows, or of all if there are fewer. The last row is always among them."""
+    return sorted(int(index) for index in np.linspace(rows - 1, 0, min(count, rows)).round())
+
+
+def read_sample(job: Job, block: Block, origin: Origin | None = None, row: int = 0) -> Sample:
+    """Return a row of a block, without the values that its origin has not recorded."""
+    resample_at_given_times(job.model, block, job.keep)
+    point, rep = (int(numbers[row]) for numbers in block.list_places())
+    failure = next((code for *place, code, _ in block.failures if place == [point, rep]), "")
+    values = {"the outcome": f"the error {failure}".encode()}
+    if failure:
+        return Sample(point, rep, values)
+    index = divmod(row, block.metrics.shape[1])
+    unrecorded = origin.metrics if origin else ()
+    fingerprint = int(block.fingerprints[index])
+    values |= bits.row_bits(job.model, block.metrics[index], block.buckets, fingerprint, unrecorded)
+    values |= {name: counts[index].tobytes() for name, counts in block.counts.items() if name != DRAWS}
+    for name, (table, offsets) in block.outputs.items():
+        lines = table[int(offsets[row]) : int(offsets[row + 1])]
+        for column in lines.dtype.names:
+            if not origin or column not in origin.columns.get(name, ()):
+                # Where the cells of a histogram lie depends on the other rows of the block.
+                values[f"values of {name}.{column}"] = packed(lines[column], without=["at"]).tobytes()
     for name, columns in block.series.items():
-        out |= {f"values of {name}.{column}": values[p, r].tobytes() for column, values in columns.items()}
-    return out
+        for column, series in columns.items():
+            if not origin or column not in origin.columns.get(name, ()):
+                values[f"values of {name}.{column}"] = series[index].tobytes()
+    return Sample(point, rep, values)
+
+
+def find_differences(job: Job, crn: bool, samples: Sequence[Sample]) -> list[str | None]:
+    """Run these rows again, and return for each its first difference as text, or None."""
+    if not samples:
+        return []
+    keys = [np.ravel(_core.row_keys(job.seed, 1, 1, crn, sample.point, sample.rep)) for sample in samples]
+    rows = job.rows[[sample.point for sample in samples]]
+    trial = dataclasses.replace(job, rows=rows, keys=np.array(keys, np.uint64), mask=True)
+    if job.model.written or job.policies:  # the user's code must see the hash seed and the files of a worker
+        blocks = run_round(trial, 0, 1, Progress(False))
+    else:
+        blocks = [run_block(trial, (0, len(samples), 0, 1))]
+    differences: list[str | None] = [None] * len(samples)
+    for block in blocks:
+        for row in range(block.metrics.size):
+            number, _, values = read_sample(job, block, row=row)
+            point, rep, stored = samples[number]
+            if names := bits.differing(stored, values):
+                differences[number] = f"{bits.sentence(names[0], stored, values)} at point {point}, rep {rep}"
+    return differences

@@ -49,7 +49,7 @@ def run_task(task):
 
     The further key "warnings" has the records of its warnings, which only the driver raises.
     """
-    with notices.recording(), notices.recording() as warnings:  # an inner call raises none
+    with notices.recording(silent=True) as warnings:
         return _run_with_policies(task) | {"warnings": [tuple(notice) for notice in dict.fromkeys(warnings)]}
 
 
@@ -104,9 +104,7 @@ def _run_rows(task, policies):
 
             told += sending.packed_error(error.__cause__)
         return {"error": told}
-    for name, grid in job.keep.items():
-        if isinstance(grid, np.ndarray):
-            _block.resample(model, block, name, grid)
+    _block.resample_at_given_times(model, block, job.keep)
     block.where = task["where"]
     block.failures = [(p0 + p, r0 + r, code, text) for p, r, code, text in block.failures]
     block.account = block.account.moved(p0, r0)
@@ -287,16 +285,18 @@ def row_weights(job):
 
 class Crew:
     """One round of a sweep on an executor: submits tasks, collects blocks, and stops all workers if
-    necessary."""
+    necessary.
 
-    def __init__(self, job, cutter, tick, before, store=None):
-        self.store = store
+    The cutter sees only the `points` that lack rows, so that a task can have several that are not neighbours.
+    """
+
+    def __init__(self, job, cutter, points, tick, before, store):
+        self.points, self.store = points, store
         self.job, self.cutter, self.tick, self.before = job, cutter, tick, before
         self.blocks, self.unsaved, self.flying = [], [], {}
         self.arrived = queue.SimpleQueue()
         self.fatal = None  # (first row, where, (type, text, row, *cause)) of the lowest row known to fail
         self.rows_done = self.kept = 0
-        self.warned = set()
 
     def run(self):
         """Run all rectangles of the cutter and return their blocks."""
@@ -336,13 +336,15 @@ class Crew:
 
     def _task(self, where):
         job, (p0, p1, r0, r1) = self.job, where
+        points = self.points[p0:p1]
+        first_point = int(points[0])
         return {
             "format": FORMAT,
             "version": _core.VERSION,
-            "where": where,
+            "where": (first_point, first_point + len(points), r0, r1),
             "model": job.model if job.model.written else job.model.name,
-            "rows": job.rows[p0:p1],
-            "keys": np.ascontiguousarray(job.keys[p0:p1, r0:r1]),
+            "rows": job.rows.take(points),
+            "keys": np.ascontiguousarray(job.keys[points, r0:r1]),
             "pool": job.pool,
             "policies": self.parcel,
             "keep": job.keep,
@@ -380,14 +382,14 @@ class Crew:
         else:
             result = future.result()
         for notice in map(notices.Notice._make, result.get("warnings", ())):
-            if notice not in self.warned:
-                self.warned.add(notice)
+            if notice not in self.job.warned:
+                self.job.warned.add(notice)
                 warn(notice)
         if "block" in result:
             block = _block.from_plain(result["block"])
-            self.unsaved.append(block)
             self.cutter.learn(where, result["seconds"])
-            self._count(block)
+            self._count(block)  # if this raises, `_leave` saves the block
+            self.unsaved.append((block, self.points[where[0] : where[1]]))
         elif "error" in result:
             self._wrong(where, result["error"])
         elif self._matters(where) and self.stop.row is None:
@@ -397,13 +399,17 @@ class Crew:
 
     def _count(self, block):
         self.rows_done += block.metrics.size
+        self.charge_outputs(block)
+        if self.tick is not None:
+            self.tick(self.before + self.rows_done, None)
+
+    def charge_outputs(self, block):
+        """Count the kept tables of a block against their limit."""
         self.kept += sum(rows.nbytes for rows, _ in block.outputs.values())
         if self.kept > self.job.keep_max:
             raise _core.BudgetError(
                 f"{self.job.model.name}: the output rows kept take more than {self.job.keep_max} bytes"
             )
-        if self.tick is not None:
-            self.tick(self.before + self.rows_done, None)
 
     def _wrong(self, where, error):
         """Handle a failed row: stop later tasks, but finish earlier ones, which may contain an earlier
@@ -424,7 +430,10 @@ class Crew:
         _, where, (kind, text, row, *cause) = self.fatal
         kinds = KINDS | (self.job.model.runner.errors if self.job.model.written else {})
         error = kinds.get(kind, RuntimeError)(text)
-        error.row = row
+        p0, _, r0, r1 = where
+        offset, error.row = divmod(row, r1 - r0)
+        point = int(self.points[p0 + offset])
+        where = (point, point + 1, r0, r1)
         if cause:
             from distlab._policies import sending
 
@@ -434,8 +443,13 @@ class Crew:
     def _save(self):
         if self.store is not None and self.unsaved:
             self.store.add(self.unsaved)
-        self.blocks += self.unsaved
-        self.unsaved = []
+        saved, self.unsaved = self.unsaved, []
+        for block, points in saved:
+            if points[-1] - points[0] >= len(points):
+                numbers, reps = block.list_places()
+                targets = (points[numbers - points[0]], reps)
+                block = _block.take_rows(self.job.model, block, (numbers, reps), targets)
+            self.blocks.append(block)
 
     def _leave(self):
         """Stop all workers, wait briefly for those on this machine, and save finished tasks."""
@@ -446,26 +460,32 @@ class Crew:
         while time.monotonic() < end and not all(future.done() for future in self.flying):
             time.sleep(0.005)
         self.stop.open_tasks -= sum(future.done() for future in self.flying)
-        for future in self.flying:
+        for future, (p0, p1, _, _) in self.flying.items():
             if future.done() and not future.cancelled() and future.exception() is None:
                 result = future.result()
                 if "block" in result:
-                    self.unsaved.append(_block.from_plain(result["block"]))
+                    self.unsaved.append((_block.from_plain(result["block"]), self.points[p0:p1]))
         with contextlib.suppress(OSError, ValueError):  # the first error is the one to tell
             self._save()
 
 
-def run_round(job, r0, r1, bar, store=None):
-    """Blocks of repetitions r0..r1 of every point, from the checkpoint or else from the executor."""
-    points = len(job.rows)
-    blocks = store.blocks(r0, r1) if store is not None else []
-    done = np.zeros((points, r1 - r0), bool)
-    for block in blocks:
-        p0, p1, b0, b1 = block.where
-        done[p0:p1, b0 - r0 : b1 - r0] = True
+def run_round(job, r0, r1, bar, reused=(), store=None):
+    """Blocks of repetitions r0..r1 of every point: the reused ones, and the others from the executor.
+
+    store is the checkpoint that receives the new ones.
+    """
+    done = np.zeros((len(job.rows), r1), bool)
+    for block in reused:
+        done[block.index] = True
+    done = done[:, r0:]
     tick, before = bar.block(), int(done.sum())
     bar.find(before)
-    cutter = Cutter(done, row_weights(job), r0, count_workers(job.executor) or LANES_UNKNOWN)
-    blocks = blocks + Crew(job, cutter, tick, before, store).run()
+    points = np.flatnonzero(~done.all(axis=1))
+    weights = row_weights(job)[points] if points.size else np.ones(0)
+    cutter = Cutter(done[points], weights, r0, count_workers(job.executor) or LANES_UNKNOWN)
+    crew = Crew(job, cutter, points, tick, before, store)
+    for block in reused:
+        crew.charge_outputs(block)
+    blocks = [*reused, *crew.run()]
     bar.block_done(done.size)
     return blocks

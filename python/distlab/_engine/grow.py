@@ -2,17 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import dataclasses
+import os
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import notices
-from distlab._base.checks import GIB, short, unknown
+from distlab._base.aliases import Array
+from distlab._base.checks import GIB, short, unknown, warn
 from distlab._engine import sweep as _sweep
 from distlab._engine.progress import Progress
-from distlab._inputs import design, params
+from distlab._engine.saved_rows import SavedRows
+from distlab._inputs import design, dotted, params
+from distlab._inputs.model import Model
 from distlab._outputs import block
+from distlab._outputs.data import ResultData
 from distlab._outputs.join import join
 from distlab._outputs.results import Sweep
 
@@ -29,6 +35,7 @@ def grow(
     token: Token | None = None,
     executor: object = None,
     budget: Mapping[str, object] | None = None,
+    checkpoint: str | os.PathLike[str] | None = None,
     **axes: Any,
 ) -> Sweep:
     """Run a sweep at further values of its axes, and join the new points with the old ones.
@@ -39,6 +46,8 @@ def grow(
         The sweep, for example from ``dl.load``. Its seed, repetitions and kept outputs are used again.
     threads, progress, token, executor, budget
         As in ``dl.sweep``.
+    checkpoint : path, optional
+        A file that keeps the new rows, as in ``dl.sweep``. The rows of ``saved`` are not copied into it.
     **axes
         Further values for dimensions of the sweep.
 
@@ -67,10 +76,8 @@ def grow(
 
         check_unchanged("grow", saved)
     sampling = _sweep.Sampling(saved.reps, saved.reps, {}, saved.seed, True, saved.confidence)
-    for name, values in axes.items():
-        if name not in saved.dims:
-            raise unknown("grow: dimension", name, saved.dims)
-        plan = _plan(saved, name, values)
+    with notices.recording():
+        plan = _plan_whole_grid(saved, axes)
         job = _sweep.make_job(
             plan,
             saved.seed,
@@ -78,14 +85,46 @@ def grow(
             budget=budget,
             threads=threads or None,
             errors="mask" if saved.data.failures else "raise",
-            keep_max=GIB,
+            keep_max=GIB + sum(table.nbytes for table in saved.tables.values()),
             token=token,
             executor=executor,
         )
-        with notices.recording():
-            new = _sweep.run_plan(plan, job, sampling, Progress(progress))
-        saved = join(saved, new)
-    return saved
+        grown = dotted.parameters(plan.model, [name for name, dim in plan.varied.items() if dim in axes])
+        rows = SavedRows(saved, job, grown)
+        result = _sweep.run_plan(plan, job, sampling, Progress(progress), checkpoint, saved=rows)
+    result.picked = dict(saved.picked)
+    return result
+
+
+def _plan_whole_grid(saved: Sweep, axes: Mapping[str, object]) -> design.Plan:
+    """The old and the new points, in the order of ``dl.join``."""
+    grid = _drop_runs(saved, saved.model, saved.data.rows, saved.data.pool)
+    for name, values in axes.items():
+        if name not in saved.dims:
+            raise unknown("grow: dimension", name, saved.dims)
+        new = _plan(grid, name, values)
+        part = _drop_runs(saved, new.model, new.rows.reshape(-1), new.pool)
+        grid = join(grid, part._like(coords=new.coords, aux=new.aux))
+    warn(*grid.warnings)  # about values that the sweep has already
+    dims = [_same(grid, name) for name in grid.dims]
+    plan = design.Plan(grid.model, dims, grid.data.rows.reshape(grid.shape), [*grid.data.pool], grid.mutant)
+    plan.about, plan.varied, plan.aux = grid.about, grid.varied, grid.aux
+
+    # A setting can be without effect in the whole grid only if it is new, or had none at the old points.
+    doubted = [name for notice in saved.warnings if notice.code == "unused" for name in notice.names]
+    given = [name for name in doubted if name in grid.model.fields or name in grid.varied]
+    given += [name for name, dim in grid.varied.items() if dim in axes]
+    plan.given = tuple(dict.fromkeys(given))
+    return plan
+
+
+def _drop_runs(saved: Sweep, model: Model, rows: Array, pool: Sequence[Array]) -> Sweep:
+    """A sweep like the saved one with these points, before its first repetition."""
+    data = ResultData.without_runs(model, rows, pool, saved.seed, saved.mutant)
+    empty: Sweep = saved._like(
+        **{field.name: getattr(data, field.name) for field in dataclasses.fields(data)}
+    )
+    return empty
 
 
 def _keep(saved: Sweep) -> dict[str, Any]:

@@ -3,22 +3,41 @@
 from __future__ import annotations
 
 import os
+import shutil
+import tempfile
 
+import numpy as np
+
+from distlab import _core
+from distlab._base.checks import integer, plural
 from distlab._base.files import check_file, check_path
-from distlab._engine import checkpoint
-from distlab._engine.checkpoint_file import MAGIC
+from distlab._base.notices import Notice
+from distlab._engine import format1, migration
+from distlab._engine.calls import Call
+from distlab._engine.checkpoint_file import FORMAT, MAGIC, UnfinishedWrite
+from distlab._engine.row_store import RowStore
+from distlab._engine.stock import Stock
+from distlab._outputs import account, unsettled
+from distlab._outputs.block import Block
+from distlab._outputs.gather import gathered
+from distlab._outputs.layout import Origin
 from distlab._outputs.read import read
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
 
+UNFINISHED = "UNFINISHED"  # the code among the failures for a row that a checkpoint does not have yet
 
-def load(path: str | os.PathLike[str]) -> Run | Sweep:
+
+def load(path: str | os.PathLike[str], *, call: int | None = None) -> Run | Sweep:
     """Read a result that ``Sweep.save`` or ``Run.save`` wrote, or the checkpoint of a sweep.
 
     Parameters
     ----------
     path : str or Path
-        Name of the file.
+        Name of the file. It is never changed.
+    call : int, optional
+        Which of the sweeps that have used a checkpoint to read, counted from 1; by default the latest. This
+        is how to read outdated rows, whose warning gives the number.
 
     Returns
     -------
@@ -37,6 +56,93 @@ def load(path: str | os.PathLike[str]) -> Run | Sweep:
     check_file(path)
     with open(path, "rb") as file:
         if file.read(len(MAGIC)) != MAGIC:
+            if call is not None:
+                raise ValueError(f"call applies only to a checkpoint, and {path} is not one")
             file.seek(0)
             return read(file, path)
-    return checkpoint.load(path)
+    try:
+        with RowStore(path, read_only=True) as store:
+            return _read_checkpoint(store, call)
+    except UnfinishedWrite:
+        with tempfile.TemporaryDirectory() as folder:
+            copy = os.path.join(folder, "checkpoint")
+            for ending in ("-journal", ""):
+                shutil.copyfile(os.path.realpath(path) + ending, copy + ending)
+            with RowStore(copy) as store:
+                store.path = path  # for messages
+                return _read_checkpoint(store, call)
+
+
+def _read_checkpoint(store: RowStore, number: int | None) -> Sweep:
+    """Return the sweep of a call, by default of the latest."""
+    where = f"checkpoint {store.path}"
+    with store.in_words():
+        store.db.execute("BEGIN")
+        store.examine()
+        if store.form == format1.FORMAT:
+            raise ValueError(
+                f"{where} has format 1, which does not contain the parameters; repeat the call of dl.sweep "
+                f"that made it to convert it to format {FORMAT}"
+            )
+        if not store.has_rows():
+            raise ValueError(f"{where} has no finished rows yet")
+        latest = store.count_calls() if store.form == FORMAT else 1
+        number = latest if number is None else integer("call", number, 1, latest)
+        if store.form == FORMAT:
+            return _read_call(store, number)
+        entries = store.entries()
+        call = migration.read_call(store, entries)
+        plan = store.unpack_plan(entries["plan"])
+        reader = store.make_reader(Origin(plan.model, call.version, where))
+        blocks = [reader.read(*task) for task in migration.read_tasks(store)]
+    return _assemble_sweep(plan, call, blocks, reader.origin)
+
+
+def _read_call(store: RowStore, number: int) -> Sweep:
+    """Return the rows that a call has stored or reused, whatever has happened to their code since."""
+    call = store.read_call(number)
+    packed, identities = store.read_packed_plan(call)
+    plan = store.unpack_plan(packed)
+    stock = Stock(store, call, identities)
+    reused = set(call.generations)
+    offers = [offer for offer in stock.offers if offer.batch.call == number]
+    offers += [offer for offer in stock.offers if offer.batch.call < number and offer.generation in reused]
+    picks = stock.pick_rows(offers, 0, stock.make_mask(0, call.reps))
+    if not picks:
+        raise ValueError(
+            f"checkpoint {store.path} has no finished rows yet of call {number}; "
+            f"dl.load({store.path!r}, call={store.find_last_writer()}) reads the last rows that were stored"
+        )
+    origin = Origin(plan.model, call.version, f"checkpoint {store.path}")
+    result = _assemble_sweep(plan, call, list(stock.read_blocks(picks, origin)), origin)
+    if reason := store.read_entry(f"outdated {number}"):
+        sentence = f"a later call found rows of this sweep outdated, because {reason}"
+        result.data.warnings += (Notice("outdated", sentence, ("checkpoint",)),)
+    return result
+
+
+def _assemble_sweep(plan: Sweep, call: Call, blocks: list[Block], origin: Origin) -> Sweep:
+    """Return the sweep up to its last finished repetition. Rows that are missing are marked as failed."""
+    reps = 1 + max(int(block.list_places()[1].max()) for block in blocks)
+    keys = np.asarray(_core.row_keys(plan.seed, plan.points, reps, plan.crn)).reshape(plan.points, reps)
+    is_finished = np.zeros(keys.shape, bool)
+    for block in blocks:
+        is_finished[block.index] = True
+    origin.after(plan.origin)
+    if is_finished.sum() < plan.points * call.reps:
+        rows = plural(plan.points * call.reps, "row")
+        origin.notes.append(f"Unfinished checkpoint: it has {is_finished.sum()} of {rows} so far.")
+    result = gathered(plan, blocks, keys, call.restore_keep(), origin, spend=True)
+    data = result.data
+    missing = [(*place, UNFINISHED, "not finished yet") for place in np.argwhere(~is_finished).tolist()]
+    data.failures = sorted([*data.failures, *missing])
+    data.warnings += tuple(
+        Notice(code, sentence, tuple(names), tuple(table_rows), source, tuple(points))
+        for code, sentence, names, table_rows, source, points, *_ in call.warnings
+    )
+    if not call.is_finished:  # what has taken no part so far may still do so
+        reported = account.notices(data.account, plan.model.name, keys.shape)
+        data.warnings += tuple(notice for notice in reported if not account.says_never(notice))
+        data.warnings += tuple(unsettled.make_notices(data))
+    result._cache["provenance"] = plan.provenance | {"reps": reps} | result._made_by
+    return result

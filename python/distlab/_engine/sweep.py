@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
@@ -40,6 +41,7 @@ from distlab._outputs.results import Sweep
 if TYPE_CHECKING:
     from distlab._diagnostics.unused import Fixed
     from distlab._engine.checkpoint import Checkpoint
+    from distlab._engine.saved_rows import SavedRows
     from distlab._inputs.model import Model
 
 REPS, REPS_MOST = 20, 1000
@@ -114,8 +116,9 @@ def sweep(
         By default the C core runs them on its own threads. An executor gets tasks of about half a second.
         A policy written in Python needs "processes" or Dask to use more than one CPU core.
     checkpoint : path, optional
-        SQLite file for finished rows. The same call continues an interrupted sweep, also with more ``reps``.
-        The file of a different sweep is refused.
+        SQLite file that keeps finished rows. A call runs only the rows that it lacks, whether the sweep was
+        interrupted or now has other points, more ``reps`` or a larger budget. The result is that of a fresh
+        sweep, and its ``reused`` counts the rows from the file. Rows of edited code are run again.
     **params
         Parameters as in ``dl.run``. A list, tuple, range or array is an axis; a dict is an axis with labels.
 
@@ -226,8 +229,9 @@ def run_plan(
     bar: Progress,
     checkpoint: object = None,
     fixed: Fixed | None = None,
+    saved: SavedRows | None = None,
 ) -> Sweep:
-    """Run a sweep with its checkpoint and its executor open. Call it within `notices.recording`."""
+    """Run the rows that neither the checkpoint nor a saved sweep has. Call it within `notices.recording`."""
     empty = _make_empty_sweep(plan, job, sampling)
     if job.model.written:
         job.model.runner.check(job, plan.dims)
@@ -243,14 +247,20 @@ def run_plan(
             from distlab._engine.checkpoint import Checkpoint
 
             store = stack.enter_context(Checkpoint(checkpoint, job, empty))
-        if checkpoint is None and job.executor in (None, "threads"):
+        if store is None and saved is None and job.executor in (None, "threads"):
             job.executor = None
         else:
             job.executor = stack.enter_context(_start_workers(job))
+        rounds = _Rounds(job, empty, sampling, bar, store, saved)
         with bar:
-            blocks = _run_rounds(job, empty, sampling, bar, store)
-        result = gathered(empty, blocks, job.keys, job.keep, store.origin if store else None, spend=True)
-        diagnosis.finish(result)
+            rounds.run()
+        result = rounds.gather(is_final=True)
+        if saved is None:
+            diagnosis.finish(result)
+        else:
+            saved.finish(result, diagnosis)
+        if store is not None:
+            store.finish(result)
         return result
 
 
@@ -279,42 +289,63 @@ def _find_policies(job: Job, bar: Progress) -> None:
         job.threads = 1
 
 
-def _run_rounds(
-    job: Job, empty: Sweep, sampling: Sampling, bar: Progress, store: Checkpoint | None
-) -> list[_block.Block]:
-    """Run the first repetitions, then more until the precision is reached."""
-    blocks = _add_repetitions(job, sampling, sampling.reps, bar, store)
-    while sampling.precision:
-        result = gathered(empty, blocks, job.keys, {}, store.origin if store else None)
-        imprecise = _find_imprecise_points(result, sampling.precision)
-        if not imprecise:
-            break
-        reps = min(2 * result.reps, sampling.reps_max)
-        obstacle = _check_memory(job, reps) if reps > result.reps else "increase reps_max"
-        if obstacle:
-            repetitions = plural(result.reps, "repetition")
-            sentence = f"the intervals do not reach the precision with {repetitions}; {obstacle}"
-            points = imprecise if result.points > 1 else ()
-            warn(notices.Notice("precision", sentence, tuple(sampling.precision), (), job.model.name, points))
-            break
-        del result  # as large as the blocks
-        blocks += _add_repetitions(job, sampling, reps, bar, store)
-    return blocks
+@dataclass
+class _Rounds:
+    """The rows of a sweep so far. Each round adds repetitions at all points."""
 
+    job: Job
+    empty: Sweep
+    sampling: Sampling
+    bar: Progress
+    store: Checkpoint | None
+    saved: SavedRows | None
+    blocks: list[_block.Block] = field(default_factory=list)
+    reused: int = 0
 
-def _add_repetitions(
-    job: Job, sampling: Sampling, reps: int, bar: Progress, store: Checkpoint | None
-) -> list[_block.Block]:
-    """Extend the job to this many repetitions, and return the blocks of the new ones."""
-    points, done = job.keys.shape
-    keys = _derive_keys(sampling, points, done, reps)
-    job.keys = np.concatenate([job.keys, keys], axis=1) if done else keys
-    bar.more(keys.size)
-    if job.executor is None:
-        return run_blocks(job, done, reps, bar)
-    from distlab._engine.executor import run_round
+    def run(self) -> None:
+        """Run the first repetitions, then more until the precision is reached."""
+        precision = self.sampling.precision
+        self._add_repetitions(self.sampling.reps)
+        while precision and (imprecise := _find_imprecise_points(self.gather(is_final=False), precision)):
+            points, done = self.job.keys.shape
+            reps = min(2 * done, self.sampling.reps_max)
+            obstacle = _check_memory(self.job, reps) if reps > done else "increase reps_max"
+            if obstacle:
+                repetitions = plural(done, "repetition")
+                sentence = f"the intervals do not reach the precision with {repetitions}; {obstacle}"
+                notice = notices.Notice("precision", sentence, tuple(precision), source=self.job.model.name)
+                warn(notice._replace(points=imprecise if points > 1 else ()))
+                return
+            self._add_repetitions(reps)
 
-    return run_round(job, done, reps, bar, store)
+    def _add_repetitions(self, reps: int) -> None:
+        """Extend the sweep to this many repetitions."""
+        job = self.job
+        points, done = job.keys.shape
+        keys = _derive_keys(self.sampling, points, done, reps)
+        job.keys = np.concatenate([job.keys, keys], axis=1) if done else keys
+        self.bar.more(keys.size)
+        if job.executor is None:
+            self.blocks += run_blocks(job, done, reps, self.bar)
+            return
+        from distlab._engine.executor import run_round
+
+        reused = self.store.take(done, reps) if self.store else []
+        if self.saved:
+            reused = self.saved.add_to(reused)
+        self.reused += sum(block.metrics.size for block in reused)
+        self.blocks += run_round(job, done, reps, self.bar, reused, self.store)
+
+    def gather(self, is_final: bool) -> Sweep:
+        """Return the Sweep so far. Only the final one has the kept outputs, and it uses up the blocks."""
+        origin = self.saved.origin if self.saved else None
+        if self.store:
+            origin = self.store.origin.after(origin)
+        keep = self.job.keep if is_final else {}
+        result = gathered(self.empty, self.blocks, self.job.keys, keep, origin, spend=is_final)
+        if self.reused:
+            result.reused = self.reused
+        return result
 
 
 def _derive_keys(sampling: Sampling, points: int, r0: int, r1: int) -> Array:
@@ -343,9 +374,9 @@ def _find_imprecise_points(result: Sweep, precision: Mapping[str, float]) -> tup
 def run_blocks(job: Job, r0: int, r1: int, bar: Progress) -> list[_block.Block]:
     """Run repetitions r0..r1 of every point, in several blocks only if series are kept at given times."""
     points = len(job.rows)
-    fixed = {name: grid for name, grid in job.keep.items() if isinstance(grid, np.ndarray)}
+    has_given_times = any(isinstance(times, np.ndarray) for times in job.keep.values())
     blocks = []
-    for where in _rectangles(job, points, r0, r1, cut=bool(fixed)):
+    for where in _rectangles(job, points, r0, r1, cut=has_given_times):
         try:
             block = _block.run_block(job, where, bar.block())
         except (ValueError, TypeError, KeyError, MemoryError, RuntimeError) as error:
@@ -353,8 +384,7 @@ def run_blocks(job: Job, r0: int, r1: int, bar: Progress) -> list[_block.Block]:
                 raise
             raise named(job, where, error) from error.__cause__
         bar.block_done(block.metrics.size)
-        for name, grid in fixed.items():
-            _block.resample(job.model, block, name, grid)
+        _block.resample_at_given_times(job.model, block, job.keep)
         blocks.append(block)
     return blocks
 

@@ -21,6 +21,7 @@ from distlab._inputs import params
 from distlab._nodes import mistakes
 from distlab._nodes.errors import NodeError
 from distlab._nodes.maelstrom import ProgramError
+from distlab._nodes.program import Program
 from distlab._nodes.run import run_key
 from distlab._outputs import account
 from distlab._outputs import block as _block
@@ -88,6 +89,13 @@ class Runner:
     def code(self) -> tuple[Cluster, dict[str, dict[str, Any]]]:
         """(cluster, values)."""
         return self._code or _unpacked(*self._packed)
+
+    @property
+    def has_programs(self) -> bool:
+        """Whether an external program is a node at any point."""
+        cluster, values = self.code
+        lists = [nodes for nodes in values.get("nodes", {}).values() if isinstance(nodes, (list, tuple))]
+        return any(isinstance(node, Program) for nodes in lists or [cluster.nodes] for node in nodes)
 
     def joined(self, other: Runner) -> Runner:
         """The runner for the points of both."""

@@ -19,6 +19,7 @@ from distlab._base.notices import Code, Notice
 
 ROW = 0xFFFFFFFF  # the bits of an item that are the row of a table
 SETTLING = "settling"  # the subject of a model that has tested the settling of its inner runs
+_IN_SOME_RUNS = "in some runs, which therefore lack this fault"
 _MEASURES = ("early", "late", "deviation", "allowance", "shortfall")
 TREND = np.dtype([("point", "u8"), ("name", "u4"), *((name, "f4") for name in _MEASURES)])  # a dlab_trend
 ACCOUNT_ROW = np.dtype([(name, "u4") for name in ("point", "rep", "outline", "details")])
@@ -144,7 +145,7 @@ class Account(NamedTuple):
         """Keep only the rows at `sources`, and place them at `targets`. A row may be taken several times."""
         if not self.rows.size:
             return self
-        taken, places = _match_places((self.rows["point"], self.rows["rep"]), sources, targets)
+        taken, places = match_places((self.rows["point"], self.rows["rep"]), sources, targets)
         rows = self.rows[taken]
         rows["point"], rows["rep"] = places
         outlines, rows["outline"] = np.unique(rows["outline"], return_inverse=True)
@@ -186,7 +187,7 @@ def _pack_pairs(high: Array, low: Array) -> Array:
     return np.ravel(np.asarray(high).astype(np.int64) << 32 | np.asarray(low).astype(np.int64))
 
 
-def _match_places(held: Places, sources: Places, targets: Places) -> tuple[Array, Places]:
+def match_places(held: Places, sources: Places, targets: Places) -> tuple[Array, Places]:
     """The indices of all records that are held at the sources, and the target of each."""
     numbers = _pack_pairs(*held)
     wanted = _pack_pairs(*sources)
@@ -312,7 +313,7 @@ def _make_notice(finding: _Finding, points: Sequence[int], source: str, shape: S
         if finding.times > 1:
             asides.append(f"{finding.times} times{' in one run' if shape[0] * shape[1] > 1 else ''}")
     elif kind == "missed":
-        asides.append("in some runs, which therefore lack this fault")
+        asides.append(_IN_SOME_RUNS)
     else:
         if shape[0] > 1 and not points:
             asides.append("in the first run, and it takes part in no other")
@@ -320,6 +321,11 @@ def _make_notice(finding: _Finding, points: Sequence[int], source: str, shape: S
             asides.append(f"{len(finding.ranks) - 1} more took no part either")
     sentence = f"{finding.text} ({'; '.join(asides)})" if asides else finding.text
     return Notice(code, sentence, (name,), rows, source, tuple(points))
+
+
+def says_never(notice: Notice) -> bool:
+    """Whether a notice says that its subject has taken part in no run at all."""
+    return notice.code == "unreached" and bool(notice.names) and _IN_SOME_RUNS not in notice.sentence
 
 
 class Trends(NamedTuple):
@@ -368,7 +374,7 @@ class Trends(NamedTuple):
         if not self.reps.size:
             return self
         records = self.words.view(TREND)
-        taken, (points, reps) = _match_places((records["point"], self.reps), sources, targets)
+        taken, (points, reps) = match_places((records["point"], self.reps), sources, targets)
         records = records[taken]
         records["point"] = points
         return Trends(records.view(np.uint64), reps.astype(np.uint32), self.names)

@@ -2,7 +2,7 @@
 
 A block is a rectangle of a sweep: points p0..p1 by repetitions r0..r1. The key of a row depends only on its
 position, so the division into blocks does not change the rows. Only the cells of histograms are renumbered
-when blocks are joined.
+when blocks are joined. Rows that `take_rows` has moved are a block too, although they form no rectangle.
 """
 
 from collections.abc import Callable, Sequence
@@ -40,6 +40,17 @@ class Block:
         self.scene = None  # of one run that was recorded
         self.account = account.Account()
         self.trends = account.Trends()
+        self.places = None  # if `where` is None: the point and the repetition of each row, as two columns
+
+    @property
+    def index(self) -> Any:
+        """The index of these rows in an array of the whole sweep, whose shape begins with (points, reps)."""
+        return self.places or (slice(*self.where[:2]), slice(*self.where[2:]))
+
+    def list_places(self) -> account.Places:
+        """Return the point and the repetition of each row."""
+        points, reps = self.places or np.mgrid[self.index]
+        return points.reshape(-1), reps.reshape(-1)
 
 
 class Detailed(np.ndarray):
@@ -196,21 +207,24 @@ def join(model, blocks, points, reps, spend=False):
 
     spend: each block gives these up when they are copied, so that they are not in memory twice.
     """
-    if len(blocks) == 1 and blocks[0].metrics.shape == (points, reps):
+    if len(blocks) == 1 and blocks[0].where == (0, points, 0, reps):
         return blocks[0].metrics, blocks[0].fingerprints, blocks[0].buckets
     histograms = [m.name for m in model.metrics if m.type == "histogram"]
-    places = [np.s_[p0:p1, r0:r1] for p0, p1, r0, r1 in (block.where for block in blocks)]
     used = np.zeros((points, reps, len(histograms)), np.uint32)
-    for block, here in zip(blocks, places, strict=True):
+    for block in blocks:
         for k, name in enumerate(histograms):
-            used[here][..., k] = block.metrics[name]["used"]
+            used[..., k][block.index] = block.metrics[name]["used"]
     start, cells = _allocate_cells(used)
     metrics, fingerprints = np.zeros((points, reps), model.metrics_dtype), np.zeros((points, reps), np.uint64)
-    for block, here in zip(blocks, places, strict=True):
-        metrics[here], fingerprints[here] = block.metrics, block.fingerprints
-        _move_cells(histograms, metrics[here], block.buckets, start[here], cells)
-        if spend:
-            block.metrics, block.fingerprints, block.buckets = metrics[here], fingerprints[here], cells
+    for block in blocks:
+        here = block.index
+        part = np.zeros(block.metrics.shape, metrics.dtype) if block.places else metrics[here]
+        part[...], fingerprints[here] = block.metrics, block.fingerprints
+        _move_cells(histograms, part, block.buckets, start[here], cells)
+        if block.places:
+            metrics[here] = part
+        if spend:  # only the shape of the metrics is still needed
+            block.metrics, block.fingerprints, block.buckets = np.empty(part.shape, []), None, None
     return metrics, fingerprints, cells
 
 
@@ -269,33 +283,40 @@ def compact(model, metrics, buckets):
     return ordered(model, metrics, buckets)
 
 
-def cut(model, block, r0, r1):
-    """The part of a block within repetitions r0..r1, or None."""
-    p0, p1, b0, b1 = block.where
-    low, high = max(b0, r0), min(b1, r1)
-    if (low, high) == (b0, b1):
-        return block
-    if low >= high:
-        return None
-    here = np.s_[:, low - b0 : high - b0]
-    metrics, buckets = ordered(model, block.metrics[here], block.buckets)
-    mine = np.zeros(block.metrics.shape, bool)
-    mine[here] = True
-    outputs = {}
-    for name, (rows, offsets) in block.outputs.items():
-        counts = np.diff(np.asarray(offsets).astype(np.intp))
-        kept = np.concatenate([[0], np.cumsum(counts[mine.reshape(-1)])]).astype(np.uint64)
-        outputs[name] = rows[np.repeat(mine.reshape(-1), counts)], kept
-    failures = [f for f in block.failures if low <= f[1] < high]
-    part = Block((p0, p1, low, high), metrics, block.fingerprints[here], buckets, outputs, failures)
-    places = np.arange(p0, p1)[:, None], np.arange(low, high)
-    part.account = block.account.take(places, places)
-    part.trends = block.trends.take(places, places)
-    part.counts = {name: values[here] for name, values in block.counts.items()}
-    part.series = {
-        name: {c: np.ascontiguousarray(v[here]) for c, v in columns.items()}
-        for name, columns in block.series.items()
-    }
+def expand_ranges(starts: np.ndarray, lengths: np.ndarray) -> np.ndarray:
+    """Return the numbers of several ranges, one range after the other."""
+    shifts = starts - (np.cumsum(lengths) - lengths)
+    return np.asarray(np.repeat(shifts, lengths) + np.arange(lengths.sum()))
+
+
+def take_rows(model: Model, block: Block, sources: account.Places, targets: account.Places) -> Block:
+    """Return a block with the rows at `sources`, placed at `targets`. A row may be taken several times."""
+    rows, _ = account.match_places(block.list_places(), sources, targets)
+
+    def take(values: np.ndarray) -> np.ndarray:
+        return values.reshape(-1, 1, *values.shape[2:]).take(rows, axis=0)
+
+    metrics, buckets = take(block.metrics), block.buckets
+    if rows.size < block.metrics.size:
+        metrics, buckets = ordered(model, metrics, buckets)
+    part = Block(None, _in_own_pages(metrics), take(block.fingerprints), buckets, {}, [])
+    part.places = targets[0][:, None], targets[1][:, None]
+    for name, (table, offsets) in block.outputs.items():
+        starts = np.asarray(offsets).astype(np.intp)
+        lengths = np.diff(starts)[rows]
+        new_offsets = np.concatenate([[0], np.cumsum(lengths)]).astype(np.uint64)
+        part.outputs[name] = table.take(expand_ranges(starts[rows], lengths)), new_offsets
+    for name, columns in block.series.items():
+        part.series[name] = {column: take(values) for column, values in columns.items()}
+    counts = {name: take(values) for name, values in block.counts.items()}
+    part.counts = {name: values for name, values in counts.items() if not np.isnan(values).all()}
+    if block.failures:
+        failed_points, failed_reps = np.array([failure[:2] for failure in block.failures]).T
+        failed, (points, reps) = account.match_places((failed_points, failed_reps), sources, targets)
+        for number, point, rep in zip(failed.tolist(), points.tolist(), reps.tolist(), strict=True):
+            part.failures.append((point, rep, *block.failures[number][2:]))
+    part.account = block.account.take(sources, targets)
+    part.trends = block.trends.take(sources, targets)
     return part
 
 
@@ -387,6 +408,13 @@ def resample(model, block, name, times):
     }
 
 
+def resample_at_given_times(model: Model, block: Block, keep: dict[str, Any]) -> None:
+    """Resample the raw series of a block whose times do not depend on the other rows."""
+    for name, times in keep.items():
+        if isinstance(times, np.ndarray) and name in block.outputs:
+            resample(model, block, name, times)
+
+
 def _sampled(output, times):
     """{name in the result: column of the series} of what is kept at these times."""
     if isinstance(times, Detailed):
@@ -414,9 +442,8 @@ def finish_series(model, blocks, keep, points, reps):
         for block in blocks:
             if name in block.outputs:
                 resample(model, block, name, grid)
-            p0, p1, r0, r1 = block.where
             for column, values in block.series[name].items():
-                result[name][column][p0:p1, r0:r1] = values
+                result[name][column][block.index] = values
     return result
 
 
@@ -429,18 +456,28 @@ def finish_tables(model, blocks, keep, reps):
         parts = []
         for block in blocks:
             rows, offsets = block.outputs[name]
-            p0, _, r0, r1 = block.where
             counts = np.diff(np.asarray(offsets).astype(np.intp))
-            local = np.repeat(np.arange(counts.size), counts)
             part = np.zeros(rows.size, table_dtype(rows.dtype))
-            part["point"], part["rep"] = p0 + local // (r1 - r0), r0 + local % (r1 - r0)
+            part["point"], part["rep"] = (np.repeat(numbers, counts) for numbers in block.list_places())
             part["row"] = part["point"] * reps + part["rep"]
             for column in rows.dtype.names:
                 part[column] = rows[column]
             parts.append(part)
         table = np.concatenate(parts)
-        result[name] = table if len(parts) == 1 else table[np.argsort(table["row"], kind="stable")]
+        if len(blocks) > 1 or blocks[0].places:
+            table = table[np.argsort(table["row"], kind="stable")]
+            _renumber_cells(table, [c.name for c in model.outputs[name].columns if c.type == "histogram"])
+        result[name] = table
     return result
+
+
+def _renumber_cells(table: np.ndarray, histograms: list[str]) -> None:
+    """Give the histograms of a table the places that their cells would have in a single block."""
+    if histograms:
+        used = _parts(histograms, table, "used")
+        start = np.where(used > 0, np.cumsum(used).reshape(used.shape) - used, 0)
+        for k, name in enumerate(histograms):
+            table[name]["at"] = start[:, k]
 
 
 def table_dtype(dtype):

@@ -56,4 +56,4 @@ def _counts(blocks: list[_block.Block], shape: tuple[int, ...]) -> dict[str, np.
         return {}
     from distlab._outputs.counts import joined
 
-    return joined((((slice(*b.where[:2]), slice(*b.where[2:])), b.counts) for b in blocks), shape)
+    return joined(((block.index, block.counts) for block in blocks), shape)

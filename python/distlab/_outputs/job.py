@@ -15,6 +15,7 @@ from distlab._inputs.model import Model
 from distlab._outputs.block import parse_keep
 
 if TYPE_CHECKING:
+    from distlab._base.notices import Notice
     from distlab._policies.running import Classes
 
 
@@ -42,6 +43,7 @@ class Job:
     # Of a sweep.
     seed: int | None = None  # for the recipe in the error message of a failed row
     executor: Any = None  # None for the core's threads, a name, or an object with a method `submit`
+    warned: set[Notice] = field(default_factory=set)  # what its workers have warned of
 
 
 def check_token(token):

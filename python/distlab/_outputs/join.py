@@ -64,7 +64,7 @@ def _joined(given: tuple[Sweep, ...]) -> Sweep:
     _check_alike(given)
     given = tuple(counts.alike(given))
     if given[0].dims == ("point",):
-        return _Joined(_renumbered(_without_copies(given))).sweep()
+        return _Joined(_renumbered(_without_copies(given) if given[0].reps else given)).sweep()
     joined = _Joined(given)
     again = np.flatnonzero(np.bincount(np.concatenate(joined.places)) > 1)
     if again.size:
@@ -213,7 +213,7 @@ class _Joined:
             rows = [
                 (
                     self._identify_points(p)[k].tobytes(),
-                    p.array.reshape(p.points, -1)[k].tobytes(),
+                    p.array.reshape(p.points, p.reps)[k].tobytes(),
                 )
                 for p, k in ((part, int(mine)), (other, theirs))
             ]

@@ -63,7 +63,12 @@ class Sweep(ManyRows):
         The warnings as sentences, and differences to the version that saved the result.
     unrecorded : tuple of str
         Columns that the version which saved the result did not have. Their values are NaN.
+    reused : int
+        The number of rows that the call took from its checkpoint, or from the sweep that it grew. Files,
+        pickles and parts of the sweep have 0.
     """
+
+    reused = 0
 
     def __init__(
         self,
@@ -92,6 +97,9 @@ class Sweep(ManyRows):
         self._cache: dict[Any, Any] = {}
         for array in (data.rows, data.keys, data.metrics, data.fingerprints, data.buckets):
             array.setflags(write=False)
+
+    def __getstate__(self):
+        return {name: value for name, value in super().__getstate__().items() if name != "reused"}
 
     def __setstate__(self, state):
         super().__setstate__(state)
@@ -429,7 +437,8 @@ class Sweep(ManyRows):
         grid = " x ".join(f"{d}: {n}" for d, n in zip(self.dims, self.shape, strict=True)) or "one point"
         failed = f", {len(self.data.failures)} failed" if self.data.failures else ""
         reps = plural(self.reps, "rep")
-        return short(_Text(f"<distlab sweep of {self.model.name}: {grid}, {reps}{failed}>"), 100)
+        reused = f", {plural(self.reused, 'row')} reused" if self.reused else ""
+        return short(_Text(f"<distlab sweep of {self.model.name}: {grid}, {reps}{failed}{reused}>"), 100)
 
     def __str__(self):
         from distlab._outputs.summary import table

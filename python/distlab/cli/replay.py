@@ -19,8 +19,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import grid
 from distlab._base.checks import plural, warn
-from distlab._engine.checkpoint import UNFINISHED
-from distlab._engine.load import load
+from distlab._engine.load import UNFINISHED, load
 from distlab._engine.run import run_recipe
 from distlab._inputs import recipe
 from distlab._outputs import bits

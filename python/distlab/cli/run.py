@@ -97,7 +97,7 @@ def _sweep_options(call: argparse._ArgumentGroup) -> None:
     options.add(call, "threads", "confidence")
     call.add_argument("--save", metavar="FILE.npz", help="save the result; dl.load reads it")
     options.add(call, "executor")
-    call.add_argument("--checkpoint", metavar="FILE", help="keep finished rows; the same command goes on")
+    call.add_argument("--checkpoint", metavar="FILE", help="keep finished rows, and run only missing ones")
     call.add_argument(
         "--errors",
         choices=("raise", "mask"),
@@ -265,6 +265,8 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
 
         pictures.plot_sweep(sweep, x=args.x, y=y, hue=args.hue).save(args.plot)
     _print_sweep(sweep, names, args.format, bool(args.columns))
+    if sweep.reused:
+        print(f"reused {sweep.reused} of {plural(sweep.points * sweep.reps, 'row')}", file=sys.stderr)
     _print_violations(sweep)
     if failures := sweep.data.failures:
         point, rep, _, text = failures[0]

@@ -184,10 +184,10 @@ def test_a_checkpoint_without_an_account_gives_no_false_warning(tmp_path: Path) 
     path = tmp_path / "rows.db"
     assert station(reps=60, checkpoint=path)
     db = sqlite3.connect(path)
-    for *place, head, body, _ in db.execute("SELECT * FROM tasks").fetchall():
+    for number, head, body in db.execute("SELECT number, head, body FROM batches").fetchall():
         old = json.dumps({name: value for name, value in json.loads(head).items() if name != "row_accounts"})
         db.execute(
-            "REPLACE INTO tasks VALUES (?, ?, ?, ?, ?, ?, ?)", (*place, old, body, sum_of(*place, old, body))
+            "UPDATE batches SET head = ?, body_sum = ? WHERE number = ?", (old, sum_of(old, body), number)
         )
     db.commit()
     db.close()

@@ -46,10 +46,10 @@ def rows_in(path):
     """The rows a file holds, read behind the package's back: a list of (point, rep)."""
     db = sqlite3.connect(f"file:{path}?mode=ro", uri=True)
     try:
-        every = db.execute("SELECT point, rep, points, reps FROM tasks").fetchall()
+        every = db.execute("SELECT about FROM batches").fetchall()
     finally:
         db.close()
-    return [(p, r) for p0, r0, n, m in every for p in range(p0, p0 + n) for r in range(r0, r0 + m)]
+    return cells(json.loads(about)[1] for (about,) in every)
 
 
 def cells(rectangles):
@@ -98,7 +98,7 @@ def test_masked_errors_are_kept(path, ran):
     out = {"jobs": [600, 60_000], "budget": {"steps": 9000}, "keep": None}
     other = path + "2"
     sweep(checkpoint=other, errors="mask", **out)
-    with pytest.raises(ValueError, match=r"contains 42 failed rows; use errors='mask'"):
+    with pytest.raises(dl.BudgetError, match=r"row 7 \(point 1, rep 0\)"):
         sweep(checkpoint=other, **out)
 
 
@@ -213,21 +213,32 @@ def test_an_interrupt_loses_nothing_that_is_finished(tmp_path, kind):
 # Refused
 
 
-def test_another_sweep_is_refused(path):
-    sweep(checkpoint=path, keep=None)
-    before = Path(path).read_bytes()
-    for words, more in (
+@pytest.mark.parametrize(
+    ("words", "more"),
+    [
         ("seed is 3 in the file and 4 in this call", {"seed": 4}),
         ("jobs is 600 in the file and 601 in this call", {"jobs": 601}),
-        ("points is 6 in the file and 4 in this call; arrival_rate is", {"arrival_rate": [50, 90]}),
-        ("crn is True in the file and False in this call", {"crn": False}),
+        ("the number of points is 6 in the file and 4 in this call", {"arrival_rate": [51, 91]}),
         ("keep is {} in the file and {'jobs': True} in this call", {"keep": "jobs"}),
-        ("budget steps is 0 in the file and 100000 in this call", {"budget": {"steps": 100_000}}),
+        ("budget of steps is unlimited in the file and 100000 in this call", {"budget": 100_000}),
         ("service is", {"service": "lognormal(median=5ms, p99=80ms)"}),
-    ):
-        with pytest.raises(ValueError, match="belongs to another sweep") as caught:
-            sweep(**{"keep": None, "checkpoint": path, **more})
-        assert words in str(caught.value) and path in str(caught.value)
+    ],
+)
+def test_a_call_that_can_reuse_nothing_says_why(path, words, more):
+    first = sweep(checkpoint=path, keep=None)
+    call = {"keep": None} | more
+    with pytest.warns(dl.DistlabWarning, match=f"has no row that this sweep can reuse: .*{words}"):
+        other = sweep(checkpoint=path, **call)
+    assert other.reused == 0 and digest(other) == digest(sweep(**call)) == digest(dl.load(path))
+    assert digest(dl.load(path, call=1)) == digest(first)
+    assert sweep(checkpoint=path, keep=None).reused == 42
+
+
+def test_another_sweep_is_refused(path):
+    sweep(checkpoint=path, keep=None, crn=False)
+    before = Path(path).read_bytes()
+    with pytest.raises(ValueError, match="belongs to another sweep: arrival_rate is .* With crn=False"):
+        sweep(checkpoint=path, keep=None, crn=False, arrival_rate=[50, 90])
     dl.register(probe.address("probe_tiny"))
     with pytest.raises(ValueError, match="model is queueing.station in the file and lab.tiny in this call$"):
         dl.sweep("lab.tiny", checkpoint=path)
@@ -252,7 +263,7 @@ def test_foreign_and_damaged_files_are_refused_and_left_alone(tmp_path, path):
         "head": (bytes(good[:60]), "database of another program"),
         "short": (bytes(good[: len(good) // 2 // 4096 * 4096]), "damaged and was not changed"),
         "middle": (bytes(middle), "damaged and was not changed"),
-        "newer": (bytes(newer), "has format 9; this version reads formats 1 to 3"),
+        "newer": (bytes(newer), "has format 9; this version reads formats 1 to 4"),
     }
     for name, (content, words) in cases.items():
         file = tmp_path / name

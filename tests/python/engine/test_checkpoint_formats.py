@@ -1,7 +1,8 @@
-"""Checkpoints of other builds and of format 1: taken when they agree with this build, refused when not."""
+"""Checkpoints of other builds and of format 1: taken when they agree with this build, else run again."""
 
 from __future__ import annotations
 
+import contextlib
 import json
 import shutil
 import sqlite3
@@ -14,7 +15,7 @@ import pytest
 
 import distlab as dl
 from distlab import cli
-from distlab._engine import checkpoint, executor, format1
+from distlab._engine import calls, checkpoint, executor, format1
 from growing import NAME, become
 
 STORED = Path(__file__).resolve().parents[2] / "stored"
@@ -45,7 +46,7 @@ def ran(monkeypatch: pytest.MonkeyPatch) -> list[tuple[int, int]]:
 
 def another_build(monkeypatch: pytest.MonkeyPatch) -> None:
     """From now on this is another build than the one that wrote the files so far."""
-    monkeypatch.setattr(checkpoint, "_build", lambda: "feedfeedfeedfeed")
+    monkeypatch.setattr(calls, "identify_build", lambda: "feedfeedfeedfeed")
 
 
 def entries(path: Path) -> dict[str, Any]:
@@ -61,7 +62,7 @@ def entries(path: Path) -> dict[str, Any]:
 # Format 1
 
 
-@pytest.mark.parametrize("name", [name for name in cases.CHECKPOINTS if name != "raft"])
+@pytest.mark.parametrize("name", [name for name in cases.CHECKPOINTS if name not in ("raft", "exact")])
 def test_the_call_that_made_it_opens_a_file_of_format_1(
     name: str, tmp_path: Path, ran: list[tuple[int, int]]
 ) -> None:
@@ -81,27 +82,35 @@ def test_the_call_that_made_it_opens_a_file_of_format_1(
     assert lost(expected, again(make.told(loaded))) == []
 
 
+def test_rows_that_differ_in_their_last_bit_are_outdated(tmp_path: Path) -> None:
+    path = shutil.copy(STORED / "checkpoints" / "exact.sqlite", tmp_path)
+    model, call = cases.CHECKPOINTS["exact"].values()
+    with pytest.warns(dl.DistlabWarning, match="3 outdated rows"):
+        result = dl.sweep(model, checkpoint=path, **call)
+    assert result.array.tobytes() == dl.sweep(model, **call).array.tobytes()
+    expected = without_hashes(EXPECTED["checkpoints"]["exact"]["result"])
+    assert lost(expected, again(make.told(dl.load(path, call=1)))) == []
+
+
 def test_rows_with_raft_s_probe_in_their_metrics_are_not_continued(tmp_path: Path) -> None:
     """The stored files measured it, so their rows and today's do not belong in one result."""
     second = {"nodes": 3, "clients": 2, "client_rate": 40, "duration": 0.5, "warmup": 0.1, "heal_time": 0.2,
               "loss": [0, 0.1], "reps": 3, "seed": 3}  # fmt: skip
     for folder, call in (("checkpoints", cases.CHECKPOINTS["raft"]["call"]), ("checkpoints_2", second)):
         path = Path(shutil.copy(STORED / folder / "raft.sqlite", tmp_path / f"{folder}.sqlite"))
-        with pytest.raises(ValueError, match="whose results differ from this one"):
-            dl.sweep("consensus.raft", checkpoint=path, threads=1, **call)
-        assert path.read_bytes() == (STORED / folder / "raft.sqlite").read_bytes()
-    old = dl.load(tmp_path / "checkpoints_2.sqlite")
+        with pytest.warns(dl.DistlabWarning, match="outdated row"):
+            result = dl.sweep("consensus.raft", checkpoint=path, threads=1, **call)
+        assert result.reused == 0 and not result.unrecorded
+    old = dl.load(tmp_path / "checkpoints_2.sqlite", call=1)
     assert old.reps == 2 and (old.array["throughput"] > 0).all()
 
 
-def test_outdated_rows_of_format_1_are_read_from_a_converted_copy(tmp_path: Path) -> None:
+def test_outdated_rows_of_format_1_can_be_read(tmp_path: Path) -> None:
     path, about = tmp_path / "old.sqlite", EXPECTED["checkpoints"]["raft"]
-    copy = tmp_path / "old.sqlite.converted"
     shutil.copy(STORED / "checkpoints" / "raft.sqlite", path)
-    for file in (path, path, copy):
-        with pytest.raises(ValueError, match=r"results differ.*dl\.load\(.*old\.sqlite\.converted.\) reads"):
-            dl.sweep("consensus.raft", checkpoint=file, threads=1, **cases.CHECKPOINTS["raft"]["call"])
-    old = dl.load(copy)
+    with pytest.warns(dl.DistlabWarning, match=r"1 outdated row,.*dl\.load\(.*old\.sqlite., call=1\) reads"):
+        dl.sweep("consensus.raft", checkpoint=path, threads=1, **cases.CHECKPOINTS["raft"]["call"])
+    old = dl.load(path, call=1)
     assert old.provenance["distlab"] == EXPECTED["version"]
     assert about["held"] == [[0, 0, 1, 1]]
     for name in ("latency_mean", "throughput", "latency_p99"):
@@ -161,34 +170,31 @@ def test_another_build_or_version_with_the_same_results(
 ) -> None:
     path = tmp_path / "sweep.sqlite"
     call = {"arrival_rate": [50, 90], "jobs": 100, "seed": 3}
-    first = dl.sweep(cases.STATION, checkpoint=path, reps=4, **call)
-    db = sqlite3.connect(path)
-    with db:
-        db.execute("UPDATE sweep SET value = '0.0.9' WHERE name = 'version'")
-    db.close()
+    with monkeypatch.context() as patch:
+        patch.setattr(dl._core, "VERSION", "0.0.9")
+        first = dl.sweep(cases.STATION, checkpoint=path, reps=4, **call)
     another_build(monkeypatch)
     ran.clear()
     second = dl.sweep(cases.STATION, checkpoint=path, reps=4, **call)
     assert not ran and second.array.tobytes() == first.array.tobytes() and second.remarks == []
-    assert "build feedfeedfeedfeed" in entries(path)
+    assert second.provenance["distlab"] == dl.__version__
     compared = path.read_bytes()
     dl.sweep(cases.STATION, checkpoint=path, reps=4, **call)
     assert path.read_bytes() == compared
 
 
-def test_other_results_are_refused(tmp_path: Path) -> None:
+def test_other_results_are_not_mixed_in(tmp_path: Path) -> None:
     """A defect was mended in the model: its rows do not belong beside the old ones."""
     path = tmp_path / "sweep.sqlite"
     become(1)
-    dl.sweep(NAME, checkpoint=path, **CALL)
-    before = path.read_bytes()
+    first = dl.sweep(NAME, checkpoint=path, **CALL)
     become(3)
-    with pytest.raises(ValueError, match=r"results differ from.*length_mean: saved .*, now .*\(point 0"):
-        dl.sweep(NAME, checkpoint=path, **CALL)
-    assert path.read_bytes() == before
+    with pytest.warns(dl.DistlabWarning, match=r"8 outdated rows.*length_mean: saved .*, now .* at point"):
+        mended = dl.sweep(NAME, checkpoint=path, **CALL)
+    assert mended.array.tobytes() == dl.sweep(NAME, **CALL).array.tobytes()
     become(1)
-    dl.sweep(NAME, checkpoint=path, **CALL)
-    assert path.read_bytes() == before
+    undone = dl.sweep(NAME, checkpoint=path, **CALL)
+    assert undone.reused == 8 and undone.array.tobytes() == first.array.tobytes()
 
 
 def test_a_model_that_grew_goes_on(tmp_path: Path, ran: list[tuple[int, int]]) -> None:
@@ -215,7 +221,7 @@ def test_a_model_that_grew_goes_on(tmp_path: Path, ran: list[tuple[int, int]]) -
     assert loaded.array.tobytes() == both.array.tobytes() and loaded.unrecorded == both.unrecorded
     for result in (both, loaded):
         assert "the metrics done, late, size and share (not recorded)" in result.remarks[0]
-    with pytest.raises(ValueError, match="copies is 1 in the file and 2 in this call"):
+    with pytest.warns(dl.DistlabWarning, match="copies is 1 in the file and 2 in this call"):
         dl.sweep(NAME, checkpoint=path, copies=2, **CALL)
     total = alone.array["total"].tobytes()
     become(1)
@@ -248,7 +254,7 @@ def test_an_unfinished_one_has_what_is_there(tmp_path: Path, capsys: pytest.Capt
     make.checkpoint(path, cases.STATION, call, half=1)
     part, whole = dl.load(path), dl.sweep(cases.STATION, **call)
     held = ~np.isnan(part.array["latency_mean"])
-    assert 0 < held.sum() < 6 and f" {held.sum()} of {held.size} rows " in part.remarks[0]
+    assert 0 < held.sum() < 6 and f" {held.sum()} of 6 rows " in part.remarks[0]
     assert part.array[held].tobytes() == whole.array[:, : held.shape[1]][held].tobytes()
     assert {f["code"] for f in part.failures} == {"UNFINISHED"} and len(part.failures) == (~held).sum()
     assert cli.main(["replay", str(path), "--point", "1"]) == 2 and "not finished" in capsys.readouterr().err
@@ -265,4 +271,6 @@ def test_what_a_file_says_of_itself(tmp_path: Path) -> None:
     (layout,) = (json.loads(text) for name, text in there.items() if name.startswith("layout "))
     assert ["share", "f8"] != layout["metrics"]["fields"][0] and there["model"] == cases.STATION
     assert layout["names"]["outputs"]["jobs"]["outcome"][0] == "served"
-    assert json.loads(there["call"]) == {"keep": {"jobs": True}, "steps": 0, "memory": 0}
+    with contextlib.closing(sqlite3.connect(path)) as db:
+        call = json.loads(db.execute("SELECT about FROM calls").fetchone()[0])
+    assert (call["keep"], call["steps"], call["memory"]) == ({"jobs": True}, 0, 0)

@@ -124,7 +124,7 @@ def test_the_plan_in_a_checkpoint_is_small(tmp_path: Path) -> None:
     path = tmp_path / "sweep.db"
     first = loads(6000, checkpoint=path)
     with contextlib.closing(sqlite3.connect(path)) as db:
-        (size,) = db.execute("SELECT length(value) FROM sweep WHERE name = 'plan'").fetchone()
+        (size,) = db.execute("SELECT length(plan) FROM plans").fetchone()
     assert size < first.data.rows.nbytes / 10
 
 

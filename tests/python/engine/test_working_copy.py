@@ -43,7 +43,7 @@ def test_a_finished_foreign_or_damaged_file_stays_as_it_is(path):
     before = path.read_bytes()
     sweep(path)
     with pytest.raises(ValueError, match="belongs to another sweep"):
-        sweep(path, seed=2)
+        dl.sweep("queueing.analytic", checkpoint=path)
     assert path.read_bytes() == before
     path.write_bytes(before[:5000])
     with pytest.raises(ValueError, match="is damaged"):

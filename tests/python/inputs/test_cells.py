@@ -129,8 +129,8 @@ def test_files_checkpoints_and_parts(tmp_path):
         dl.join(sweep([1]), sweep([2], topology=shop("replicas=2")))
     for _ in range(2):
         assert same(sweep([1, 2, 3], checkpoint=tmp_path / "c.sqlite"), whole)
-    with pytest.raises(ValueError, match="belongs to another sweep: topology"):
-        sweep([1, 2, 4], checkpoint=tmp_path / "c.sqlite")
+    other = sweep([1, 2, 4], checkpoint=tmp_path / "c.sqlite")
+    assert same(other, sweep([1, 2, 4])) and other.reused == 4 * other.reps
 
 
 def test_a_setup():

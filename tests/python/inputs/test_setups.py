@@ -94,7 +94,7 @@ def test_sweeps_are_saved_joined_resumed_and_replayed(tmp_path):
 def test_a_checkpoint_notices_another_subject(tmp_path):
     call = {"runs": [2, 3], "reps": 2, "checkpoint": tmp_path / "a.sqlite"}
     dl.sweep(CAMPAIGN, subject=f"{GRAPH}(jobs=10)", **call)
-    with pytest.raises(ValueError, match="subject"):
+    with pytest.warns(dl.DistlabWarning, match="can reuse: subject"):
         dl.sweep(CAMPAIGN, subject=f"{GRAPH}(jobs=20)", **call)
 
 

@@ -261,9 +261,9 @@ def test_a_stopped_sweep_leaves_no_worker_and_resumes(number, tmp_path):
     assert dl.load(path).array["messages"][0, 0] > 0
 
     options = {"interval": [0.1, 0.2], "checkpoint": path, **HERE}
-    with pytest.raises(ValueError, match=r"another sweep: the digest of Counter\.on_merge is"):
+    with pytest.warns(dl.DistlabWarning, match=r"outdated.*the code of Counter\.on_merge has changed"):
         cell(STICKING.replace("max(", "min("))["cluster"].sweep(**options)
-    with pytest.raises(ValueError, match=r"another sweep: duration is 0\.3"):
+    with pytest.warns(dl.DistlabWarning, match=r"can reuse: duration is 0\.3"):
         cell(STICKING)["cluster"].sweep(duration=1, **options)
     cluster = cell("\n\n" + STICKING)["cluster"]
     assert same(cluster.sweep(**options), cluster.sweep(interval=[0.1, 0.2], **HERE))
@@ -298,7 +298,7 @@ def test_a_checkpoint_notices_another_plan(cluster, tmp_path):
         return cluster.sweep(interval=[0.1, 0.2], faults=pause(seconds), checkpoint=tmp_path / name, **HERE)
 
     first = swept(0.1, "now")
-    with pytest.raises(ValueError, match="another sweep: the value of faults"):
+    with pytest.warns(dl.DistlabWarning, match="can reuse: the digest of faults"):
         swept(0.2, "now")
     assert same(swept(0.1, "now"), first)
 

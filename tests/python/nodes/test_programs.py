@@ -403,12 +403,12 @@ def test_the_page_prints_what_it_shows(monkeypatch, capsys):
     assert capsys.readouterr().out == shown
 
 
-def test_a_checkpoint_refuses_a_program_that_has_changed(tmp_path):
+def test_a_checkpoint_notices_a_program_that_has_changed(tmp_path):
     def sweep(script):
         (tmp_path / "node.sh").write_text(script)
         cluster = dl.Cluster([program("sh", tmp_path / "node.sh", timers=False)])
         return cluster.sweep(reps=1, executor="threads", checkpoint=tmp_path / "sweep.sqlite")
 
     assert sweep(INIT_OK + "read line")["handler_calls"] == sweep(INIT_OK + "read line")["handler_calls"] == 1
-    with pytest.raises(ValueError, match="another sweep: the value of nodes=sh node.sh"):
-        sweep(INIT_OK + "read other")
+    with pytest.warns(dl.DistlabWarning, match="1 outdated row"):
+        assert sweep(INIT_OK + "read other").reused == 0

@@ -179,10 +179,9 @@ def test_a_killed_sweep_continues_only_with_the_same_class(tmp_path):
     whole, partial = sweep(call, retry=[Steady, "backoff"]), dl.load(path)
     assert 0 < len(partial.failures) < partial.points * partial.reps
     assert partial.array["gave_up"][0, 0] == whole.array["gave_up"][0, 0]
-    with pytest.raises(ValueError, match="the code of Steady has changed since its rows were made"):
+    with pytest.warns(dl.DistlabWarning, match="outdated.*the code of Steady has changed"):
         sweep(call, retry=[Edited, "backoff"], checkpoint=path)
-    with pytest.raises(ValueError, match="belongs to another sweep: retry is"):
-        sweep(call, retry=[dl.policy(Steady, tries=3), "backoff"], checkpoint=path)
+    assert sweep(call, retry=[dl.policy(Steady, tries=3), "backoff"], checkpoint=path).reused == 20
     assert_equal(sweep(call, retry=[Steady, "backoff"], checkpoint=path), whole)
     fewer = sweep(call, retry=[Steady, "backoff"], checkpoint=path, reps=7)
     assert_array_equal(fewer._singles("db.gave_up"), whole._singles("db.gave_up")[:, :7])
@@ -201,7 +200,7 @@ def test_a_checkpoint_notices_a_change_that_no_digest_covers(tmp_path):
     (tmp_path / "wait").write_text("0.1")
     sweep(call)
     (tmp_path / "wait").write_text("0.2")
-    with pytest.raises(ValueError, match="has rows that your policy does not repeat"):
+    with pytest.warns(dl.DistlabWarning, match="outdated rows, because a repeated row has another"):
         sweep(call, reps=5)
 
 

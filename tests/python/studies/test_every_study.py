@@ -145,7 +145,7 @@ def test_the_sweeps_of_a_cluster_share_their_workers_and_no_checkpoint_outlives_
 
     monkeypatch.setattr(executor.concurrent.futures, ProcessPoolExecutor.__name__, started)
     assert search(Echo) and len(pools) == 1 < len(list(tmp_path.iterdir()))
-    with pytest.raises(ValueError, match="belongs to another sweep"):
+    with pytest.warns(dl.DistlabWarning, match="has no row that this sweep can reuse: nodes"):
         search(Twice)
 
 

@@ -1,0 +1,101 @@
+"""What a checkpoint records of each call, and whether the rows of one call can serve another."""
+
+from __future__ import annotations
+
+import functools
+import hashlib
+import math
+from dataclasses import dataclass, field
+from typing import Any
+
+import numpy as np
+
+from distlab import _core
+from distlab._base.aliases import JsonObject
+from distlab._base.checks import GIB
+from distlab._inputs.setup import names_own_model
+from distlab._outputs.block import Detailed
+from distlab._outputs.job import Job
+
+DEFAULT_MEMORY = GIB  # of a run whose budget says 0; see csrc/app/sweep.c
+
+
+@dataclass(kw_only=True)
+class Call:
+    """A call of a sweep, as data for JSON."""
+
+    # What can change a row besides its identity.
+    keep: JsonObject  # for each kept output: True, a number of times, or a list of times
+    columns: dict[str, list[str]]  # of the series of which a study keeps only some
+    steps: int
+    memory: int
+    version: str
+    checks_histories: bool = False  # a check that lacks memory is undecided, and its run does not fail
+    build: str | None = None  # of distlab; None if the user's code has run, or if it is not known
+
+    # What is needed to put its result together again.
+    plan: str = ""  # a key of the table `plans`
+    reps: int = 0
+    mask: bool = True
+    generations: list[str] = field(default_factory=list)  # of the rows that it has reused
+    warnings: list[Any] = field(default_factory=list)  # the members of each Notice
+    is_finished: bool = False
+
+    def restore_keep(self) -> dict[str, Any]:
+        """Return the kept outputs in the form of `Job.keep`."""
+        keep: dict[str, Any] = {}
+        for name, times in self.keep.items():
+            if name in self.columns:
+                keep[name] = Detailed(times, self.columns[name])
+            elif isinstance(times, list):
+                keep[name] = np.array(times)
+            else:
+                keep[name] = None if times is True else times
+        return keep
+
+    def has_outputs_for(self, other: Call) -> bool:
+        """Whether its rows have the outputs that the other call keeps.
+
+        They must have no others, because keeping a table can make a model simulate in another way. Unless
+        its times were given, a series is stored as the run wrote it, and serves for any times.
+        """
+        if self.keep.keys() != other.keep.keys() or self.columns != other.columns:
+            return False
+        return all(times == other.keep[name] for name, times in self.keep.items() if isinstance(times, list))
+
+    def fits_budget_of(self, other: Call) -> bool:
+        """Whether a run that has succeeded in this call has the same result with the other's budget."""
+        has_enough_steps = (self.steps or math.inf) <= (other.steps or math.inf)
+        more_memory = (other.memory or DEFAULT_MEMORY) - (self.memory or DEFAULT_MEMORY)
+        return has_enough_steps and (more_memory == 0 if other.checks_histories else more_memory >= 0)
+
+    def has_failures_for(self, other: Call) -> bool:
+        """Whether its failed rows stand in the other call. If not, they run again, to succeed or to raise."""
+        return other.mask and (self.steps, self.memory) == (other.steps, other.memory)
+
+
+def describe_job(job: Job) -> Call:
+    """Return the record of the call that runs this job, before its first row."""
+    runs_own_code = job.model.written or job.policies or names_own_model(job.model, job.pool)
+    models = [job.model, *(model for choices in job.model.components.values() for model in choices)]
+    has_subject = any(parameter.type == "model" for parameter in job.model.fields)
+    return Call(
+        keep={
+            name: times.tolist() if isinstance(times, np.ndarray) else times or True
+            for name, times in job.keep.items()
+        },
+        columns={name: [*times.columns] for name, times in job.keep.items() if isinstance(times, Detailed)},
+        steps=job.budget["steps"],
+        memory=job.budget["memory"],
+        version=_core.VERSION,
+        checks_histories=has_subject or any("linearizable" in model.metrics for model in models),
+        build=None if runs_own_code else identify_build(),
+        mask=job.mask,
+    )
+
+
+@functools.cache
+def identify_build() -> str:
+    """Return a hash of the C core."""
+    with open(_core.__file__, "rb") as file:
+        return hashlib.sha256(file.read()).hexdigest()[:16]

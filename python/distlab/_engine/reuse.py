@@ -1,0 +1,124 @@
+"""Decide which stored rows a running sweep can trust.
+
+Before a generation (see `stock`) serves, a few of its rows are run again. If one differs, the whole
+generation is outdated. The entry `differs GENERATION` of the file then lists those rows as witnesses, because
+another sample might miss the difference. The generation serves again once its witnesses agree.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+
+import numpy as np
+
+from distlab._engine import evidence
+from distlab._engine.calls import Call
+from distlab._engine.row_store import RowStore
+from distlab._engine.stock import Pick, Stock
+from distlab._outputs.job import Job
+from distlab._outputs.layout import Origin
+
+Witness = tuple[int, int, int]  # a batch, the position of a point in it, and a repetition
+
+
+class Reuse:
+    """Chooses rows from a stock for the rounds of a sweep.
+
+    `distrusted` has the reason for each generation that does not serve, and `entries` what the file must
+    remember of that.
+    """
+
+    def __init__(self, store: RowStore, stock: Stock, job: Job, call: Call, crn: bool) -> None:
+        self._stock = stock
+        self._job = job
+        self._call = call
+        self._crn = crn
+        self._trusted: set[str] = set()
+        self._has_seen_change = False
+        self.distrusted: dict[str, str] = {}
+        self.entries: dict[str, str | None] = {}
+        self._witnesses: dict[str, list[Witness]] = {
+            generation: json.loads(store.read_entry(f"differs {generation}") or "[]")
+            for generation in {offer.generation for offer in stock.offers}
+        }
+
+    def choose_rows(self, r0: int, r1: int) -> tuple[list[Pick], list[Pick]]:
+        """Return the rows of repetitions r0..r1 that serve, and the outdated ones that nothing replaces."""
+        stock = self._stock
+        offers = sorted(stock.offers, key=lambda offer: bool(self._witnesses[offer.generation]))
+        while True:
+            is_taken = stock.make_mask(r0, r1)
+            candidates = [offer for offer in offers if offer.generation not in self.distrusted]
+            picks = stock.pick_rows(candidates, r0, is_taken)
+            unchecked = [pick for pick in picks if pick.offer.generation not in self._trusted]
+            if not unchecked or (self._job.model.written and self._job.model.runner.has_programs):
+                break  # programs run in real time, so their rows cannot be repeated
+            self._check_generations(unchecked)
+        outdated = [offer for offer in offers if offer.generation in self.distrusted] + stock.of_other_code
+        outdated.sort(key=lambda offer: -offer.batch.call)
+        return picks, stock.pick_rows(outdated, r0, is_taken)
+
+    def _check_generations(self, picks: Sequence[Pick]) -> None:
+        """Run samples of these rows again, and trust or distrust their generations."""
+        by_generation: dict[str, list[Pick]] = {}
+        for pick in picks:
+            by_generation.setdefault(pick.offer.generation, []).append(pick)
+        total = sum(pick.reps.size for pick in picks)
+        rows = [row for group in by_generation.values() for row in self._sample_generation(group, total)]
+        origin = Origin(self._job.model, "", "")
+        blocks = self._stock.read_blocks(rows, origin)
+        samples = [evidence.read_sample(self._job, block, origin) for block in blocks]
+        differences = evidence.find_differences(self._job, self._crn, samples)
+
+        witnesses: dict[str, list[Witness]] = {}
+        for row, difference in zip(rows, differences, strict=True):
+            generation = row.offer.generation
+            if difference:
+                self.distrusted.setdefault(generation, f"a repeated row has another result ({difference})")
+                witness = (row.offer.batch.number, int(row.positions[0]), int(row.reps[0]))
+                witnesses.setdefault(generation, []).append(witness)
+        for generation in by_generation:
+            if generation in witnesses:
+                self.entries[f"differs {generation}"] = json.dumps(witnesses[generation][: evidence.ROWS_MAX])
+            elif self._witnesses[generation] and generation not in self.distrusted:
+                self.entries[f"differs {generation}"] = None
+        if witnesses and not self._has_seen_change:
+            self._has_seen_change = True  # the other generations must now pass a larger sample
+        else:
+            self._trusted.update(by_generation)
+
+    def _sample_generation(self, picks: Sequence[Pick], total: int) -> list[Pick]:
+        """Return single rows to repeat for one generation, whose share of `total` rows are these picks."""
+        generation = picks[0].offer.generation
+        build = self._stock.read_call(picks[0].offer.batch.call).build
+        may_have_changed = build is None or build != self._call.build
+        rows = self._find_witnesses(generation)
+        if self._witnesses[generation] and not rows and may_have_changed:
+            self.distrusted[generation] = "an earlier call could not repeat a row that was stored with them"
+            return []
+        picks = sorted(picks, key=lambda pick: (pick.distinct[0], pick.reps[0]))
+        starts = np.cumsum([0, *(pick.reps.size for pick in picks)])
+        size = int(starts[-1])
+        count = round(evidence.count_samples(total) * size / total)
+        if may_have_changed:
+            count = evidence.ROWS_MAX if self._has_seen_change else max(count, 1)
+        indices = evidence.spread_evenly(size, count)
+        if may_have_changed and any(pick.offer.batch.failed for pick in picks):
+            # A row that fails as before says nothing about the good ones, and the other way round.
+            is_failed = np.concatenate([pick.find_failed() for pick in picks])
+            indices = sorted({*indices, int(is_failed.argmin()), int(is_failed.argmax())})
+        for index in indices:
+            number = int(np.searchsorted(starts, index, "right")) - 1
+            rows.append(picks[number].select([index - starts[number]]))
+        return rows
+
+    def _find_witnesses(self, generation: str) -> list[Pick]:
+        """Return the witnesses of a generation that lie at points of this call."""
+        rows = []
+        for batch, position, rep in self._witnesses[generation]:
+            offers = [offer for offer in self._stock.offers if offer.batch.number == batch]
+            for pick in self._stock.pick_rows(offers, rep, self._stock.make_mask(rep, rep + 1)):
+                if position in pick.positions:
+                    rows.append(pick.select(pick.positions == position))
+        return rows

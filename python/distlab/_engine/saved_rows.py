@@ -1,0 +1,148 @@
+"""A finished Sweep as the source of rows for a larger one.
+
+A result does not hold what each run has reported, only the warnings that were made of it. Those of the saved
+points are therefore carried over, and combined with those of the new points.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Collection, Sequence
+
+import numpy as np
+
+from distlab._base.checks import check_budget, warn
+from distlab._base.notices import Notice, group_by_subject, recorded, recording
+from distlab._diagnostics.collect import Diagnosis, warn_of_unsettled
+from distlab._engine import evidence
+from distlab._inputs.identity import identities
+from distlab._outputs import account
+from distlab._outputs.block import Block, take_rows
+from distlab._outputs.data import ResultData
+from distlab._outputs.job import Job
+from distlab._outputs.layout import fitted
+from distlab._outputs.results import Sweep
+
+SUBJECT = ("saved",)  # of the warning that the saved rows are outdated
+CARRIED = ("event", "unreached", "left_out", "precision", "own_code", "input")  # no plan or metric shows them
+
+
+class SavedRows:
+    """The rows of `saved` at the points of a job with the same seed, repetitions and kept outputs.
+
+    `sources` has for each point of the job its number in the saved sweep, or -1. `grown` are the parameters
+    that have got new values.
+    """
+
+    def __init__(self, saved: Sweep, job: Job, grown: Collection[str]) -> None:
+        self._grown = grown
+        self.origin = saved.origin
+        self._saved = saved
+        self._job = job
+        numbers = {identity: point for point, identity in enumerate(_list_identities(saved.data))}
+        self.sources = np.array([numbers.get(identity, -1) for identity in _list_identities(job)])
+
+    def add_to(self, stored: Sequence[Block]) -> list[Block]:
+        """Return the saved rows, and of these blocks from a checkpoint the rows at the other points."""
+        model = self._job.model
+        points = np.repeat(np.flatnonzero(self.sources >= 0), self._saved.reps)
+        reps = np.arange(points.size) % self._saved.reps
+        rows = (self.sources[points], reps)
+        blocks = [take_rows(model, _make_block(self._saved.data), rows, (points, reps))]
+        if difference := self._find_difference(blocks[0], np.flatnonzero(~self._saved.data.is_failed[rows])):
+            sentence = (
+                f"the saved rows are run again, because a repeated row has another result ({difference})"
+            )
+            warn(Notice("outdated", sentence, SUBJECT, source="grow"))
+            self.sources[:] = -1
+            self.origin = None
+            return list(stored)
+        for block in stored:
+            points, reps = block.list_places()
+            is_new = self.sources[points] < 0
+            if is_new.any():
+                places = (points[is_new], reps[is_new])
+                blocks.append(take_rows(model, block, places, places))
+        return blocks
+
+    def _find_difference(self, block: Block, good_rows: np.ndarray) -> str | None:
+        """Run a few rows again, within the budget that they had, and return the first difference."""
+        job = dataclasses.replace(self._job, budget=self._saved.data.budget or check_budget(None))
+        indices = evidence.spread_evenly(good_rows.size, max(1, evidence.count_samples(good_rows.size)))
+        samples = [evidence.read_sample(job, block, self.origin, int(good_rows[index])) for index in indices]
+        return next(filter(None, evidence.find_differences(job, True, samples)), None)
+
+    def finish(self, result: Sweep, diagnosis: Diagnosis) -> None:
+        """Give the result the warnings of the whole sweep, and raise them."""
+        data = result.data
+        if data.budget != self._saved.data.budget:
+            data.budget = None
+        drifts = sorted([*data.unsettled, *self._carry_drifts()], key=lambda drift: drift.point)
+        data.unsettled = ()  # whether they need a warning depends on all the others
+        with recording(silent=True):
+            diagnosis.finish(result)
+        raised = set(recorded())
+        for group in group_by_subject(self._combine_warnings(result.warnings)):
+            warn(*(notice for notice in group if notice not in raised))
+        data.unsettled = drifts
+        data.warnings = recorded()
+        warn_of_unsettled(data)
+        data.warnings = tuple(notice for notice in recorded() if notice.names != SUBJECT)
+
+    def _carry_drifts(self) -> list[account.Unsettled]:
+        """Return what has not settled at the saved points, at their new places."""
+        by_point: dict[int, list[account.Unsettled]] = {}
+        for drift in self._saved.data.unsettled:
+            by_point.setdefault(drift.point, []).append(drift)
+        places = enumerate(self.sources.tolist())
+        return [drift._replace(point=point) for point, source in places for drift in by_point.get(source, ())]
+
+    def _combine_warnings(self, new: Sequence[Notice]) -> list[Notice]:
+        """Return the warnings about the saved runs together with those about the new ones."""
+        old_points = tuple(np.flatnonzero(self.sources >= 0).tolist())
+        if not old_points:
+            return list(new)
+        old = [
+            notice
+            for notice in self._saved.data.warnings_of_part(self.sources.tolist())
+            if notice.code in CARRIED or notice.names == (account.SETTLING,)
+        ]
+
+        # A setting that is the same at old and new points has taken part, unless both say that it has not.
+        def is_about_all_runs(notice: Notice) -> bool:
+            return account.says_never(notice) and notice.names[0] not in self._grown
+
+        in_old, in_new = ({notice.names for notice in filter(is_about_all_runs, part)} for part in (old, new))
+        unreached = in_old & in_new if len(old_points) < self.sources.size else in_old
+        everywhere = {notice.names for notice in old if is_about_all_runs(notice) and not notice.points}
+        notices = [notice for notice in new if not (is_about_all_runs(notice) and notice.names in everywhere)]
+        for notice in old:
+            is_general = is_about_all_runs(notice) or notice.code in ("own_code", "input")
+            notices.append(notice if notice.points or is_general else notice._replace(points=old_points))
+        points: dict[Notice, set[int]] = {}
+        for notice in notices:
+            if not is_about_all_runs(notice) or notice.names in unreached:
+                points.setdefault(notice._replace(points=()), set()).update(notice.points)
+        return [notice._replace(points=tuple(sorted(places))) for notice, places in points.items()]
+
+
+def _list_identities(points: Job | ResultData) -> list[tuple[bytes, bytes]]:
+    parameters, code = identities(points.model, points.rows, points.pool)
+    return list(zip(parameters.tolist(), code.tolist(), strict=True))
+
+
+def _make_block(data: ResultData) -> Block:
+    """Return all rows of a sweep as one block."""
+    points, reps = data.metrics.shape
+    outputs = {
+        name: (
+            fitted(table, data.model.outputs[name].dtype),
+            np.searchsorted(table["row"], np.arange(points * reps + 1)),
+        )
+        for name, table in data.tables.items()
+    }
+    block = Block((0, points, 0, reps), data.metrics, data.fingerprints, data.buckets, outputs, data.failures)
+    block.counts = dict(data.counts)
+    for name, columns in data.series.items():
+        block.series[name] = {column: values for column, values in columns.items() if column != "time"}
+    return block

@@ -1,0 +1,136 @@
+"""Match the rows in a checkpoint with the points of one call, without running or reading any of them.
+
+A design can list a point several times. Rows are therefore matched with the distinct points, and are copied
+to their places at the end.
+
+A generation is a set of rows that are trusted or distrusted together: those with one code identity from one
+build of distlab or, if the user's code has run, from one call. That code can depend on things which no
+identity covers, such as a file that it reads, so two calls can store different rows under one identity.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+import numpy as np
+
+from distlab._base.aliases import Array
+from distlab._engine.calls import Call
+from distlab._engine.row_store import Batch, RowStore
+from distlab._outputs.block import Block, expand_ranges, take_rows
+from distlab._outputs.layout import Origin
+
+
+class Offer(NamedTuple):
+    """The points of one batch and one generation that a call has too."""
+
+    batch: Batch
+    generation: str
+    positions: Array  # in the batch
+    distinct: Array  # the number of each among the distinct points of the call
+
+
+class Pick(NamedTuple):
+    """Some rows of an offer. Each array has an item for each row."""
+
+    offer: Offer
+    positions: Array
+    distinct: Array
+    reps: Array
+
+    def select(self, rows: Array | list[int]) -> Pick:
+        """Return the rows that a mask or a list of indices selects."""
+        return Pick(self.offer, self.positions[rows], self.distinct[rows], self.reps[rows])
+
+    def find_failed(self) -> Array:
+        """Return whether each row has failed."""
+        _, _, r0, r1 = self.offer.batch.where
+        return np.isin(self.positions * (r1 - r0) + self.reps - r0, self.offer.batch.failed)
+
+
+class Stock:
+    """The stored rows of the points with these identities.
+
+    `offers` can serve the call, the latest first. `unsuitable` ones have other outputs or a larger budget,
+    and those in `of_other_code` have another code identity.
+    """
+
+    def __init__(self, store: RowStore, call: Call, identities: Array) -> None:
+        self._store = store
+        self._call = call
+        self.read_call = functools.cache(store.read_call)
+        self._numbers: dict[tuple[bytes, int, bytes], int] = {}
+        numbers = [self._numbers.setdefault(identity, len(self._numbers)) for identity in identities.tolist()]
+        self._by_parameters = {identity[:2]: number for identity, number in self._numbers.items()}
+
+        # The points of the call, grouped by distinct point.
+        self._points = np.argsort(numbers, kind="stable")
+        self._copies = np.bincount(numbers)
+        self._starts = np.cumsum(self._copies) - self._copies
+        self.first_points = self._points[self._starts]
+
+        self.offers: list[Offer] = []
+        self.unsuitable: list[Offer] = []
+        self.of_other_code: list[Offer] = []
+        for batch in store.find_batches(identities):
+            self._match_batch(batch)
+        self.offers.sort(key=lambda offer: -offer.batch.call)
+
+    def _match_batch(self, batch: Batch) -> None:
+        """Divide a batch into offers, and append each to its list."""
+        groups: dict[tuple[bytes, bool], dict[int, int]] = {}
+        for position, identity in enumerate(batch.identities.tolist()):
+            is_current = identity in self._numbers
+            number = self._numbers[identity] if is_current else self._by_parameters.get(identity[:2])
+            if number is not None:
+                groups.setdefault((identity[2], is_current), {}).setdefault(number, position)
+        writer = self.read_call(batch.call)
+        is_suitable = writer.has_outputs_for(self._call) and writer.fits_budget_of(self._call)
+        for (code, is_current), positions in groups.items():
+            generation = f"{code.hex()} {writer.build or batch.call}"
+            offer = Offer(batch, generation, np.array([*positions.values()]), np.array([*positions]))
+            if not is_current:
+                self.of_other_code.append(offer)
+            elif is_suitable:
+                self.offers.append(offer)
+            else:
+                self.unsuitable.append(offer)
+
+    def make_mask(self, r0: int, r1: int) -> Array:
+        """Return an array of False for repetitions r0..r1 of the distinct points."""
+        return np.zeros((len(self._copies), r1 - r0), bool)
+
+    def pick_rows(self, offers: Iterable[Offer], r0: int, is_taken: Array) -> list[Pick]:
+        """Take each free row of a mask that begins at repetition r0 from the first offer that has it."""
+        picks = []
+        for offer in offers:
+            _, _, low, high = offer.batch.where
+            low = max(low, r0)
+            high = min(high, r0 + is_taken.shape[1])
+            if low >= high:
+                continue
+            points, reps = np.nonzero(~is_taken[offer.distinct, low - r0 : high - r0])
+            pick = Pick(offer, offer.positions[points], offer.distinct[points], reps + low)
+            if offer.batch.failed and not self.read_call(offer.batch.call).has_failures_for(self._call):
+                pick = pick.select(~pick.find_failed())
+            if pick.reps.size:
+                is_taken[pick.distinct, pick.reps - r0] = True
+                picks.append(pick)
+        return picks
+
+    def read_blocks(self, picks: Iterable[Pick], origin: Origin) -> Iterator[Block]:
+        """Yield the rows of each pick, at their places in the call."""
+        with self._store.in_words():
+            reader = self._store.make_reader(origin)
+        batch = None
+        for pick in picks:
+            if pick.offer.batch is not batch:
+                batch = pick.offer.batch
+                stored = self._store.read_block(batch, reader)
+            copies = self._copies[pick.distinct]
+            reps = np.repeat(pick.reps, copies)
+            sources = np.repeat(pick.positions, copies) + stored.where[0]
+            targets = self._points[expand_ranges(self._starts[pick.distinct], copies)]
+            yield take_rows(origin.model, stored, (sources, reps), (targets, reps))
