@@ -33,6 +33,9 @@ Code = Literal[
 ]
 WITHOUT_EFFECT: tuple[Code, ...] = ("unused", "unreached", "flat_axis")
 OF_MODEL: tuple[Code, ...] = ("overload", "warmup", "setting", "event")
+# The subject of warnings about a checkpoint. A sweep does not store them, because it equals a fresh one.
+# A study has a file for each of its sweeps, and gives only the first such warning of each code.
+CHECKPOINT = ("checkpoint",)
 # These concern the arguments of a call and not its points, so a study adopts them from all of its runs.
 OF_ARGUMENTS: tuple[Code, ...] = ("input", "own_code", "outdated", "display", "other")
 
@@ -159,6 +162,10 @@ def record(notices: Iterable[Notice]) -> list[Notice]:
         if call.is_study and passed:
             known = set(call.notices)
             passed = [notice for notice in passed if notice not in known]
+            about_files = {notice.code for notice in known if notice.names == CHECKPOINT}
+            passed = [
+                notice for notice in passed if notice.names != CHECKPOINT or notice.code not in about_files
+            ]
         call.notices.extend(passed)
         if call.is_silent:
             return []

@@ -20,6 +20,7 @@ from distlab import _core
 from distlab._base import browser, notices
 from distlab._base.aliases import Array
 from distlab._base.checks import plural, warn
+from distlab._base.notices import CHECKPOINT
 from distlab._engine import differences, migration, tasks
 from distlab._engine.calls import describe_job
 from distlab._engine.checkpoint_file import FORMAT, check_path
@@ -32,8 +33,6 @@ from distlab._outputs.block import Block, resample_at_given_times
 from distlab._outputs.job import Job
 from distlab._outputs.layout import Origin
 from distlab._outputs.results import Sweep
-
-SUBJECT = ("checkpoint",)  # of warnings about the file, which are no part of the result
 
 
 class Checkpoint(RowStore):
@@ -146,7 +145,7 @@ class Checkpoint(RowStore):
         if any(generation.endswith(f" {self._call.build}") for generation in self._reuse.distrusted):
             self._call.build = None  # new rows must not join a generation that is distrusted
         if self.total < self._plan.points * r1:
-            self._call.warnings = [notice for notice in notices.recorded() if notice.names != SUBJECT]
+            self._call.warnings = [notice for notice in notices.recorded() if notice.names != CHECKPOINT]
             self._record_call()
         return blocks
 
@@ -164,7 +163,7 @@ class Checkpoint(RowStore):
 
     def finish(self, result: Sweep) -> None:
         """Record the warnings of the result. A call that only repeats the latest one writes nothing."""
-        result.data.warnings = tuple(notice for notice in result.warnings if notice.names != SUBJECT)
+        result.data.warnings = tuple(notice for notice in result.warnings if notice.names != CHECKPOINT)
         self._call.warnings = list(result.warnings)
         self._call.is_finished = True
         with self.in_words():
@@ -202,7 +201,7 @@ class Checkpoint(RowStore):
         return None
 
     def _warn(self, code: notices.Code, sentence: str) -> None:
-        warn(notices.Notice(code, sentence, SUBJECT))
+        warn(notices.Notice(code, sentence, CHECKPOINT))
 
     def _warn_of_outdated(self, picks: Sequence[Pick]) -> None:
         """Say why these rows run again, and how to read them. The first pick is from the latest call."""

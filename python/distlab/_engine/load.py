@@ -11,7 +11,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.checks import integer, plural
 from distlab._base.files import check_file, check_path
-from distlab._base.notices import Notice
+from distlab._base.notices import CHECKPOINT, Notice
 from distlab._engine import format1, migration
 from distlab._engine.calls import Call
 from distlab._engine.checkpoint_file import FORMAT, MAGIC, UnfinishedWrite
@@ -117,7 +117,7 @@ def _read_call(store: RowStore, number: int) -> Sweep:
     result = _assemble_sweep(plan, call, list(stock.read_blocks(picks, origin)), origin)
     if reason := store.read_entry(f"outdated {number}"):
         sentence = f"a later call found rows of this sweep outdated, because {reason}"
-        result.data.warnings += (Notice("outdated", sentence, ("checkpoint",)),)
+        result.data.warnings += (Notice("outdated", sentence, CHECKPOINT),)
     return result
 
 
@@ -144,5 +144,6 @@ def _assemble_sweep(plan: Sweep, call: Call, blocks: list[Block], origin: Origin
         reported = account.notices(data.account, plan.model.name, keys.shape)
         data.warnings += tuple(notice for notice in reported if not account.says_never(notice))
         data.warnings += tuple(unsettled.make_notices(data))
-    result._cache["provenance"] = plan.provenance | {"reps": reps} | result._made_by
+    if "params_sha256" in plan.provenance:  # as in formats 2 and 3
+        result._cache["provenance"] = plan.provenance | {"reps": reps} | result._made_by
     return result

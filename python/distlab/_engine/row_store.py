@@ -65,7 +65,9 @@ def combine_identities(plan: Sweep, points: Array, code: Array) -> Array:
 
 
 def pack_plan(plan: Sweep) -> bytes:
-    """Return a plan as a saved result."""
+    """Return a plan as a saved result, without the hash of its parameters, which takes as long as the rest."""
+    plan = plan._like()
+    plan._cache["provenance"] = {"distlab": _core.VERSION}
     file = io.BytesIO()
     save.write(plan, file, compress=True)  # points are much alike; SQLite takes at most 1e9 bytes
     return file.getvalue()

@@ -78,9 +78,10 @@ def test_a_call_reads_only_its_own_batches_and_repeats_few_rows(path, monkeypatc
 
 def test_a_correction_of_the_model_outdates_its_rows(path, monkeypatch):
     first = station(checkpoint=path)
-    with monkeypatch.context() as patch, pytest.warns(dl.DistlabWarning, match="6 outdated.*were corrected"):
-        patch.setattr(identity, "_add_versions", lambda code: f"{code}version 99;")
+    monkeypatch.setattr(identity, "_add_versions", lambda code: f"{code}version 99;")
+    with pytest.warns(dl.DistlabWarning, match="6 outdated.*were corrected"):
         corrected = station(checkpoint=path)
+    monkeypatch.undo()
     assert corrected.reused == 0 and corrected.warnings == first.warnings
     assert dl.load(path, call=1).warnings[-1].code == "outdated"
     assert station(checkpoint=path).reused == 6 and dl.load(path, call=1).warnings == first.warnings

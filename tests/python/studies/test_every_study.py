@@ -145,8 +145,9 @@ def test_the_sweeps_of_a_cluster_share_their_workers_and_no_checkpoint_outlives_
 
     monkeypatch.setattr(executor.concurrent.futures, ProcessPoolExecutor.__name__, started)
     assert search(Echo) and len(pools) == 1 < len(list(tmp_path.iterdir()))
-    with pytest.warns(dl.DistlabWarning, match="has no row that this sweep can reuse: nodes"):
+    with pytest.warns(dl.DistlabWarning, match="has no row that this sweep can reuse: nodes") as caught:
         search(Twice)
+    assert sum("can reuse" in str(warning.message) for warning in caught) == 1
 
 
 def test_nan_is_no_choice() -> None:
