@@ -109,7 +109,10 @@ def _run_rows(task, policies):
     block.failures = [(p0 + p, r0 + r, code, text) for p, r, code, text in block.failures]
     block.account = block.account.moved(p0, r0)
     block.trends = block.trends.moved(p0, r0)
-    return {"block": _block.to_plain(block), "seconds": time.perf_counter() - began}
+    plain = _block.to_plain(block)
+    if task.get("returns_cells"):
+        plain["cells"] = block.cells
+    return {"block": plain, "seconds": time.perf_counter() - began}
 
 
 def begin_process():
@@ -351,6 +354,7 @@ class Crew:
             "budget": job.budget,
             "keep_max": job.keep_max,
             "mask": job.mask,
+            "returns_cells": job.returns_cells,
             "stop": self.stop.name,
             "first": self.cutter.first(where),
         }

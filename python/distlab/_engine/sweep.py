@@ -408,6 +408,11 @@ def _make_empty_sweep(plan: _design.Plan, job: Job, sampling: Sampling) -> Sweep
     """The Sweep before its first repetition."""
     data = ResultData.without_runs(job.model, job.rows, job.pool, sampling.seed, plan.mutant)
     data.budget = job.budget
+    data.threads = job.threads
+    if job.executor not in (None, "threads"):
+        from distlab._engine.kept_executor import KeptExecutor
+
+        data.workers = KeptExecutor(job.executor)
     return Sweep(
         data,
         dims=plan.dims,

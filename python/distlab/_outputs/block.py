@@ -35,7 +35,7 @@ class Block:
         self.where, self.metrics, self.fingerprints, self.buckets = where, metrics, fingerprints, buckets
         self.outputs, self.failures, self.series = outputs, failures, {}
         self.decided = {}  # of one run: choices, skipped, incomplete
-        self.cells = {}  # of the histograms in each output table, if the block ran in this process
+        self.cells = {}  # of the histograms in each output table; workers send them only on request
         self.counts = {}  # see the module `counts`
         self.scene = None  # of one run that was recorded
         self.account = account.Account()
@@ -181,6 +181,7 @@ def from_plain(plain):
     block = Block(*(plain[name] for name in names))
     block.metrics, block.buckets = _in_own_pages(block.metrics), _in_own_pages(block.buckets)
     block.series = plain["series"]
+    block.cells = plain.get("cells", {})
     block.counts = plain.get("counts", {})
     block.account = account.Account.from_plain(*plain["account"])
     block.trends = account.Trends.from_plain(*plain["trends"])

@@ -16,6 +16,7 @@ from distlab._outputs.block import has_own_policy
 if TYPE_CHECKING:
     from distlab._base.notices import Code, Notice
     from distlab._inputs.model import Model
+    from distlab._outputs.further import Workers
     from distlab._outputs.layout import Origin
 
 FailedRow = tuple[int, int, str, str]  # point, repetition, code and text of the error
@@ -37,6 +38,10 @@ class ResultData:
     seed: int
     mutant: str | None = None  # the planted bug
     budget: Mapping[str, int] | None = None  # None if it is not known
+
+    # Where further work runs. Files and pickles hold neither.
+    threads: int = 0  # 0: one for each CPU core
+    workers: Workers | None = None  # None: in the calling process
 
     # What came out.
     metrics: Array  # (points, reps)

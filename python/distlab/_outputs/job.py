@@ -35,6 +35,7 @@ class Job:
     mask: bool = False
     token: _core.Token | None = None
     policies: Classes | None = None  # the classes of the user's policies; None: each block looks them up
+    returns_cells: bool = False  # whether workers send the cells of the histograms in output tables
 
     # Of one run.
     decide: dict[str, Any] = field(default_factory=dict)  # choices (uint64 array), record, ask, host

@@ -17,12 +17,12 @@ import numpy as np
 from distlab import _core
 from distlab._base import codes
 from distlab._base.aliases import Array
-from distlab._base.checks import check_budget, warn
+from distlab._base.checks import warn
 from distlab._base.descriptors import Column, Field
 from distlab._inputs import cells, dotted
 from distlab._inputs.model import Model, find
 from distlab._outputs import block, counts
-from distlab._outputs.job import Job
+from distlab._outputs.further import further_runs
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
@@ -228,15 +228,12 @@ def _repeated(sweep: Sweep, output: str) -> tuple[Array, Array, Array]:
     if sweep.model.written:
         raise ValueError(f"repeat the sweep with keep={output!r} and executor='threads' to get this column")
     runs, _ = sweep._groups()
-    rows, keys = sweep.data.rows, sweep.data.keys
     if not runs.size:
         return np.zeros(0, sweep.model.outputs[output].dtype), np.zeros(0, np.uint64), runs
-    if sweep.data.failures:
-        rows, keys = rows[runs // sweep.reps], keys.reshape(-1, 1)[runs]
     sampled = filter(dotted.is_dotted, (*sweep.tables, *sweep.data.series))  # they add events to a component
     keep = dict.fromkeys([output, *(name for name in sampled if not name.endswith((".trace", ".history")))])
-    job = Job(sweep.model, np.ascontiguousarray(rows), sweep.data.pool, keys, keep, check_budget(None))
-    again = block.run_block(job, (0, keys.shape[0], 0, keys.shape[1]))
+    with further_runs(sweep.data) as further:
+        again = further.repeat(runs, keep)
     then = sweep.data.fingerprints.reshape(-1)[runs]
     if ((then != 0) & (then != again.fingerprints.reshape(-1))).any():
         warn(

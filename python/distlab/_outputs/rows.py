@@ -98,7 +98,8 @@ class Rows(Stored):
         return violations(self) + super().remarks
 
     def __getstate__(self) -> dict[str, Any]:
-        fields = {name: value for name, value in vars(self.data).items() if name != "account"}
+        left_out = ("account", "threads", "workers")
+        fields = {name: value for name, value in vars(self.data).items() if name not in left_out}
         return super().__getstate__() | {"data": fields}
 
     def __setstate__(self, state: dict[str, Any]) -> None:

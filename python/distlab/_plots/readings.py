@@ -11,17 +11,16 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
-from distlab._base.checks import check_budget, warn
+from distlab._base.checks import warn
 from distlab._base.descriptors import TableSchema
 from distlab._outputs import block
-from distlab._outputs.job import Job
+from distlab._outputs.further import NO_CELLS, FurtherRuns, further_runs
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
 
 FEW, ENOUGH = 10, 25  # a series with fewer intervals than the first is read again, with at least the second
 THINNED = 2000  # readings that stand for all the changes in one run of a sweep
 ARRIVALS, PRESENT = ("offered", "arrival_rate"), "in_system"  # the vocabulary's names
-NO_CELLS = np.zeros(0, np.uint64)
 
 
 class Readings(NamedTuple):
@@ -109,16 +108,6 @@ def _thinned(rows: Array) -> Array:
     return some
 
 
-def _simulate(result: Run | Sweep, names: Sequence[str], rows: Array, runs: Array) -> block.Block:
-    keys = np.array(result.data.key if isinstance(result, Run) else result.data.keys, np.uint64).reshape(
-        -1, 1
-    )
-    each, keep = rows[runs // reps_of(result)], dict.fromkeys(names)
-    job = Job(result.model, each, result.data.pool, keys[runs], keep, check_budget(None))
-    again: block.Block = block.run_block(job, (0, runs.size, 0, 1))
-    return again
-
-
 def _of_block(result: Run | Sweep, again: block.Block, name: str, runs: Array) -> Readings:
     rows, offsets = again.outputs[name]
     owners = np.repeat(runs, np.diff(offsets).astype(np.intp))
@@ -151,11 +140,11 @@ def _finer(result: Run | Sweep, found: Readings) -> Array | None:
     return rows
 
 
-def _changes(sweep: Sweep, name: str, runs: Array) -> Readings:
+def _changes(sweep: Sweep, name: str, runs: Array, further: FurtherRuns) -> Readings:
     """A few runs at a time, because all changes in all runs need not fit into memory."""
     each = []
     for some in np.array_split(runs, math.ceil(runs.size / 16)):
-        rows, offsets = _simulate(sweep, [name], settings(sweep), some).outputs[name]
+        rows, offsets = further.repeat(some, [name]).outputs[name]
         each += [_thinned(one) for one in np.split(rows, offsets[1:-1].astype(np.int64))]
     return _of_rows(sweep, name, np.concatenate(each), None, np.repeat(runs, [len(one) for one in each]))
 
@@ -170,28 +159,26 @@ def _repeat(result: Run | Sweep, names: Sequence[str]) -> dict[str, Readings]:
     runs = np.zeros(1, np.int64) if isinstance(result, Run) else result._groups()[0]
     if not runs.size:
         raise ValueError("all runs of this sweep have failed, so there is nothing to plot over time")
+    with further_runs(result.data) as further:
+        return _read_from_runs(result, names, runs, further)
+
+
+def _read_from_runs(
+    result: Run | Sweep, names: Sequence[str], runs: Array, further: FurtherRuns
+) -> dict[str, Readings]:
     if isinstance(result, Sweep) and result.model.written:
-        job = Job(
-            result.model,
-            result.data.rows,
-            result.data.pool,
-            result.data.keys,
-            dict.fromkeys(names),
-            check_budget(None),
-        )
-        job.mask, job.seed = bool(result.failures), result.seed
-        again = block.run_block(job, (0, result.points, 0, result.reps))
-        return {name: _of_block(result, again, name, np.arange(result.data.keys.size)) for name in names}
+        again = further.repeat(runs, names)
+        return {name: _of_block(result, again, name, runs) for name in names}
     if isinstance(result, Sweep) and all(has_changes(result.model.outputs[name]) for name in names):
-        return {name: _changes(result, name, runs) for name in names}
-    again = _simulate(result, names, settings(result), runs)
+        return {name: _changes(result, name, runs, further) for name in names}
+    again = further.repeat(runs, names)
     if result.origin and not _is_same(result, again, runs):
         warn(
             "the course over time comes from repeated runs, which differ from the saved ones", code="outdated"
         )
     if (rows := _finer(result, _of_block(result, again, names[0], runs))) is not None:
         try:
-            finer = _simulate(result, names, rows, runs)
+            finer = further.repeat(runs, names, rows)
         except ValueError:  # the interval does not suit another setting
             finer = again
         again = finer if _is_same(result, finer, runs) else again

@@ -14,11 +14,10 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget
 from distlab._diagnostics.settling import model_warnings
-from distlab._engine.progress import Progress
-from distlab._engine.sweep import run_blocks
 from distlab._inputs import params
 from distlab._outputs import account
 from distlab._outputs.account import Unsettled
+from distlab._outputs.further import further_runs
 from distlab._outputs.job import Job, check_token
 from distlab._studies.whatif import judged
 
@@ -102,7 +101,8 @@ def _measured(
         token=check_token(token),
     )
     factors = np.array([probe.factor for probe in probes.values()])
-    trends = [block.trends.shortened(factors) for block in run_blocks(job, 0, reps, Progress(False))]
+    with further_runs(sweep.data) as further:
+        trends = [block.trends.shortened(factors) for block in further.run_job(job)]
     found = []
     for one in account.unsettled(trends):
         if factors[one.point] > 1:

@@ -1,0 +1,63 @@
+"""The executor of a finished sweep, which its result uses for further runs; see `_outputs/further.py`."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import os
+import threading
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+from distlab._engine.executor import run_round, workers
+from distlab._engine.progress import Progress
+from distlab._inputs.setup import names_own_model
+from distlab._outputs.block import Block, policies_of
+
+if TYPE_CHECKING:
+    from distlab._outputs.data import ResultData
+    from distlab._outputs.further import RunJob
+    from distlab._outputs.job import Job
+
+
+class KeptExecutor:
+    """The user's executor, or "processes", which are started again when they are needed."""
+
+    def __init__(self, executor: Any) -> None:
+        self._executor = executor
+        self._process = os.getpid()
+        self._thread = threading.current_thread()
+
+    @contextlib.contextmanager
+    def open(self, data: ResultData) -> Iterator[RunJob | None]:
+        """Give a function that runs jobs on the executor, or None if it cannot be used."""
+        if not self._is_usable():
+            yield None
+            return
+        policies, _ = policies_of(data.model, data.rows, data.pool)
+        has_own_model = names_own_model(data.model, data.pool)
+        has_nodes = bool(data.model.written)
+        with workers(self._executor, data.threads, has_own_model, has_nodes, bool(policies)) as executor:
+
+            def run_job(job: Job) -> list[Block]:
+                job = dataclasses.replace(job, executor=executor, policies=policies, returns_cells=True)
+                blocks = run_round(job, 0, job.keys.shape[1], Progress(False))
+                return sorted(blocks, key=lambda block: block.where)
+
+            yield run_job
+
+    def _is_usable(self) -> bool:
+        # Another thread may be a worker of this very executor, which would wait for itself.
+        # A forked process has only a copy of the executor, whose tasks nobody takes.
+        if os.getpid() != self._process or threading.current_thread() is not self._thread:
+            return False
+        if isinstance(self._executor, str):
+            return True
+        dask_client = getattr(self._executor, "_client", None)
+        if getattr(dask_client, "status", "running") != "running":  # it would wait for its cluster
+            return False
+        try:
+            self._executor.submit(bool, None)
+        except Exception:  # noqa: BLE001 - each library has its own error for an executor that is shut down
+            return False
+        return True
