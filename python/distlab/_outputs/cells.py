@@ -37,7 +37,10 @@ def named(sweep: Sweep, name: str, points: Iterable[int]) -> list[str] | None:
     if not column.choices:
         return None
     codes = sweep._singles(column.name).reshape(sweep.points, sweep.reps)
-    return [choice_text(codes[p], column.choices) for p in points]
+    # Many points have the same codes, and share their text.
+    patterns = [row.tobytes() for row in np.sort(codes[list(points)].astype(float), axis=1)]
+    text_of = {pattern: choice_text(np.frombuffer(pattern), column.choices) for pattern in set(patterns)}
+    return [text_of[pattern] for pattern in patterns]
 
 
 def text(found: Interval, column: Column, *, unit: bool = False) -> str:

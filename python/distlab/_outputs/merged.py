@@ -5,6 +5,7 @@ A merged column takes 40 bytes a point, so all columns of a million points would
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
@@ -17,6 +18,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import boolean, real, short
 from distlab._inputs import dotted
 from distlab._inputs.distribution import as_numbers
+from distlab._outputs.shares import visit_points
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -135,6 +137,14 @@ def quantiles(histograms: Any, q: object, shape: tuple[int, ...]) -> Any:
     return out if out.ndim else float(out)
 
 
+@contextlib.contextmanager
+def forgetting(sweep: Sweep) -> Iterator[None]:
+    """Forget the columns that are merged within this context, which are large if the sweep is."""
+    remembered = sweep._cache.get("merged", {})
+    yield
+    sweep._cache["merged"] = remembered
+
+
 def _level(sweep: Sweep, confidence: float | None) -> float:
     return real("confidence", sweep.confidence if confidence is None else confidence, 0, 1, closed=False)
 
@@ -158,6 +168,16 @@ def _remembered(sweep: Sweep, k: int, first: int, end: int, confidence: float | 
 
 def _variations(sweep: Sweep, first: int, end: int, points: slice = np.s_[:]) -> Array:
     """Whether the columns first..end can differ between the runs of each point."""
+    if "variations" not in sweep._cache:
+        if points != np.s_[:]:
+            return _compute_variations(sweep, first, end, points)
+        # Preparing the points takes most of the time, so all columns cost little more than one.
+        count = len((sweep.model._uncounted or sweep.model).columns)
+        sweep._cache["variations"] = _compute_variations(sweep, 0, count, points)
+    return np.array(sweep._cache["variations"][points, first:end])
+
+
+def _compute_variations(sweep: Sweep, first: int, end: int, points: slice) -> Array:
     rows, metrics = (np.ascontiguousarray(array[points]) for array in (sweep.data.rows, sweep.data.metrics))
     if sweep.model.written:  # the user's nodes can do anything, and the core does not know their parameters
         return np.zeros((len(rows), end - first), np.int8)
@@ -201,13 +221,25 @@ def _merge(
     per_run: bool = False,
     influence: Array | None = None,
 ) -> list[np.ndarray]:
-    (index, offsets), model = sweep._groups(), sweep.model.name
-    effects = None if influence is None else np.zeros(index.size)
-    varies = _variations(sweep, first, end) if sweep.reps > 1 else None
-    how = (confidence, None, first, end - first, varies, per_run, effects)
-    out = _core.merge(model, sweep.data.metrics.reshape(-1), sweep.data.buckets, index, offsets, *how)
-    if influence is not None:
-        influence[index] = effects
+    index, offsets = sweep._groups()
+    metrics = sweep.data.metrics.reshape(-1)
+    variations = _variations(sweep, first, end) if sweep.reps > 1 else None
+    # Readers take one statistic of all points, so the points are neighbours in memory.
+    out = np.empty((end - first, len(STATS), sweep.points)).transpose(2, 0, 1)
+
+    def merge_share(share: slice) -> None:
+        bounds = offsets[share.start : share.stop + 1]
+        runs = index[bounds[0] : bounds[-1]]
+        effects = None if influence is None else np.zeros(runs.size)
+        varies = None if variations is None else variations[share]
+        how = (confidence, None, first, end - first, varies, per_run, effects)
+        out[share] = _core.merge(
+            sweep.model.name, metrics, sweep.data.buckets, runs, bounds - bounds[0], *how
+        )
+        if influence is not None:
+            influence[runs] = effects
+
+    visit_points(sweep.data, merge_share)
     out[np.diff(offsets) == 0, :, :4] = np.nan
     if sweep.model.exact:
         out[:, :, 1:4] = np.nan

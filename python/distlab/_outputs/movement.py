@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -65,13 +66,28 @@ class _Sample:
         real = gaps > errors * few * self._noise(name)
         return float(gaps[real].max() / np.nanmax(np.abs(means))) if real.any() else 0.0
 
+    @functools.cached_property
+    def _first_runs(self) -> Sweep:
+        """The sample with at most REPS_MAX repetitions."""
+        data = self.part.data
+        first = np.s_[:, :REPS_MAX]
+        sample: Sweep = self.part._like(
+            keys=data.keys[first],
+            metrics=np.ascontiguousarray(data.metrics[first]),
+            fingerprints=data.fingerprints[first],
+            counts={name: values[first] for name, values in data.counts.items()},
+            failures=[(point, rep, code, text) for point, rep, code, text in data.failures if rep < REPS_MAX],
+        )
+        sample.data.model = data.model  # see `parts.listed`
+        return sample
+
     def _noise(self, name: str) -> np.ndarray:
         """The standard error of the difference between each two points of a line."""
         se = np.nan_to_num(np.reshape(self.part.stats(name)["se"], self.shape))
         noise = np.hypot(se[:, :, None], se[:, None, :])
         if not self.paired:
             return noise
-        runs = self.part.array[name].reshape(*self.shape, self.reps)[..., :REPS_MAX]
+        runs = self._first_runs.array[name].reshape(*self.shape, -1)
         differences = runs[:, :, None] - runs[:, None, :]
         factors = np.log(runs[:, :, None] / runs[:, None, :])  # of latencies, these vary less
         scaled = factors * np.abs(differences.mean(axis=-1) / factors.mean(axis=-1))[..., None]
@@ -115,10 +131,11 @@ def telling_column(sweep: Sweep, dim: str) -> Choice:
     Those that move clearly come before those that move slightly or only in proportion to the dimension.
     """
     sample = _Sample(sweep, dim)
-    names = [name for name in _candidates(sweep) if not np.isnan(sample.means(name)).all()]
-    if not names or sample.shape[1] < 2:
-        return Choice(names[0] if names else sweep.main_column)
-    headline, *others = names
+    # The other columns are merged only if the headline does not move.
+    others = (name for name in _candidates(sweep) if not np.isnan(sample.means(name)).all())
+    headline = next(others, None)
+    if headline is None or sample.shape[1] < 2:
+        return Choice(headline or sweep.main_column)
     unknown_noise = sweep.reps == 1 and not sweep.model.exact
     with np.errstate(all="ignore"):
         first = sample.change(headline, 3)

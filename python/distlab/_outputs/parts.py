@@ -91,6 +91,11 @@ def listed(sweep: Whole, points: Sequence[int]) -> Whole:
         tables={},
     )
     part.data.model = sweep.model  # which may not be exact although these points are
+    # What is known of each point need not be computed again.
+    part._cache = {
+        name: sweep._cache[name][flat] for name in ("theory", "variations") if name in sweep._cache
+    }
+    part._cache["merged"] = {key: stats[flat] for key, stats in sweep._cache.get("merged", {}).items()}
     return part
 
 

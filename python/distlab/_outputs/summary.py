@@ -11,7 +11,7 @@ import numpy as np
 from distlab._base import units
 from distlab._base.checks import plural, short, text_table
 from distlab._base.descriptors import Column
-from distlab._outputs import cells, failures, limits, omitted, varied, warned
+from distlab._outputs import cells, failures, limits, merged, omitted, varied, warned
 from distlab._outputs.main_columns import default_column, main_columns, shown_columns, shown_counters
 
 if TYPE_CHECKING:
@@ -46,18 +46,19 @@ class Worst(NamedTuple):
 def worst(sweep: Sweep) -> list[Worst]:
     """The failures at any point, the most serious first. A table shows only some of the points."""
     if "worst" not in sweep._cache:
-        # Each copy forgets its merged column, which is large if the sweep is.
-        found = (_worst(sweep._like(), one) for one in failures.of_model(sweep.model))
+        found = (_worst(sweep, one) for one in failures.of_model(sweep.model))
         sweep._cache["worst"] = failures.telling({one.column.name: one for one in found if one is not None})
     return list(sweep._cache["worst"])
 
 
 def _worst(sweep: Sweep, failure: failures.Failure) -> Worst | None:
-    amounts = failure.amount(sweep)
+    with merged.forgetting(sweep):
+        amounts = failure.amount(sweep)
+        values = np.ravel(sweep[failure.column.name])
     if not (amounts > omitted.ROUNDING).any():
         return None
     p = int(np.nanargmax(amounts))
-    value = float(np.ravel(sweep[failure.column.name])[p])
+    value = float(values[p])
     if sweep.points == 1:
         return Worst(failure.column, value, p, "", value)
     runs = np.append(sweep._at([p]).array[failure.column.name], value)
@@ -82,7 +83,7 @@ def table(sweep: Sweep) -> str:
     spots = np.linspace(0, sweep.points - 1, min(sweep.points, ROWS_MAX)).round().astype(int).tolist()
     if varied.sample_text(sweep):  # evenly spaced points of a Sobol sequence resemble each other
         spots = list(range(len(spots)))
-    part = sweep._at(spots)
+    part = sweep if len(spots) == sweep.points else sweep._at(spots)
     names = shown_columns(part, COLUMNS_MAX)
     moved = [default_column(sweep, dim).name for dim in sweep.dims[:2]]
     names = list(dict.fromkeys([names[0], *moved, *names]))[:COLUMNS_MAX]
