@@ -24,6 +24,7 @@ import growth
 import hand_written
 import harness
 import instructions
+import large_results
 import load_tests
 import messages
 import models
@@ -63,6 +64,7 @@ BENCHMARKS = {
     "sweep_events": events.sweep_events,
     "short_rows": sweeps.short_rows,
     "million_rows": sweeps.million_rows,
+    "large_results": large_results.measure,
     "startup": startup.startup,
     "stopping": stopping.measure,
     "page": page.measure,
