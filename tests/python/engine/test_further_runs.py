@@ -148,3 +148,14 @@ def test_rows_from_a_checkpoint_are_repeated_on_the_executor(executor, tmp_path)
     executor.rows = 0
     np.testing.assert_equal(read_columns(sweep), read_columns(sweep_graph()))
     assert executor.rows == 6
+
+
+class RetryOnce:
+    def retry(self, attempt):
+        return 0.001 if attempt < 2 else None
+
+
+def test_workers_receive_the_policies_again():
+    settings = {"retry": RetryOnce, "error_probability": 0.3}
+    sweep = sweep_graph(**settings, executor="processes", threads=1)
+    np.testing.assert_equal(read_columns(sweep), read_columns(sweep_graph(**settings)))
