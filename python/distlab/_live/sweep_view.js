@@ -16,6 +16,7 @@ import { theStage } from "./stage.js";
 /** @typedef {{values: Numbers, seed: string, worst?: string}} SentValues */
 /**
  * @typedef {Omit<ChartCurve, "points"> & {panel: string[], point: number[], agree: number[], notes: string[],
+ *   warnings?: string[],
  *   numbers: Record<string, Numbers>, y: Metric}} SweepCurve
  */
 /** @typedef {Omit<LinkedSpec, "curves"> & {curves: SweepCurve[]}} SweepChart */
@@ -171,7 +172,8 @@ export class SweepView {
             Number(curve.numbers[key]?.[k]),
           );
           const run = this.runAt(point, curve, all);
-          return { x, mean, low, high, theory, run, agree: curve.agree[k] > 0, note: curve.notes[k] };
+          const marks = { agree: curve.agree[k] > 0, note: curve.notes[k], warnings: curve.warnings?.[k] };
+          return { x, mean, low, high, theory, run, ...marks };
         }),
       }));
     // A chosen point of another panel follows the metric too.

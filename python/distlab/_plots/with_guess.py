@@ -26,12 +26,12 @@ def draw(paint: Paint, request: Request, borrow: bool = True) -> Picture | Axes:
         return paint(replace(request, _upright=True, **asked))
     plain = replace(request, guess=None, _upright=True)
     if asked:
-        made, said = _tried(paint, replace(plain, **asked))
+        made, recorded = _tried(paint, replace(plain, **asked))
         if made is not None:
             is_story = guess.is_about(made.figure.axes)
             if not is_story and _has_columns(made):
                 return guess.hold(_own(paint, plain), False)
-            _repeat(said)
+            _repeat(recorded)
             return guess.hold(made, is_story)
     made = _own(paint, plain)
     return guess.hold(made, guess.is_about(made.figure.axes))
@@ -45,12 +45,12 @@ def _has_columns(picture: Picture) -> bool:
 
 def _tried(paint: Paint, request: Request) -> tuple[Picture | None, list[notices.Notice]]:
     """The picture if there is one, and its warnings, which matter only if it is shown."""
-    with notices.recording(), notices.recording() as said:  # only an outermost call raises them
+    with notices.recording(silent=True) as recorded:
         try:
             made = paint(request)
         except (TypeError, ValueError):
             made = None
-    return made if isinstance(made, Picture) else None, said
+    return made if isinstance(made, Picture) else None, recorded
 
 
 def _repeat(recorded: list[notices.Notice]) -> None:
@@ -63,10 +63,10 @@ def _own(paint: Paint, request: Request) -> Picture:
     try:
         made = paint(request)
     except (TypeError, ValueError) as error:
-        without, said = _tried(paint, replace(request, levels=None)) if request.levels else (None, [])
+        without, recorded = _tried(paint, replace(request, levels=None)) if request.levels else (None, [])
         if without is None:
             raise
-        _repeat(said)
+        _repeat(recorded)
         warn(f"the plot leaves out its levels: {error}", code="display")
         return without
     assert isinstance(made, Picture)

@@ -12,7 +12,7 @@ from distlab._base import units
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Column
-from distlab._outputs import limits, omitted, varied
+from distlab._outputs import limits, omitted, varied, warned
 from distlab._plots import sampled
 from distlab._plots.content import TIME, Content, Source
 from distlab._plots.plan import dim_field
@@ -122,6 +122,7 @@ class Curves:
             "point": points.tolist(),
             "agree": np.asarray(line.agree, int).tolist(),
             "notes": notes,
+            "warnings": [] if line.warned is None else warned.format_marks(line.warned),
             "numbers": {"x": numbers(at)}
             | {key: numbers(part * _factor(content.y)) for key, part in parts.items() if part is not None},
         }
