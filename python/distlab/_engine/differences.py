@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from distlab._base import policy_text
 from distlab._engine import format1
 from distlab._engine.calls import Call
-from distlab._inputs import provenance
+from distlab._inputs import released_text
 from distlab._outputs.results import Sweep
 
 DIFFERENCES_SHOWN = 4
@@ -44,7 +44,7 @@ def compare_plans(stored: Sweep, plan: Sweep) -> str:
 def _describe_plan(plan: Sweep) -> dict[str, str]:
     settings = {"seed": str(plan.seed), "crn": str(plan.crn)}
     for field in plan.model.fields:
-        text = provenance.field_text(plan.model, field, plan.data.rows[:POINTS_COMPARED], plan.data.pool)
+        text = released_text.field_text(plan.model, field, plan.data.rows[:POINTS_COMPARED], plan.data.pool)
         settings[f"parameter {field.name}"] = format1.short(policy_text.without_digests(text))
     settings["the number of points"] = str(plan.points)
     for name, labels in plan.model.written["labels"].items() if plan.model.written else ():

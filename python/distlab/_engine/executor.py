@@ -12,6 +12,7 @@ import concurrent.futures
 import contextlib
 import os
 import queue
+import random
 import signal
 import threading
 import time
@@ -31,6 +32,7 @@ SHORTHANDS = ("threads", "processes")
 TASK_SECONDS, LEAST_SECONDS = 0.5, 0.05
 GROWTH = 16  # a task is at most this many times as large as the largest one that was measured
 ROWS_MOST = 1 << 15  # of a task, which is copied several times on its way to a checkpoint
+POINTS_SAMPLED = 256
 LOOK_SECONDS, LEAVE_SECONDS = 0.05, 0.4
 WORKERS_UNKNOWN, LANES_UNKNOWN = 128, 16
 WRONG = (ValueError, TypeError, KeyError, MemoryError, RuntimeError)
@@ -278,7 +280,16 @@ class Cutter:
 
 
 def row_weights(job):
-    """The steps of a row at each point, or 1 for all points if the model does not tell them."""
+    """The steps of a row at each point, or 1 for all points if the model does not tell them.
+
+    Asking for the steps can take a tenth of a short row's time. It is left out if a sample of many points
+    shows that they are much alike.
+    """
+    if len(job.rows) > 2 * POINTS_SAMPLED:
+        sample = random.Random(0).sample(range(len(job.rows)), POINTS_SAMPLED)
+        steps = row_steps(job.model, job.rows.take(sample), job.pool)
+        if steps.max() <= 2 * steps.min():
+            return np.ones(len(job.rows))
     steps = row_steps(job.model, job.rows, job.pool)
     return np.maximum(steps, 1.0) if np.isfinite(steps).all() else np.ones(len(job.rows))
 

@@ -16,7 +16,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._inputs import provenance
+from distlab._inputs import released_text
 from distlab._inputs.model import Model
 from distlab._outputs import layout
 from distlab._outputs.results import Sweep
@@ -170,7 +170,7 @@ def identity(plan: Sweep, call: dict[str, Any], there: dict[str, str]) -> dict[s
 def _text(model: Model, field: Field, rows: np.ndarray, pool: Sequence[Array], inputs: dict[str, Any]) -> str:
     """One parameter at all points as version 0.1.0 wrote it; tables have the columns of that version."""
     if field.type != "table" or field.name not in inputs:
-        return provenance.field_text(model, field, rows, pool)
+        return released_text.field_text(model, field, rows, pool)
     dtype, texts = inputs[field.name], {}
     refs = [tuple(ref) for ref in rows[field.name].tolist()]
     for table, first, count in set(refs):

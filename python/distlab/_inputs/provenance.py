@@ -14,7 +14,6 @@ import numpy as np
 from distlab import _core
 from distlab._inputs import identity
 from distlab._inputs.model import Model
-from distlab._inputs.released_text import field_text as field_text  # noqa: PLC0414
 
 RULES = {
     True: "Philox(root seed, rep)",

@@ -438,7 +438,8 @@ class Sweep(ManyRows):
         failed = f", {len(self.data.failures)} failed" if self.data.failures else ""
         reps = plural(self.reps, "rep")
         reused = f", {plural(self.reused, 'row')} reused" if self.reused else ""
-        return short(_Text(f"<distlab sweep of {self.model.name}: {grid}, {reps}{failed}{reused}>"), 100)
+        text = short(_Text(f"<distlab sweep of {self.model.name}: {grid}, {reps}{failed}>"), 100)
+        return f"{text.removesuffix('>')}{reused}>" if reused else text
 
     def __str__(self):
         from distlab._outputs.summary import table

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pickle
+import re
 import warnings
 from collections.abc import Callable
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
@@ -64,7 +65,8 @@ def test_an_interrupted_study_goes_on_with_an_executor_and_gives_the_same_answer
         study(threads=2, checkpoint=tmp_path / "runs", progress=interrupt)
     with Counting(2) as rest, Counting(2) as nothing:
         for pool in (rest, nothing):
-            assert str(study(executor=pool, checkpoint=tmp_path / "runs")) == str(whole)
+            text = str(study(executor=pool, checkpoint=tmp_path / "runs"))
+            assert re.sub(r", \d+ rows reused", "", text) == str(whole)
     assert nothing.runs == 0 and rest.runs < done[-1]
 
 
