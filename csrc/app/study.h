@@ -68,8 +68,8 @@ int dlab_study_column(dlab_study *study, const char *name, dlab_column *column);
 /* One column of a point over its repetitions. */
 dlab_interval dlab_study_merge(dlab_study *study, size_t point, const dlab_column *column);
 
-/* The records behind dlab_study_nth_warning. */
-void dlab_study_warnings(dlab_study *study, size_t point, dlab_warnings *to);
+/* Hand over the warnings of a point: about its parameters, from its account, and of settling. */
+void dlab_study_give_warnings(dlab_study *study, size_t point, dlab_warnings *to);
 
 /* Whether a metric can differ between the runs of a point; see dlab_metric_variation. */
 dlab_variation dlab_study_variation(dlab_study *s, size_t point, const char *metric);

@@ -250,7 +250,7 @@ static void warn_of_settling(const dlab_study *s, size_t point, dlab_warnings *t
     dlab_warn(to, "%s", text);
 }
 
-void dlab_study_warnings(dlab_study *s, size_t point, dlab_warnings *to)
+void dlab_study_give_warnings(dlab_study *s, size_t point, dlab_warnings *to)
 {
     if (dlab_study_ran(s, point, 0) == NULL) return;
     dlab_memory memory = { .budget = (size_t)1 << 30 };
@@ -270,7 +270,7 @@ void dlab_study_warnings(dlab_study *s, size_t point, dlab_warnings *to)
 bool dlab_study_nth_warning(dlab_study *s, size_t point, size_t n, char *text, size_t size)
 {
     dlab_warning_pick pick = { .wanted = n, .text = { text, size, 0 } };
-    dlab_study_warnings(s, point, &(dlab_warnings){ dlab_pick_warning, &pick });
+    dlab_study_give_warnings(s, point, &(dlab_warnings){ dlab_pick_warning, &pick });
     return pick.seen > n;
 }
 

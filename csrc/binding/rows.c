@@ -99,28 +99,27 @@ static PyObject *core_check(PyObject *module, PyObject *args)
 
 static int visit_warn(rows_call *call, size_t index, void *list)
 {
-    call->raised =
-        dlab_py_warning_list_add(list, call->info->model, call->ready.row, &call->ready.pool, index) < 0;
-    return call->raised;
-}
-
-static PyObject *list_warnings(PyObject *module, PyObject *args, bool of_guarantees)
-{
-    rows_call call;
-    PyObject *result = NULL;
-    if (rows_open(&call, module, args) < 0) return NULL;
-    dlab_py_warning_list w = { .gil = &call.gil, .first_rows = PyDict_New(), .of_guarantees = of_guarantees };
-    if (w.first_rows != NULL && rows_each(&call, visit_warn, &w) == 0) result = PyDict_Values(w.first_rows);
-    Py_XDECREF(w.first_rows);
-    rows_close(&call);
-    return result;
+    return dlab_py_warning_list_add(list, call->info->model, call->ready.row, &call->ready.pool, index);
 }
 
 static PyObject *core_warnings(PyObject *module, PyObject *args)
 {
-    return list_warnings(module, args, false);
+    PyObject *model, *params, *pool;
+    int skips_invalid = 0;
+    if (!PyArg_ParseTuple(args, "OO|Op", &model, &params, &pool, &skips_invalid)) return NULL;
+    rows_call call;
+    PyObject *row_args = PyTuple_GetSlice(args, 0, 3);
+    const bool is_open = row_args != NULL && rows_open(&call, module, row_args) == 0;
+    Py_XDECREF(row_args);
+    if (!is_open) return NULL;
+
+    call.skips_invalid = skips_invalid;
+    dlab_py_warning_list list = dlab_py_warning_list_open(&call.err);
+    PyObject *result = rows_each(&call, visit_warn, &list) == 0 ? dlab_py_warning_list_convert(&list) : NULL;
+    dlab_py_warning_list_close(&list);
+    rows_close(&call);
+    return result;
 }
-static PyObject *core_voided(PyObject *module, PyObject *args) { return list_warnings(module, args, true); }
 
 /* The search for a row in which one parameter applies. */
 typedef struct applies_call {
@@ -503,17 +502,14 @@ PyMethodDef dlab_py_rows_methods[] = {
                 "Every row: ranges and the model's own rules; the first bad one raises ('point 3: ...' if "
                 "several).") },
     { "warnings", core_warnings, METH_VARARGS,
-      PyDoc_STR("warnings(model, params, pool=(), /)\n--\n\n"
-                "(sentence, first row) for each warning; one of the frame goes on with its kind, name and "
-                "condition.") },
+      PyDoc_STR("warnings(model, params, pool=(), skips_invalid=False, /)\n--\n\n"
+                "{(code, subject, sentence, condition): all rows that have this warning}. Only a setting "
+                "without effect has a condition.") },
     { "inapplicable", core_inapplicable, METH_VARARGS,
       PyDoc_STR("inapplicable(model, params, pool, names, kept=None, metrics=None, /)\n--\n\n"
                 "(name, the condition that fails, whether it differs from its default, the parameters in "
                 "that condition with spaces between them) for each of these parameters that applies in no "
                 "row.") },
-    { "voided", core_voided, METH_VARARGS,
-      PyDoc_STR("voided(model, params, pool=(), /)\n--\n\n"
-                "(sentence, first row) for each assumption of a guarantee that is broken.") },
     { "guaranteed", core_guaranteed, METH_VARARGS,
       PyDoc_STR("guaranteed(model, params, pool=(), /)\n--\n\n"
                 "The invariants that every row guarantees.") },

@@ -1,21 +1,27 @@
-/* The different warnings about many rows of parameters, collected while the GIL is released. */
+/* The warnings about many points. They are collected without the GIL, and converted afterwards. */
 #ifndef DISTLAB_BINDING_WARNING_LIST_H
 #define DISTLAB_BINDING_WARNING_LIST_H
 #include "binding/binding.h"
 #include "engine/frame/warning.h"
 
-enum { DLAB_PY_LATEST_WARNINGS = 16 };
 typedef struct dlab_py_warning_list {
-    dlab_py_gil *gil;
-    PyObject *first_rows; /* {sentence: its tuple for the first row}, in the order of rows */
-    bool of_guarantees;   /* instead of the model's own */
-    bool raised;
-    size_t row, count; /* the row that is asked, and its warnings so far */
-    char latest[DLAB_PY_LATEST_WARNINGS][DLAB_ERROR_TEXT];
+    dlab_memory memory;
+    dlab_error *err;
+    dlab_buffer texts;   /* subjects and sentences, each with its NUL */
+    dlab_buffer entries; /* a warning and the consecutive points that have it, ordered by the first of them */
+    size_t point;        /* the point that is asked */
 } dlab_py_warning_list;
 
-/* Add the warnings about this prepared row. Returns 0, or -1 with an exception. */
+/* An empty list, which reports a lack of memory to `err`. */
+dlab_py_warning_list dlab_py_warning_list_open(dlab_error *err);
+
+/* Add the warnings about a prepared row. Points come in rising order. Returns an error code. */
 int dlab_py_warning_list_add(dlab_py_warning_list *list, const dlab_model *model, const void *params,
-                             const dlab_pool *pool, size_t row);
+                             const dlab_pool *pool, size_t point);
+
+/* The dict {(code, subject, sentence, condition): [points]}; NULL with an exception. */
+PyObject *dlab_py_warning_list_convert(const dlab_py_warning_list *list);
+
+void dlab_py_warning_list_close(dlab_py_warning_list *list);
 
 #endif

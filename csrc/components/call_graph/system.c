@@ -315,17 +315,17 @@ static void warn_of_stores(const dlab_call_graph *w, size_t i, const dlab_pool *
     const dlab_service_row *store =
         calls_per_request(w, i, false, pool) > 0 ? unread_store(w, i, pool) : NULL;
     if (store != NULL)
-        dlab_warn(to,
-                  "%s: its misses never read %s, because the way there takes only writes. Let it also "
-                  "call a new row 'name=reader, calls=%s, called_for=reads, service=0'",
-                  s->name.text, store->name.text, store->name.text);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, s->name.text,
+                        "%s: its misses never read %s, because the way there takes only writes. Let it also "
+                        "call a new row 'name=reader, calls=%s, called_for=reads, service=0'",
+                        s->name.text, store->name.text, store->name.text);
     for (uint32_t k = 0; !takes_reads(s, pool) && k < s->calls.count; k++) {
         store = &w->services[dlab_list_rows(pool, s->calls)[k]];
         if (store->has.called_for != DLAB_FOR_READS) continue;
-        dlab_warn(to,
-                  "%s: called_for=reads also keeps out the writes of %s. Instead, send reads through a "
-                  "new row 'name=reader, calls=%s, called_for=reads, service=0'",
-                  store->name.text, s->name.text, store->name.text);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, store->name.text,
+                        "%s: called_for=reads also keeps out the writes of %s. Instead, send reads through a "
+                        "new row 'name=reader, calls=%s, called_for=reads, service=0'",
+                        store->name.text, s->name.text, store->name.text);
     }
 }
 
@@ -334,7 +334,8 @@ static void warn_of_history(const dlab_call_graph *w, const dlab_pool *pool, dla
     if (!w->system->check_history ||
         (dlab_graph_read_fraction(w, pool) > 0 && reads_reach_component(w, pool)))
         return;
-    dlab_warn(to, "check_history can find nothing, because no read reaches a component");
+    dlab_warn_about(to, DLAB_WARNING_SETTING, "check_history",
+                    "check_history can find nothing, because no read reaches a component");
 }
 
 static void warn_of_component(const dlab_call_graph *w, size_t i, const dlab_pool *pool, dlab_warnings *to)

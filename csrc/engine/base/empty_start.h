@@ -37,19 +37,4 @@ static inline double dlab_empty_start_bias(dlab_empty_start q)
     return sum / POINTS;
 }
 
-/* Write a warning and return true if that bias is above 10 %. `remedy` names the parameter that makes the run
- * longer. */
-static inline bool dlab_empty_start_warn(dlab_empty_start q, const char *remedy, char *text, size_t size)
-{
-    const double tolerated = 0.1;
-    /* Over all time, the shortfall adds up to half the relaxation time. That bound is quicker to compute. */
-    if (dlab_empty_start_relaxation(q) / 2 < tolerated * q.measured) return false;
-    const double bias = dlab_empty_start_bias(q);
-    return bias > tolerated &&
-           snprintf(text, size,
-                    "at a utilisation of %.3g, a queue that starts empty does not settle in this "
-                    "run, and waits are about %.0f %% too short: raise %s",
-                    q.utilisation, 100 * bias, remedy) > 0;
-}
-
 #endif

@@ -126,7 +126,7 @@ static void warn_of_plan(const point *p, dlab_ref plan, dlab_warnings *to)
     }
     if (count == 0) return;
     dlab_warning w;
-    dlab_appender text = dlab_warning_begin(&w, DLAB_WARNING_MODEL);
+    dlab_appender text = dlab_warning_begin(&w, DLAB_WARNING_WARMUP, "faults");
     dlab_append(&text, "row %u of faults comes too early", first);
     if (count > 1) dlab_append(&text, ", like %u more", count - 1);
     finish(p, fault_of_row(&rows[first], pool, vital), &w, &text, to);
@@ -161,7 +161,7 @@ static void warn_of_time(const point *p, const dlab_fault_time *row, dlab_warnin
                       .is_vital = vital_nodes(p) == DLAB_ALL_VITAL };
     if (!is_missed(p, f) || !applies(p, row->time) || !holds(p, row->when)) return;
     dlab_warning w;
-    dlab_appender text = dlab_warning_begin(&w, DLAB_WARNING_MODEL);
+    dlab_appender text = dlab_warning_begin(&w, DLAB_WARNING_WARMUP, row->time);
     dlab_append(&text, "%s comes too early", row->time);
     finish(p, f, &w, &text, to);
 }

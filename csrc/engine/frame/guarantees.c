@@ -136,6 +136,41 @@ static bool plants_bug(const dlab_model *model, const void *params)
     return bug.field != NULL && !dlab_field_is_default(bug.field, (const char *)params + bug.base);
 }
 
+static bool tests_rate(const dlab_clause *test)
+{
+    const char *unit = test->member.field != NULL ? test->member.field->unit : NULL;
+    return unit != NULL && strcmp(unit, "1/s") == 0;
+}
+
+/* The first test that fails in a list of a condition, or NULL. A rate comes last, because it only says that
+ * there are faults: of "not crash_rate or crash_disk != lost", the second test names the cause. */
+static const dlab_clause *find_cause(const dlab_condition *condition, int list, const dlab_situation *s)
+{
+    const dlab_clause *cause = NULL;
+    for (int k = condition->tests[list].child; k != 0; k = condition->tests[k].next) {
+        if (dlab_condition_holds(condition, k, s)) continue;
+        const dlab_clause *test = &condition->tests[k];
+        if (test->child != 0) test = find_cause(condition, k, s);
+        if (test != NULL && !tests_rate(test)) return test;
+        if (cause == NULL) cause = test;
+    }
+    return cause;
+}
+
+/* Make the parameter that breaks an assumption the subject of its warning, unless a function tests it. */
+static void name_cause(const dlab_model *model, const dlab_guarantee *row, const dlab_situation *s,
+                       dlab_warning *warning)
+{
+    dlab_condition condition;
+    if (row->holds != NULL || dlab_condition_open_text(&condition, model, row->names, row->when, NULL))
+        return;
+    const dlab_clause *cause = find_cause(&condition, 0, s);
+    if (cause == NULL) return;
+    dlab_appender subject = dlab_appender_of(warning->subject, sizeof warning->subject);
+    if (cause->of == DLAB_OF_COLUMN) dlab_append(&subject, "%s.", cause->other.name);
+    dlab_append(&subject, "%s", cause->member.name);
+}
+
 void dlab_guarantees_warn(const dlab_model *model, const void *params, const dlab_pool *pool,
                           dlab_warnings *out)
 {
@@ -149,7 +184,8 @@ void dlab_guarantees_warn(const dlab_model *model, const void *params, const dla
                 first = name;
         if (count == 0) continue;
         dlab_warning w;
-        dlab_appender to = dlab_warning_begin(&w, DLAB_WARNING_GUARANTEE);
+        dlab_appender to = dlab_warning_begin(&w, DLAB_WARNING_GUARANTEE, first);
+        name_cause(model, row, &s, &w);
         dlab_append(&to, "these settings void the guarantee '%s'", first);
         if (count > 1) dlab_append(&to, " and %d more", count - 1);
         dlab_append(&to, ": the model gives %s only if ", count > 1 ? "them" : "it");

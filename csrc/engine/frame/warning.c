@@ -7,33 +7,99 @@
 #include "engine/frame/frame.h"
 #include "engine/frame/guarantees.h"
 
-/* A sweep asks for each of its points, so this does not clear the whole texts. */
-dlab_appender dlab_warning_begin(dlab_warning *w, dlab_warning_kind kind)
+const char *dlab_warning_code_name(dlab_warning_code code)
 {
-    w->kind = kind;
-    w->name[0] = '\0';
+    static const char *const names[] = {
+#define X(code, name) name,
+        DLAB_WARNING_CODES(X)
+#undef X
+    };
+    return names[(size_t)code < sizeof names / sizeof *names ? code : DLAB_WARNING_SETTING];
+}
+
+/* A sweep asks for each of its points, so this does not clear the whole texts. */
+dlab_appender dlab_warning_begin(dlab_warning *w, dlab_warning_code code, const char *subject)
+{
+    w->code = code;
+    w->subject[0] = '\0';
+    if (subject != NULL) strncat(w->subject, subject, sizeof w->subject - 1);
     w->condition = 0;
     return dlab_appender_of(w->text, sizeof w->text);
 }
 
-void dlab_warn(dlab_warnings *to, const char *format, ...)
+void dlab_warn_v(dlab_warnings *to, dlab_warning_code code, const char *subject, const char *format,
+                 va_list arguments)
 {
-    dlab_warning w;
-    dlab_appender text = dlab_warning_begin(&w, DLAB_WARNING_MODEL);
+    dlab_warning warning;
+    dlab_appender text = dlab_warning_begin(&warning, code, subject);
+    dlab_append_v(&text, format, arguments);
+    to->take(to->arg, &warning);
+}
+
+void dlab_warn_about(dlab_warnings *to, dlab_warning_code code, const char *subject, const char *format, ...)
+{
     va_list arguments;
     va_start(arguments, format);
-    dlab_append_v(&text, format, arguments);
+    dlab_warn_v(to, code, subject, format, arguments);
     va_end(arguments);
-    to->take(to->arg, &w);
+}
+
+void dlab_warn(dlab_warnings *to, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    dlab_warn_v(to, DLAB_WARNING_SETTING, "", format, arguments);
+    va_end(arguments);
+}
+
+/* The FNV-1a hash of a text without the `skipped` characters. */
+static uint32_t hash_text(const char *text, const char *skipped)
+{
+    uint32_t hash = 2166136261u;
+    for (; *text != '\0'; text++)
+        if (strchr(skipped, *text) == NULL) hash = (hash ^ (unsigned char)*text) * 16777619u;
+    return hash;
+}
+
+/* The codes and subjects that the warnings of one point have had so far, as hashes. */
+enum { REMEMBERED_SUBJECTS = 1024 };
+typedef struct subject_list {
+    dlab_warnings *to;
+    size_t count;
+    uint32_t hashes[REMEMBERED_SUBJECTS];
+} subject_list;
+
+/* Pass a warning on with a subject that no other one of its code has at this point. If a model names no
+ * subject, only the wording can identify its warning, so the label is made from that. */
+static void make_subject_unique(void *arg, const dlab_warning *given)
+{
+    subject_list *seen = arg;
+    dlab_warning warning = *given;
+    dlab_appender subject = { warning.subject, sizeof warning.subject, strlen(warning.subject) };
+    if (subject.length == 0)
+        dlab_append(&subject, "#%08x", (unsigned)hash_text(warning.text, "0123456789.+-"));
+
+    const uint32_t hash = hash_text(warning.subject, "") + (uint32_t)warning.code;
+    int occurrence = 1;
+    for (size_t k = 0; k < seen->count; k++) occurrence += seen->hashes[k] == hash;
+    if (seen->count < REMEMBERED_SUBJECTS) seen->hashes[seen->count++] = hash;
+    if (occurrence > 1) dlab_append(&subject, "#%d", occurrence);
+    seen->to->take(seen->to->arg, &warning);
 }
 
 void dlab_own_warnings(const dlab_model *model, const void *params, const dlab_pool *pool, dlab_warnings *to)
 {
-    dlab_warning w;
-    (void)dlab_warning_begin(&w, DLAB_WARNING_MODEL);
-    if (model->warn_all != NULL) model->warn_all(params, pool, to);
-    if (model->warn != NULL && model->warn(params, pool, w.text, sizeof w.text)) to->take(to->arg, &w);
-    dlab_early_faults_warn(model, params, pool, to);
+    subject_list seen; /* not cleared as a whole, because that would take longer than most models do */
+    seen.to = to;
+    seen.count = 0;
+    dlab_warnings unique = { make_subject_unique, &seen };
+    if (model->warn_all != NULL) model->warn_all(params, pool, &unique);
+    if (model->warn != NULL) {
+        char text[DLAB_ERROR_TEXT] = "";
+        if (model->warn(params, pool, text, sizeof text)) dlab_warn(&unique, "%.*s", (int)sizeof text, text);
+    }
+    dlab_early_faults_warn(model, params, pool, &unique);
+    dlab_guarantees_warn(model, params, pool, &unique);
 }
 
 void dlab_model_warnings(const dlab_model *model, const dlab_layout *params, const dlab_situation *s,
@@ -41,15 +107,12 @@ void dlab_model_warnings(const dlab_model *model, const dlab_layout *params, con
 {
     dlab_condition condition;
     dlab_own_warnings(model, s->params, s->pool, to);
-    dlab_guarantees_warn(model, s->params, s->pool, to);
     for (int k = 0; k < params->count; k++) {
         if (dlab_field_is_default(&params->fields[k], s->params)) continue;
         if (dlab_condition_open(&condition, model, params->names[k], NULL)) continue;
         if (dlab_condition_holds(&condition, 0, s)) continue;
         dlab_warning w;
-        dlab_appender text = dlab_warning_begin(&w, DLAB_WARNING_UNUSED);
-        dlab_appender name = dlab_appender_of(w.name, sizeof w.name);
-        dlab_append(&name, "%s", params->names[k]);
+        dlab_appender text = dlab_warning_begin(&w, DLAB_WARNING_UNUSED, params->names[k]);
         dlab_append(&text, "%s has no effect: it applies only if ", params->names[k]);
         w.condition = strlen(w.text);
         dlab_condition_describe(&condition, s, &text);
@@ -66,11 +129,11 @@ static void take_from_part(void *arg, const dlab_warning *inner)
 {
     const part *from = arg;
     dlab_warning w;
-    dlab_appender text = dlab_warning_begin(&w, inner->kind);
+    dlab_appender text = dlab_warning_begin(&w, inner->code, from->name);
+    dlab_appender subject = { w.subject, sizeof w.subject, strlen(w.subject) };
+    dlab_append(&subject, ".%s", inner->subject);
     dlab_append(&text, "%s: %s", from->name, inner->text);
-    if (w.kind == DLAB_WARNING_UNUSED) {
-        dlab_appender name = dlab_appender_of(w.name, sizeof w.name);
-        dlab_append(&name, "%s.%s", from->name, inner->name);
+    if (inner->condition > 0) {
         const size_t moved = inner->condition + strlen(from->name) + strlen(": "), length = strlen(w.text);
         w.condition = moved < length ? moved : length;
     }

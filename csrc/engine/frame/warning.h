@@ -1,28 +1,9 @@
-/* A warning about a row of parameters. Code decides by its kind and name; the text is only for people. */
+/* How the warnings of <distlab/warning.h> get from a model to whoever asks for them. */
 #ifndef DISTLAB_FRAME_WARNING_H
 #define DISTLAB_FRAME_WARNING_H
 #include <distlab/setup.h>
 
 #include "engine/frame/condition.h"
-
-/* The names are those of the kinds of notices in Python. */
-#define DLAB_WARNING_KINDS(X)              \
-    X(DLAB_WARNING_MODEL, "model")         \
-    X(DLAB_WARNING_GUARANTEE, "guarantee") \
-    X(DLAB_WARNING_UNUSED, "unused")
-
-typedef enum dlab_warning_kind {
-#define X(code, name) code,
-    DLAB_WARNING_KINDS(X)
-#undef X
-} dlab_warning_kind;
-
-typedef struct dlab_warning {
-    dlab_warning_kind kind;
-    char text[DLAB_ERROR_TEXT];
-    char name[DLAB_ERROR_TEXT]; /* unused: the setting that has no effect, such as "db.ttl" */
-    size_t condition;           /* unused: where in the text its condition begins */
-} dlab_warning;
 
 /* Each warning is handed to `take`, and is valid during that call. */
 struct dlab_warnings {
@@ -31,10 +12,10 @@ struct dlab_warnings {
 };
 
 /* What the descriptor says, about the models inside this one and its own parameters; then the faults within
- * the warm-up. */
+ * the warm-up, and the void guarantees. A subject that recurs with the same code gets "#2", "#3" and so on. */
 void dlab_own_warnings(const dlab_model *model, const void *params, const dlab_pool *pool, dlab_warnings *to);
 
-/* Those, then the void guarantees, then the parameters that were changed and do not apply. */
+/* Those, then the parameters that were changed and do not apply. */
 void dlab_model_warnings(const dlab_model *model, const dlab_layout *params, const dlab_situation *situation,
                          dlab_warnings *to);
 void dlab_setup_warnings(const dlab_setup *setup, dlab_warnings *to);
@@ -49,7 +30,12 @@ typedef struct dlab_warning_pick {
 } dlab_warning_pick;
 void dlab_pick_warning(void *pick, const dlab_warning *warning);
 
-/* Start a warning of this kind. Returns where its text is written. */
-dlab_appender dlab_warning_begin(dlab_warning *warning, dlab_warning_kind kind);
+/* Start a warning. Returns where its text is written. */
+dlab_appender dlab_warning_begin(dlab_warning *warning, dlab_warning_code code, const char *subject);
+
+/* dlab_warn_about with a list of arguments. */
+__attribute__((format(printf, 4, 0))) void dlab_warn_v(dlab_warnings *to, dlab_warning_code code,
+                                                       const char *subject, const char *format,
+                                                       va_list arguments);
 
 #endif

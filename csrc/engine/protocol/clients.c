@@ -6,6 +6,7 @@
 
 #include <distlab/vocabulary.h>
 
+#include "engine/frame/warning.h"
 #include "engine/protocol/client_memory.h"
 #include "engine/protocol/warmup.h"
 
@@ -66,19 +67,26 @@ int dlab_retrying_clients_check(const dlab_retrying_clients *p, dlab_error *err)
  * later. */
 static double behind(double t) { return t < 2 ? t - expm1(t / 2) : 1.0 / 3; }
 
-bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, char *text, size_t size)
+void dlab_warn_of_clients(const dlab_clients *p, double warmup, double duration, dlab_warnings *to)
 {
     const double clients = (double)p->clients, think = clients / p->client_rate;
-    if (p->clients == 0) return false;
-    if (dlab_warmup_warn(warmup, duration, text, size)) return true;
+    if (p->clients == 0) return;
+    dlab_warn_of_warmup(warmup, duration, to);
+    if (warmup > duration) return;
     const double wanted = p->client_rate * (duration - warmup);
     const double missing = clients * (behind(duration / think) - behind(warmup / think));
-    if (missing <= 0.1 * wanted || missing * missing <= 3 * wanted) return false; /* small, or within noise */
-    (void)snprintf(text, size,
-                   "each of clients = %lld thinks for %.3g s on average, so after their start they ask %.0f "
-                   "%% less often than set: use fewer clients or a longer duration",
-                   (long long)p->clients, think, 100 * missing / wanted);
-    return true;
+    if (missing <= 0.1 * wanted || missing * missing <= 3 * wanted) return; /* small, or within noise */
+    dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "clients",
+                    "each of clients = %lld thinks for %.3g s on average, so after their start they ask %.0f "
+                    "%% less often than set: use fewer clients or a longer duration",
+                    (long long)p->clients, think, 100 * missing / wanted);
+}
+
+bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, char *text, size_t size)
+{
+    dlab_warning_pick first = { .text = { text, size, 0 } };
+    dlab_warn_of_clients(p, warmup, duration, &(dlab_warnings){ dlab_pick_warning, &first });
+    return first.seen > 0;
 }
 
 dlab_client_rules dlab_client_rules_of(const dlab_clients *p, uint32_t servers)

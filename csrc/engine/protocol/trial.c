@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/frame/warning.h"
 #include "engine/protocol/protocol_check.h"
 #include "engine/protocol/trial_component.h"
+#include "engine/protocol/warmup.h"
 #include "engine/scene/scene.h"
 #include "engine/sim/reach.h"
 #include "engine/sim/world_internal.h"
@@ -86,16 +88,24 @@ double dlab_trial_measured_until(const dlab_trial_params *p)
     return p->duration + (measures_healing(p) ? p->heal_time : 0);
 }
 
-bool dlab_trial_warn(const dlab_trial_params *p, char *text, size_t size)
+void dlab_warn_of_trial(const dlab_trial_params *p, const dlab_clients *clients, dlab_warnings *to)
 {
     const dlab_fault_rates *r = &p->rates;
     const bool faults = p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
-    if (!faults || !measures_healing(p)) return false;
-    (void)snprintf(text, size,
-                   "warmup = %g s is not below duration = %g s: only heal_time is measured, in which there "
-                   "are no faults",
-                   p->warmup, p->duration);
-    return true;
+    if (faults && measures_healing(p))
+        dlab_warn_about(
+            to, DLAB_WARNING_WARMUP, "warmup",
+            "warmup = %g s is not below duration = %g s: only heal_time is measured, in which there "
+            "are no faults",
+            p->warmup, p->duration);
+    else if (clients != NULL) dlab_warn_of_clients(clients, p->warmup, p->duration, to);
+}
+
+bool dlab_trial_warn(const dlab_trial_params *p, char *text, size_t size)
+{
+    dlab_warning_pick first = { .text = { text, size, 0 } };
+    dlab_warn_of_trial(p, NULL, &(dlab_warnings){ dlab_pick_warning, &first });
+    return first.seen > 0;
 }
 
 /* --- What the settings allow */

@@ -64,6 +64,7 @@ extern "C" {
 #include <distlab/sweep.h>
 #include <distlab/trial.h>
 #include <distlab/version.h>
+#include <distlab/warning.h>
 #include <distlab/vocabulary.h>
 #include <distlab/workload.h>
 #include <distlab/world.h>

@@ -10,9 +10,10 @@
 #include <distlab/histogram.h>
 #include <distlab/memory.h>
 #include <distlab/random.h>
+#include <distlab/warning.h>
 
 /* The version of the structs that a model shares with the library, and the oldest that it accepts. */
-enum { DLAB_ABI = 13, DLAB_ABI_OLDEST = 13 };
+enum { DLAB_ABI = 14, DLAB_ABI_OLDEST = 13 };
 
 /* A planted bug: a choice of the parameter `bug`. Row 0 is none. The registry walk runs each in its scope and
  * demands the violation: "theory.COLUMN" (the simulated column leaves the closed form's) or the name of an
@@ -95,12 +96,6 @@ typedef struct dlab_omission {
 /* The rows of a model's `omissions`: DLAB_OMISSIONS({ .times = "latency", .what = "calls fail" }). */
 #define DLAB_OMISSIONS(...) ((const dlab_omission[]){ __VA_ARGS__, { .times = NULL } })
 
-/* Where the warnings about a row of parameters go. */
-typedef struct dlab_warnings dlab_warnings;
-
-/* Give one warning, from the warn_all() of a model. */
-__attribute__((format(printf, 2, 3))) void dlab_warn(dlab_warnings *to, const char *format, ...);
-
 /* A parameter that is the time of a fault, or of another event with passing effects. The frame warns if it
  * applies and lies within the warm-up. */
 typedef struct dlab_fault_time {
@@ -141,7 +136,7 @@ typedef struct dlab_model {
     /* Cross-field rules; optional. These functions get rows as run() does: tables lie in the pool with their
      * blank cells filled. */
     int (*check)(const void *params, const dlab_pool *pool, dlab_error *err);
-    /* Something a user should know before believing the result; true and a sentence, or false; optional. */
+    /* A single warning without a code: true and a sentence, or false; optional. Prefer warn_all(). */
     bool (*warn)(const void *params, const dlab_pool *pool, char *text, size_t size);
     /* About how many dlab_steps a run takes, for the estimate before a large sweep; optional. */
     double (*steps)(const void *params, const dlab_pool *pool);
@@ -171,7 +166,7 @@ typedef struct dlab_model {
     const dlab_omission *omissions;
     /* When each invariant is promised, see guarantee.h; NULL: always. */
     const struct dlab_guarantee *guarantees;
-    /* As warn(), for a model with several warnings that can hold together: it calls dlab_warn for each. */
+    /* What a user should know before believing the result: it calls dlab_warn_about for each; optional. */
     void (*warn_all)(const void *params, const dlab_pool *pool, dlab_warnings *to);
     /* Rows with names of metrics: these can differ between runs only if the condition holds. Elsewhere they
      * are exact. Without a row, a metric that is 0 in all runs may be a rare event, and gets a bound. */
@@ -198,7 +193,16 @@ typedef struct dlab_model {
     const char *vital_when; /* the condition under which those nodes are vital; NULL: always */
     /* For a warm-up that is a number of jobs: the expected times. NULL: from `warmup` to `duration`. */
     dlab_measured_time (*measured)(const void *params, const dlab_pool *pool);
+    /* Raise it whenever the same parameters and key give other results, so that stored rows are not reused.
+     * For a built-in model, 0 stands for its results in release 0.3.0, or in the release that added it. */
+    uint32_t results_version;
 } dlab_model;
+
+/* The version of a model's results. A descriptor of ABI 13 ends before that member, and has version 0. */
+static inline uint32_t dlab_model_results_version(const dlab_model *model)
+{
+    return model->abi >= 14 ? model->results_version : 0;
+}
 
 /* The number of an output table, or -1 with the error set. Unless a table has that name, "series" is the
  * model's first series, and "events" is its first table of events, or else its trace. */

@@ -100,6 +100,10 @@ bool dlab_study_warning(dlab_study *study, size_t point, char *text, size_t size
  * after the last one. */
 bool dlab_study_nth_warning(dlab_study *study, size_t point, size_t n, char *text, size_t size);
 
+/* The warnings of a point with their codes and subjects. At most `most` are written to out, which may be NULL
+ * if that is 0; the result is the number of all. */
+size_t dlab_study_warnings(dlab_study *study, size_t point, dlab_warning *out, size_t most);
+
 /* The rows of a kept table in one run, as structs from models.h; NULL if there are none. */
 const void *dlab_study_rows(dlab_study *study, const char *table, size_t point, size_t rep, size_t *count);
 
@@ -113,7 +117,8 @@ int dlab_study_series(dlab_study *study, const char *table, const char *column, 
                       const double *times, size_t n, double *values);
 
 /* Print a table with a line for each point: the values of the axes and the given columns ("wait,
- * latency_p99") with their intervals, in display units. */
+ * latency_p99") with their intervals, in display units. Points with warnings are marked with their codes, and
+ * the sentences follow below. If rows have failed, a further column counts the good runs of each point. */
 int dlab_study_print(dlab_study *study, FILE *to, const char *columns);
 
 #endif

@@ -184,6 +184,7 @@ class ModelDescriptor(Descriptor):
     source: str | None
     headline: str | None
     leaves_out: str | None
+    results_version: int
     exact: bool
     params: list[Field]
     metrics: list[Field]

@@ -60,6 +60,8 @@ _CLASS_DOC = """A model of the C core.
     name, title, doc, source : str
     leaves_out : str
         What the model does not simulate although one might expect it.
+    results_version : int
+        Rises whenever the same settings and seed give other results than before.
     exact : bool
         Whether the model evaluates a formula, without random numbers.
     fields, metrics, columns, outputs, bugs : Fields
@@ -103,6 +105,7 @@ class Model:
         self.name, self.title, self.text = about.name, about.title, about.doc
         self.source, self.exact = about.source, about.exact
         self.leaves_out = about.leaves_out or ""
+        self.results_version = about.results_version
         self._about = about
         self.family, _, self.leaf = self.name.rpartition(".")
         self.__name__ = self.__qualname__ = self.leaf

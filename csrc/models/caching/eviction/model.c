@@ -176,13 +176,17 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_demand_params *d = &p->demand;
     if (d->requests.count == 0 && d->scan_fraction > 0 &&
         (double)d->scan_length > dlab_count_times((double)d->request_count, d->scan_fraction))
-        dlab_warn(to, "the run ends before its first scan does: lower scan_length or raise request_count");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "scan_length",
+                        "the run ends before its first scan does: lower scan_length or raise request_count");
     if (p->policy == DLAB_EVICT_MIN && (p->memory > 0 || isfinite(p->ttl)))
-        dlab_warn(to, "with memory or ttl, policy = min is not an upper bound: it ignores sizes and expiry");
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "policy",
+            "with memory or ttl, policy = min is not an upper bound: it ignores sizes and expiry");
     if (d->requests.count == 0 && d->warmup_fraction != 0 && !is_warm(p, pool))
-        dlab_warn(
-            to, "the cache is still filling after the warm-up, so the hit ratio is below that of the steady "
-                "state: raise request_count");
+        dlab_warn_about(
+            to, DLAB_WARNING_UNSETTLED, "request_count",
+            "the cache is still filling after the warm-up, so the hit ratio is below that of the steady "
+            "state: raise request_count");
 }
 
 static dlab_measured_time measured(const void *params_, const dlab_pool *pool)

@@ -80,10 +80,12 @@ static bool levels_settle_slowly(const dlab_tier_params *p)
 void dlab_tier_warn(const dlab_tier_params *p, dlab_warnings *to)
 {
     if (p->initial_cache == TIER_WARM && levels_settle_slowly(p))
-        dlab_warn(to, "the levels have space for all keys only together, so misses can keep falling for a "
-                      "long time; compare with a much longer warmup");
+        dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "warmup",
+                        "the levels have space for all keys only together, so misses can keep falling for a "
+                        "long time; compare with a much longer warmup");
     if (p->pattern == TIER_REFRESH_AHEAD && p->ttl == 0)
-        dlab_warn(to, "refreshing ahead has no effect unless ttl is set");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "ttl", "refreshing ahead has no effect unless ttl is set");
     if (p->change != 0 && p->change_at >= p->duration)
-        dlab_warn(to, "the shards do not change unless change_at is before duration");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "change_at",
+                        "the shards do not change unless change_at is before duration");
 }

@@ -17,6 +17,7 @@
 
 #include <distlab/intervals.h>
 
+#include "engine/frame/overload.h"
 #include "models/clocks/id_generator/id_generator.h"
 
 #define BUGS(X)                                                                                             \
@@ -169,20 +170,20 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_id_generator_check(p, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_id_params *p = &((const params *)params_)->ids;
     const double most = (double)p->generators * (double)(INT64_C(1) << p->sequence_bits) / p->tick;
     (void)pool;
-    if (p->scheme != DLAB_ID_SNOWFLAKE || p->arrival_rate < most) return false;
-    (void)snprintf(
-        text, size,
+    if (p->scheme != DLAB_ID_SNOWFLAKE) return;
+    const dlab_queue_load queue = { .subject = "arrival_rate", .utilisation = p->arrival_rate / most };
+    dlab_warn_of_load(
+        to, &queue,
         "%lld generator%s can make %.4g ids a second with sequence_bits = %lld: more are requested, so "
         "they %s",
         (long long)p->generators, p->generators == 1 ? "" : "s", most, (long long)p->sequence_bits,
         p->when_exhausted == DLAB_ID_WAITS ? "wait longer and longer"
                                            : "run further and further ahead of the clock");
-    return true;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -253,7 +254,7 @@ const dlab_model dlab_clocks_id_generator = {
     .outputs = output_tables,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .failures = "duplicates",
     .course = "series.throughput series.duplicates series.inversions",

@@ -179,16 +179,15 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_timeline_check(p->faults, processes, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
-    if (p->scheme != DLAB_SCHEME_VECTOR || p->vector != DLAB_VECTOR_CHANGES || keeps_order(p)) return false;
-    (void)snprintf(
-        text, size,
+    if (p->scheme != DLAB_SCHEME_VECTOR || p->vector != DLAB_VECTOR_CHANGES || keeps_order(p)) return;
+    dlab_warn_about(
+        to, DLAB_WARNING_SETTING, "vector",
         "vector = changes needs messages that arrive in order; here they can overtake each other or "
         "be refused or lost, and vectors are then wrong");
-    return true;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -249,7 +248,7 @@ const dlab_model dlab_clocks_logical = {
     .trace = &schema,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .failures = "violations lost_writes reversed broken_snapshots false_concurrency refused",
     .course = "series.throughput series.hlc_lead_max series.queue_length",

@@ -241,15 +241,14 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_faults_check_plan(p->faults, (uint32_t)p->processes, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
-    if (p->crashed <= tolerated(p)) return false;
-    (void)snprintf(text, size,
-                   "crashed = %lld, but this protocol survives %lld crashes: no process can decide",
-                   (long long)p->crashed, (long long)tolerated(p));
-    return true;
+    if (p->crashed <= tolerated(p)) return;
+    dlab_warn_about(to, DLAB_WARNING_SETTING, "crashed",
+                    "crashed = %lld, but this protocol survives %lld crashes: no process can decide",
+                    (long long)p->crashed, (long long)tolerated(p));
 }
 
 static int simulate(const params *p, metrics *m, dlab_ctx *ctx)
@@ -458,7 +457,7 @@ const dlab_model dlab_consensus_binary = {
     .bugs = bugs,
     .trace = &dlab_binary_schema,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .target = target,
     .small = "processes=3",

@@ -13,6 +13,7 @@
 #include <distlab/guarantee.h>
 #include <distlab/trial.h>
 
+#include "engine/frame/overload.h"
 #include "engine/protocol/wall_clocks.h"
 #include "models/consensus/coordination_service/outputs.h"
 #include "models/consensus/coordination_service/run.h"
@@ -179,27 +180,33 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const double notifying = (double)watchers * p->service.notify_time / (double)p->nodes;
     const double trip = 2 * dlab_distribution_mean(&p->delay, pool);
     if (trip >= p->service.retry_timeout)
-        dlab_warn(to,
-                  "retry_timeout = %g s is not above a round trip of %g s: clients give up most "
-                  "connections before the server has answered",
-                  p->service.retry_timeout, trip);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "retry_timeout",
+                        "retry_timeout = %g s is not above a round trip of %g s: clients give up most "
+                        "connections before the server has answered",
+                        p->service.retry_timeout, trip);
     if (granted != p->service.session_timeout)
-        dlab_warn(to, "the servers grant a session_timeout of %g s instead of %g s", granted,
-                  p->service.session_timeout);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "session_timeout",
+                        "the servers grant a session_timeout of %g s instead of %g s", granted,
+                        p->service.session_timeout);
     if (p->service.heartbeat_interval >= p->service.election_timeout)
-        dlab_warn(to,
-                  "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
-                  "elected",
-                  p->service.heartbeat_interval, p->service.election_timeout);
-    if (p->service.recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG && notifying > p->service.interval)
-        dlab_warn(to,
-                  "a server takes %g s to notify its watchers, longer than interval = %g s: they fall behind",
-                  notifying, p->service.interval);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "heartbeat_interval",
+                        "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
+                        "elected",
+                        p->service.heartbeat_interval, p->service.election_timeout);
+    const dlab_queue_load queue = { .subject = "notify_time",
+                                    .utilisation = notifying / p->service.interval,
+                                    .is_regular = true };
+    if (p->service.recipe == DLAB_COORDINATION_SERVICE_RECIPE_CONFIG)
+        dlab_warn_of_load(
+            to, &queue,
+            "a server takes %g s to notify its watchers, longer than interval = %g s: they fall behind",
+            notifying, p->service.interval);
     if (isfinite(needed) && needed > p->duration)
-        dlab_warn(to,
-                  "duration = %g s ends the run before all clients have had their rounds, which take more "
-                  "than %g s; duration = none gives them time",
-                  p->duration, needed);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "duration",
+            "duration = %g s ends the run before all clients have had their rounds, which take more "
+            "than %g s; duration = none gives them time",
+            p->duration, needed);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -183,10 +183,11 @@ static void warn_of_narrow_failure_time(const params *p, dlab_warnings *to)
     /* What is left over after whole periods shifts the mean, about ttl - renew / 2, by at most `bias`. */
     const double rest = width - renew * floor(width / renew), bias = rest / width * (renew - rest) / 2;
     if (width < 0.99 * renew || bias > 0.05 * (p->election.ttl - renew / 2))
-        dlab_warn(to,
-                  "failure_time covers %g s, not a multiple of renew = %g s, which biases the time without "
-                  "a leader: use failure_time=\"uniform(%gs, %gs)\"",
-                  width, renew, fmax(low, renew), fmax(low, renew) + renew);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "failure_time",
+            "failure_time covers %g s, not a multiple of renew = %g s, which biases the time without "
+            "a leader: use failure_time=\"uniform(%gs, %gs)\"",
+            width, renew, fmax(low, renew), fmax(low, renew) + renew);
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
@@ -197,21 +198,26 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const double when = dlab_distribution_mean(&p->driver.failure_time, pool), wait = least_wait(p, pool);
     const double margin = dlab_clocks_margin(&p->clocks);
     if (wait > 0 && wait >= e->timeout)
-        dlab_warn(to, "timeout = %g s is not above %g s: elections restart before they can end", e->timeout,
-                  wait);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "timeout",
+                        "timeout = %g s is not above %g s: elections restart before they can end", e->timeout,
+                        wait);
     if (fails && when >= p->duration)
-        dlab_warn(to, "failure_time, %g s on average, is not before duration = %g s: hardly any leader fails",
-                  when, p->duration);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "duration",
+            "failure_time, %g s on average, is not before duration = %g s: hardly any leader fails", when,
+            p->duration);
     const bool has_store = dlab_leader_election_has_store(&(dlab_leader_election){ .p = *e });
     if (fails && has_store) warn_of_narrow_failure_time(p, to);
     if (!has_store && has_unnoticed_crash(p->faults, pool))
-        dlab_warn(to,
-                  "no failure detector notices a crash of the fault plan; it notices that of failure=crash");
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "faults",
+            "no failure detector notices a crash of the fault plan; it notices that of failure=crash");
     if (e->algorithm == DLAB_LEADER_ELECTION_LEASE && e->lease_margin < margin)
-        dlab_warn(to,
-                  "lease_margin = %g is below 2 d / (1 + d) = %g for clocks that drift by d: two nodes may "
-                  "lead at once",
-                  e->lease_margin, margin);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "lease_margin",
+            "lease_margin = %g is below 2 d / (1 + d) = %g for clocks that drift by d: two nodes may "
+            "lead at once",
+            e->lease_margin, margin);
 }
 
 /* Estimate the steps: the failure and its detection, renewals, and a few messages for each false

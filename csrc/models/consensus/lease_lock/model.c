@@ -171,31 +171,34 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const double to_store = 2 * dlab_distribution_mean(&p->delay, pool);
     const double trip = fmax(to_store, 2 * dlab_distribution_mean(&p->resource_delay, pool));
     if (trip >= l->timeout)
-        dlab_warn(to,
-                  "timeout = %g s is not above a round trip of %g s: most requests are repeated or given "
-                  "up before the reply comes",
-                  l->timeout, trip);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "timeout",
+            "timeout = %g s is not above a round trip of %g s: most requests are repeated or given "
+            "up before the reply comes",
+            l->timeout, trip);
     if (l->algorithm != DLAB_LEASE_LOCK_SESSION && to_store >= l->renew)
-        dlab_warn(to,
-                  "renew = %g s is not above a round trip of %g s: a holder counts only the answers to "
-                  "its latest renewal, so it loses its lease",
-                  l->renew, to_store);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "renew",
+                        "renew = %g s is not above a round trip of %g s: a holder counts only the answers to "
+                        "its latest renewal, so it loses its lease",
+                        l->renew, to_store);
     if (l->algorithm == DLAB_LEASE_LOCK_REDLOCK && l->fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE)
-        dlab_warn(to, "the stores of redlock have no common counter, so a later holder may have a lower "
-                      "token: fencing does not protect every write");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "fencing",
+                        "the stores of redlock have no common counter, so a later holder may have a lower "
+                        "token: fencing does not protect every write");
     const bool forgets =
         l->recovery == DLAB_LEASE_LOCK_RECOVERY_EMPTY || l->recovery == DLAB_LEASE_LOCK_RECOVERY_DELAYED;
     if (l->fencing == DLAB_LEASE_LOCK_FENCED_BY_RESOURCE && forgets &&
         dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_CRASH))
-        dlab_warn(to,
-                  "with recovery = %s, tokens begin at 1 again after a crash of the store: the resource "
-                  "rejects all writes until they are as high as before",
-                  l->recovery == DLAB_LEASE_LOCK_RECOVERY_EMPTY ? "empty" : "delayed");
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "recovery",
+            "with recovery = %s, tokens begin at 1 again after a crash of the store: the resource "
+            "rejects all writes until they are as high as before",
+            l->recovery == DLAB_LEASE_LOCK_RECOVERY_EMPTY ? "empty" : "delayed");
     if (l->algorithm != DLAB_LEASE_LOCK_SESSION && l->lease_margin < margin)
-        dlab_warn(to,
-                  "lease_margin = %g is below 2 d / (1 + d) = %g for clocks that drift by d: a client "
-                  "may write after its lease has ended",
-                  l->lease_margin, margin);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "lease_margin",
+                        "lease_margin = %g is below 2 d / (1 + d) = %g for clocks that drift by d: a client "
+                        "may write after its lease has ended",
+                        l->lease_margin, margin);
 }
 
 /* Estimate the steps: updates, retries of waiting clients, and renewals. */

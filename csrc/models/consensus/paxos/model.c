@@ -13,6 +13,7 @@
 
 #include "engine/frame/too_large.h"
 #include "engine/protocol/wall_clocks.h"
+#include "engine/protocol/warmup.h"
 #include "models/consensus/paxos/outputs.h"
 #include "models/consensus/paxos/parcels.h"
 #include "models/consensus/paxos/run.h"
@@ -269,30 +270,29 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_paxos_params p = dlab_paxos_with_quorums(&all->paxos);
     const double trip = 2 * dlab_distribution_mean(&all->trial.network.delay, pool);
     if (p.phase1_quorum + p.phase2_quorum <= p.acceptors)
-        dlab_warn(
-            to,
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "phase1_quorum",
             "phase1_quorum + phase2_quorum = %lld is not above acceptors = %lld: two values can be chosen",
             (long long)(p.phase1_quorum + p.phase2_quorum), (long long)p.acceptors);
     if (trip >= p.timeout)
-        dlab_warn(to,
-                  "timeout = %g s is not above a round trip of %g s: proposers give up before the "
-                  "replies come",
-                  p.timeout, trip);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "timeout",
+                        "timeout = %g s is not above a round trip of %g s: proposers give up before the "
+                        "replies come",
+                        p.timeout, trip);
     if (heartbeats_are_late(&p))
-        dlab_warn(to,
-                  "heartbeat_interval = %g s is not below timeout = %g s: no proposer can stay the leader",
-                  p.heartbeat_interval, p.timeout);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "heartbeat_interval",
+            "heartbeat_interval = %g s is not below timeout = %g s: no proposer can stay the leader",
+            p.heartbeat_interval, p.timeout);
     if (p.protocol != DLAB_PAXOS_SINGLE && p.proposers > 1 &&
         all->clients.retry_timeout >= all->clients.basic.op_timeout)
-        dlab_warn(to,
-                  "retry_timeout = %g s is not below op_timeout = %g s: clients give up before they try "
-                  "another proposer, so a group that is stuck counts as no violation",
-                  all->clients.retry_timeout, all->clients.basic.op_timeout);
-    char text[DLAB_ERROR_TEXT];
-    if (dlab_trial_warn(&all->trial, text, sizeof text) ||
-        ((p.protocol == DLAB_PAXOS_MULTI || p.protocol == DLAB_PAXOS_CAS) &&
-         dlab_clients_warn(&all->clients.basic, all->trial.warmup, all->trial.duration, text, sizeof text)))
-        dlab_warn(to, "%s", text);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "retry_timeout",
+            "retry_timeout = %g s is not below op_timeout = %g s: clients give up before they try "
+            "another proposer, so a group that is stuck counts as no violation",
+            all->clients.retry_timeout, all->clients.basic.op_timeout);
+    const bool has_clients = p.protocol == DLAB_PAXOS_MULTI || p.protocol == DLAB_PAXOS_CAS;
+    dlab_warn_of_trial(&all->trial, has_clients ? &all->clients.basic : NULL, to);
 }
 
 /* Each proposer has at least one ballot, in which each acceptor is asked twice. */

@@ -19,6 +19,7 @@
 #include "components/raft/series.h"
 #include "engine/protocol/trial_series.h"
 #include "engine/protocol/wall_clocks.h"
+#include "engine/protocol/warmup.h"
 
 DLAB_DEFINE_BUGS(DLAB_RAFT_BUGS);
 DLAB_DEFINE_VIOLATION_FIELDS(DLAB_RAFT_INVARIANTS);
@@ -238,40 +239,39 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_raft_driver_params *d = &p->driver;
     const double heartbeat = p->raft.heartbeat_interval, timeout = p->raft.election_timeout;
     if (isfinite(d->leader_crash) && d->leader_crash >= p->trial.duration)
-        dlab_warn(to, "leader_crash = %g s is not before duration = %g s: no leader crashes", d->leader_crash,
-                  p->trial.duration);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "leader_crash",
+                        "leader_crash = %g s is not before duration = %g s: no leader crashes",
+                        d->leader_crash, p->trial.duration);
     if (d->stop_at_leader && d->leader_crash < p->trial.warmup)
-        dlab_warn(to,
-                  "leader_crash = %g s is before warmup = %g s: with stop_at_leader the run may end "
-                  "before anything is measured",
-                  d->leader_crash, p->trial.warmup);
+        dlab_warn_about(to, DLAB_WARNING_WARMUP, "stop_at_leader",
+                        "leader_crash = %g s is before warmup = %g s: with stop_at_leader the run may end "
+                        "before anything is measured",
+                        d->leader_crash, p->trial.warmup);
     if (heartbeat >= timeout)
-        dlab_warn(to,
-                  "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
-                  "elected",
-                  heartbeat, timeout);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "heartbeat_interval",
+                        "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
+                        "elected",
+                        heartbeat, timeout);
     if (p->trial.heal_time > 0 && p->raft.election_spread == 0)
-        dlab_warn(to, "election_spread = 0: votes can be split for good, so a cluster that is stuck counts "
-                      "as no violation");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "election_spread",
+                        "election_spread = 0: votes can be split for good, so a cluster that is stuck counts "
+                        "as no violation");
     if (p->trial.heal_time > 0 && !timers_allow_progress(p, pool))
-        dlab_warn(to,
-                  "election_timeout = %g s is not above the %g s that a vote takes with this delay and "
-                  "fsync: a cluster that is stuck counts as no violation",
-                  timeout, vote_time(p, pool));
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "election_timeout",
+                        "election_timeout = %g s is not above the %g s that a vote takes with this delay and "
+                        "fsync: a cluster that is stuck counts as no violation",
+                        timeout, vote_time(p, pool));
     if (p->trial.heal_time > 0 && isfinite(p->disks.disk_capacity))
-        dlab_warn(to,
-                  "disk_capacity = %g bytes: disks that fill stay full in heal_time, so a cluster that "
-                  "is stuck counts as no violation",
-                  p->disks.disk_capacity);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "disk_capacity",
+                        "disk_capacity = %g bytes: disks that fill stay full in heal_time, so a cluster that "
+                        "is stuck counts as no violation",
+                        p->disks.disk_capacity);
     if (p->clients.basic.clients > 0 && p->clients.retry_timeout >= p->trial.duration)
-        dlab_warn(to,
-                  "retry_timeout = %g s is not below duration = %g s: a client that asks before the "
-                  "first leader is elected waits for the rest of the run",
-                  p->clients.retry_timeout, p->trial.duration);
-    char text[DLAB_ERROR_TEXT];
-    if (dlab_trial_warn(&p->trial, text, sizeof text) ||
-        dlab_clients_warn(&p->clients.basic, p->trial.warmup, p->trial.duration, text, sizeof text))
-        dlab_warn(to, "%s", text);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "retry_timeout",
+                        "retry_timeout = %g s is not below duration = %g s: a client that asks before the "
+                        "first leader is elected waits for the rest of the run",
+                        p->clients.retry_timeout, p->trial.duration);
+    dlab_warn_of_trial(&p->trial, &p->clients.basic, to);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

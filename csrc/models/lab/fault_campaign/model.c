@@ -142,7 +142,7 @@ typedef struct unused_setting {
 static void find_unused(void *arg, const dlab_warning *w)
 {
     unused_setting *unused = arg;
-    unused->here |= strcmp(w->name, unused->name) == 0;
+    unused->here |= w->code == DLAB_WARNING_UNUSED && strcmp(w->subject, unused->name) == 0;
 }
 
 static void confirm_unused(dlab_experiment *x, void *arg)
@@ -164,14 +164,15 @@ static void pass_warning_on(void *arg, const dlab_warning *w)
 {
     const campaign_warnings *c = arg;
     dlab_warning own = *w;
-    if (w->kind == DLAB_WARNING_UNUSED) {
-        unused_setting unused = { .name = w->name, .everywhere = true };
+    if (w->code == DLAB_WARNING_UNUSED) {
+        unused_setting unused = { .name = w->subject, .everywhere = true };
         dlab_error err = { .code = DLAB_OK };
         if (dlab_lab_fault_campaign_each_cell(c->p, c->pool, confirm_unused, &unused, &err) ||
             !unused.everywhere)
             return;
-        memcpy(own.name, "subject", sizeof "subject");
     }
+    dlab_appender subject = dlab_appender_of(own.subject, sizeof own.subject);
+    dlab_append(&subject, "subject.%s", w->subject);
     c->to->take(c->to->arg, &own);
 }
 

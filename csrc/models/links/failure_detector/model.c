@@ -162,19 +162,18 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_timeline_check(p->faults, 1 + p->observers, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
     const dlab_detector_params *d = &p->detector;
     if (d->detector != DLAB_DETECTOR_FIXED || d->timer_from != DLAB_TIMER_FROM_LAST_ARRIVAL ||
         d->timeout > p->heartbeat_interval)
-        return false;
-    (void)snprintf(text, size,
-                   "timeout = %.4g s from the last arrival ends before the next heartbeat is due "
-                   "(heartbeat_interval = %.4g s): the process is suspected after every heartbeat",
-                   d->timeout, p->heartbeat_interval);
-    return true;
+        return;
+    dlab_warn_about(to, DLAB_WARNING_SETTING, "timeout",
+                    "timeout = %.4g s from the last arrival ends before the next heartbeat is due "
+                    "(heartbeat_interval = %.4g s): the process is suspected after every heartbeat",
+                    d->timeout, p->heartbeat_interval);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -242,7 +241,7 @@ const dlab_model dlab_links_failure_detector = {
     .outputs = output_tables,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     DLAB_THEORY,
     .failures = "false_suspicion mistake_rate gray_hidden",

@@ -114,13 +114,14 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const double suspicion_time = p->suspicion_mult * fmax(1, log10((double)p->nodes)) * p->probe_interval;
     if (p->simulate == DLAB_GOSSIP_PART_RUMOUR) return;
     if (dlab_gossip_is_cut(p) && apart > PAIRS_MANY)
-        dlab_warn(
-            to,
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "nodes",
             "in a partition of %lld nodes about %.2g pairs lose each other: this takes much time and memory",
             (long long)p->nodes, apart);
     if (p->crashes == 0 || (p->duration - p->warmup) / 2 > suspicion_time + 3 * p->probe_interval) return;
-    dlab_warn(to, "a crash is noticed after about %.3g s: with duration = %g s some runs end before that",
-              suspicion_time + 2 * p->probe_interval, p->duration);
+    dlab_warn_about(to, DLAB_WARNING_SETTING, "duration",
+                    "a crash is noticed after about %.3g s: with duration = %g s some runs end before that",
+                    suspicion_time + 2 * p->probe_interval, p->duration);
 }
 
 static const char *const theory_columns[] = { "rounds_mean", "first_probe", "residue", "failed_probes",

@@ -156,7 +156,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_timeline_check(p->faults, cut->nodes, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
@@ -164,19 +164,16 @@ static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t 
     const double run_of_probes = (double)(p->probe.probes_per_verdict - 1) * p->probe.probe_interval;
     if (cut->kind == DLAB_CUT_MTU && dlab_cut_stops(cut, cut->message_size) &&
         !dlab_cut_stops(cut, p->probe.probe_size)) {
-        (void)snprintf(text, size,
-                       "a cut link delivers %lld-byte probes but loses %lld-byte messages (mtu = %lld)",
-                       (long long)p->probe.probe_size, (long long)cut->message_size, (long long)cut->mtu);
-        return true;
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "probe_size",
+                        "a cut link delivers %lld-byte probes but loses %lld-byte messages (mtu = %lld)",
+                        (long long)p->probe.probe_size, (long long)cut->message_size, (long long)cut->mtu);
     }
     if (cut->kind == DLAB_CUT_FLAPPING && cut->flap_period / 2 < run_of_probes) {
-        (void)snprintf(
-            text, size,
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "flap_period",
             "a flapping link is down for %.4g s at a time, but %lld consecutive probes take %.4g s",
             cut->flap_period / 2, (long long)p->probe.probes_per_verdict, run_of_probes);
-        return true;
     }
-    return false;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -275,7 +272,7 @@ const dlab_model dlab_links_partition_probe = {
     .outputs = output_tables,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     DLAB_THEORY,
     .failures = "1-leader 1-clients_served missed_cut false_cut",

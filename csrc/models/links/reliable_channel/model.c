@@ -198,21 +198,20 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return DLAB_OK;
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
-    if (p->protocol == DLAB_RELIABLE_CHANNEL_TWO_GENERALS) return false;
-    if (p->timeout >= round_trip(p))
-        return p->timeout < repetition_time(p) &&
-               snprintf(text, size,
+    if (p->protocol == DLAB_RELIABLE_CHANNEL_TWO_GENERALS) return;
+    if (p->timeout < round_trip(p))
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "timeout",
+                        "timeout = %.4g s is shorter than a round trip of %.4g s: every packet is sent again",
+                        p->timeout, round_trip(p));
+    else if (p->timeout < repetition_time(p))
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "window",
                         "timeout = %.4g s is shorter than the %.4g s in which the link sends a window: "
                         "repeated packets can pile up",
-                        p->timeout, repetition_time(p)) > 0;
-    (void)snprintf(text, size,
-                   "timeout = %.4g s is shorter than a round trip of %.4g s: every packet is sent again",
-                   p->timeout, round_trip(p));
-    return true;
+                        p->timeout, repetition_time(p));
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -261,7 +260,7 @@ const dlab_model dlab_links_reliable_channel = {
     .bugs = bugs,
     .trace = &dlab_reliable_channel_schema,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     DLAB_THEORY,
     .failures = "violations lone_attack",

@@ -124,17 +124,16 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_faults_check_plan(p->faults, p->rpc.medium == DLAB_RPC_MEDIUM_CALL ? 2 : 3, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_rpc_params *p = &((const params *)params_)->rpc;
     const double service = p->medium == DLAB_RPC_MEDIUM_CALL ? dlab_distribution_mean(&p->service, pool) : 0;
     const double mean = 2 * dlab_distribution_mean(&p->delay, pool) + service;
-    if (mean < p->timeout) return false;
-    (void)snprintf(
-        text, size,
+    if (mean < p->timeout) return;
+    dlab_warn_about(
+        to, DLAB_WARNING_SETTING, "timeout",
         "a reply takes %.4g s on average but timeout = %.4g s: calls time out although nothing is lost", mean,
         p->timeout);
-    return true;
 }
 
 /* Without failures, a call takes a few events: its start, its messages and its execution. */
@@ -219,7 +218,7 @@ const dlab_model dlab_links_rpc_ambiguity = {
     .bugs = bugs,
     .trace = &dlab_rpc_schema,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     DLAB_THEORY,
     .failures = "violations lost duplicated 1-success_ratio set_aside",

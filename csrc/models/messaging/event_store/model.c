@@ -64,15 +64,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_timeline_check(p->faults, 1 + p->projections, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     if (p->bug == BUG_WAIT_FOR_LOADED_VERSION && p->store.read_source != EVENT_STORE_WAIT_FOR_VERSION)
-        return snprintf(text, size,
-                        "bug = wait_for_loaded_version has no effect unless read_source = wait_for_version") >
-               0;
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "bug",
+                        "bug = wait_for_loaded_version has no effect unless read_source = wait_for_version");
     (void)pool;
-    return false;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -149,7 +147,7 @@ const dlab_model dlab_messaging_event_store = {
     .outputs = dlab_event_store_tables,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .course = "series.offered|throughput series.queue_length series.conflict_fraction|stale_fraction",
 };

@@ -81,14 +81,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_timeline_check(p->faults, CONSUMER_NODES, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_idempotent_consumer_params *p = &((const params *)params_)->consumer;
     if (((const params *)params_)->bug == BUG_WINDOW_TOO_SHORT && p->store <= CONSUMER_TABLE)
-        return snprintf(text, size,
-                        "bug = window_too_short has no effect without a window: set store = window") > 0;
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "bug",
+                        "bug = window_too_short has no effect without a window: set store = window");
     (void)pool;
-    return false;
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -195,7 +194,7 @@ const dlab_model dlab_messaging_idempotent_consumer = {
     .outputs = outputs,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .adapter = &dlab_idempotent_consumer_adapter,
     .target = target,

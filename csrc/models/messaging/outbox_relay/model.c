@@ -77,27 +77,26 @@ static bool crashes_miss_the_gap(const dlab_outbox_params *p, const dlab_pool *p
     return crashes && dlab_distribution_mean(&p->broker_delay, pool) == 0;
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_outbox_params *p = &((const params *)params_)->outbox;
     const double length = (double)p->snapshot_rows / p->snapshot_rate;
     const double end = (double)p->events / p->event_rate + p->drain_limit;
     const bool restarts = p->snapshot_mode == OUTBOX_INITIAL && (p->crashing >> OUTBOX_RELAY & 1u) != 0;
     if (p->snapshot_mode != OUTBOX_NEVER && length >= end)
-        return snprintf(text, size,
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "drain_limit",
                         "the snapshot takes at least %.4g s, so the run ends before it: raise drain_limit",
-                        length) > 0;
+                        length);
     /* If each crash restarts the snapshot, it takes (exp(rate * length) - 1) / rate on average. The run
      * should be five times as long. */
     if (restarts && p->crash_rate * length > dlab_log(1 + p->crash_rate * end / 5))
-        return snprintf(text, size,
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "crash_rate",
                         "each crash restarts the snapshot, so runs may end before it is "
-                        "complete: raise drain_limit") > 0;
+                        "complete: raise drain_limit");
     if (crashes_miss_the_gap(p, pool))
-        return snprintf(text, size,
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "step_crash",
                         "a writer publishes at the instant of its commit, so no timed crash falls between "
-                        "the two: step_crash shows what a dual write loses there") > 0;
-    return false;
+                        "the two: step_crash shows what a dual write loses there");
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -237,7 +236,7 @@ const dlab_model dlab_messaging_outbox_relay = {
     .bugs = bugs,
     .trace = &dlab_outbox_schema,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .adapter = &dlab_outbox_adapter,
     DLAB_THEORY,

@@ -12,6 +12,7 @@
 #include <distlab/guarantee.h>
 
 #include "engine/frame/account.h"
+#include "engine/frame/overload.h"
 #include "models/messaging/partitioned_log/group/consumers.h"
 #include "models/messaging/partitioned_log/log/log.h"
 #include "models/messaging/partitioned_log/log/rules.h"
@@ -189,11 +190,13 @@ static void warn_of_overload(const params *p, const dlab_pool *pool, dlab_warnin
         return;
     const double active = fmin((double)g->consumers, (double)(p->log.partitions + p->log.partitions_added));
     const double each = dlab_consumers_record_time(g, pool);
+    const dlab_queue_load queue = { .subject = "consumers",
+                                    .utilisation = load->arrival_rate * each / active };
     if (each > 0 && (load->arrival_rate - active / each) * p->log.duration >= DLAB_CONSUMERS_BACKLOG_LEAST)
-        dlab_warn(to,
-                  "the consumers process at most %.4g records/s, less than arrival_rate = %g/s: "
-                  "consumer_wait and the lag grow with duration",
-                  active / each, load->arrival_rate);
+        dlab_warn_of_load(to, &queue,
+                          "the consumers process at most %.4g records/s, less than arrival_rate = %g/s: "
+                          "consumer_wait and the lag grow with duration",
+                          active / each, load->arrival_rate);
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
@@ -204,16 +207,17 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     if (p->log.heal_time == OPEN_END) return; /* these warnings need the load and the length of the run */
     if (p->scenario == SCENARIO_CLUSTER && p->group.consumers > 0 &&
         scaling->autoscaler != DLAB_SCALER_NONE && scaling->scale_period > end)
-        dlab_warn(to,
-                  "the run ends at %g s, before the first decision of the autoscaler: raise duration, "
-                  "or lower scale_period = %g s",
-                  end, scaling->scale_period);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "scale_period",
+                        "the run ends at %g s, before the first decision of the autoscaler: raise duration, "
+                        "or lower scale_period = %g s",
+                        end, scaling->scale_period);
     if (p->scenario == SCENARIO_CLUSTER && p->log.max_in_flight < DLAB_LOG_REMEMBERED &&
         p->txn.transaction_interval == 0 && p->group.group_plan.count == 0 &&
         dlab_log_sends_one_by_one(&p->log))
-        dlab_warn(to,
-                  "max_in_flight hardly matters while replies arrive within linger and batches do not fill: "
-                  "raise delay or arrival_rate");
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "max_in_flight",
+            "max_in_flight hardly matters while replies arrive within linger and batches do not fill: "
+            "raise delay or arrival_rate");
     if (p->scenario == SCENARIO_CLUSTER) warn_of_overload(p, pool, to);
     dlab_log_warn(&p->log, to);
 }

@@ -82,16 +82,19 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const double work = (double)p->initial_messages * dlab_distribution_mean(&p->service, pool) *
                         (p->mode == QUEUE_PUBSUB ? p->match_share : 1) / (double)p->consumers;
     if (strands_messages(p))
-        dlab_warn(to, "unanswered messages stay locked until a crash; set visibility_timeout");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "visibility_timeout",
+                        "unanswered messages stay locked until a crash; set visibility_timeout");
     if (p->heal_time > 0 && work > p->duration + p->heal_time)
-        dlab_warn(to, "initial_messages need about %.4g s, so the run ends first; raise heal_time", work);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "heal_time",
+                        "initial_messages need about %.4g s, so the run ends first; raise heal_time", work);
     for (size_t i = 0; i < sizeof moments / sizeof *moments; i++)
         if (isfinite(moments[i].time) && moments[i].time >= p->duration)
-            dlab_warn(to, "the run may end before %s; raise duration", moments[i].name);
+            dlab_warn_about(to, DLAB_WARNING_SETTING, moments[i].name,
+                            "the run may end before %s; raise duration", moments[i].name);
     if (p->initial_messages > 0 && p->warmup > 0 && p->arrival_rate == 0)
-        dlab_warn(to, "all messages are sent in the warm-up, so none is measured; set warmup=0");
-    char text[DLAB_ERROR_TEXT];
-    if (dlab_queue_warn_of_start(p, pool, text, sizeof text)) dlab_warn(to, "%s", text);
+        dlab_warn_about(to, DLAB_WARNING_WARMUP, "initial_messages",
+                        "all messages are sent in the warm-up, so none is measured; set warmup=0");
+    dlab_queue_warn_of_load(p, pool, to);
 }
 
 static const char *const theory_columns[] = { QUEUE_THEORY_COLUMNS, NULL };

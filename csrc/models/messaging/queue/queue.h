@@ -110,7 +110,7 @@ dlab_workload dlab_queue_workload(const dlab_queue_settings *p);
 int dlab_queue_check(const dlab_queue_settings *p, const dlab_pool *pool, dlab_error *err);
 
 /* Warn if the run is an M/M/c queue whose empty start biases the measured waits. */
-bool dlab_queue_warn_of_start(const dlab_queue_settings *p, const dlab_pool *pool, char *text, size_t size);
+void dlab_queue_warn_of_load(const dlab_queue_settings *p, const dlab_pool *pool, dlab_warnings *to);
 
 /* Closed forms for these columns; NaN where none holds. */
 #define QUEUE_THEORY_COLUMNS "wait_mean", "latency_mean", "duplicated", "dead_letter_share"

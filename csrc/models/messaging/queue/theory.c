@@ -2,7 +2,7 @@
 #include <distlab/closed_forms.h>
 #include <distlab/numerics.h>
 
-#include "engine/base/empty_start.h"
+#include "engine/frame/overload.h"
 #include "models/messaging/queue/queue.h"
 
 /* Is every message stored once and delivered at once, to consumers that keep running? */
@@ -68,14 +68,26 @@ static double expect_dead_letters(const dlab_queue_settings *p, double mean)
     return holds ? p->poison + (1 - p->poison) * pow(p->error_probability, n) : NAN;
 }
 
-bool dlab_queue_warn_of_start(const dlab_queue_settings *p, const dlab_pool *pool, char *text, size_t size)
+void dlab_queue_warn_of_load(const dlab_queue_settings *p, const dlab_pool *pool, dlab_warnings *to)
 {
-    const double rate = rate_of(p), load = rate * dlab_distribution_mean(&p->service, pool);
-    const dlab_empty_start queue = { load / (double)p->consumers, 2, rate * p->warmup,
-                                     rate * (p->duration - p->warmup) };
-    return undisturbed(p) && p->initial_messages == 0 && exponential(&p->service) &&
-           exponential(&p->workload.interarrival) && p->workload.arrival_times.count == 0 &&
-           queue.measured >= 1000 && dlab_empty_start_warn(queue, "duration", text, size);
+    const bool is_steady = p->workload.profile == DLAB_PROFILE_STEADY && p->workload.arrival_times.count == 0;
+    if (!is_steady || p->queue > 0 || p->retention < p->duration) return;
+    const double rate = rate_of(p) * (1 - p->loss);
+    const double busy = rate * dlab_distribution_mean(&p->service, pool);
+    dlab_queue_load queue = { .subject = "consumers",
+                              .utilisation = busy / (double)p->consumers,
+                              .length = "duration" };
+    queue.is_regular = dlab_distribution_scv(&p->service, pool) == 0 &&
+                       dlab_distribution_scv(&p->workload.interarrival, pool) == 0;
+    if (undisturbed(p) && p->initial_messages == 0 && exponential(&p->service) &&
+        exponential(&p->workload.interarrival)) {
+        queue.run_jobs = rate * (p->duration - p->warmup);
+        queue.start = (dlab_empty_start){ queue.utilisation, 2, rate * p->warmup, queue.run_jobs };
+    }
+    dlab_warn_of_load(to, &queue,
+                      "the messages are work for %.4g consumers, so the backlog and the latency grow with "
+                      "duration: raise consumers = %lld",
+                      busy, (long long)p->consumers);
 }
 
 int dlab_queue_theory(const dlab_queue_settings *p, double *values, dlab_ctx *ctx)

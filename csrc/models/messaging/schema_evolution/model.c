@@ -54,14 +54,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_timeline_check(p->faults, 1 + p->producers + p->consumers, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_schema_evolution_params *p = &((const params *)params_)->evolution;
     const double end = dlab_schema_evolution_count(p, pool) * p->release_interval + p->consumer_delay;
     if (p->registry_outage > 0 && p->registry_outage_at >= end)
-        return snprintf(text, size, "the run ends before the registry's outage: lower registry_outage_at") >
-               0;
-    return false;
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "registry_outage_at",
+                        "the run ends before the registry's outage: lower registry_outage_at");
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -141,7 +140,7 @@ const dlab_model dlab_messaging_schema_evolution = {
     .outputs = dlab_schema_evolution_tables,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     DLAB_THEORY,
     .course = "progress.wrong_values|undecodable progress.new_producers|new_consumers "

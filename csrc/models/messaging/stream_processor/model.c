@@ -12,6 +12,7 @@
 
 #include <distlab/guarantee.h>
 
+#include "engine/frame/overload.h"
 #include "models/messaging/stream_processor/stream_processor.h"
 
 #define BUGS(X)                                                                                              \
@@ -80,12 +81,15 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_stream_params settings = equivalent(params_), *p = &settings;
     (void)pool;
-    if (dlab_stream_volume(p) > p->process_rate * p->duration)
-        dlab_warn(to, "events arrive faster than process_rate, so the latency grows with duration");
+    const dlab_queue_load queue = { .subject = "process_rate",
+                                    .utilisation = dlab_stream_volume(p) / (p->process_rate * p->duration) };
+    dlab_warn_of_load(to, &queue,
+                      "events arrive faster than process_rate, so the latency grows with duration");
     if (dlab_stream_on_grid(p) && p->window_size + p->watermark_lag + p->lateness >= p->duration)
-        dlab_warn(to,
-                  "no whole window expires before the input ends, so dropped_fraction is not measured: raise "
-                  "duration");
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "duration",
+            "no whole window expires before the input ends, so dropped_fraction is not measured: raise "
+            "duration");
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -143,17 +143,21 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const double gentlest = fmin(p->rule.fast_burn, p->rule.slow_burn);
     const double needed = p->rule.for_duration > 0 ? 0.95 : 2.0 / 3; /* an empty check can restart the wait */
     if (shape.rows != NULL && (double)shape.filled < needed * (double)shape.checks)
-        dlab_warn(to, "only %.0f of %.0f checks find rows in the stream: set interval to their spacing",
-                  (double)shape.filled, (double)shape.checks);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "stream",
+                        "only %.0f of %.0f checks find rows in the stream: set interval to their spacing",
+                        (double)shape.filled, (double)shape.checks);
     else if (shape.rows != NULL && shape.checks < 3 && p->feed.stream.count >= 3 * shape.services)
-        dlab_warn(to, "the stream fills fewer than 3 intervals of %g s: set a shorter interval",
-                  p->feed.interval);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "interval",
+                        "the stream fills fewer than 3 intervals of %g s: set a shorter interval",
+                        p->feed.interval);
     if (p->rule.policy == DLAB_ALERT_BURN_RATE && isfinite(gentlest) && gentlest * (1 - p->rule.slo) >= 1)
-        dlab_warn(to, "the alert can never fire: with slo = %g, a total outage has a burn rate of %g",
-                  p->rule.slo, 1 / (1 - p->rule.slo));
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "slo",
+                        "the alert can never fire: with slo = %g, a total outage has a burn rate of %g",
+                        p->rule.slo, 1 / (1 - p->rule.slo));
     const double range = shortest_range(p);
     if (isfinite(range) && dlab_alert_span(range, p->feed.interval, p->scrape_interval) == 0)
-        dlab_warn(to, "a window of %g s never fires: it holds one scrape, and rate() needs two", range);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "scrape_interval",
+                        "a window of %g s never fires: it holds one scrape, and rate() needs two", range);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -56,12 +56,14 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_log_pipeline_params *p = &((const params *)params_)->logs;
     const double length = dlab_log_pipeline_length(p, pool);
     if (isfinite(p->backend_down_at) && p->backend_down_at >= length)
-        dlab_warn(to, "the run ends before backend_down_at");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "backend_down_at", "the run ends before backend_down_at");
     if (p->feed.count == 0 && isfinite(p->incident_start) && p->incident_start >= length)
-        dlab_warn(to, "the run ends before the incident: raise duration, or set incident_start=None");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "incident_start",
+                        "the run ends before the incident: raise duration, or set incident_start=None");
     const bool is_cut = p->incident_start < length && p->incident_start + p->incident_length > length;
     if (p->feed.count == 0 && is_cut && p->incident_length != LOG_INCIDENT_LENGTH)
-        dlab_warn(to, "the run ends %.4g s into the incident: raise duration", length - p->incident_start);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "incident_length",
+                        "the run ends %.4g s into the incident: raise duration", length - p->incident_start);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

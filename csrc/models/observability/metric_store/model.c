@@ -85,10 +85,13 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_metric_store *p = &((const params *)params_)->store;
     (void)pool;
     if (p->rollup > 0 && p->rollup <= p->scrape_interval)
-        dlab_warn(to, "roll-ups save nothing unless rollup is longer than scrape_interval");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "rollup",
+                        "roll-ups save nothing unless rollup is longer than scrape_interval");
     if (p->counter_samples.count == 0 && p->scrapes > 2 && /* 2: the counters are not of interest */
         p->rate_window > (double)p->scrapes * p->scrape_interval)
-        dlab_warn(to, "rate() has no result: rate_window is longer than all scrapes together; raise scrapes");
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "rate_window",
+            "rate() has no result: rate_window is longer than all scrapes together; raise scrapes");
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -43,18 +43,18 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return DLAB_OK;
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     const dlab_analytic s = p->setup;
     (void)pool;
-    if (by_class(p)) return false; /* an overloaded class shows as an infinite wait */
+    if (by_class(p)) return; /* an overloaded class shows as an infinite wait */
     const dlab_queue q = dlab_analytic_queue(&s);
-    if (!isinf(q.latency)) return false;
-    (void)snprintf(text, size, "load %.4g on %lld server%s: no steady state exists, waits are infinite",
-                   p->setup.arrival_rate / p->setup.service_rate, (long long)p->setup.servers,
-                   p->setup.servers == 1 ? "" : "s");
-    return true;
+    if (!isinf(q.latency)) return; /* the formula is exact, also very close to a utilisation of 1 */
+    dlab_warn_about(to, DLAB_WARNING_OVERLOAD, "arrival_rate",
+                    "load %.4g on %lld server%s: no steady state exists, waits are infinite",
+                    p->setup.arrival_rate / p->setup.service_rate, (long long)p->setup.servers,
+                    p->setup.servers == 1 ? "" : "s");
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -102,7 +102,7 @@ const dlab_model dlab_queueing_analytic = {
     .bugs = bugs,
     .exact = true,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     DLAB_DESCRIPTOR,
     DLAB_THEORY,

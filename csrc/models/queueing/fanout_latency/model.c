@@ -17,7 +17,7 @@
 
 #include "models/queueing/fanout_latency/fanout_latency.h"
 #include "components/fault_timeline/speeds.h"
-#include "engine/base/empty_start.h"
+#include "engine/frame/overload.h"
 
 #define BUGS(X)                                                                                       \
     X(NONE, "none", "The requests as they should be.", NULL, NULL)                                    \
@@ -104,25 +104,29 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_fanout_params *p = &((const params *)params_)->fanout;
     const double wanted = hedges(p) && !isinf(p->hedge_budget) ? dlab_fanout_copies(p, pool) : 0;
     const double speed = dlab_timeline_speeds(p->faults, p->fanout * p->replicas, pool).lowest;
-    char text[DLAB_ERROR_TEXT];
-    if (p->slow_replicas > 0 && p->utilisation * p->slow_factor >= 1)
-        dlab_warn(to,
-                  "slow replicas get %.3g times the load that they can serve: without copies their "
-                  "queues keep growing, and results depend on the length of the run",
-                  p->utilisation * p->slow_factor);
-    else if (speed < 1 && p->utilisation >= speed)
-        dlab_warn(to,
-                  "with recurring faults, a replica gets %.3g times the load that it can serve: without "
-                  "copies its queue keeps growing, and results depend on the length of the run",
-                  p->utilisation / speed);
-    else if (!hedges(p) && p->jobs >= 1000 &&
-             dlab_empty_start_warn(busiest_queue(p, pool), "jobs", text, sizeof text))
-        dlab_warn(to, "%s", text);
+    const dlab_empty_start start = busiest_queue(p, pool);
+    const dlab_queue_load disturbed = { .subject = "faults",
+                                        .utilisation = speed < 1 ? p->utilisation / speed : 0 };
+    const dlab_queue_load queue = { .subject = "utilisation",
+                                    .utilisation = p->slow_replicas > 0 ? start.utilisation : 0,
+                                    .start = start,
+                                    .run_jobs =
+                                        hedges(p) || dlab_is_overloaded(&disturbed) ? 0 : (double)p->jobs,
+                                    .length = "jobs" };
+    dlab_warn_of_load(to, &queue,
+                      "slow replicas get %.3g times the load that they can serve: without copies their "
+                      "queues keep growing, and results depend on the length of the run",
+                      p->utilisation * p->slow_factor);
+    dlab_warn_of_load(to, &disturbed,
+                      "with recurring faults, a replica gets %.3g times the load that it can serve: without "
+                      "copies its queue keeps growing, and results depend on the length of the run",
+                      p->utilisation / speed);
     if (wanted > 1.01 * p->hedge_budget)
-        dlab_warn(to,
-                  "%.3g %% of the calls would get a copy, but hedge_budget allows %.3g %% once its first "
-                  "tokens are spent; None lifts the limit",
-                  100 * wanted, 100 * p->hedge_budget);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "hedge_budget",
+            "%.3g %% of the calls would get a copy, but hedge_budget allows %.3g %% once its first "
+            "tokens are spent; None lifts the limit",
+            100 * wanted, 100 * p->hedge_budget);
 }
 
 static dlab_measured_time measured(const void *params_, const dlab_pool *pool)

@@ -9,6 +9,7 @@
  * item in service keeps its server until it would have been done. */
 #include <stdio.h>
 
+#include "engine/frame/overload.h"
 #include "engine/sim/whens.h"
 #include "engine/sim/workload_time.h"
 #include "models/queueing/flow_control_pipeline/flow_control_pipeline.h"
@@ -50,17 +51,16 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 }
 
 /* Without a limit, what the slowest stage cannot take piles up somewhere. */
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_flow_control *f = &((const params *)params_)->flow;
     const double load = dlab_flow_control_load(f, pool);
-    if (load < 1) return false;
-    (void)snprintf(
-        text, size,
+    const dlab_queue_load queue = { .subject = "arrival_rate", .utilisation = load };
+    dlab_warn_of_load(
+        to, &queue,
         "items arrive %.4g times as fast as the pipeline can take them: a queue without a limit keeps "
         "growing, and results depend on the length of the run",
         load);
-    return true;
 }
 
 static dlab_measured_time measured(const void *params_, const dlab_pool *pool)
@@ -119,7 +119,7 @@ const dlab_model dlab_queueing_flow_control_pipeline = {
     .outputs = dlab_flow_control_outputs,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .measured = measured,
     .steps = steps,
     DLAB_DESCRIPTOR,

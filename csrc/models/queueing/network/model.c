@@ -14,7 +14,7 @@
 
 #include "components/fault_timeline/fault_timeline.h"
 #include "components/fault_timeline/speeds.h"
-#include "engine/base/empty_start.h"
+#include "engine/frame/overload.h"
 #include "models/queueing/network/internal.h"
 
 static const char *const bug_names[] = { QUEUEING_NETWORK_BUGS(DLAB_BUG_NAME) NULL };
@@ -215,25 +215,51 @@ static double settling_time(const dlab_queueing_network_layout *net)
     return time;
 }
 
-/* The station of an open network that is furthest from its steady state, as if service were exponential. */
-static dlab_empty_start slowest_queue(const params *p, const dlab_queueing_network_layout *net)
+/* Warn of each station of an open network that is overloaded, or far from its steady state. The second
+ * estimate takes service to be exponential. */
+static void warn_of_stations(const params *p, const dlab_queueing_network_layout *net, const dlab_pool *pool,
+                             dlab_warnings *to)
 {
-    dlab_empty_start worst = { 0 };
+    const bool single = net->stations == 1;
+    const double speed = single ? dlab_timeline_speeds(p->faults, 1, pool).mean : 1;
+    const double running = single ? dlab_queueing_network_running(&p->pause, p->pause_interval, pool) : 1;
+    /* The exact method shows the overload of a network with tables as an infinite response time. */
+    const bool has_tables = p->net.stations.count + p->net.classes.count + p->net.demands.count > 0;
+    if (has_tables && p->method != METHOD_SIMULATION) return;
     for (int k = 0; k < net->stations; k++) {
-        double load = 0, rate = 0;
+        const int64_t servers = net->station[k].is.servers;
+        if (servers == 0) continue;
+        double work = 0, rate = 0;
         for (int r = 0; r < net->classes; r++) {
-            load += net->class[r].is.arrival_rate * net->demand[r * net->stations + k];
+            work += net->class[r].is.arrival_rate * net->demand[r * net->stations + k];
             rate += net->class[r].is.arrival_rate * net->visits[r * net->stations + k];
         }
-        const dlab_empty_start queue = { load / (double)net->station[k].is.servers, 2, rate * p->warmup,
-                                         rate * (p->duration - p->warmup) };
-        if (dlab_empty_start_bias(queue) > dlab_empty_start_bias(worst)) worst = queue;
+        char subject[DLAB_NAME_MAX] = "arrival_rate", prefix[DLAB_NAME_MAX] = "";
+        if (!single) {
+            (void)snprintf(subject, sizeof subject, "stations.%d", k);
+            (void)snprintf(prefix, sizeof prefix, "station %d: ", k);
+        }
+        const double load = work / speed / running;
+        const dlab_queue_load queue = { .subject = subject,
+                                        .utilisation = load / (double)servers,
+                                        .start = { work / (double)servers, 2, rate * p->warmup,
+                                                   rate * (p->duration - p->warmup) },
+                                        .run_jobs = p->method == METHOD_SIMULATION ? INFINITY : 0,
+                                        .length = "duration",
+                                        .prefix = prefix };
+        dlab_warn_of_load(to, &queue,
+                          "%sload %.4g on %lld server%s%s: there is no steady state, and what a simulation "
+                          "finds depends on its duration",
+                          prefix, load, (long long)servers, servers == 1 ? "" : "s",
+                          speed < 1 ? ", counting recurring faults" : "");
     }
-    return worst;
 }
 
-static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
+    const params *p = params_;
+    const bool open = p->net.load == DLAB_QUEUEING_NETWORK_OPEN;
+    if (!open && (p->method != METHOD_SIMULATION || p->net.load == DLAB_QUEUEING_NETWORK_SKIPPING)) return;
     dlab_memory memory = { .budget = (size_t)1 << 28 };
     dlab_ctx ctx = { .arena = { .memory = &memory },
                      .pool = pool,
@@ -242,39 +268,15 @@ static bool warn_of_filling(const params *p, const dlab_pool *pool, char *text, 
                      .steps_max = UINT64_MAX,
                      .poll_at = UINT64_MAX };
     dlab_queueing_network_layout net;
-    const bool read = dlab_queueing_network_read(&p->net, &net, &ctx) == DLAB_OK,
-               open = p->net.load == DLAB_QUEUEING_NETWORK_OPEN;
+    const bool read = dlab_queueing_network_read(&p->net, &net, &ctx) == DLAB_OK;
     const double settling = read && !open ? settling_time(&net) : 0;
-    const bool warned = read && open && dlab_empty_start_warn(slowest_queue(p, &net), "duration", text, size);
+    if (read && open) warn_of_stations(p, &net, pool, to);
     dlab_arena_free(&ctx.arena);
-    if (warned) return true;
-    if (!dlab_think_is_unsettled(settling, p->warmup, p->duration - p->warmup)) return false;
-    (void)snprintf(text, size,
-                   "the clients overload a station, and its queue is still filling after warmup = %g s: "
-                   "raise warmup to %g s, and duration with it",
-                   p->warmup, 4 * settling);
-    return true;
-}
-
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
-{
-    const params *p = params_;
-    /* Only for a single station. Larger networks show overload as an infinite exact response time. */
-    const double speed = dlab_timeline_speeds(p->faults, 1, pool).mean;
-    const double load = p->net.population.arrival_rate / speed *
-                        dlab_distribution_mean(&p->net.station.service, pool) /
-                        dlab_queueing_network_running(&p->pause, p->pause_interval, pool);
-    const int64_t servers = p->net.station.servers;
-    const bool single = p->net.stations.count + p->net.classes.count + p->net.demands.count == 0;
-    if (p->net.load != DLAB_QUEUEING_NETWORK_OPEN || !single || servers == 0 || load < (double)servers)
-        return p->method == METHOD_SIMULATION && p->net.load != DLAB_QUEUEING_NETWORK_SKIPPING &&
-               warn_of_filling(p, pool, text, size);
-    (void)snprintf(
-        text, size,
-        "load %.4g on %lld server%s%s: there is no steady state, and what a simulation finds depends "
-        "on its duration",
-        load, (long long)servers, servers == 1 ? "" : "s", speed < 1 ? ", counting recurring faults" : "");
-    return true;
+    if (!dlab_think_is_unsettled(settling, p->warmup, p->duration - p->warmup)) return;
+    dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "clients",
+                    "the clients overload a station, and its queue is still filling after warmup = %g s: "
+                    "raise warmup to %g s, and duration with it",
+                    p->warmup, 4 * settling);
 }
 
 static const char *const theory_columns[] = { "throughput", "response", "utilisation", "in_system_mean",
@@ -324,7 +326,7 @@ const dlab_model dlab_queueing_network = {
     .outputs = output_tables,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .fault_times =
         DLAB_FAULT_TIMES({ .time = "pause_start", .length = "pause", .repeats = "pause_interval" }),
     .steps = steps,

@@ -150,16 +150,16 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_sketch_check(&p->sketch, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
-    if (!p->corrected || p->traffic.load == DLAB_SEND_SKIPPING) return false;
-    (void)snprintf(text, size,
-                   "corrected adds requests that a waiting client left out, but with load = %s none are left "
-                   "out: slow requests count several times",
-                   p->traffic.load == DLAB_SEND_OPEN ? "open" : "paced");
-    return true;
+    if (!p->corrected || p->traffic.load == DLAB_SEND_SKIPPING) return;
+    dlab_warn_about(
+        to, DLAB_WARNING_SETTING, "corrected",
+        "corrected adds requests that a waiting client left out, but with load = %s none are left "
+        "out: slow requests count several times",
+        p->traffic.load == DLAB_SEND_OPEN ? "open" : "paced");
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -232,7 +232,7 @@ const dlab_model dlab_queueing_quantile_pipeline = {
     .outputs = output_tables,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .failures = "late 1-recorded",
     .course = "windows.true_quantile|shown_quantile windows.replies",

@@ -23,7 +23,7 @@
 #include "models/queueing/station/station.h"
 #include "components/fault_timeline/fault_timeline.h"
 #include "components/fault_timeline/speeds.h"
-#include "engine/base/empty_start.h"
+#include "engine/frame/overload.h"
 #include "engine/sim/think.h"
 
 #define BUGS(X)                                                                                         \
@@ -152,38 +152,35 @@ static bool fills_slowly(const dlab_station *s, const dlab_pool *pool, double se
            dlab_think_is_unsettled(clients, (double)setup.skip, (double)(setup.jobs - setup.skip));
 }
 
-/* Warn if the empty start biases the means. Runs of few jobs are exempt: they are for looking at single
- * jobs. */
-static bool warn_of_start(const dlab_station *s, const dlab_pool *pool, char *text, size_t size)
-{
-    const dlab_empty_start queue = start_of(s, pool);
-    return queue.warmup + queue.measured >= 1000 && dlab_empty_start_warn(queue, "jobs", text, size);
-}
-
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_station *s = &((const params *)params_)->station;
     double service;
     const double speed = dlab_timeline_speeds(((const params *)params_)->faults, s->servers, pool).mean;
     const double load = dlab_station_load(s, pool, &service) / speed;
-    char text[DLAB_ERROR_TEXT];
     const bool undisturbed = s->pause.kind < 0 && ((const params *)params_)->faults.count == 0;
     const bool keeps_pace = undisturbed && s->classes.count == 0 &&
                             dlab_keeps_pace(&s->workload, &s->service, load / (double)s->servers, pool);
-    if (!is_bounded(s) && load >= (double)s->servers && !keeps_pace)
-        dlab_warn(to,
-                  "load %.4g on %lld server%s%s: there is no steady state, the queue keeps growing and "
-                  "results depend on the length of the run",
-                  load, (long long)s->servers, s->servers == 1 ? "" : "s",
-                  speed < 1 ? ", counting recurring faults" : "");
-    else if (fills_slowly(s, pool, service))
-        dlab_warn(to,
-                  "clients = %lld overload the station, and its queue is still filling after the "
-                  "warm-up: raise jobs or warmup_fraction",
-                  (long long)s->workload.clients);
-    else if (warn_of_start(s, pool, text, sizeof text)) dlab_warn(to, "%s", text);
+    const dlab_empty_start start = start_of(s, pool);
+    const dlab_queue_load queue = { .subject = "arrival_rate",
+                                    .utilisation = is_bounded(s) ? 0 : load / (double)s->servers,
+                                    .is_regular = keeps_pace,
+                                    .start = start,
+                                    .run_jobs = start.warmup + start.measured,
+                                    .length = "jobs" };
+    dlab_warn_of_load(to, &queue,
+                      "load %.4g on %lld server%s%s: there is no steady state, the queue keeps growing and "
+                      "results depend on the length of the run",
+                      load, (long long)s->servers, s->servers == 1 ? "" : "s",
+                      speed < 1 ? ", counting recurring faults" : "");
+    if (fills_slowly(s, pool, service))
+        dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "clients",
+                        "clients = %lld overload the station, and its queue is still filling after the "
+                        "warm-up: raise jobs or warmup_fraction",
+                        (long long)s->workload.clients);
     if (service < 1e-6 || s->workload.arrival_rate > 1e6)
-        dlab_warn(to, "times are whole nanoseconds: below 1 us rounding exceeds 0.05 %% of a time");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "service",
+                        "times are whole nanoseconds: below 1 us rounding exceeds 0.05 %% of a time");
 }
 
 static dlab_measured_time measured(const void *params_, const dlab_pool *pool)

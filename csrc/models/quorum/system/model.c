@@ -225,13 +225,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_quorum_check(&((const params *)params_)->quorum, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_quorum_params *p = &((const params *)params_)->quorum;
     (void)pool;
-    if (p->zone_availability >= 1 || p->zones > 1 || p->nodes == 1 || p->members.count > 0) return false;
-    (void)snprintf(text, size, "all nodes are in one zone: the system is never up more often than that zone");
-    return true;
+    if (p->zone_availability >= 1 || p->zones > 1 || p->nodes == 1 || p->members.count > 0) return;
+    dlab_warn_about(to, DLAB_WARNING_SETTING, "zones",
+                    "all nodes are in one zone: the system is never up more often than that zone");
 }
 
 /* A step is about a microsecond. The four latencies take some 300 passes over all sets. */
@@ -288,7 +288,7 @@ const dlab_model dlab_quorum_system = {
     .bugs = bugs,
     .exact = true,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .failures = "1-writes_meet_writes 1-reads_meet_writes",
 };

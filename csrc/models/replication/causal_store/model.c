@@ -240,11 +240,11 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_faults_check_plan(p->faults, (uint32_t)p->store.sites, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
-    return dlab_warmup_warn(p->warmup, p->duration, text, size);
+    dlab_warn_of_warmup(p->warmup, p->duration, to);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -379,7 +379,7 @@ const dlab_model dlab_replication_causal_store = {
     .bugs = bugs,
     .trace = &dlab_causal_store_schema,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .target = target,
     .small = "sites=2 keys=2 timeouts=0 operations=3 in_flight=6",

@@ -175,13 +175,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_trial_check(&trial_params, p->data.replicas, p->data.replicas, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
-    if (p->data.replicas == 1 || p->network.loss < 1) return false;
-    (void)snprintf(text, size, "loss = 1: no message arrives, so the replicas never become equal");
-    return true;
+    if (p->data.replicas == 1 || p->network.loss < 1) return;
+    dlab_warn_about(to, DLAB_WARNING_SETTING, "loss",
+                    "loss = 1: no message arrives, so the replicas never become equal");
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -315,7 +315,7 @@ const dlab_model dlab_replication_crdt_replica = {
     .bugs = bugs,
     .trace = &dlab_crdt_schema,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .target = target,
     .small = "replicas=2 stock=2 timeouts=0 operations=3 in_flight=4",

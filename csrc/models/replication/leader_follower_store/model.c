@@ -335,17 +335,15 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const bool faults = p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
     const double failover =
         fmax(s->failover_timeout, p->timing.reconnect_interval) + s->heartbeat_interval + s->op_timeout;
-    char text[DLAB_ERROR_TEXT];
-    if (dlab_warmup_warn(p->warmup, p->duration, text, sizeof text)) dlab_warn(to, "%s", text);
-    if (dlab_leader_follower_store_warn_of_lag(s, p->driver.write_rate, p->warmup, p->duration, pool, text,
-                                               sizeof text))
-        dlab_warn(to, "%s", text);
+    dlab_warn_of_warmup(p->warmup, p->duration, to);
+    dlab_leader_follower_store_warn_of_lag(s, p->driver.write_rate, p->warmup, p->duration, pool, to);
     const bool fails_over = s->failover != DLAB_LEADER_FOLLOWER_STORE_FAILOVER_NONE;
     if (faults && fails_over && p->heal_time > 0 && p->heal_time < failover)
-        dlab_warn(to,
-                  "heal_time = %g s may end before a failover does, which shows as stuck = 1: with this "
-                  "failover_timeout, raise it to at least %g s",
-                  p->heal_time, failover);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "heal_time",
+            "heal_time = %g s may end before a failover does, which shows as stuck = 1: with this "
+            "failover_timeout, raise it to at least %g s",
+            p->heal_time, failover);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -160,9 +160,9 @@ dlab_leader_follower_store_theory
 dlab_leader_follower_store_theory_of(const dlab_leader_follower_store_case *c);
 
 /* Warn if the followers' backlog grows without a limit, or has not settled in a run of many writes. */
-bool dlab_leader_follower_store_warn_of_lag(const dlab_leader_follower_store_params *s, double write_rate,
-                                            double warmup, double duration, const dlab_pool *pool, char *text,
-                                            size_t size);
+void dlab_leader_follower_store_warn_of_lag(const dlab_leader_follower_store_params *s, double write_rate,
+                                            double warmup, double duration, const dlab_pool *pool,
+                                            dlab_warnings *to);
 
 /* Set the window of a store: no limit, or with a limited bandwidth twice what it carries in a round trip. */
 void dlab_leader_follower_store_set_window(dlab_leader_follower_store *c, double write_rate,

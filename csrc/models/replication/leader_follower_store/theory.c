@@ -3,7 +3,7 @@
  * time a write spends there is exponential with rate 1/apply_time - write_rate (M/M/1). */
 #include <math.h>
 
-#include "engine/base/empty_start.h"
+#include "engine/frame/overload.h"
 #include "models/replication/leader_follower_store/run.h"
 
 /* The share of reads after a write that go to a follower; NaN if it depends on the lag. */
@@ -42,19 +42,22 @@ dlab_leader_follower_store_theory_of(const dlab_leader_follower_store_case *c)
     return theory;
 }
 
-bool dlab_leader_follower_store_warn_of_lag(const dlab_leader_follower_store_params *s, double write_rate,
-                                            double warmup, double duration, const dlab_pool *pool, char *text,
-                                            size_t size)
+void dlab_leader_follower_store_warn_of_lag(const dlab_leader_follower_store_params *s, double write_rate,
+                                            double warmup, double duration, const dlab_pool *pool,
+                                            dlab_warnings *to)
 {
     const double load = write_rate * dlab_distribution_mean(&s->apply_time, pool);
-    const dlab_empty_start queue = { load / (double)s->apply_workers,
+    const dlab_empty_start start = { load / (double)s->apply_workers,
                                      1 + dlab_distribution_scv(&s->apply_time, pool), write_rate * warmup,
                                      write_rate * (duration - warmup) };
-    if (s->followers > 0 && load >= (double)s->apply_workers)
-        return snprintf(text, size,
-                        "followers replay at most %.4g writes per second and get %.4g: the lag grows without "
-                        "a limit",
-                        write_rate * (double)s->apply_workers / load, write_rate) > 0;
-    return s->followers > 0 && queue.measured >= 1000 &&
-           dlab_empty_start_warn(queue, "warmup and duration", text, size);
+    if (s->followers == 0) return;
+    const dlab_queue_load queue = { .subject = "write_rate",
+                                    .utilisation = start.utilisation,
+                                    .start = start,
+                                    .run_jobs = start.measured,
+                                    .length = "warmup and duration" };
+    dlab_warn_of_load(to, &queue,
+                      "followers replay at most %.4g writes per second and get %.4g: the lag grows without "
+                      "a limit",
+                      write_rate * (double)s->apply_workers / load, write_rate);
 }

@@ -14,6 +14,7 @@
 #include <distlab/trial.h>
 
 #include "engine/frame/too_large.h"
+#include "engine/protocol/warmup.h"
 #include "models/replication/leaderless_quorum_kv/search.h"
 #include "models/replication/leaderless_quorum_kv/internal.h"
 #include "models/replication/leaderless_quorum_kv/monitor.h"
@@ -259,15 +260,15 @@ static void warn_of_little_effect(const params *p, dlab_warnings *to)
     const dlab_clocks *c = &t->clocks;
     if (!dlab_trial_is_quiet(t) || c->drift != 0 || c->skew != 0) return;
     if (isfinite(c->sync_interval) && c->clock_error <= 1e-3)
-        dlab_warn(to,
-                  "sync_interval has nothing to correct, and adds errors of only %g s: set drift, skew "
-                  "or a larger clock_error",
-                  c->clock_error);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "sync_interval",
+                        "sync_interval has nothing to correct, and adds errors of only %g s: set drift, skew "
+                        "or a larger clock_error",
+                        c->clock_error);
     if (t->heal_time > 5 && t->warmup < t->duration && p->store.write_to_all)
-        dlab_warn(to,
-                  "heal_time = %g s has nothing to heal: without faults or loss it only lengthens the "
-                  "history that is checked",
-                  t->heal_time);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "heal_time",
+                        "heal_time = %g s has nothing to heal: without faults or loss it only lengthens the "
+                        "history that is checked",
+                        t->heal_time);
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
@@ -283,34 +284,33 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const double shared = s->n == p->nodes && s->n > 1 ? 1 : (double)(s->n - 1) / (double)p->nodes;
     const double round_trips = ceil(shared * (double)p->clients.keys / LEADERLESS_COMPARED_MAX);
     if (s->replica_timeout <= trip)
-        dlab_warn(to,
-                  "replica_timeout = %g s is not above a mean round trip of %g s: replicas that work are "
-                  "taken for unavailable",
-                  s->replica_timeout, trip);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "replica_timeout",
+            "replica_timeout = %g s is not above a mean round trip of %g s: replicas that work are "
+            "taken for unavailable",
+            s->replica_timeout, trip);
     if (s->delete_fraction > 0 && s->gc_grace < fmin(s->anti_entropy, p->trial.duration))
-        dlab_warn(
-            to,
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "gc_grace",
             "replicas are not compared within gc_grace = %g s: one that has missed a delete may bring the "
             "old value back",
             s->gc_grace);
     if (s->conflict == DLAB_LEADERLESS_QUORUM_KV_SIBLINGS && !keeps_writes(p, pool))
-        dlab_warn(to, "a server that loses what it wrote numbers new writes like old ones: with "
-                      "conflict = siblings, others can take them for writes they know");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "conflict",
+                        "a server that loses what it wrote numbers new writes like old ones: with "
+                        "conflict = siblings, others can take them for writes they know");
     if (round_trips > 1 && round_trips * trip > s->anti_entropy)
-        dlab_warn(to,
-                  "anti-entropy compares %d keys in a round trip, so a round takes %.3g s, longer than "
-                  "anti_entropy = %g s: use fewer keys or a longer anti_entropy",
-                  LEADERLESS_COMPARED_MAX, round_trips * trip, s->anti_entropy);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "anti_entropy",
+                        "anti-entropy compares %d keys in a round trip, so a round takes %.3g s, longer than "
+                        "anti_entropy = %g s: use fewer keys or a longer anti_entropy",
+                        LEADERLESS_COMPARED_MAX, round_trips * trip, s->anti_entropy);
     if (bytes > 5e8)
-        dlab_warn(
-            to,
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "sibling_limit",
             "storing sibling_limit = %lld siblings of each key takes %.1f GB: a lower limit, fewer keys or "
             "fewer clients take less",
             (long long)s->sibling_limit, bytes * 1e-9);
-    char text[DLAB_ERROR_TEXT];
-    if (dlab_trial_warn(&p->trial, text, sizeof text) ||
-        dlab_clients_warn(&p->clients, p->trial.warmup, p->trial.duration, text, sizeof text))
-        dlab_warn(to, "%s", text);
+    dlab_warn_of_trial(&p->trial, &p->clients, to);
     warn_of_little_effect(p, to);
 }
 

@@ -12,6 +12,7 @@
 #include <distlab/trial.h>
 
 #include "engine/frame/too_large.h"
+#include "engine/protocol/warmup.h"
 #include "engine/scene/scene.h"
 #include "models/replication/multi_leader_store/calm.h"
 #include "models/replication/multi_leader_store/theory.h"
@@ -360,11 +361,11 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const params *p = params_;
     (void)pool;
     const dlab_clients clients = { .clients = rate_of(p) > 0 ? p->clients : 0, .client_rate = rate_of(p) };
-    char text[DLAB_ERROR_TEXT];
     if (p->store.sites > 1 && is_cut(p) && p->partition_start >= p->duration)
-        dlab_warn(to, "there is no partition: partition_start = %g s is not before the end at %g s",
-                  p->partition_start, p->duration);
-    if (dlab_clients_warn(&clients, p->warmup, p->duration, text, sizeof text)) dlab_warn(to, "%s", text);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "partition_start",
+                        "there is no partition: partition_start = %g s is not before the end at %g s",
+                        p->partition_start, p->duration);
+    dlab_warn_of_clients(&clients, p->warmup, p->duration, to);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

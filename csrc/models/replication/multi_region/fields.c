@@ -224,8 +224,8 @@ void dlab_multi_region_warn(const dlab_multi_region_params *p, dlab_warnings *to
 {
     /* Any other number of regions was chosen, but the default can leave rows out unnoticed. */
     if (p->regions != REGIONS_DEFAULT || p->geography.count <= REGIONS_DEFAULT) return;
-    dlab_warn(to,
-              "regions = %d uses only the first rows of geography, which has %u; set regions=None to "
-              "use all",
-              REGIONS_DEFAULT, (unsigned)p->geography.count);
+    dlab_warn_about(to, DLAB_WARNING_SETTING, "regions",
+                    "regions = %d uses only the first rows of geography, which has %u; set regions=None to "
+                    "use all",
+                    REGIONS_DEFAULT, (unsigned)p->geography.count);
 }

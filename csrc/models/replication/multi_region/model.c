@@ -13,6 +13,7 @@
 #include <distlab/trial.h>
 
 #include "engine/frame/too_large.h"
+#include "engine/protocol/warmup.h"
 #include "engine/scene/scene.h"
 #include "models/replication/multi_region/monitor.h"
 
@@ -362,16 +363,18 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     const dlab_clients clients = { .clients = p->clients, .client_rate = p->client_rate };
-    char text[DLAB_ERROR_TEXT];
     dlab_multi_region_warn(&p->store, to);
     if (dlab_takes_time(&p->outage) && !is_lost(p))
-        dlab_warn(to, "outage_start = %g s is not before duration = %g s: no region is lost", p->outage_start,
-                  p->duration);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "outage_start",
+                        "outage_start = %g s is not before duration = %g s: no region is lost",
+                        p->outage_start, p->duration);
     const bool fails_over = is_lost(p) && dlab_distribution_mean(&p->outage, pool) > p->store.detect;
     if (fails_over && p->outage_start + p->store.detect > p->duration)
-        dlab_warn(to, "the run ends before the outage is detected, so the results leave out the failover and "
-                      "the writes that it loses; raise duration");
-    if (dlab_clients_warn(&clients, p->warmup, p->duration, text, sizeof text)) dlab_warn(to, "%s", text);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "duration",
+            "the run ends before the outage is detected, so the results leave out the failover and "
+            "the writes that it loses; raise duration");
+    dlab_warn_of_clients(&clients, p->warmup, p->duration, to);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

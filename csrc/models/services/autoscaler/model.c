@@ -12,6 +12,7 @@
 
 #include <distlab/vocabulary.h>
 
+#include "engine/frame/overload.h"
 #include "engine/sim/whens.h"
 #include "models/services/autoscaler/autoscaler.h"
 
@@ -85,19 +86,22 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_autoscaler *f = settings_of(params_);
     const dlab_scaler *a = &f->scaler;
     const double busy = f->load.arrival_rate * dlab_distribution_mean(&f->service, pool) / (double)f->workers;
-    if (a->autoscaler != DLAB_SCALER_NONE && f->rate_curve.count == 0 && f->queue == 0 &&
-        busy > (double)a->max_replicas)
-        dlab_warn(to,
-                  "arrival_rate is work for %g replicas, so the backlog grows with duration; raise "
-                  "max_replicas = %lld",
-                  busy, (long long)a->max_replicas);
+    const dlab_queue_load queue = { .subject = "max_replicas",
+                                    .utilisation = busy / (double)a->max_replicas,
+                                    .is_regular = true };
+    if (a->autoscaler != DLAB_SCALER_NONE && f->rate_curve.count == 0 && f->queue == 0)
+        dlab_warn_of_load(to, &queue,
+                          "arrival_rate is work for %g replicas, so the backlog grows with duration; raise "
+                          "max_replicas = %lld",
+                          busy, (long long)a->max_replicas);
     if (a->autoscaler == DLAB_SCALER_NONE || a->autoscaler == DLAB_SCALER_PREDICTIVE ||
         dlab_policy_is_own(a->autoscaler) || a->scale_signal != 1u << DLAB_SCALE_CPU ||
         a->target_utilisation * (1 + a->scale_tolerance) < 1)
         return;
-    dlab_warn(to,
-              "the fleet never grows: full load is within scale_tolerance = %g of target_utilisation = %g",
-              a->scale_tolerance, a->target_utilisation);
+    dlab_warn_about(
+        to, DLAB_WARNING_SETTING, "scale_tolerance",
+        "the fleet never grows: full load is within scale_tolerance = %g of target_utilisation = %g",
+        a->scale_tolerance, a->target_utilisation);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

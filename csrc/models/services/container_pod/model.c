@@ -5,7 +5,7 @@
  * The parts of a run and their assumptions are described in container_pod.h. */
 #include <stdio.h>
 
-#include "engine/base/empty_start.h"
+#include "engine/frame/overload.h"
 #include "engine/sim/full_load.h"
 #include "engine/sim/whens.h"
 #include "models/services/container_pod/container_pod.h"
@@ -92,14 +92,17 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 
 /* Warn if the busier container is far from the steady state that the closed form (an M/M/c queue) describes.
  * The run has no warm-up. */
-static bool warn_of_start(const dlab_container_pod_params *p, const dlab_pool *pool, char *text, size_t size)
+static void warn_of_start(const dlab_container_pod_params *p, const dlab_pool *pool, dlab_warnings *to)
 {
     const double app = dlab_container_pod_demand(p, pool, POD_APP) / (double)p->app_threads;
     const double proxy = dlab_container_pod_demand(p, pool, POD_PROXY) / (double)p->proxy_threads;
-    const dlab_empty_start queue = { p->pattern == POD_SIDECAR ? fmax(app, proxy) : app, 2, 0,
-                                     (double)p->jobs };
-    return p->jobs >= 1000 && dlab_empty_start_warn(queue, "jobs", text, size) &&
-           !isnan(dlab_container_pod_expect(p, pool).latency);
+    const dlab_queue_load queue = { .subject = "arrival_rate",
+                                    .start = { p->pattern == POD_SIDECAR ? fmax(app, proxy) : app, 2, 0,
+                                               (double)p->jobs },
+                                    .run_jobs = (double)p->jobs,
+                                    .length = "jobs" };
+    if (dlab_is_unsettled(&queue) && !isnan(dlab_container_pod_expect(p, pool).latency))
+        dlab_warn_if_unsettled(to, &queue);
 }
 
 /* Whether nothing varies in the work of this group, so that it can bear a utilisation of exactly 1. */
@@ -116,20 +119,22 @@ static bool keeps_pace(const dlab_container_pod_params *p, int group, double uti
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_container_pod_params *p = params_;
-    char text[DLAB_ERROR_TEXT];
     bool overloaded = false;
     for (int i = 0; i < POD_GROUPS; i++) {
         const double demand = dlab_container_pod_demand(p, pool, i);
         const int64_t threads = (i != POD_PROXY) * p->app_threads + (i != POD_APP) * p->proxy_threads;
         const double most = fmin(dlab_container_pod_cores(p, i), (double)threads);
-        if (!(demand >= most) || p->request_memory != 0 || keeps_pace(p, i, demand / most, pool)) continue;
-        overloaded = true;
-        dlab_warn(to,
-                  "the load needs %.3g cores, but %s and the threads allow %.3g: latency grows "
-                  "with jobs",
-                  demand, quota_names[i], most);
+        if (p->request_memory != 0) continue;
+        const dlab_queue_load queue = { .subject = quota_names[i],
+                                        .utilisation = demand / most,
+                                        .is_regular = keeps_pace(p, i, demand / most, pool) };
+        overloaded |=
+            dlab_warn_of_load(to, &queue,
+                              "the load needs %.3g cores, but %s and the threads allow %.3g: latency grows "
+                              "with jobs",
+                              demand, quota_names[i], most);
     }
-    if (!overloaded && warn_of_start(p, pool, text, sizeof text)) dlab_warn(to, "%s", text);
+    if (!overloaded) warn_of_start(p, pool, to);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -15,10 +15,10 @@
 #include <distlab/vocabulary.h>
 
 #include "engine/base/counts.h"
-#include "engine/base/empty_start.h"
 #include "components/call_graph/system.h"
 #include "engine/frame/account.h"
 #include "engine/frame/metric_rules.h"
+#include "engine/frame/overload.h"
 #include "engine/sim/think.h"
 #include "engine/sim/whens.h"
 #include "engine/scene/scene.h"
@@ -290,33 +290,39 @@ static void show_load(const params *p, const dlab_call_graph *graph, dlab_ctx *c
     dlab_scene_state(ctx->scene, 0, DLAB_NOBODY, "load=%g heaviest=%zu", highest, heaviest);
 }
 
-/* Warn if a service under open load is still far from its steady state after the warm-up. */
-static bool warn_of_start(const params *p, const dlab_call_graph *graph, const dlab_pool *pool, char *text,
-                          size_t size)
+/* Warn of each service under open load that is overloaded, or still far from its steady state. */
+static void warn_of_load(const params *p, const dlab_call_graph *graph, const dlab_pool *pool,
+                         dlab_warnings *to)
 {
     const dlab_workload *w = &p->workload;
     flow f = { .graph = graph, .pool = pool };
-    dlab_empty_start worst = { 0 };
-    const char *name = "";
-    if (p->jobs < DLAB_INSPECTED_JOBS || !open_flow(&f, p)) return false;
+    if (!open_flow(&f, p)) return;
     for (size_t i = 0; i < graph->count; i++) {
         const dlab_service_row *s = &graph->services[i];
-        const double share = calls_to_service(&f, i) / (double)s->has.replicas,
-                     jobs = (double)p->jobs * share;
+        const double share = calls_to_service(&f, i) / (double)s->has.replicas;
+        const double jobs = (double)p->jobs * share;
         const double holds = s->has.blocking && s->calls.count > 0
                                  ? time_of_call(&f, i)
                                  : dlab_distribution_mean(&s->is.service, pool);
-        const dlab_empty_start queue = { w->arrival_rate * share * holds / (double)s->is.workers,
-                                         dlab_distribution_scv(&w->interarrival, pool) +
-                                             dlab_distribution_scv(&s->is.service, pool),
-                                         p->warmup_fraction * jobs, (1 - p->warmup_fraction) * jobs };
-        if (queue.utilisation > 1 - 1e-6) return false; /* there is no steady state */
-        if (dlab_empty_start_bias(queue) <= dlab_empty_start_bias(worst)) continue;
-        worst = queue;
-        name = s->name.text;
+        const double utilisation = w->arrival_rate * share * holds / (double)s->is.workers;
+        const double variability =
+            dlab_distribution_scv(&w->interarrival, pool) + dlab_distribution_scv(&s->is.service, pool);
+        const bool is_named = s->name.text[0] != '\0';
+        char prefix[DLAB_NAME_BYTES + sizeof ": "] = "";
+        if (is_named) (void)snprintf(prefix, sizeof prefix, "%s: ", s->name.text);
+        const dlab_queue_load queue = { .subject = is_named ? s->name.text : "arrival_rate",
+                                        .utilisation = utilisation,
+                                        .is_regular = variability == 0,
+                                        .start = { utilisation, variability, p->warmup_fraction * jobs,
+                                                   (1 - p->warmup_fraction) * jobs },
+                                        .run_jobs = (double)p->jobs,
+                                        .length = "jobs",
+                                        .prefix = prefix };
+        dlab_warn_of_load(to, &queue,
+                          "%sthe workers get %.4g times the work that they can do: there is no steady state, "
+                          "the queue keeps growing and results depend on the length of the run",
+                          prefix, utilisation);
     }
-    const size_t used = name[0] != '\0' ? (size_t)snprintf(text, size, "%s: ", name) : 0;
-    return used < size && dlab_empty_start_warn(worst, "jobs", text + used, size - used);
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
@@ -324,9 +330,8 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const params *p = params_;
     dlab_service_row single;
     const dlab_call_graph graph = graph_of(p, pool, &single);
-    char text[DLAB_ERROR_TEXT];
     dlab_graph_warn(&graph, pool, to);
-    if (warn_of_start(p, &graph, pool, text, sizeof text)) dlab_warn(to, "%s", text);
+    warn_of_load(p, &graph, pool, to);
     if (p->topology.count > 0 || p->service.queue > 0 || p->workload.load != DLAB_LOAD_CLOSED) return;
     const double clients = (double)p->workload.clients, skip = p->warmup_fraction * (double)p->jobs;
     const double service = dlab_distribution_mean(&p->service.service, pool);
@@ -334,10 +339,10 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     if (clients * service <= (double)(p->service.workers * p->options.replicas) * cycle ||
         !dlab_think_is_unsettled(clients, skip, (double)p->jobs - skip))
         return;
-    dlab_warn(to,
-              "clients = %lld overload the service, and its queue is still filling after the warm-up: "
-              "raise jobs or warmup_fraction",
-              (long long)p->workload.clients);
+    dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "clients",
+                    "clients = %lld overload the service, and its queue is still filling after the warm-up: "
+                    "raise jobs or warmup_fraction",
+                    (long long)p->workload.clients);
 }
 
 /* When this many requests have come. Those of the crowd are among them. */

@@ -9,6 +9,7 @@
 #include <distlab/guarantee.h>
 
 #include "components/fault_timeline/speeds.h"
+#include "engine/frame/overload.h"
 #include "engine/frame/trends.h"
 #include "engine/sim/full_load.h"
 #include "engine/sim/open_workload.h"
@@ -95,13 +96,16 @@ static const dlab_when conditions[] = {
 static void warn_of_late_times(const dlab_load_balancer *p, dlab_warnings *to)
 {
     if (isfinite(p->rollout_at) && p->rollout_at >= p->duration)
-        dlab_warn(to, "rollout_at has no effect because the run ends first; raise duration");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "rollout_at",
+                        "rollout_at has no effect because the run ends first; raise duration");
     if (p->added_servers > 0 && p->added_at >= p->duration)
-        dlab_warn(to, "added_servers has no effect because the run ends before added_at; raise duration");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "added_at",
+                        "added_servers has no effect because the run ends before added_at; raise duration");
     if (p->dependency_outage > 0 && p->dependency_fails_at >= p->duration)
-        dlab_warn(to,
-                  "dependency_outage has no effect because the run ends before dependency_fails_at; raise "
-                  "duration");
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "dependency_fails_at",
+            "dependency_outage has no effect because the run ends before dependency_fails_at; raise "
+            "duration");
 }
 
 /* Whether each server gets a request just as it finishes one. Chance or a hash would spread them unevenly. */
@@ -124,31 +128,41 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     warn_of_late_times(p, to);
     if (p->health.outlier_detection == DLAB_OUTLIER_RATE &&
         dlab_load_balancer_slots(p) < DLAB_HEALTH_COMPARED_MIN)
-        dlab_warn(to,
-                  "outlier_detection = success_rate ejects none of fewer than %d servers; use consecutive",
-                  DLAB_HEALTH_COMPARED_MIN);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "outlier_detection",
+            "outlier_detection = success_rate ejects none of fewer than %d servers; use consecutive",
+            DLAB_HEALTH_COMPARED_MIN);
     if (p->queue > 0 || !isinf(p->timeout)) return;
-    if (load >= 1 && !keeps_pace(p, pool))
-        dlab_warn(to,
-                  "a server gets %.3g times the work that it can do, so latency grows with duration; "
-                  "lower offered_load or set queue",
-                  load);
+    const dlab_queue_load queue = { .subject = "offered_load",
+                                    .utilisation = load,
+                                    .is_regular = keeps_pace(p, pool) };
+    dlab_warn_of_load(to, &queue,
+                      "a server gets %.3g times the work that it can do, so latency grows with duration; "
+                      "lower offered_load or set queue",
+                      load);
     const double speed = dlab_timeline_speeds(p->faults, p->servers, pool).mean;
     const double capacity = speed + (double)p->added_servers / (double)p->servers;
     const bool sheds = p->failing_servers > 0 || dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_GRAY);
-    if (load < 1 && speed < 1 && p->offered_load >= capacity && isinf(p->rollout_at) && !sheds)
-        dlab_warn(to,
-                  "with recurring faults, the servers get %.3g times the work that they can do, so latency "
-                  "grows with duration; lower offered_load or set queue",
-                  p->offered_load / capacity);
+    const dlab_queue_load disturbed = { .subject = "faults", .utilisation = p->offered_load / capacity };
+    if (load < 1 && speed < 1 && isinf(p->rollout_at) && !sheds)
+        dlab_warn_of_load(
+            to, &disturbed,
+            "with recurring faults, the servers get %.3g times the work that they can do, so latency "
+            "grows with duration; lower offered_load or set queue",
+            p->offered_load / capacity);
     /* The relaxation time of an M/M/c queue, which is what random picks make of each server. */
     const double settle =
         dlab_distribution_mean(&p->service, pool) / (double)p->workers / pow(1 - sqrt(load), 2);
-    if (load < 1 && random && p->warmup > 0 && p->duration < settle)
-        dlab_warn(to,
-                  "queues need about %.3g s to fill at this load, so latency is too low; raise warmup "
-                  "and duration",
-                  settle);
+    const double rate = load * (double)p->workers / dlab_distribution_mean(&p->service, pool);
+    const dlab_queue_load filling = { .utilisation = load,
+                                      .start = { load, 1 + dlab_distribution_scv(&p->service, pool),
+                                                 rate * p->warmup, rate * (p->duration - p->warmup) },
+                                      .run_jobs = rate * p->duration * (double)p->servers };
+    if (random && p->warmup > 0 && dlab_is_unsettled(&filling))
+        dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "offered_load",
+                        "queues need about %.3g s to fill at this load, so latency is too low; raise warmup "
+                        "and duration",
+                        settle);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

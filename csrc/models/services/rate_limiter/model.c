@@ -159,12 +159,17 @@ static void warn_of_policy(const params *p, const dlab_pool *pool, dlab_warnings
 {
     const double given = p->quota.limit.rate_limit, own = dlab_quota_policy_rate(&p->quota, pool);
     const bool is_set = given != DLAB_DEFAULT_RATE_LIMIT;
-    if (p->bug != BUG_NONE) dlab_warn(to, "bug has no effect: it applies only to a built-in limiter");
+    if (p->bug != BUG_NONE)
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "bug",
+                        "bug has no effect: it applies only to a built-in limiter");
     if (!isnan(own) && is_set && given != own)
-        dlab_warn(to, "rate_limit has no effect: your policy has its own rate");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "rate_limit",
+                        "rate_limit has no effect: your policy has its own rate");
     if (isnan(own) && (is_set || p->quota.coordination == DLAB_QUOTA_LEASED))
-        dlab_warn(to, "rate_limit does not reach your own policy, only peak_burst and the timing of leases: "
-                      "give the policy an argument named rate, in requests per second");
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "limiter",
+            "rate_limit does not reach your own policy, only peak_burst and the timing of leases: "
+            "give the policy an argument named rate, in requests per second");
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
@@ -173,8 +178,10 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const double quota = (double)dlab_rate_limit_quota(&rule), wanted = rule.rate_limit * rule.rate_window;
     if (dlab_policy_is_own(rule.limiter)) warn_of_policy(params_, pool, to);
     else if (quota > 0 && quota < 0.9 * wanted)
-        dlab_warn(to, "each window's limit of %.3g requests is rounded down to %g: use a longer rate_window",
-                  wanted, quota);
+        dlab_warn_about(
+            to, DLAB_WARNING_SETTING, "rate_window",
+            "each window's limit of %.3g requests is rounded down to %g: use a longer rate_window", wanted,
+            quota);
     dlab_rate_limiter_warn_of_start(params_, pool, to);
 }
 

@@ -152,10 +152,11 @@ static void warn_of_full_bucket(const params *p, measurement m, dlab_warnings *t
     if (!(start_bias(p, m) > NOTICEABLE)) return;
     while (start_bias(p, m) > NEGLIGIBLE) m.from *= 1.25;
     const double warmup = ceil(1.5 * m.from); /* with a margin for the errors of the estimate */
-    dlab_warn(to,
-              "the bucket starts full and its tokens outlast the warm-up, so admitted is higher than in the "
-              "long run: raise warmup to %.0f s and duration to %.0f s",
-              warmup, ceil(warmup + m.length));
+    dlab_warn_about(
+        to, DLAB_WARNING_UNSETTLED, "rate_burst",
+        "the bucket starts full and its tokens outlast the warm-up, so admitted is higher than in the "
+        "long run: raise warmup to %.0f s and duration to %.0f s",
+        warmup, ceil(warmup + m.length));
 }
 
 static void warn_of_few_windows(const params *p, measurement m, dlab_warnings *to)
@@ -167,10 +168,10 @@ static void warn_of_few_windows(const params *p, measurement m, dlab_warnings *t
     const double skipped = fmax(2, ceil(m.from / window));
     const double measured =
         p->quota.limit.limiter == DLAB_LIMITER_SLIDING_LOG ? enough + 1 : 2 + ceil(m.length / window);
-    dlab_warn(to,
-              "the run is short against rate_window, so admitted is probably %s than in the "
-              "long run: set warmup to %.10g s and duration to %.10g s",
-              bias > 0 ? "higher" : "lower", skipped * window, (skipped + measured) * window);
+    dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "rate_window",
+                    "the run is short against rate_window, so admitted is probably %s than in the "
+                    "long run: set warmup to %.10g s and duration to %.10g s",
+                    bias > 0 ? "higher" : "lower", skipped * window, (skipped + measured) * window);
 }
 
 void dlab_rate_limiter_warn_of_start(const params *p, const dlab_pool *pool, dlab_warnings *to)

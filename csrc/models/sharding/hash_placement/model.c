@@ -108,13 +108,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return check_failures(p, p->placement.zones, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     (void)pool;
-    if (p->placement.algorithm != DLAB_PLACE_SLOTS || p->slots >= most_nodes(p)) return false;
-    return snprintf(text, size,
-                    "some nodes get no keys because there are fewer slots than nodes; raise slots") > 0;
+    if (p->placement.algorithm != DLAB_PLACE_SLOTS || p->slots >= most_nodes(p)) return;
+    dlab_warn_about(to, DLAB_WARNING_SETTING, "slots",
+                    "some nodes get no keys because there are fewer slots than nodes; raise slots");
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -163,6 +163,6 @@ const dlab_model dlab_sharding_hash_placement = {
     .outputs = dlab_change_outputs,
     .bugs = bugs,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
 };

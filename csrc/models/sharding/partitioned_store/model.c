@@ -63,14 +63,15 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_partitioned_store_params *p = params_;
     (void)pool;
     if (p->split_hot && p->sample_fraction == 0)
-        dlab_warn(to, "split_hot splits nothing with sample_fraction = 0");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "sample_fraction",
+                        "split_hot splits nothing with sample_fraction = 0");
     const double follows =
         p->layout == STORE_PLAIN ? 0 : (double)p->fanout * dlab_partitioned_store_top(p, 1);
     if (follows > 1)
-        dlab_warn(to,
-                  "the most popular author has %.3g times as many followers as there are users, so "
-                  "readers follow them more than once: lower zipf or fanout",
-                  follows);
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "fanout",
+                        "the most popular author has %.3g times as many followers as there are users, so "
+                        "readers follow them more than once: lower zipf or fanout",
+                        follows);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

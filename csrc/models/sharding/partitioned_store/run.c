@@ -1,5 +1,5 @@
 /* One run of the store: its beginning, its events and its end. See partitioned_store.h. */
-#include "engine/base/empty_start.h"
+#include "engine/frame/overload.h"
 #include "models/sharding/partitioned_store/internal.h"
 
 static void plan_arrival(store *s)
@@ -68,7 +68,7 @@ static void handle(store *s, const dlab_event *e)
     }
 }
 
-/* Warn if the queue of the busiest shard, which had so many calls, has not settled. Its load is known only
+/* Warn if the queue of the busiest shard, with this number of calls, does not settle. Its load is known only
  * with noise, so this takes the least that is plausible. Runs of few calls are for looking at single ones. */
 static void warn_of_start(store *s, double calls)
 {
@@ -78,10 +78,16 @@ static void warn_of_start(store *s, double calls)
         (p->hot_period > 0 && p->hot_period < p->duration))
         return;
     const double load = fmax(even, s->m->offered_max * (1 - 2 / sqrt(calls)));
-    const dlab_empty_start queue = { load, 2, calls * p->warmup / (p->duration - p->warmup), calls };
-    char text[DLAB_ERROR_TEXT];
-    if (dlab_empty_start_warn(queue, "warmup and duration", text, sizeof text))
-        dlab_happened(s->ctx, "warmup", 1, "%s", text);
+    const dlab_queue_load queue = { .subject = "arrival_rate",
+                                    .utilisation = load,
+                                    .start = { load, 2, calls * p->warmup / (p->duration - p->warmup),
+                                               calls },
+                                    .run_jobs = calls,
+                                    .length = "warmup and duration" };
+    dlab_warn_of_load(
+        DLAB_WARNINGS_OF_RUN(s->ctx), &queue,
+        "the busiest shard gets %.3g times the work that it can do, so latency grows with duration",
+        s->m->offered_max);
 }
 
 static void finish(store *s)

@@ -11,6 +11,7 @@
 #include <distlab/guarantee.h>
 #include <distlab/real.h>
 
+#include "engine/frame/overload.h"
 #include "models/transactions/atomic_commit/run.h"
 
 #define CRASHES "transaction_count=20 arrival_rate=1 step_crash=0.05 restart=3s reps=20"
@@ -83,10 +84,14 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const double trip =
         2 * (dlab_distribution_mean(&p->delay, pool) + dlab_distribution_mean(&p->fsync, pool));
     if (p->timeout <= trip)
-        dlab_warn(to, "timeout is not above a round trip with its two forced writes: nodes give up early");
-    if (p->transaction_count > 1 && dlab_atomic_commit_disk_load(p, pool) >= 1)
-        dlab_warn(to,
-                  "transactions arrive faster than a node can force its writes: lower arrival_rate or fsync");
+        dlab_warn_about(to, DLAB_WARNING_SETTING, "timeout",
+                        "timeout is not above a round trip with its two forced writes: nodes give up early");
+    const dlab_queue_load queue = { .subject = "arrival_rate",
+                                    .utilisation = dlab_atomic_commit_disk_load(p, pool) };
+    if (p->transaction_count > 1)
+        dlab_warn_of_load(
+            to, &queue,
+            "transactions arrive faster than a node can force its writes: lower arrival_rate or fsync");
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -6,6 +6,7 @@
 
 #include <distlab/guarantee.h>
 
+#include "engine/frame/overload.h"
 #include "engine/scene/scene.h"
 #include "models/transactions/saga/saga.h"
 
@@ -78,17 +79,17 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_saga_check(&((const params *)params_)->saga, pool, err);
 }
 
-static bool warn(const void *params_, const dlab_pool *pool, char *text, size_t size)
+static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_saga_params *p = &((const params *)params_)->saga;
     const double load = busy_workers(p, pool);
-    if (p->workers > 0 && load >= (double)p->workers)
-        return snprintf(
-                   text, size,
-                   "the steps keep at least %.4g workers busy, so the queue grows as long as sagas arrive: "
-                   "raise workers",
-                   load) > 0;
-    return false;
+    if (p->workers == 0) return;
+    const dlab_queue_load queue = { .subject = "workers", .utilisation = load / (double)p->workers };
+    dlab_warn_of_load(
+        to, &queue,
+        "the steps keep at least %.4g workers busy, so the queue grows as long as sagas arrive: "
+        "raise workers",
+        load);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
@@ -213,7 +214,7 @@ const dlab_model dlab_transactions_saga = {
     .bugs = bugs,
     .trace = &dlab_saga_schema,
     .check = check,
-    .warn = warn,
+    .warn_all = warn,
     .steps = steps,
     .target = target,
     .small = "sagas=1 steps=3 retries=1 compensation_retries=1 loss=0.01 duplicates=1 crashes=1 timeouts=2",

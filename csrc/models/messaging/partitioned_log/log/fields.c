@@ -176,8 +176,9 @@ int dlab_log_check(const dlab_log_params *p, const dlab_pool *pool, dlab_error *
 void dlab_log_warn(const dlab_log_params *p, dlab_warnings *to)
 {
     if (!isfinite(p->power_loss_at) || p->power_loss_at < p->duration) return;
-    dlab_warn(to, "power_loss_at = %g s is not before the end of duration = %g s: the power never fails",
-              p->power_loss_at, p->duration);
+    dlab_warn_about(to, DLAB_WARNING_SETTING, "power_loss_at",
+                    "power_loss_at = %g s is not before the end of duration = %g s: the power never fails",
+                    p->power_loss_at, p->duration);
 }
 
 /* One step for a record, and some for each batch and replica. */

@@ -1,0 +1,47 @@
+/* See overload.h. */
+#include "engine/frame/overload.h"
+
+static const double LOAD_ROUNDING = 1e-6; /* a utilisation this close to 1 counts as 1 */
+static const double TOLERATED_BIAS = 0.1;
+static const double JUDGED_JOBS_MIN = 1000;
+
+bool dlab_is_overloaded(const dlab_queue_load *load)
+{
+    return load->utilisation > (load->is_regular ? 1 + LOAD_ROUNDING : 1 - LOAD_ROUNDING);
+}
+
+bool dlab_is_unsettled(const dlab_queue_load *load)
+{
+    if (load->run_jobs < JUDGED_JOBS_MIN || dlab_is_overloaded(load)) return false;
+    /* Over all time, the shortfall adds up to half the relaxation time. That bound is quicker to compute. */
+    if (dlab_empty_start_relaxation(load->start) / 2 < TOLERATED_BIAS * load->start.measured) return false;
+    return dlab_empty_start_bias(load->start) > TOLERATED_BIAS;
+}
+
+bool dlab_warn_of_load(dlab_warnings *to, const dlab_queue_load *load, const char *format, ...)
+{
+    if (!dlab_is_overloaded(load)) return dlab_warn_if_unsettled(to, load);
+    va_list arguments;
+    va_start(arguments, format);
+    dlab_warn_v(to, DLAB_WARNING_OVERLOAD, load->subject, format, arguments);
+    va_end(arguments);
+    return true;
+}
+
+bool dlab_warn_if_unsettled(dlab_warnings *to, const dlab_queue_load *load)
+{
+    if (!dlab_is_unsettled(load)) return false;
+    dlab_warn_about(to, DLAB_WARNING_UNSETTLED, load->subject,
+                    "%sat a utilisation of %.3g, a queue that starts empty does not settle in this run, and "
+                    "waits are about %.0f %% too short: raise %s",
+                    load->prefix != NULL ? load->prefix : "", load->start.utilisation,
+                    100 * dlab_empty_start_bias(load->start), load->length);
+    return true;
+}
+
+void dlab_account_warning(void *ctx, const dlab_warning *warning)
+{
+    char subject[2 * DLAB_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof subject, "%s:%s", warning->subject, dlab_warning_code_name(warning->code));
+    dlab_happened(ctx, subject, 1, "%s", warning->text);
+}

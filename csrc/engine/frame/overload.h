@@ -1,0 +1,38 @@
+/* The rule by which all models judge an open load on a queue without a limit. */
+#ifndef DISTLAB_FRAME_OVERLOAD_H
+#define DISTLAB_FRAME_OVERLOAD_H
+#include <distlab/model.h>
+
+#include "engine/base/empty_start.h"
+#include "engine/frame/warning.h"
+
+typedef struct dlab_queue_load {
+    const char *subject; /* of the warning */
+    double utilisation;  /* the work that arrives, divided by the capacity */
+    bool is_regular;     /* nothing varies, so the queue keeps pace with a utilisation of exactly 1 */
+
+    /* The rest is for a model that knows how its queue fills. */
+    dlab_empty_start start;
+    double run_jobs;    /* jobs in the whole run; a run of few is for looking at single ones, and is exempt */
+    const char *length; /* the parameters that make the run longer */
+    const char *prefix; /* begins the sentence about a short run, such as "db: "; may be NULL */
+} dlab_queue_load;
+
+/* Whether the queue has no steady state. */
+bool dlab_is_overloaded(const dlab_queue_load *load);
+
+/* Whether it has one, but the empty start makes the mean wait of this run more than 10 % too short. */
+bool dlab_is_unsettled(const dlab_queue_load *load);
+
+/* Give the warning `unsettled` if that is so. Returns whether it warned. */
+bool dlab_warn_if_unsettled(dlab_warnings *to, const dlab_queue_load *load);
+
+/* Give the warning `overload` with this sentence, or else `unsettled`, or none. Returns whether it warned. */
+__attribute__((format(printf, 3, 4))) bool dlab_warn_of_load(dlab_warnings *to, const dlab_queue_load *load,
+                                                             const char *format, ...);
+
+/* Where a run sends warnings about a load that only the run can measure: they enter its account. */
+void dlab_account_warning(void *ctx, const dlab_warning *warning);
+#define DLAB_WARNINGS_OF_RUN(ctx) (&(dlab_warnings){ dlab_account_warning, (ctx) })
+
+#endif
