@@ -90,3 +90,16 @@ def test_a_changed_result_is_recorded_only_with_its_line_in_the_changelog(tmp_pa
     assert fingerprints.recorded("a.b", tmp_path) == grown
     assert fingerprints.record("a.b", changed, telling, tmp_path) == []
     assert fingerprints.recorded("a.b", tmp_path) == changed
+
+
+def test_each_change_of_results_needs_a_higher_version(tmp_path, monkeypatch):
+    monkeypatch.setattr(fingerprints, "record_combinations", lambda *_: [])
+
+    def record(version, count):
+        output = LINE.replace("2000000000", str(count))
+        return fingerprints.record_model("a.b", version, output, CHANGELOG.format("`a.b`"), tmp_path)
+
+    assert record(version=0, count=1) == []
+    assert "results_version" in record(version=0, count=2)[-1]
+    assert record(version=1, count=2) == []
+    assert "results_version" in record(version=1, count=3)[-1]

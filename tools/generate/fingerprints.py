@@ -6,8 +6,9 @@
 The record of a model is tests/models/FAMILY/NAME/fingerprints.tsv, with the lines that
 tests/models/fingerprints.c prints. A recorded result may change
 only if it was wrong, so --record refuses to change one unless CHANGELOG.md names the model under
-"Different results". New models, cases, metrics and tables need no such line. A new column of a table changes
-the hash of that table, and does need one.
+"Different results", and the model's `results_version` has risen. New models, cases, metrics and tables need
+neither. A new column of a table changes the hash of that table, and needs both. The version that was last
+recorded is in results_version.txt, unless it is 0.
 
 Beside it, combinations.txt holds runs that combine many settings; see tests/properties/combinations. It is
 compared and recorded with the fingerprints, under the same rule.
@@ -80,7 +81,10 @@ def explained(changelog: str) -> set[str]:
 
 def ask_for_explanation(model: str) -> str:
     """What to do before changed results can be recorded."""
-    return f'results of `{model}` changed: say why in CHANGELOG.md, under "Unreleased", "Different results"'
+    return (
+        f"results of `{model}` changed: raise results_version in its descriptor, and say why in "
+        'CHANGELOG.md, under "Unreleased", "Different results"'
+    )
 
 
 def record(model: str, output: str, changelog: str, folder: Path = RECORD) -> list[str]:
@@ -105,6 +109,18 @@ def record_combinations(model: str, changelog: str, folder: Path = RECORD) -> li
     return []
 
 
+def record_model(model: str, version: int, output: str, changelog: str, folder: Path = RECORD) -> list[str]:
+    """Renew both records of a model and the version of its results; or return why that is refused."""
+    path = path_of(model, folder).with_name("results_version.txt")
+    recorded_version = int(path.read_text(encoding="utf-8")) if path.exists() else 0
+    has_risen = version > recorded_version
+    explanation = changelog if has_risen else ""
+    complaints = record(model, output, explanation, folder) + record_combinations(model, explanation, folder)
+    if has_risen and not complaints:
+        path.write_text(f"{version}\n", encoding="utf-8", newline="\n")
+    return complaints
+
+
 def main() -> int:
     """Parse the arguments and compare or record."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
@@ -120,8 +136,7 @@ def main() -> int:
         program = build(Path(folder))
         for name, output in zip(names, pool.map(lambda name: computed(program, name), names), strict=True):
             if args.record:
-                complaints += record(name, output, changelog)
-                complaints += record_combinations(name, changelog)
+                complaints += record_model(name, dl.Model(name).results_version, output, changelog)
                 continue
             if (found := compare(recorded(name), output)).wrong:
                 complaints.append(str(found))
