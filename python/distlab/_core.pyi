@@ -13,6 +13,8 @@ from typing import Any, TypeAlias, final
 import numpy as np
 from numpy.typing import NDArray
 
+from distlab._base.notices import Code
+
 _SceneRequest: TypeAlias = tuple[float, float, int, str | None] | tuple[float, float, int, str | None, bool]
 
 VERSION: str
@@ -115,8 +117,10 @@ def setup(text: str, /) -> tuple[str, NDArray[Any], list[tuple[bytes, int]]]:
 def check(model: str, params: NDArray[Any], pool: Pool = (), /) -> None:
     """Every row: ranges and the model's own rules; the first bad one raises ('point 3: ...' if several)."""
 
-def warnings(model: str, params: NDArray[Any], pool: Pool = (), /) -> list[tuple[Any, ...]]:
-    """(sentence, first row) for each warning; one of the frame goes on with its kind, name and condition."""
+def warnings(
+    model: str, params: NDArray[Any], pool: Pool = (), skips_invalid: bool = False, /
+) -> dict[tuple[Code, str, str, str], list[int]]:
+    """The rows that have each (code, subject, sentence, condition of a setting without effect)."""
 
 def inapplicable(
     model: str, params: NDArray[Any], pool: Pool, names: tuple[str, ...], kept: Sequence[str] | None = None,
@@ -125,9 +129,6 @@ def inapplicable(
     """(name, the condition that fails, whether it is changed, the names in that condition) for each parameter
     that applies in no row.
     """
-
-def voided(model: str, params: NDArray[Any], pool: Pool = (), /) -> list[tuple[str, int]]:
-    """(sentence, first row) for each assumption of a guarantee that is broken."""
 
 def guaranteed(model: str, params: NDArray[Any], pool: Pool = (), /) -> list[str]:
     """The invariants that every row guarantees."""

@@ -132,7 +132,7 @@ def test_a_tiny_model():
     assert d["exact"] is True and d["outputs"] == [] and d["bugs"] == [] and d["theory_columns"] == []
     row = _core.defaults("lab.tiny")
     assert _core.theory("lab.tiny", row).shape == (1, 0)
-    assert np.isnan(_core.steps("lab.tiny", row)) and _core.warnings("lab.tiny", row) == []
+    assert np.isnan(_core.steps("lab.tiny", row)) and _core.warnings("lab.tiny", row) == {}
     assert _core.sweep("lab.tiny", row, np.zeros(3, np.uint64))["metrics"]["x"].tolist() == [2, 2, 2]
 
 
@@ -391,15 +391,18 @@ def test_saved_rows_come_back(tmp_path):
 
 def test_warnings_and_steps():
     rows = params(6, rate=[1, 2000, 10, 3000, 5000, 1], verbose=[0, 0, 0, 0, 1, 0], jobs=7, cost=3)
-    assert _core.warnings(NAME, rows) == [
-        ("rate is above 1000 jobs a second", 1),
-        ("rate is above 1000 by far", 4),
+    records = _core.warnings(NAME, rows)
+    assert [(code, sentence, points) for (code, _, sentence, _), points in records.items()] == [
+        ("setting", "rate is above 1000 jobs a second", [1, 3]),
+        ("setting", "rate is above 1000 by far", [4]),
     ]
-    assert _core.warnings(NAME, params()) == [] and _core.warnings(NAME, params(0)) == []
+    assert len({subject for _, subject, *_ in records}) == 2
+    assert _core.warnings(NAME, params()) == {} and _core.warnings(NAME, params(0)) == {}
     assert _core.steps(NAME, rows.reshape(2, 3)).tolist() == [[21] * 3] * 2
     with pytest.raises(ValueError, match="point 5"):
         rows["rate"][5] = -1
         _core.warnings(NAME, rows)
+    assert _core.warnings(NAME, rows, (), True) == records
 
 
 def test_theory():

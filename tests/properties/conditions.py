@@ -141,7 +141,8 @@ class Walk:
         accepted = [setting for setting in moved if self.run(setting) is not None]
         for setting in accepted:
             plan = design.plan(self.model, (), setting)
-            warned = _core.warnings(self.model.name, plan.rows.reshape(1), plan.pool)
+            records = _core.warnings(self.model.name, plan.rows.reshape(1), plan.pool)
+            warned = any(code != "guarantee" for code, *_ in records)
             if warned or not self.applies(setting, field["name"]):
                 return False
         return bool(accepted)

@@ -32,9 +32,9 @@ class Diagnosis:
     ) -> None:
         self._plan = plan
         without_effect = []
-        if not plan.model.written and not mask:
+        if not plan.model.written:
             model = plan.model.for_rows(plan.rows)
-            without_effect = check_warnings(model, plan.rows.reshape(-1), plan.pool, plan.dims, plan.brought)
+            without_effect = check_warnings(model, plan.rows.reshape(-1), plan.pool, plan.brought, mask)
         self._unused = Unused(plan, kept, fixed)
         self._unused.named.update(without_effect)
 
@@ -57,7 +57,8 @@ class Diagnosis:
 
 def warn_of_unsettled(data: ResultData) -> None:
     """Record the points that have not settled. Warn only of those about which the model has not warned."""
-    explained = [concerned for code, concerned in data.warned_points().items() if code in notices.OF_MODEL]
+    codes = (*notices.OF_MODEL, "unsettled")
+    explained = [concerned for code, concerned in data.warned_points().items() if code in codes]
     unexplained = []
     for notice in unsettled.make_notices(data):
         (point,) = notice.points or (0,)

@@ -106,8 +106,7 @@ def _collect_advice(run: ModelRun, columns: Columns) -> list[object]:
     arguments = (run.model.name, run.row.reshape(1), run.pool)
     reasons = _core.theory_reasons(*arguments)[0] if columns.theory else {}
     return [
-        _core.warnings(*arguments),
-        _core.voided(*arguments),
+        list(_core.warnings(*arguments)),
         _core.guaranteed(*arguments),
         [reasons.get(name) for name in columns.theory],
     ]
