@@ -68,8 +68,29 @@ int dlab_study_column(dlab_study *study, const char *name, dlab_column *column);
 /* One column of a point over its repetitions. */
 dlab_interval dlab_study_merge(dlab_study *study, size_t point, const dlab_column *column);
 
-/* Hand over the warnings of a point: about its parameters, from its account, and of settling. */
-void dlab_study_give_warnings(dlab_study *study, size_t point, dlab_warnings *to);
+/* Hand over the warnings of a point: about its parameters, from its account, and of settling. Returns whether
+ * its parameters are valid. */
+bool dlab_study_give_warnings(dlab_study *study, size_t point, dlab_warnings *to);
+
+/* The warnings with one code and subject: that of the first point, and the number of points that have one. */
+typedef struct dlab_warning_group {
+    dlab_warning first;
+    size_t first_point, points;
+} dlab_warning_group;
+
+/* The warnings of all points. A parameter without effect counts only if it has none at any point, and then
+ * marks no point. */
+typedef struct dlab_warning_summary {
+    DLAB_TYPED_ROWS(dlab_warning_group) groups;
+    DLAB_TYPED_ROWS(uint32_t) codes; /* of each point, with the bit 1 << code for each */
+} dlab_warning_summary;
+
+/* Fill a zeroed summary, which must be released also after an error. */
+int dlab_study_summarise_warnings(dlab_study *study, dlab_warning_summary *summary);
+void dlab_warning_summary_free(dlab_study *study, dlab_warning_summary *summary);
+
+/* Append the names of the codes of a point: "overload, guarantee". */
+void dlab_append_warning_codes(dlab_appender *to, uint32_t codes);
 
 /* Whether a metric can differ between the runs of a point; see dlab_metric_variation. */
 dlab_variation dlab_study_variation(dlab_study *s, size_t point, const char *metric);

@@ -1,10 +1,12 @@
-/* A study as a table of text: axes on the left, columns with their intervals on the right. */
+/* A study as a table of text: axes on the left, columns with their intervals on the right, and the warnings
+ * below. */
 #include <stdarg.h>
 #include <string.h>
 
 #include "app/study.h"
 
-enum { CELL = 64, COLUMNS_MAX = 32 };
+enum { CELL = 80, COLUMNS_MAX = 32 };
+enum { EXTRA_COLUMNS = 3 }; /* the number of the point, its good runs and its warnings */
 
 typedef struct page {
     dlab_column columns[COLUMNS_MAX];
@@ -15,6 +17,10 @@ typedef struct page {
     const dlab_column *open,
         *extreme;     /* the first without an upper limit, and the first maximum or minimum */
     int64_t agreeing; /* the fewest runs that all agree in a column which can vary; 0: none */
+    dlab_warning_summary warnings;
+    bool has_marks;      /* some point has a warning, so lines end with their codes */
+    bool is_overloaded;  /* the point of the current line */
+    size_t next_failure; /* the first of sweep.failures that belongs to no earlier line */
 } page;
 
 /* The number of characters in a UTF-8 text. Continuation bytes begin with the bits 10. */
@@ -76,6 +82,8 @@ static void put_head(dlab_study *s, page *g)
         put_name(s, g, p->axes[a].field->name, p->axes[a].field, scale_of(p->axes[a].field));
     for (int i = 0; i < g->count; i++)
         put_name(s, g, g->columns[i].name, field_of(s, &g->columns[i]), g->scale[i]);
+    if (s->sweep.failures.count > 0) put(s, g, "good runs");
+    if (g->has_marks) put(s, g, "warnings");
 }
 
 static void put_axis(dlab_study *s, page *g, const dlab_field *f, const void *row)
@@ -142,14 +150,34 @@ static void put_merged(dlab_study *s, page *g, const dlab_column *c, dlab_interv
     } else if (is_centred(x)) {
         put_interval(s, g, x.mean * scale, fmax(x.high - x.mean, x.mean - x.low) * scale);
     } else {
-        if (isinf(x.high) && g->open == NULL) g->open = c;
+        if (isinf(x.high) && g->open == NULL && !g->is_overloaded) g->open = c;
         put_limits(s, g, x.mean * scale, x.low * scale, x.high * scale);
     }
+}
+
+/* Failures are in the order of their rows. */
+static void put_good_runs(dlab_study *s, page *g, size_t point)
+{
+    const dlab_failure *failures = DLAB_ROWS_OF(const dlab_failure, s->sweep.failures);
+    const size_t first = g->next_failure;
+    while (g->next_failure < s->sweep.failures.count && failures[g->next_failure].row / s->reps == point)
+        g->next_failure++;
+    put(s, g, "%zu of %zu", s->reps - (g->next_failure - first), s->reps);
+}
+
+static void put_codes(dlab_study *s, page *g, uint32_t codes)
+{
+    char names[CELL];
+    dlab_appender to = dlab_appender_of(names, sizeof names);
+    dlab_append_warning_codes(&to, codes);
+    put(s, g, "%s", codes != 0 ? names : "-");
 }
 
 static void put_line(dlab_study *s, page *g, size_t point)
 {
     const dlab_study_plan *p = s->plan;
+    const uint32_t codes = g->warnings.codes.rows[point];
+    g->is_overloaded = (codes >> DLAB_WARNING_OVERLOAD & 1) != 0;
     if (g->numbered) put(s, g, "%zu", point);
     for (int a = 0; a < p->axis_count; a++) {
         dlab_field alone = *p->axes[a].field;
@@ -160,6 +188,8 @@ static void put_line(dlab_study *s, page *g, size_t point)
         const dlab_interval x = dlab_study_merge(s, point, &g->columns[i]);
         put_merged(s, g, &g->columns[i], x, g->scale[i]);
     }
+    if (s->sweep.failures.count > 0) put_good_runs(s, g, point);
+    if (g->has_marks) put_codes(s, g, codes);
 }
 
 static int read_columns(dlab_study *s, page *g, const char *columns)
@@ -178,7 +208,7 @@ static int read_columns(dlab_study *s, page *g, const char *columns)
 
 static int write_cells(dlab_study *s, const page *g, int across, FILE *to)
 {
-    int widths[COLUMNS_MAX + DLAB_AXES_MAX + 1] = { 0 };
+    int widths[COLUMNS_MAX + DLAB_AXES_MAX + EXTRA_COLUMNS] = { 0 };
     for (size_t i = 0; i < g->cells.count; i++) {
         const int w = width(g->cells.rows + i * CELL);
         if (w > widths[i % (size_t)across]) widths[i % (size_t)across] = w;
@@ -213,16 +243,45 @@ static int write_remarks(dlab_study *s, const page *g, FILE *to)
     return failed ? dlab_fail(&s->err, DLAB_ELIMIT, "the table could not be written") : DLAB_OK;
 }
 
+/* A line below the table for each code and subject, and one for the first run that has failed. */
+static int write_warnings(dlab_study *s, const page *g, FILE *to)
+{
+    bool failed = false;
+    for (size_t k = 0; k < g->warnings.groups.count; k++) {
+        const dlab_warning_group *group = &g->warnings.groups.rows[k];
+        char text[2 * DLAB_ERROR_TEXT];
+        dlab_appender line = dlab_appender_of(text, sizeof text);
+        dlab_append(&line, "%s: %s", dlab_warning_code_name(group->first.code), group->first.text);
+        if (dlab_study_size(s) > 1 && group->first.code != DLAB_WARNING_UNUSED) {
+            dlab_append(&line, " (at point %zu", group->first_point);
+            if (group->points > 1) dlab_append(&line, " and %zu more", group->points - 1);
+            dlab_append(&line, ")");
+        }
+        failed |= fprintf(to, "%s\n", text) < 0;
+    }
+    if (s->sweep.failures.count > 0) {
+        const dlab_failure *first = DLAB_ROWS_OF(const dlab_failure, s->sweep.failures);
+        failed |= fprintf(to, "The first run that failed is at point %zu: %s\n",
+                          (size_t)(first->row / s->reps), first->error.text) < 0;
+    }
+    return failed ? dlab_fail(&s->err, DLAB_ELIMIT, "the table could not be written") : DLAB_OK;
+}
+
 int dlab_study_print(dlab_study *s, FILE *to, const char *columns)
 {
     const dlab_study_plan *p = dlab_study_ran(s, 0, 0);
     page g = { .cells = { .row_size = CELL } };
     if (p == NULL || read_columns(s, &g, columns)) return s->err.code;
     g.numbered = p->base.count > 1;
+    (void)dlab_study_summarise_warnings(s, &g.warnings);
+    for (size_t k = 0; k < g.warnings.codes.count; k++) g.has_marks |= g.warnings.codes.rows[k] != 0;
     put_head(s, &g);
+    const int across = (int)g.cells.count;
     for (size_t point = 0; point < p->points.count && s->err.code == DLAB_OK; point++) put_line(s, &g, point);
-    if (s->err.code == DLAB_OK) (void)write_cells(s, &g, g.count + p->axis_count + g.numbered, to);
+    if (s->err.code == DLAB_OK) (void)write_cells(s, &g, across, to);
     if (s->err.code == DLAB_OK) (void)write_remarks(s, &g, to);
+    if (s->err.code == DLAB_OK) (void)write_warnings(s, &g, to);
+    dlab_warning_summary_free(s, &g.warnings);
     dlab_buffer_free(&g.cells, &s->plan->memory);
     return s->err.code;
 }

@@ -222,17 +222,39 @@ const char *dlab_study_why_no_theory(dlab_study *s, size_t point, const char *co
     return why;
 }
 
+/* The code of an entry of the account. A subject can end with one, as in "db:overload"; that is cut off. */
+static dlab_warning_code take_code(const dlab_account_entry *entry, char *subject)
+{
+    if (entry->asked) return DLAB_WARNING_UNREACHED;
+    char *suffix = strrchr(subject, ':');
+    const bool is_overload = suffix != NULL && strcmp(suffix, ":overload") == 0;
+    if (is_overload || (suffix != NULL && strcmp(suffix, ":unsettled") == 0)) {
+        *suffix = '\0';
+        return is_overload ? DLAB_WARNING_OVERLOAD : DLAB_WARNING_UNSETTLED;
+    }
+    return strcmp(subject, "settling") == 0 ? DLAB_WARNING_UNSETTLED : DLAB_WARNING_EVENT;
+}
+
 static void warn_from_account(dlab_study *s, size_t point, dlab_warnings *to)
 {
     dlab_buffer entries = { .row_size = sizeof(dlab_account_entry) };
     dlab_memory memory = { 0 };
     (void)dlab_row_accounts_warnings(&s->plan->accounts, &s->sweep, point, &entries, &memory, &s->err);
+    int occurrence = 0;
     for (size_t k = 0; k < entries.count; k++) {
         const dlab_account_entry *e = DLAB_ROWS_OF(const dlab_account_entry, entries) + k;
-        if (e->count <= 1) dlab_warn(to, "%s", e->text);
-        else
-            dlab_warn(to, "%s (%llu times%s)", e->text, (unsigned long long)e->count,
-                      s->sweep.row_count > 1 ? " in one run" : "");
+        dlab_warning warning;
+        dlab_appender text = dlab_warning_begin(&warning, DLAB_WARNING_EVENT, e->subject);
+        warning.code = take_code(e, warning.subject);
+        /* The entries are sorted, so those about the rows of one table follow each other. */
+        occurrence = k > 0 && strcmp(e[-1].subject, e->subject) == 0 ? occurrence + 1 : 1;
+        if (occurrence > 1)
+            (void)snprintf(warning.subject, sizeof warning.subject, "%s#%d", e->subject, occurrence);
+        dlab_append(&text, "%s", e->text);
+        if (e->count > 1)
+            dlab_append(&text, " (%llu times%s)", (unsigned long long)e->count,
+                        s->sweep.row_count > 1 ? " in one run" : "");
+        to->take(to->arg, &warning);
     }
     dlab_buffer_free(&entries, &memory);
 }
@@ -247,12 +269,12 @@ static void warn_of_settling(const dlab_study *s, size_t point, dlab_warnings *t
     while (named->name != all[first].name) named++;
     char text[DLAB_ERROR_TEXT];
     dlab_settling_describe(&all[first], named->text, text, sizeof text);
-    dlab_warn(to, "%s", text);
+    dlab_warn_about(to, DLAB_WARNING_UNSETTLED, named->text, "%s", text);
 }
 
-void dlab_study_give_warnings(dlab_study *s, size_t point, dlab_warnings *to)
+bool dlab_study_give_warnings(dlab_study *s, size_t point, dlab_warnings *to)
 {
-    if (dlab_study_ran(s, point, 0) == NULL) return;
+    if (dlab_study_ran(s, point, 0) == NULL) return false;
     dlab_memory memory = { .budget = (size_t)1 << 30 };
     dlab_ready ready;
     dlab_situation situation = { .pool = &ready.pool,
@@ -265,18 +287,7 @@ void dlab_study_give_warnings(dlab_study *s, size_t point, dlab_warnings *to)
     dlab_ready_close(&ready);
     warn_from_account(s, point, to);
     warn_of_settling(s, point, to);
-}
-
-bool dlab_study_nth_warning(dlab_study *s, size_t point, size_t n, char *text, size_t size)
-{
-    dlab_warning_pick pick = { .wanted = n, .text = { text, size, 0 } };
-    dlab_study_give_warnings(s, point, &(dlab_warnings){ dlab_pick_warning, &pick });
-    return pick.seen > n;
-}
-
-bool dlab_study_warning(dlab_study *s, size_t point, char *text, size_t size)
-{
-    return dlab_study_nth_warning(s, point, 0, text, size);
+    return is_valid;
 }
 
 /* The number of a kept output table, or -1 with the error set. */
