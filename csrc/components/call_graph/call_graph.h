@@ -284,6 +284,7 @@ typedef struct dlab_call_graph {
     struct dlab_end_to_end *end_to_end;     /* needed with `system` */
     dlab_fallback_copies copies;
     double *oldest_fallback; /* needed with copies */
+    bool load_is_judged;     /* the model warns of overload from its parameters, so the run does not */
 } dlab_call_graph;
 
 /* Check that the rows of a topology form a graph without cycles, in which every request ends. */

@@ -159,6 +159,9 @@ void dlab_graph_effect(graph *g, const service *s, uint32_t value);
 void dlab_graph_undo(graph *g, const service *s, uint32_t value);
 int dlab_graph_count_effects(graph *g);
 
+/* backlogs.c: take the sample that is due, choose the next one, and report overload after the last. */
+void dlab_call_graph_sample_backlogs(graph *g);
+
 /* account.c: say what took no part in a run that has ended at this time. */
 int dlab_call_graph_account(graph *g, int64_t end);
 

@@ -48,6 +48,7 @@ static inline int request(graph *g, uint32_t client, int64_t due, bool returns)
         dlab_call_graph_set_measuring(g, true);
         if (g->system != NULL && dlab_graph_measure(g)) return error_of(g);
     }
+    if (RARELY(number == g->next_backlog_sample)) dlab_call_graph_sample_backlogs(g);
     if (RARELY(g->started == g->what.requests)) {
         dlab_call_graph_set_measuring(g, false);
         g->next_arrival = NEVER;

@@ -13,6 +13,7 @@
 #include "components/call_graph/call_graph.h"
 #include "components/retry/debt.h"
 #include "engine/containers/pool.h"
+#include "engine/frame/backlog_trend.h"
 #include "engine/scene/scene.h"
 #include "engine/sim/scheduler_inline.h"
 
@@ -300,6 +301,7 @@ typedef struct service {
     dlab_service_interval *load;
     struct component *component; /* NULL: it is a plain service */
     uint32_t skipped_by, needs;  /* it is not called for jobs with one of these traits, or without these */
+    dlab_backlog_trend backlog_trend;
 } service;
 
 /* Tracks whether the intervals after a disturbance are healthy. Times are in ns. */
@@ -343,6 +345,7 @@ typedef struct graph {
 
     int64_t started, unanswered; /* requests so far; measured ones that have not ended */
     int64_t allowed;             /* all requests, less those of a crowd that is still to come */
+    int64_t next_backlog_sample; /* the number of the request at which backlogs are sampled */
     int64_t from, until;         /* the measured time */
     bool counting;               /* the clock is within the measured time */
     bool observed;               /* tables about services, replicas or spans are requested */

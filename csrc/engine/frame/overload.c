@@ -1,6 +1,8 @@
 /* See overload.h. */
 #include "engine/frame/overload.h"
 
+#include "engine/frame/warning.h"
+
 static const double LOAD_ROUNDING = 1e-6; /* a utilisation this close to 1 counts as 1 */
 static const double TOLERATED_BIAS = 0.1;
 static const double JUDGED_JOBS_MIN = 1000;
@@ -18,14 +20,21 @@ bool dlab_is_unsettled(const dlab_queue_load *load)
     return dlab_empty_start_bias(load->start) > TOLERATED_BIAS;
 }
 
-bool dlab_warn_of_load(dlab_warnings *to, const dlab_queue_load *load, const char *format, ...)
+__attribute__((format(printf, 3, 0))) static bool judge_load(dlab_warnings *to, const dlab_queue_load *load,
+                                                             const char *format, va_list arguments)
 {
     if (!dlab_is_overloaded(load)) return dlab_warn_if_unsettled(to, load);
+    dlab_warn_v(to, DLAB_WARNING_OVERLOAD, load->subject, format, arguments);
+    return true;
+}
+
+bool dlab_warn_of_load(dlab_warnings *to, const dlab_queue_load *load, const char *format, ...)
+{
     va_list arguments;
     va_start(arguments, format);
-    dlab_warn_v(to, DLAB_WARNING_OVERLOAD, load->subject, format, arguments);
+    const bool has_warned = judge_load(to, load, format, arguments);
     va_end(arguments);
-    return true;
+    return has_warned;
 }
 
 bool dlab_warn_if_unsettled(dlab_warnings *to, const dlab_queue_load *load)
@@ -39,9 +48,17 @@ bool dlab_warn_if_unsettled(dlab_warnings *to, const dlab_queue_load *load)
     return true;
 }
 
-void dlab_account_warning(void *ctx, const dlab_warning *warning)
+static void enter_in_account(void *ctx, const dlab_warning *warning)
 {
     char subject[2 * DLAB_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof subject, "%s:%s", warning->subject, dlab_warning_code_name(warning->code));
     dlab_happened(ctx, subject, 1, "%s", warning->text);
+}
+
+void dlab_account_for_load(dlab_ctx *ctx, const dlab_queue_load *load, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    (void)judge_load(&(dlab_warnings){ enter_in_account, ctx }, load, format, arguments);
+    va_end(arguments);
 }

@@ -4,7 +4,6 @@
 #include <distlab/model.h>
 
 #include "engine/base/empty_start.h"
-#include "engine/frame/warning.h"
 
 typedef struct dlab_queue_load {
     const char *subject; /* of the warning */
@@ -31,8 +30,9 @@ bool dlab_warn_if_unsettled(dlab_warnings *to, const dlab_queue_load *load);
 __attribute__((format(printf, 3, 4))) bool dlab_warn_of_load(dlab_warnings *to, const dlab_queue_load *load,
                                                              const char *format, ...);
 
-/* Where a run sends warnings about a load that only the run can measure: they enter its account. */
-void dlab_account_warning(void *ctx, const dlab_warning *warning);
-#define DLAB_WARNINGS_OF_RUN(ctx) (&(dlab_warnings){ dlab_account_warning, (ctx) })
+/* As dlab_warn_of_load, for a load that only a run can measure. The warning enters the run's account, under
+ * its subject, a colon and its code: "db:overload". */
+__attribute__((format(printf, 3, 4))) void dlab_account_for_load(dlab_ctx *ctx, const dlab_queue_load *load,
+                                                                 const char *format, ...);
 
 #endif

@@ -7,20 +7,22 @@
 #include "engine/frame/frame.h"
 #include "engine/frame/guarantees.h"
 
+static const char *const code_names[] = {
+#define X(code, name) name,
+    DLAB_WARNING_CODES(X)
+#undef X
+};
+enum { CODE_COUNT = sizeof code_names / sizeof *code_names };
+
 const char *dlab_warning_code_name(dlab_warning_code code)
 {
-    static const char *const names[] = {
-#define X(code, name) name,
-        DLAB_WARNING_CODES(X)
-#undef X
-    };
-    return names[(size_t)code < sizeof names / sizeof *names ? code : DLAB_WARNING_SETTING];
+    return (size_t)code < CODE_COUNT ? code_names[code] : "unknown";
 }
 
 /* A sweep asks for each of its points, so this does not clear the whole texts. */
 dlab_appender dlab_warning_begin(dlab_warning *w, dlab_warning_code code, const char *subject)
 {
-    w->code = code;
+    w->code = (size_t)code < CODE_COUNT ? code : DLAB_WARNING_SETTING;
     w->subject[0] = '\0';
     if (subject != NULL) strncat(w->subject, subject, sizeof w->subject - 1);
     w->condition = 0;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/frame/overload.h"
 #include "engine/frame/warning.h"
 #include "engine/protocol/protocol_check.h"
 #include "engine/protocol/trial_component.h"
@@ -88,11 +89,15 @@ double dlab_trial_measured_until(const dlab_trial_params *p)
     return p->duration + (measures_healing(p) ? p->heal_time : 0);
 }
 
-void dlab_warn_of_trial(const dlab_trial_params *p, const dlab_clients *clients, dlab_warnings *to)
+static bool has_faults(const dlab_trial_params *p)
 {
     const dlab_fault_rates *r = &p->rates;
-    const bool faults = p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
-    if (faults && measures_healing(p))
+    return p->faults.count > 0 || r->crash_rate + r->partition_rate + r->pause_rate > 0;
+}
+
+void dlab_warn_of_trial(const dlab_trial_params *p, const dlab_clients *clients, dlab_warnings *to)
+{
+    if (has_faults(p) && measures_healing(p))
         dlab_warn_about(
             to, DLAB_WARNING_WARMUP, "warmup",
             "warmup = %g s is not below duration = %g s: only heal_time is measured, in which there "
@@ -439,6 +444,22 @@ static int run_as_component(dlab_trial *t, const dlab_trial_series *series, dlab
     return DLAB_OK;
 }
 
+/* When the load ends, report links without a queue limit that have far more to send than a burst explains. */
+static void account_for_links(const dlab_trial *t)
+{
+    const dlab_net *net = &t->world.net;
+    const dlab_trial_params *p = t->params;
+    if ((isinf(p->network.bandwidth) && p->network.links.count == 0) || has_faults(p)) return;
+    const double burst_time = fmax(1, 0.1 * p->duration);
+    dlab_queue_load load = { .subject = "bandwidth" };
+    for (const dlab_link *link = net->links; link < net->links + net->link_capacity; link++)
+        if (link->free_at > 0 && net->laws[link->law].queue_ns == INT64_MAX)
+            load.utilisation =
+                fmax(load.utilisation, dlab_seconds(link->free_at) / (p->duration + burst_time));
+    dlab_account_for_load(t->world.ctx, &load,
+                          "a link gets more bytes than its bandwidth allows, so delays grow with duration");
+}
+
 int dlab_trial_run(dlab_trial *t, dlab_ctx *ctx) { return dlab_trial_run_with(t, NULL, ctx); }
 
 int dlab_trial_run_with(dlab_trial *t, const dlab_trial_series *series, dlab_ctx *ctx)
@@ -452,6 +473,7 @@ int dlab_trial_run_with(dlab_trial *t, const dlab_trial_series *series, dlab_ctx
     const bool reads = series != NULL && dlab_wants(ctx, series->table);
     int end = reads ? dlab_trial_series_steps(t, series) : run_until(t, dlab_ns(p->duration));
     if (end < 0) return ctx->err.code;
+    account_for_links(t);
 
     const bool heals = end == 0 && p->heal_time > 0 && t->world.broken < 0;
     if (!measures_healing(p)) measure(t, end != 0);

@@ -301,6 +301,15 @@ def notices(account: Account, source: str, shape: Sequence[int] = (1, 1)) -> lis
     return warnings
 
 
+def _split_code(subject: str) -> tuple[Code, str]:
+    """Return the code of an event and its bare subject. A subject can end with a code: "db:overload"."""
+    codes: tuple[Code, ...] = ("overload", "unsettled")
+    for code in codes:
+        if subject.endswith(f":{code}"):
+            return code, subject.removesuffix(f":{code}")
+    return "unsettled" if subject == SETTLING else "event", subject
+
+
 def _make_notice(finding: _Finding, points: Sequence[int], source: str, shape: Sequence[int]) -> Notice:
     """Put a finding into words that hold at each of its points, or without points for the whole result."""
     name, kind = finding.topic
@@ -308,7 +317,7 @@ def _make_notice(finding: _Finding, points: Sequence[int], source: str, shape: S
     rows = tuple(dict.fromkeys(row for row, _ in finding.ranks))
     asides = []
     if kind == "event":
-        code = "unsettled" if name == SETTLING else "event"
+        code, name = _split_code(name)
         rows = ()
         if finding.times > 1:
             asides.append(f"{finding.times} times{' in one run' if shape[0] * shape[1] > 1 else ''}")

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "components/fault_timeline/fault_timeline.h"
+#include "engine/frame/overload.h"
 #include "models/batch/dag/shuffle/job.h"
 
 #define BUGS(X)                                                                                     \
@@ -87,6 +88,20 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_dag_check(&p->job, pool, err);
 }
 
+/* Warn if the tasks of a single stage arrive faster than the workers can run them. */
+static void warn_of_arrivals(const params *p, const dlab_pool *pool, dlab_warnings *to)
+{
+    const dlab_dag_params *job = &p->job;
+    if (job->arrival_rate == 0 || job->graph.count + job->task_list.count > 0) return;
+    const double task_time = dlab_distribution_mean(&job->stage.task_time, pool);
+    const double busy = job->arrival_rate * task_time;
+    const dlab_queue_load queue = { .subject = "arrival_rate", .utilisation = busy / (double)job->workers };
+    dlab_warn_of_load(
+        to, &queue,
+        "arrival_rate is work for %.4g workers, so waits grow with the number of tasks: raise workers = %lld",
+        busy, (long long)job->workers);
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
@@ -96,6 +111,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
             to, DLAB_WARNING_SETTING, "strict_barriers",
             "strict_barriers has no effect unless a stage waits for another one with input = barrier");
     if (unused != NULL) dlab_warn_about(to, DLAB_WARNING_SETTING, "graph.share", "%s", unused);
+    warn_of_arrivals(p, pool, to);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

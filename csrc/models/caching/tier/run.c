@@ -1,6 +1,8 @@
 /* One run: requests arrive until `duration`; then all faults end, and what is under way finishes. */
 #include <distlab/client_watch.h>
 
+#include "engine/frame/backlog_trend.h"
+#include "engine/frame/overload.h"
 #include "models/caching/tier/internal.h"
 
 enum { WRITES_MAX = 2000000000 };
@@ -180,17 +182,57 @@ static void start_timers(tier *t)
         (void)dlab_tier_schedule(t, dlab_ns(p->flush_interval * dlab_rng_unit(&t->coins)), EVENT_FLUSH, 0);
 }
 
+typedef struct tier_backlogs {
+    dlab_backlog_trend origin, caches;
+    int64_t next_ns; /* the time of the next sample */
+} tier_backlogs;
+
+/* Sample the queues of the origin and of the caches, and report overload after the last sample. */
+static void sample_backlogs(tier *t, tier_backlogs *backlogs)
+{
+    const dlab_tier_params *p = t->p;
+    backlogs->next_ns = INT64_MAX;
+    if ((p->timeout > 0 && isfinite(p->timeout)) || p->faults.count > 0) return;
+    const double lookup_time =
+        p->cache_service.kind < 0 ? 0 : dlab_distribution_mean(&p->cache_service, t->ctx->pool);
+    double lookups = 0, waiting_lookups = 0;
+    for (uint32_t node = 1; node < t->nodes && lookup_time > 0; node++) {
+        lookups += t->servers[node].row.hit_ratio.den;
+        waiting_lookups += fmax(0, dlab_seconds(t->servers[node].free_ns - now(t))) / lookup_time;
+    }
+    dlab_backlog_sample(&backlogs->caches, lookups + waiting_lookups, waiting_lookups);
+    dlab_backlog_sample(&backlogs->origin, t->m->origin_rate + t->m->origin_write_rate,
+                        p->queue > 0 ? 0 : (double)t->waiting.length);
+    if (backlogs->origin.samples < DLAB_BACKLOG_PARTS)
+        backlogs->next_ns =
+            t->warmup_ns + (t->end_ns - t->warmup_ns) / DLAB_BACKLOG_PARTS * backlogs->origin.samples;
+
+    const dlab_queue_load origin = { .subject = "workers",
+                                     .utilisation = dlab_backlog_utilisation(&backlogs->origin) };
+    dlab_account_for_load(t->ctx, &origin,
+                          "the origin's queue grows throughout the run, so latency depends on duration: "
+                          "raise workers or set queue");
+    const dlab_queue_load caches = { .subject = "cache_service",
+                                     .utilisation = dlab_backlog_utilisation(&backlogs->caches) };
+    dlab_account_for_load(
+        t->ctx, &caches,
+        "a cache gets more lookups than cache_service allows, so latency grows with duration");
+}
+
 static void simulate(tier *t)
 {
     dlab_event e;
+    tier_backlogs backlogs = { .next_ns = t->warmup_ns };
     schedule_arrival(t, EVENT_READ);
     schedule_arrival(t, EVENT_WRITE);
     start_timers(t);
     while (!t->ctx->err.code && !dlab_step(t->ctx, 1) && dlab_next(&t->scheduler, t->end_ns - 1, &e)) {
         if (now(t) >= t->row_end_ns) dlab_tier_close_rows(t, now(t));
+        if (now(t) >= backlogs.next_ns) sample_backlogs(t, &backlogs);
         handle(t, &e);
     }
     if (t->ctx->err.code) return;
+    sample_backlogs(t, &backlogs);
     dlab_tier_close_rows(t, t->end_ns);
     t->m->unsaved = t->unsaved;
 

@@ -8,6 +8,7 @@
 #include <distlab/guarantee.h>
 #include <distlab/real.h>
 
+#include "engine/frame/overload.h"
 #include "models/messaging/outbox_relay/outbox_relay.h"
 
 #define BUGS(X)                                                                                        \
@@ -77,6 +78,27 @@ static bool crashes_miss_the_gap(const dlab_outbox_params *p, const dlab_pool *p
     return crashes && dlab_distribution_mean(&p->broker_delay, pool) == 0;
 }
 
+/* Warn if the sink or the relays cannot keep up. A relay waits for the broker after each batch. */
+static void warn_of_backlog(const dlab_outbox_params *p, const dlab_pool *pool, dlab_warnings *to)
+{
+    const dlab_queue_load sink = { .subject = "tasks",
+                                   .utilisation = p->event_rate * p->sink_time / (double)p->tasks };
+    dlab_warn_of_load(
+        to, &sink,
+        "the sink gets %.3g times the rows that it can write, so sink_latency grows with events: raise tasks",
+        sink.utilisation);
+    if (p->pattern != OUTBOX_POLLING && p->pattern != OUTBOX_LOG_TAILING) return;
+    const double relays = p->pattern == OUTBOX_POLLING ? (double)p->relay_workers : 1;
+    const double batch_rate = p->event_rate / (double)p->batch / relays;
+    double batch_time = dlab_distribution_mean(&p->broker_delay, pool);
+    /* A polling relay also marks the batch as sent in its table. */
+    if (p->pattern == OUTBOX_POLLING) batch_time += dlab_distribution_mean(&p->database_delay, pool);
+    const dlab_queue_load relay = { .subject = "batch", .utilisation = batch_rate * batch_time };
+    dlab_warn_of_load(
+        to, &relay,
+        "events arrive faster than they can be forwarded, so publish_latency grows with events: raise batch");
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_outbox_params *p = &((const params *)params_)->outbox;
@@ -97,6 +119,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "step_crash",
                         "a writer publishes at the instant of its commit, so no timed crash falls between "
                         "the two: step_crash shows what a dual write loses there");
+    warn_of_backlog(p, pool, to);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)

@@ -109,7 +109,7 @@ dlab_workload dlab_queue_workload(const dlab_queue_settings *p);
 /* Check that the parameters fit together. */
 int dlab_queue_check(const dlab_queue_settings *p, const dlab_pool *pool, dlab_error *err);
 
-/* Warn if the run is an M/M/c queue whose empty start biases the measured waits. */
+/* Warn of a steady overload, and of an M/M/c queue whose empty start biases the measured waits. */
 void dlab_queue_warn_of_load(const dlab_queue_settings *p, const dlab_pool *pool, dlab_warnings *to);
 
 /* Closed forms for these columns; NaN where none holds. */

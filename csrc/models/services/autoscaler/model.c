@@ -81,11 +81,33 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     return dlab_autoscaler_check(settings_of(params_), pool, err);
 }
 
+/* Warn if the load without its peaks is too much for a fixed fleet, or for the dependency. */
+static void warn_of_fixed_capacity(const dlab_autoscaler *f, double busy_replicas, dlab_warnings *to)
+{
+    if (f->rate_curve.count > 0 || f->queue > 0) return;
+    if (f->scaler.autoscaler == DLAB_SCALER_NONE && f->replicas > 0) {
+        const dlab_queue_load fleet = { .subject = "replicas",
+                                        .utilisation = busy_replicas / (double)f->replicas,
+                                        .is_regular = true };
+        dlab_warn_of_load(
+            to, &fleet,
+            "arrival_rate is work for %g replicas, so the backlog grows with duration; raise replicas = %lld",
+            busy_replicas, (long long)f->replicas);
+    }
+    const dlab_queue_load dependency = { .subject = "dependency_capacity",
+                                         .utilisation = f->load.arrival_rate / f->dependency_capacity,
+                                         .is_regular = true };
+    dlab_warn_of_load(to, &dependency,
+                      "arrival_rate is above dependency_capacity = %g/s, so the backlog grows with duration",
+                      f->dependency_capacity);
+}
+
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_autoscaler *f = settings_of(params_);
     const dlab_scaler *a = &f->scaler;
     const double busy = f->load.arrival_rate * dlab_distribution_mean(&f->service, pool) / (double)f->workers;
+    warn_of_fixed_capacity(f, busy, to);
     const dlab_queue_load queue = { .subject = "max_replicas",
                                     .utilisation = busy / (double)a->max_replicas,
                                     .is_regular = true };

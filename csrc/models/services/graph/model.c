@@ -142,6 +142,7 @@ static dlab_call_graph graph_of(const params *p, const dlab_pool *pool, dlab_ser
 }
 
 static void show_load(const params *p, const dlab_call_graph *graph, dlab_ctx *ctx);
+static bool has_known_flow(const params *p, const dlab_call_graph *graph);
 
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
@@ -156,6 +157,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         dlab_account_disturb(ctx);
     if (p->topology.count > 0)
         graph.services = dlab_table_rows(ctx, &dlab_topology_table, p->topology, &graph.count);
+    graph.load_is_judged = ctx->err.code == DLAB_OK && has_known_flow(p, &graph);
     if (dlab_recording(ctx) && !ctx->err.code) show_load(p, &graph, ctx);
     return ctx->err.code ? ctx->err.code : dlab_call_graph_run(&graph, &m->calls, ctx);
 }
@@ -261,16 +263,21 @@ static bool only_queues(const dlab_service_row *s)
            !dlab_policy_is_own(s->is.breaker.breaker);
 }
 
-/* False unless the calls to each service follow from a steady, open load. */
-static bool open_flow(flow *f, const params *p)
+/* Whether the calls to each service follow from a steady, open load. */
+static bool has_known_flow(const params *p, const dlab_call_graph *graph)
 {
     const dlab_workload *w = &p->workload;
-    for (size_t i = 0; i < f->graph->count; i++) {
-        if (!only_queues(&f->graph->services[i])) return false;
-        f->calls[i] = f->takes[i] = -1;
-    }
+    for (size_t i = 0; i < graph->count; i++)
+        if (!only_queues(&graph->services[i])) return false;
     return w->load == DLAB_LOAD_OPEN && w->profile == DLAB_PROFILE_STEADY && w->arrival_times.count == 0 &&
            p->interventions.count == 0;
+}
+
+/* Prepare the flow of a graph; false if it cannot be known. */
+static bool open_flow(flow *f, const params *p)
+{
+    for (size_t i = 0; i < f->graph->count; i++) f->calls[i] = f->takes[i] = -1;
+    return has_known_flow(p, f->graph);
 }
 
 /* Tell the scene which service has the highest offered load, counting only its own work. */

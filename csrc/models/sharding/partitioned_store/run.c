@@ -84,8 +84,8 @@ static void warn_of_start(store *s, double calls)
                                                calls },
                                     .run_jobs = calls,
                                     .length = "warmup and duration" };
-    dlab_warn_of_load(
-        DLAB_WARNINGS_OF_RUN(s->ctx), &queue,
+    dlab_account_for_load(
+        s->ctx, &queue,
         "the busiest shard gets %.3g times the work that it can do, so latency grows with duration",
         s->m->offered_max);
 }
