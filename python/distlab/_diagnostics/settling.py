@@ -14,6 +14,7 @@ if TYPE_CHECKING:
 def model_warnings(sweep: Sweep, row: Array) -> list[str] | None:
     """What the model says about a row; None if it refuses it."""
     try:
-        return [one.sentence for one in of_rows(sweep.model, row, sweep.data.pool) if one.kind == "model"]
+        notices = of_rows(sweep.model, row, sweep.data.pool)
+        return [notice.sentence for notice in notices if notice.kind in ("model", "unsettled")]
     except (TypeError, ValueError, KeyError):
         return None

@@ -18,8 +18,7 @@ import numpy as np
 from distlab._base import browser, codes, style, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column
-from distlab._base.notices import WITHOUT_EFFECT, Notice, Said, is_hidden, sentences_of
-from distlab._diagnostics.settings import grouped, of_sweep
+from distlab._base.notices import WITHOUT_EFFECT, Notice, Said, group_by_subject, is_hidden, sentences_of
 from distlab._inputs import dotted
 from distlab._inputs.literal import literal
 from distlab._markup import markup
@@ -123,11 +122,10 @@ def remarks(sweep: Sweep, said: Sequence[Said], quiet: Collection[str]) -> str:
     said = [left for one in said if (left := _unexpected(one))]
     urgent = [notice for one in said for notice in one if notice.kind in (*WITHOUT_EFFECT, "left_out")]
     texts = [notice.sentence for notice in urgent]
-    every = _unexpected(of_sweep(sweep.model, sweep.data.rows, sweep.data.pool, quiet))
-    warned = [notice for notice in every if not (urgent and notice.kind == "unused")]
-    for first, points, is_exact in grouped(warned, sweep.model, sweep.data.rows, sweep.data.pool):
-        count = f" ({'' if is_exact else 'at least '}{points} of {sweep.points} points)"
-        texts.append(sentences_of(first) + (count if sweep.dims and points else ""))
+    warned = [notice for notice in _unexpected(sweep.warnings) if notice.kind in ("model", "guarantee")]
+    for group in group_by_subject(warned):
+        points = sum(len(notice.points) for notice in group)
+        texts.append(group[0].sentence + (f" ({points} of {sweep.points} points)" if points else ""))
     return "; ".join(texts or map(sentences_of, said))
 
 
