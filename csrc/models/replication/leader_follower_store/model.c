@@ -15,7 +15,6 @@
 #include "models/replication/leader_follower_store/calm.h"
 #include "models/replication/leader_follower_store/component.h"
 #include "engine/frame/account.h"
-#include "engine/frame/overload.h"
 #include "engine/protocol/warmup.h"
 
 #define CRASHES "crash_rate=0.2 restart=3s failover_timeout=0.5 heartbeat_interval=0.1 write_rate=200 "
@@ -345,13 +344,6 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
             "heal_time = %g s may end before a failover does, which shows as stuck = 1: with this "
             "failover_timeout, raise it to at least %g s",
             p->heal_time, failover);
-    const dlab_queue_load link = { .subject = "write_size",
-                                   .utilisation =
-                                       p->driver.write_rate * (double)s->write_size / p->bandwidth };
-    if (s->followers > 0)
-        dlab_warn_of_load(to, &link,
-                          "the writes need %.3g times the bandwidth of a link: the lag grows without a limit",
-                          link.utilisation);
 }
 
 static double steps(const void *params_, const dlab_pool *pool)
