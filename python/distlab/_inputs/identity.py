@@ -148,7 +148,7 @@ def _add_versions(code: str) -> str:
     """A text that names code, with the results version of each model that has been corrected."""
 
     def add_version(match: re.Match[str]) -> str:
-        version = getattr(find(match[1]), "results_version", RELEASED_VERSION)
+        version = find(match[1]).results_version
         return match[0] if version == RELEASED_VERSION else f"{match[0]}version {version};"
 
     return _MODEL.sub(add_version, code)

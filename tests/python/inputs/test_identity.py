@@ -185,7 +185,7 @@ def test_a_correction_outdates_the_points_that_run_the_model(monkeypatch):
         ]
 
     before = identify_all()
-    monkeypatch.setattr(find("consensus.raft"), "results_version", 1000, raising=False)
+    monkeypatch.setattr(find("consensus.raft"), "results_version", 1000)
     pairs = list(zip(before, identify_all(), strict=True))
     assert all(old[0] == new[0] for old, new in pairs)
     assert [old[1] != new[1] for old, new in pairs] == [True, True, False, True]

@@ -190,11 +190,12 @@ def test_a_stored_plan_has_the_identities_of_today_unless_its_code_was_edited(pr
 
 
 @pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.filterwarnings("error")
 def test_a_stored_checkpoint_resumes(program, kind, tmp_path):
     sweep = program[f"sweep_{kind}"]
     resumed = sweep(reps=3, checkpoint=shutil.copy(STORED / f"{kind}.sqlite", tmp_path))
     assert np.array_equal(resumed.fingerprints, sweep(reps=3).fingerprints)
-    assert not resumed.warnings
+    assert resumed.reused == 4
 
 
 @pytest.mark.filterwarnings("error")
@@ -227,3 +228,12 @@ def test_a_stored_digest_without_the_cells_of_its_table_still_agrees(program):
     (described,) = stored.written["labels"]["faults"].values()
     described[0], _ = described[0].split("+")
     assert stored.restated(today).code() == today.code()
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_stored_sweep_of_a_policy_grows(program):
+    dl.policy(program["patient"])
+    grown = dl.grow(dl.load(STORED / "policy.npz"), reply_loss=[0.3])
+    assert np.array_equal(
+        grown.fingerprints, program["sweep_policy"](reply_loss=[0.1, 0.2, 0.3]).fingerprints
+    )
