@@ -53,7 +53,7 @@ HOMES = {
     "_plot_trace": ["_traces.plot"],
     "_plot_whatif": ["_studies.whatif.plot"],
     "_progress": ["_engine.progress"],
-    "_provenance": ["_inputs.provenance"],
+    "_provenance": ["_inputs.provenance", "_inputs.released_text"],
     "_read_hdr": ["_samples.hdr"],
     "_read_prometheus": ["_samples.prometheus"],
     "_recipe": ["_inputs.recipe", "_engine.run"],
