@@ -82,6 +82,11 @@ def test_the_reference_on_sweeps(run_page):
         assert run_page("reference/sweeps.md", "pandas")["db"].model.name == "consensus.raft"
 
 
+def test_the_reference_on_warnings(run_page):
+    with pytest.warns(dl.DistlabWarning, match="no steady state"):
+        assert len(run_page("reference/warnings.md", "pandas")["trusted"]) == 2
+
+
 def test_the_reference_on_views(run_page):
     assert run_page("reference/views.md", "quickjs")["scene"].components == ["db"]
 

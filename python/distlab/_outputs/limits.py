@@ -34,6 +34,9 @@ class Reason(NamedTuple):
     text: str
 
 
+OVERLOADED = Reason("overload", "under overload there is no steady state, so more runs do not help")
+
+
 def all_agree(stats: Mapping[str, Any], column: Column) -> Any:
     """Where all runs have the same value, and the interval is a bound for the runs that may differ."""
     is_mean = column.kind not in (*EXTREMES, "quantile", "code")
@@ -60,7 +63,7 @@ def _find_overloaded(sweep: Sweep) -> Array:
 
 def _reason(sweep: Sweep, column: Column, point: int, stats: Mapping[str, Array]) -> Reason:
     if _find_overloaded(sweep)[point]:
-        return Reason("overload", "there is no steady state for more runs to measure")
+        return OVERLOADED
     runs, se = int(stats["n"].flat[point]), stats["se"].flat[point]
     agree = Reason("agree", f"all {runs} runs agree, which does not tell how far a rare run is off")
     if column.kind != "quantile" or column.q is None:
@@ -177,10 +180,14 @@ def _why_open(sweep: Sweep, names: Sequence[str]) -> list[str]:
     found: dict[str, dict[str, str]] = {}
     for name, reason in _reasons(sweep, names):
         found.setdefault(reason.kind, {}).setdefault(name, reason.text)
-    lines = []
+    overloaded = list(found.pop(OVERLOADED.kind, ()))
+    lines = (
+        [f"Under overload, more runs give no valid limit for {_listed(overloaded)}."] if overloaded else []
+    )
+    start = "Elsewhere, if " if overloaded else "Where "
     for (first, text), *others in (texts.items() for texts in found.values()):
         also = f" Likewise {_listed([name for name, _ in others])}." if others else ""
-        where = "Where " if sweep.points > 1 else ""
+        where = start if sweep.points > 1 else ""
         lines.append(f"{where}{first} has no upper limit{',' if where else ':'} {text}.{also}")
     return lines
 

@@ -101,7 +101,9 @@ def plot(sweep: Sweep, request: Request) -> Picture | Axes:
         _draw(panel, axis, clouds, marks, points, 40 if len(settings) == 1 else 12)
         for cloud in clouds:
             of_cloud = np.where(cloud.members, flags, 0)[points]
-            warning_marks.draw(panel, axis.places(points), cloud.values[points], of_cloud, beside=False)
+            warning_marks.draw(
+                panel, axis.places(points), cloud.values[points], of_cloud, cloud.colour, beside=False
+            )
         axis.dress(panel.xaxis, width)
         if logx and not axis.log:
             linear.append(units.in_sentence(axis.title))

@@ -32,7 +32,7 @@ def compute_marks(result: Run | Sweep) -> Array:
 def draw(
     ax: Axes, x: Array, y: Array, flags: Array, colour: ColorType = style.INK, beside: bool = True
 ) -> Array:
-    """Draw an asterisk above and left of each point that has flags, or on it. Return the flags drawn."""
+    """Draw an asterisk above and left of each point that has flags, or behind it. Return the flags drawn."""
     from matplotlib.collections import PathCollection
     from matplotlib.path import Path
     from matplotlib.transforms import IdentityTransform
@@ -41,16 +41,17 @@ def draw(
     if is_marked.any():
         asterisk = Path.unit_regular_asterisk(6)
         shift = np.array([-2.3, 2.3]) if beside else 0  # in radii
+        size = (9 if beside else 16) * (1 if is_marked.sum() <= FEW_POINTS else 0.5)
         marks = PathCollection(
             [Path(np.asarray(asterisk.vertices) + shift, asterisk.codes)],
-            sizes=[9 if flags.size <= FEW_POINTS else 4],
+            sizes=[size],
             offsets=np.column_stack([x[is_marked], y[is_marked]]),
             offset_transform=ax.transData,
             transform=IdentityTransform(),
             facecolors="none",
             edgecolors=[colour],
             linewidths=0.7,
-            zorder=6,
+            zorder=6 if beside else 1.9,
             gid=GID,
         )
         ax.add_collection(marks, autolim=False)
