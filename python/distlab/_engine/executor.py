@@ -52,7 +52,10 @@ def run_task(task):
     The further key "warnings" has the records of its warnings, which only the driver raises.
     """
     with notices.recording(silent=True) as warnings:
-        return _run_with_policies(task) | {"warnings": [tuple(notice) for notice in dict.fromkeys(warnings)]}
+        result = _run_with_policies(task)
+    if warnings:
+        result["warnings"] = [tuple(notice) for notice in dict.fromkeys(warnings)]
+    return result
 
 
 def _run_with_policies(task):

@@ -309,14 +309,18 @@ class _Rounds:
         while precision and (imprecise := _find_imprecise_points(self.gather(is_final=False), precision)):
             points, done = self.job.keys.shape
             reps = min(2 * done, self.sampling.reps_max)
-            obstacle = _check_memory(self.job, reps) if reps > done else "increase reps_max"
-            if obstacle:
-                repetitions = plural(done, "repetition")
-                sentence = f"the intervals do not reach the precision with {repetitions}; {obstacle}"
-                notice = notices.Notice("precision", sentence, tuple(precision), source=self.job.model.name)
-                warn(notice._replace(points=imprecise if points > 1 else ()))
-                return
-            self._add_repetitions(reps)
+            repetitions = plural(done, "repetition")
+            if reps <= done:
+                sentence = f"the intervals do not reach the precision with {repetitions}; increase reps_max"
+            elif refusal := _check_memory(self.job, reps):
+                reason = str(refusal).removeprefix(f"{self.job.model.name}: ")
+                sentence = f"{reason}; the result has {repetitions}, which do not reach the precision"
+            else:
+                self._add_repetitions(reps)
+                continue
+            notice = notices.Notice("precision", sentence, tuple(precision), source=self.job.model.name)
+            warn(notice._replace(points=imprecise if points > 1 else ()))
+            return
 
     def _add_repetitions(self, reps: int) -> None:
         """Extend the sweep to this many repetitions."""
