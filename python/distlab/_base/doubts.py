@@ -1,31 +1,21 @@
 """Warnings about a part of a file that was not used and could change a result.
 
-A study that judges asserts collects them while it reads its files, and then answers "undecided".
+A study that judges asserts answers "undecided" if it has read a file with such a warning.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
-from contextvars import ContextVar
-
 from distlab._base.checks import warn
+from distlab._base.notices import Notice
 
-_found: ContextVar[list[str] | None] = ContextVar("doubts", default=None)
+SUBJECT = "data"
 
 
 def doubt(text: str) -> None:
-    """Warn, and tell whoever collects."""
-    if (found := _found.get()) is not None:
-        found.append(text)
-    warn(text)
+    """Give such a warning."""
+    warn(Notice("input", text, (SUBJECT,)))
 
 
-@contextmanager
-def collected(into: list[str]) -> Iterator[None]:
-    """Append the doubts of a block to a list."""
-    token = _found.set(into)
-    try:
-        yield
-    finally:
-        _found.reset(token)
+def is_doubt(notice: Notice) -> bool:
+    """Whether a record is that of such a warning."""
+    return notice.code == "input" and notice.subject == SUBJECT

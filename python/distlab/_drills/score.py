@@ -10,6 +10,8 @@ import numpy as np
 from distlab._base import fast, intervals, units
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import REPS_MAX, Named, check_seed, integer, real, short, warn
+from distlab._base.notices import Notice
+from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_warnings, pass_on
 from distlab._drills import page
 from distlab._drills.drill import Drill, Exhausted
 from distlab._drills.incident import COLUMNS, MODEL, Incident, checked
@@ -51,7 +53,7 @@ def _range(grade: str) -> intervals.Range:
     return intervals.Range(0, 100 if grade == "score" else math.inf)
 
 
-class PolicyScore:
+class PolicyScore(HasWarnings):
     """The grades of policies in the same incidents.
 
     Attributes
@@ -62,6 +64,8 @@ class PolicyScore:
         The mean score of the first policy.
     causes : array of str
         The true cause of each drill. ``dl.Drill(playbook, seed=seed, rep=k, ...)`` is drill k.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     def __init__(
@@ -151,7 +155,7 @@ class PolicyScore:
     def _report(self) -> Report:
         report = Report(self._about())
         report.table(Table(HEAD, self._rows(), [plain, *(numeric for _ in HEAD[1:])], width=120))
-        report.paragraphs(*self._findings())
+        report.paragraphs(*self._findings(), *format_warnings(self.warnings))
         return report
 
     def __repr__(self) -> str:
@@ -180,6 +184,7 @@ def _policies(policy: Policy | Mapping[str, Policy]) -> dict[str, Policy]:
     return named
 
 
+@keeps_warnings
 def score_policy(
     policy: Policy | Mapping[str, Policy],
     playbook: str = "unknown",
@@ -221,9 +226,13 @@ def score_policy(
             grades[name][rep], causes[rep] = tuple(report.grades), report.truth.cause
             stopped += exhausted
         if stopped:
-            warn(f"{name} was stopped in {stopped} of {count} drills: check drill.over and drill.moves_left")
+            sentence = (
+                f"{name} was stopped in {stopped} of {count} drills: check drill.over and drill.moves_left"
+            )
+            warn(Notice("study", sentence, (name,)))
     with fast.suspended():  # the baselines play the same drills, whatever the limit on `reps`
         others = sweep(MODEL, policy=list(BASELINES), reps=count, seed=first.seed, **first.params)
+    pass_on(others.warnings)
     for k, name in enumerate(BASELINES):
         for grade, column in zip(Grades._fields, COLUMNS, strict=True):
             grades[name][grade] = others.array[column][k]

@@ -63,12 +63,12 @@ def _holds(model: Model, setting: Setting) -> bool:
     """Whether the conditions on metrics hold in a run."""
     if not any(model.field(name).applies_by_result for name in setting if name != "keep"):
         return True
-    with notices.collected(*notices.WITHOUT_EFFECT) as complaints:
+    with notices.recording(silent=True):
         try:
-            run(model, budget=STEPS_MAX, **setting)
+            result = run(model, budget=STEPS_MAX, **setting)
         except _core.BudgetError:
             return False
-    return not complaints
+    return not any(notice.code in notices.WITHOUT_EFFECT for notice in result.warnings)
 
 
 def _completed(model: Model, starts: list[Setting]) -> Setting | None:

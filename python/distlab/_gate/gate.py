@@ -15,11 +15,13 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import intervals, notices
+from distlab._base import intervals
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import integer, naming, one_of, real, unknown, warn
+from distlab._base.notices import Notice
 from distlab._diagnostics import left_out
 from distlab._diagnostics.settings import without_effect
+from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._diagnostics.unused import unmet, warn_unused
 from distlab._engine.sweep import sweep
 from distlab._gate import pooled
@@ -71,6 +73,7 @@ class Case(NamedTuple):
 Judgement = Callable[[Case], tuple[Evidence, rule.Reason]]
 
 
+@keeps_warnings
 def readiness_gate(
     system: _system.Source | Sequence[_system.Source] | Mapping[str, _system.Source],
     variants: Variants | None = None,
@@ -246,7 +249,8 @@ def _check_idle(
     examined = {part for _, part, _, _ in planned}
     for part in parts:
         if only is None and part not in examined:
-            warn(f"no line of the gate examines the part {part}: add a line with a fault and a bound")
+            sentence = f"no line of the gate examines the part {part}: add a line with a fault and a bound"
+            warn(Notice("study", sentence, (part,)))
 
 
 def _warn_of_unused(
@@ -316,10 +320,11 @@ def _run(cases: list[Case], **call: Any) -> Findings:
     experiments = list(dict.fromkeys(one for case in cases for one in (case.experiment, *case.beside)))
     points = {str(k): one._asdict() | {"fault": one.fault or None} for k, one in enumerate(experiments)}
     every = axis("experiment", list(points), points.__getitem__)
+    swept = sweep(CAMPAIGN, every, **ANY_VALUE, **call, reps=1, keep=["matrix", "evidence"])
     # The report names each fault that changed nothing, and one experiment needs only some settings.
     # The lines judge settling themselves.
-    with notices.collected("flat_axis", "unused", "unsettled"):
-        swept = sweep(CAMPAIGN, every, **ANY_VALUE, **call, reps=1, keep=["matrix", "evidence"])
+    kept = [notice for notice in swept.warnings if notice.code not in ("flat_axis", "unused", "unsettled")]
+    pass_on(notice._replace(points=()) for notice in kept)
     findings, runs = swept.tables["matrix"], swept.tables["evidence"]
     return {
         one: (findings[findings["point"] == k][0], runs[runs["point"] == k])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from distlab._diagnostics.studies import format_warnings
 from distlab._markup import markup
 from distlab._markup.markup import escape
 from distlab._markup.report import Report, Table
@@ -48,6 +49,7 @@ def fragment(gate: ReadinessGate) -> str:
     report = Report(f"readiness gate: {gate.verdict}")
     report.notes(gate.head())
     report.table(Table(["line", *designs], rows, styles, shorten=True, foot=[scores], whole=".matrix()"))
+    report.notes(*format_warnings(gate.warnings))
     report.footer("more: `.summary()` `.replay(line)` `.save('gate.html')`")
     colours = "".join(f".dlab span.{v}{{background:{MARKS[v][1]};{BADGE}}}" for v in ("fail", "undecided"))
     return report.html(markup.style(colours), levels=(60, 30, 10))
@@ -77,6 +79,7 @@ def page(gate: ReadinessGate) -> str:
         *(f"<p class=lead><b>{escape(d)}</b>: {escape(gate.tally(d))}</p>" for d in gate.designs),
         f"<div class=matrix>{grid(['line', 'claim', 'severity', *map(escape, gate.designs)], rows)}</div>",
         f"<p class=note>{escape(gate.advice())}.</p>" if gate.advice() else "",
+        *(f"<p class=note>{escape(text)}</p>" for text in format_warnings(gate.warnings)),
         "<h2>Evidence</h2>",
         *details,
     ]

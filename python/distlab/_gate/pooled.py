@@ -8,6 +8,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab._base.checks import check_budget
+from distlab._diagnostics.settings import of_rows
 from distlab._engine.progress import Progress
 from distlab._engine.sweep import run_blocks
 from distlab._inputs import dotted
@@ -29,4 +30,6 @@ def repeated(
     keep = block.parse_keep(model, dotted.outputs(model, columns))
     job = Job(model, rows, pool, numbers, keep, check_budget(None), threads=threads or 0)
     empty = Sweep(ResultData.without_runs(model, rows, pool, seed=0), confidence=confidence)
-    return gathered(empty, run_blocks(job, 0, len(keys), Progress(False)), numbers, keep)
+    result = gathered(empty, run_blocks(job, 0, len(keys), Progress(False)), numbers, keep)
+    result.data.warnings = tuple(of_rows(model, rows, pool))  # they tell whether the runs are too short
+    return result

@@ -15,6 +15,7 @@ from distlab._base.aliases import JsonObject
 from distlab._base.checks import need, short, unknown
 from distlab._base.descriptors import Column
 from distlab._base.files import text_of, write_text
+from distlab._diagnostics.studies import HasWarnings, format_warnings
 from distlab._engine.run import run_setup
 from distlab._gate.lines import WEIGHTS
 from distlab._gate.system import column_in
@@ -114,7 +115,7 @@ class GateResult(NamedTuple):
         return self.worst.verdict
 
 
-class ReadinessGate:
+class ReadinessGate(HasWarnings):
     """The verdicts of a readiness gate, from ``dl.readiness_gate``.
 
     Attributes
@@ -127,6 +128,8 @@ class ReadinessGate:
     reasons : dict (design, line) -> Reason
         As in WhatIf: the `reps` that would decide an undecided line, and the `seconds` that the gate would
         then take. A stored gate keeps only those with advice.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     reasons: Mapping[tuple[str, str], Reason] = MappingProxyType({})
@@ -252,6 +255,9 @@ class ReadinessGate:
             report.paragraphs(f"{design}: {self.tally(design)}")
             if rows:
                 report.table(Table(("line", "severity", "bound", "verdict", "measured"), rows, width=320))
+        if self.warnings:
+            report.gap()
+            report.notes(*format_warnings(self.warnings))
         if timed:
             report.gap()
             report.notes(self.advice())

@@ -9,6 +9,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from distlab._base.checks import warn
+from distlab._base.notices import Notice
 from distlab._engine.run import run_setup
 from distlab._inputs import params
 from distlab._inputs.component_settings import parameters_in
@@ -86,7 +87,8 @@ class Graph(NamedTuple):
                 reason = error.args[0]
             else:
                 return [(node, setting, fault)]
-        warn(f"the gate does not examine a {kind} of {name}, which its model refuses: {reason}")
+        sentence = f"the gate does not examine a {kind} of {name}, which its model refuses: {reason}"
+        warn(Notice("study", sentence, (name,)))
         return []
 
 

@@ -266,9 +266,9 @@ def _of_configuration(
         found = configuration(product, settings, instance)
     if not found.warning:
         return _configured(product, found, changes)
-    with notices.collected("other") as said:
+    with notices.recording(silent=True) as warnings:
         made = _configured(product, found, changes)
-    others = dict.fromkeys(notices.text(one).removeprefix(f"preset {name}: ") + "." for one in said)
+    others = dict.fromkeys(notice.sentence.removeprefix(f"preset {name}: ") + "." for notice in warnings)
     warn(" ".join([f"preset {name}:", *others, found.warning]))
     return made
 

@@ -417,7 +417,7 @@ class Unsettled(NamedTuple):
     name: str
     direction: int  # in which it drifts; 0: the runs are too short to average out
     sentence: str
-    explained: bool = False  # it needs no remark, for example because the model has warned of overload
+    explained: bool = False  # not used; files and pickles store the members by position
     size: float = 1  # of the drift, as a share of the later mean; 1 if it is larger or unknown
 
 

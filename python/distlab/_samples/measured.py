@@ -25,6 +25,7 @@ from numpy.typing import ArrayLike
 from distlab import _core
 from distlab._base import units
 from distlab._base.checks import integer, short, warn
+from distlab._base.notices import Notice
 from distlab._inputs.distribution import EMPIRICAL, SAMPLES_MAX, Distribution
 from distlab._inputs.named_distributions import mixture, pareto
 from distlab._inputs.source import ENOUGH, OFF_MUCH, Source, pretty, text_of
@@ -123,7 +124,7 @@ def _weighed(dist: Distribution, s: Source, told: float) -> Distribution:
             f", but that of the distribution is {pretty(dist.mean, s.unit)} ({100 * off:+.2g} %), because "
         )
         text += "the buckets are too coarse or the tail does not fit"
-        warn(f"{s.reader}: {s.origin}: {text}")
+        warn(Notice("input", f"{s.reader}: {s.origin}: {text}", ("tail",)))
     return named(dist, replace(s, notes=(*s.notes, text), mean_off=off))
 
 
@@ -154,7 +155,7 @@ def _check_source(source: Source, kind: str) -> None:
         text = source.unmeasured
         raise ValueError(f'{source.reader}: {source.origin}: {text}{few}; tail="refuse" does not allow this')
     if source.serious:
-        warn(f"{source.reader}: {source.origin}: {source.sentence}")
+        warn(Notice("input", f"{source.reader}: {source.origin}: {source.sentence}", ("tail",)))
 
 
 def _filled(values: np.ndarray, source: Source, alpha: float | None) -> Distribution:

@@ -7,14 +7,13 @@ import copy
 import functools
 import itertools
 import math
-import warnings
 from collections.abc import Mapping
 
 import numpy as np
 
-from distlab._base import units
+from distlab._base import notices, units
 from distlab._base.aliases import Array, JsonObject
-from distlab._base.checks import DistlabWarning, short
+from distlab._base.checks import short
 from distlab._inputs.written import NO_CODE
 from distlab._outputs import bits, differing, varied
 from distlab._outputs.compare import have_same_grid
@@ -149,8 +148,7 @@ class Points:
         sweep, at = self.locate(point)
         for text in (text for p, r, _, text in sweep.data.failures if (p, r) == (at, rep)):
             raise ValueError(f"This run failed: {text}")
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore", DistlabWarning)  # the sweep has given them already
+        with notices.recording(silent=True):  # the sweep has given the warnings
             try:
                 run = sweep.replay(at, rep)
             except ValueError as error:

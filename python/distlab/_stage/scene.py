@@ -14,6 +14,7 @@ from typing import NamedTuple
 from distlab._base import files, front_end
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import boolean, check_window, one_of, seconds, short, unknown, warn
+from distlab._base.notices import Notice
 from distlab._stage import design as _design
 from distlab._stage import page, plain, script
 from distlab._stage.recording import pack
@@ -127,7 +128,10 @@ class Scene:
     def _record_chosen(self, window: Window) -> Take:
         take = self._with_components(self._record(window, ROWS_CHOSEN), ROWS_CHOSEN)
         if take.recording.end < min(window[1], take.recording.last) - 1e-9:  # times are whole nanoseconds
-            warn(f"window: the scene ends at {take.recording.end:.6g} s, because it has too many records")
+            sentence = (
+                f"window: the scene ends at {take.recording.end:.6g} s, because it has too many records"
+            )
+            warn(Notice("display", sentence, ("window",)))
         return take
 
     def _record_page(self, window: Window | None) -> Take:

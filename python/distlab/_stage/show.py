@@ -6,7 +6,8 @@ from typing import TYPE_CHECKING, Any, overload
 
 from distlab._base import notices
 from distlab._base.aliases import Duration
-from distlab._base.checks import check_seed, short, warn
+from distlab._base.checks import check_seed, short
+from distlab._diagnostics.studies import pass_on
 from distlab._diagnostics.unused import fixed_by_preset
 from distlab._engine.run import check_one, run
 from distlab._inputs import dotted
@@ -21,6 +22,7 @@ from distlab._stage.scene import Scene
 from distlab._stage.source import model_run
 
 if TYPE_CHECKING:
+    from distlab._diagnostics.unused import Fixed
     from distlab._inputs.presets import Preset
     from distlab._stage.linked import LinkedView
 
@@ -108,6 +110,14 @@ def _of_results(result: object, other: object, window: Part, given: dict[str, An
     )
 
 
+def _concerns_user(notice: notices.Notice, model: Model, params: dict[str, Any], fixed: Fixed) -> bool:
+    """The example's own settings may lose their effect in silence, or touch what a preset leaves out."""
+    if notice.code not in (*notices.WITHOUT_EFFECT, "left_out"):
+        return True
+    own = params.keys() - (fixed(model.name) if notice.code == "left_out" else ())
+    return not own.isdisjoint([*notice.names, *dotted.parameters(model, notice.names)])
+
+
 def _example(model: str | Model | Preset, seed: int | None, window: Part, params: dict[str, Any]) -> Scene:
     fixed = fixed_by_preset(model, params)
     asked, arguments = model, params
@@ -123,13 +133,9 @@ def _example(model: str | Model | Preset, seed: int | None, window: Part, params
     given = example.get("set", {}) | usual | params
     seed = example.get("seed", 1) if seed is None else check_seed(seed)
     if params:
-        # The example's own settings may lose their effect in silence, or touch what a preset leaves out.
-        with notices.collected(*notices.WITHOUT_EFFECT, "left_out") as said:
-            run(model, seed=seed, **given)
-        for notice in (notice for one in said for notice in one):
-            own = params.keys() - (fixed(model.name) if notice.kind == "left_out" else ())
-            if own & {*notice.names, *dotted.parameters(model, notice.names)}:
-                warn(notice)
+        with notices.recording(study=True):
+            warnings = run(model, seed=seed, **given).warnings
+            pass_on(notice for notice in warnings if _concerns_user(notice, model, params, fixed))
     free = [c for c in controls if not any(params.keys() & set(option) for option in c["options"].values())]
     slowed = [name for name in example.get("slowed", []) if name not in params]
     staged = example and example | {"controls": free, "slowed": slowed, "own_faults": "faults" in params}

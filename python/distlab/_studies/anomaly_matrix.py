@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any, ClassVar
 
-from distlab._base import notices
 from distlab._base.checks import one_of, short
+from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_warnings, pass_on
 from distlab._engine.run import run
 from distlab._inputs import presets
 from distlab._inputs.model import models
@@ -38,7 +38,7 @@ def _version(params: Mapping[str, Any]) -> str:
     return (unchanged and ", ".join(params.versions)) or "not measured"
 
 
-class AnomalyMatrix:
+class AnomalyMatrix(HasWarnings):
     """The result of `anomaly_matrix`.
 
     Attributes
@@ -50,6 +50,8 @@ class AnomalyMatrix:
         measured".
     scripts
         The scripts of each anomaly, for the parameter ``script`` of ``transactions.engine``.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     scripts: ClassVar[dict[str, tuple[str, ...]]] = {name: case[1:] for name, case in _CASES.items()}
@@ -57,14 +59,19 @@ class AnomalyMatrix:
     def __init__(self, levels: Mapping[str, Mapping[str, Any]]) -> None:
         self._levels = {name: dict(params) for name, params in levels.items()}
         self.versions = {name: text for name, params in levels.items() if (text := _version(params))}
-        # Two statements of these scripts wait only under two-phase locking, which is safe in any order.
-        with notices.collected("left_out"):
-            self._shown = {
-                (level, anomaly): [script for script in scripts if self._run(level, script).array[metric] > 0]
-                for level in levels
-                for anomaly, (metric, *scripts) in _CASES.items()
-            }
+        self._shown = {
+            (level, anomaly): [script for script in scripts if self._shows(level, script, metric)]
+            for level in levels
+            for anomaly, (metric, *scripts) in _CASES.items()
+        }
         self.cells = {level: {anomaly: self._cell(level, anomaly) for anomaly in _CASES} for level in levels}
+
+    def _shows(self, level: str, script: str, metric: str) -> bool:
+        """Whether a script has the anomaly that this metric counts."""
+        result = self._run(level, script)
+        # Two statements of these scripts wait only under two-phase locking, which is safe in any order.
+        pass_on(notice for notice in result.warnings if notice.code != "left_out")
+        return bool(result.array[metric] > 0)
 
     def _run(self, level: str, script: str, **how: Any) -> Run:
         return run(presets.ENGINE, **self._levels[level], script=script, interleave="written", **how)
@@ -90,6 +97,7 @@ class AnomalyMatrix:
         head, *rows = (row if self.versions else row[:-1] for row in (["level", *_CASES, "version"], *rows))
         report = Report()
         report.table(Table(head, rows))
+        report.notes(*format_warnings(self.warnings))
         return report
 
     def __repr__(self) -> str:
@@ -99,6 +107,7 @@ class AnomalyMatrix:
         return self._report().html()
 
 
+@keeps_warnings
 def anomaly_matrix(
     levels: str | Iterable[str] | Mapping[str, Mapping[str, Any]] | None = None,
 ) -> AnomalyMatrix:

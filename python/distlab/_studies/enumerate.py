@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, SupportsIndex
@@ -11,10 +10,11 @@ from typing import TYPE_CHECKING, Any, SupportsIndex
 import numpy as np
 
 from distlab import _core
-from distlab._base import codes, units
+from distlab._base import codes, notices, units
 from distlab._base.aliases import Array
-from distlab._base.checks import DistlabWarning, check_budget, check_seed, integer, need, plural
+from distlab._base.checks import check_budget, check_seed, integer, need, plural
 from distlab._diagnostics.settings import check_warnings
+from distlab._diagnostics.studies import format_warnings, keeps_warnings
 from distlab._diagnostics.unused import Unused
 from distlab._engine.run import check_one
 from distlab._inputs import design
@@ -107,8 +107,7 @@ class Enumeration(OneRow):
     def _counted(self) -> Array:
         """The counters of the user's policies. The core keeps only metrics, so each run is replayed."""
         names = list(self.model.counters)
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore", DistlabWarning)
+        with notices.recording(silent=True):
             rows = [tuple(run[name] for name in names) for run in map(self.replay, range(len(self)))]
         return np.array(rows, [(name, np.float64) for name in names])
 
@@ -203,6 +202,7 @@ def _report(result: Enumeration, title: str, most: int) -> Report:
             report.notes(f"and {len(outcomes) - most} more outcomes")
         report.gap()
     wording.add_table(report, lambda words: _expectations(result, words))
+    report.notes(*format_warnings(result.warnings))
     report.footer("`.outcomes(by=[...])` `.expect(column)` `.replay(run)`")
     return report
 
@@ -227,6 +227,7 @@ def enumeration_html(result: Enumeration) -> str:
     return report.html(markup.quiet(changed_html(result)), levels=(96, 64, 40, 20, 8))
 
 
+@keeps_warnings
 def enumerate(
     model: str | Model,
     /,

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import re
 import textwrap
-import warnings
 from argparse import BooleanOptionalAction, Namespace
 from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from distlab import _core
+from distlab._base import notices
+from distlab._base.checks import warn
 from distlab._base.files import check_file
 from distlab._histories import verdict as _verdict
 from distlab._histories.elle_levels import BOUNDED
@@ -98,11 +99,10 @@ def _rests_on_unended(history: History, level: str, options: dict[str, Any] | No
 
 def _read(args: Namespace) -> History:
     """The history, with warnings that name flags."""
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
+    with notices.recording(silent=True) as warnings:
         history = read_history(args.file, format=args.format, independent=args.independent, order=args.order)
-    for warning in caught:
-        warnings.warn(as_flags(str(warning.message)), warning.category, stacklevel=2)
+    for notice in warnings:
+        warn(notice._replace(sentence=as_flags(notice.sentence)))
     return history
 
 

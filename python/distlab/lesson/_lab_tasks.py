@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from functools import cache, partial
 from typing import TYPE_CHECKING, Any
 
-from distlab._base import late, notices, units
+from distlab._base import late, units
 from distlab._base.checks import short
 from distlab._core import BudgetError, PolicyError
 from distlab._engine.run import run as simulate
@@ -97,11 +97,11 @@ def check_design(answer: Design) -> Finding:
     failed, unused = [], []
     for place, trial in enumerate(_trials(lab, system)):
         try:
-            with notices.collected("unused") as said:
-                run = _run(lab, system, trial, place)
+            run = _run(lab, system, trial, place)
         except (PolicyError, BudgetError) as error:
             return _tasks.stopped(error)
-        unused.append({name: one.sentence for group in said for one in group for name in one.names})
+        warnings = [notice for notice in run.warnings if notice.code == "unused"]
+        unused.append({name: notice.sentence for notice in warnings for name in notice.names})
         with judging():
             met = trial.goals(run)
         failed += [

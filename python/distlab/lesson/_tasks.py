@@ -12,12 +12,11 @@ import itertools
 import json
 import math
 import traceback
-import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from distlab._base import fast, units
-from distlab._base.checks import DistlabWarning, real, short
+from distlab._base import fast, notices, units
+from distlab._base.checks import real, short
 from distlab._base.stand_in import beside_code
 from distlab._core import PolicyError
 from distlab.lesson import _finding, _page, _panel, _prose, _record, _typed
@@ -118,7 +117,7 @@ class Task:
 
     def _finding(self, answer: object) -> Finding:
         # Wrong answers go to extremes, and the verdict says what happened there.
-        with fast.suspended(), warnings.catch_warnings(action="ignore", category=DistlabWarning):
+        with fast.suspended(), notices.recording(silent=True):
             return self._judged(answer)
 
     def answer(self, answer: object = None, /, **choices: object) -> Finding:

@@ -10,15 +10,13 @@ gets the hidden `seed` if it asks for one. Of a maximum, the mean of the runs' m
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Callable, Mapping, Sequence
 from inspect import signature
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import units
-from distlab._base.checks import DistlabWarning
+from distlab._base import notices, units
 from distlab._base.intervals import EXTREMES
 
 if TYPE_CHECKING:
@@ -51,8 +49,7 @@ def grader(
             kind = "a whole number " if whole else ""
             return [(False, f"an answer here is {kind}from {low:g} to {high:g} {unit}".rstrip())]
         value = int(answer) if whole else answer
-        with warnings.catch_warnings():  # a warning would say how far off the answer is
-            warnings.simplefilter("ignore", DistlabWarning)
+        with notices.recording(silent=True):  # a warning would say how far off the answer is
             return [_check_goal(goal, value, seed, task, model, reps) for goal in goals]
 
     return grade

@@ -19,6 +19,7 @@ import numpy as np
 
 from distlab._base import browser
 from distlab._base.checks import need, warn
+from distlab._base.notices import Notice
 
 POLICIES = {
     "slru": "SLRU",
@@ -94,5 +95,8 @@ def miss_ratios(requests: np.ndarray, warmup: int, jobs: Sequence[tuple[str, int
                 failed.append("{} with capacity {} ({})".format(*jobs[len(found)], reason[-100:]))
                 found.append([math.nan, math.nan])
     if failed:
-        warn(f"libcachesim failed in {len(failed)} of {len(jobs)} cases, which are NaN; first: {failed[0]}")
+        sentence = (
+            f"libcachesim failed in {len(failed)} of {len(jobs)} cases, which are NaN; first: {failed[0]}"
+        )
+        warn(Notice("study", sentence, ("policies",)))
     return np.array(found)

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import math
-import warnings
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
-from distlab._base import notices, units
+from distlab._base import units
 from distlab._base.aliases import Axes
-from distlab._base.checks import DistlabWarning, boolean, notices_of, one_of, real, short, warn
+from distlab._base.checks import boolean, one_of, real, short, warn
+from distlab._base.notices import Notice
+from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_warnings, pass_on
 from distlab._engine.run import run
 from distlab._inputs import params as parameters
 from distlab._inputs.model import find
@@ -34,7 +35,7 @@ OF_POLICIES = {"lru_samples": SAMPLED, "lfu_log_factor": SAMPLED[1:], "lfu_decay
 
 
 @dataclass(frozen=True, repr=False, eq=False)
-class MissRatios:
+class MissRatios(HasWarnings):
     """The result of :func:`miss_ratios`.
 
     Attributes
@@ -53,6 +54,8 @@ class MissRatios:
         The time to live in seconds.
     source : str
         What was read: the kind of file, the columns taken, the rows and their time span.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     capacities: np.ndarray
@@ -96,6 +99,7 @@ class MissRatios:
         )
         head = [self.unit, *self.miss_ratio]
         out.table(report.Table(head, rows, [report.numeric for _ in head], width=300))
+        out.notes(*format_warnings(self.warnings))
         return out
 
     @overload
@@ -128,6 +132,7 @@ class MissRatios:
         return self._report().html()
 
 
+@keeps_warnings
 def miss_ratios(
     source: object = None,
     /,
@@ -169,23 +174,20 @@ def miss_ratios(
         params["requests"] = _packed(source := source if isinstance(source, Table) else read_requests(source))
         _check_columns(params, in_bytes, names)
     tuning = {name: params.pop(name) for name in OF_POLICIES if name in params}
-    with warnings.catch_warnings():  # the runs below give the same warnings, for the sizes that matter
-        warnings.simplefilter("ignore", DistlabWarning)
-        first = run(MODEL, seed=seed, keep=["curve", "stream"], **{axis: 1}, **params)
+    first = run(MODEL, seed=seed, keep=["curve", "stream"], **{axis: 1}, **params)
     curve, stream = first.tables["curve"], first.tables["stream"]
     if sizes is None:
         sizes = _usual_capacities(curve, stream, in_bytes)
     found = _foreign(names, sizes, first, in_bytes)
-    with warnings.catch_warnings(record=True) as remarks:
-        warnings.simplefilter("always", DistlabWarning)
-        for name in (name for name in names if name not in found):
-            own = params | {key: value for key, value in tuning.items() if name in OF_POLICIES[key]}
-            runs = (run(MODEL, seed=seed, policy=chosen[name], **{axis: size}, **own) for size in sizes)
-            smallest = next(runs)
-            with notices.collected("unreached"):  # a policy may have nothing to decide in a larger cache
-                found[name] = np.array([(r.miss_ratio, 1 - r.byte_hit_ratio) for r in (smallest, *runs)])
-    for said in dict.fromkeys(notices_of(remark.message) for remark in remarks):
-        warn(*said)
+    for name in (name for name in names if name not in found):
+        own = params | {key: value for key, value in tuning.items() if name in OF_POLICIES[key]}
+        ratios: list[tuple[float, float]] = []
+        for capacity in sizes:
+            result = run(MODEL, seed=seed, policy=chosen[name], **{axis: capacity}, **own)
+            # A policy may have nothing to decide in a cache that is larger than the first.
+            pass_on(notice for notice in result.warnings if notice.code != "unreached" or not ratios)
+            ratios.append((result.miss_ratio, 1 - result.byte_hit_ratio))
+        found[name] = np.array(ratios)
     return MissRatios(
         capacities=np.array(sizes),
         unit="bytes" if in_bytes else "keys",
@@ -293,7 +295,8 @@ def _foreign(names: list[str], sizes: list[int], first: Run, in_bytes: bool) -> 
     ratios[idle] = math.nan
     if idle.any():
         name, size = jobs[int(np.flatnonzero(idle)[-1])]
-        warn(f"{name} of libcachesim has no hit with capacity {size} (too small?), so it is NaN")
+        sentence = f"{name} of libcachesim has no hit with capacity {size} (too small?), so it is NaN"
+        warn(Notice("study", sentence, (name,)))
     if not in_bytes and stream["size"].max() > 1:
         ratios[:, 1] = math.nan  # the library was told that all objects have the same size
     return dict(zip(names, ratios.reshape(len(names), len(sizes), 2), strict=True))

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Collection
-from typing import TYPE_CHECKING, Any, NamedTuple, get_args
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab._base import notices
 from distlab._engine.sweep import sweep
@@ -78,10 +78,10 @@ class Answer(NamedTuple):
 
 
 class Sweeps:
-    """Runs requests, and remembers the last few. `quiet` names the settings that presets have brought."""
+    """Runs requests, and remembers the last few."""
 
-    def __init__(self, threads: int | None, quiet: Collection[str] = ()) -> None:
-        self._threads, self._quiet = threads, quiet
+    def __init__(self, threads: int | None) -> None:
+        self._threads = threads
         self._known: deque[tuple[object, Sweep, str]] = deque(maxlen=SWEEPS_KEPT)
 
     def one(
@@ -103,11 +103,11 @@ class Sweeps:
         elif along is not None:
             params[along.name] = along.values
         params |= {"reps": request.reps, "seed": request.seed, "threads": self._threads}
-        with notices.collected(*get_args(notices.Kind)) as said:
+        with notices.recording(silent=True):
             made = sweep(request.model, *axes, errors="mask", progress=progress, token=token, **params)
         if len({failure["point"] for failure in made.failures}) == made.points:
             raise ValueError(made.failures[0]["text"])
-        self._known.append((key, made, views.remarks(made, said, self._quiet)))
+        self._known.append((key, made, views.remarks(made)))
         return self._known[-1][1:]
 
     def answer(

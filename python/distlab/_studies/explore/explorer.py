@@ -25,7 +25,6 @@ from distlab._inputs import params as _params
 from distlab._inputs.design import find_with
 from distlab._inputs.literal import literal
 from distlab._inputs.model import Model
-from distlab._inputs.system import of_call
 from distlab._live import catalogue, playground, scenes, spec
 from distlab._pages import twin
 from distlab._stage.page import NO_POLICIES
@@ -86,7 +85,7 @@ class Explorer:
         self.fixed: dict[str, Any] = {}
         self.controls: dict[str, Slider] = {}
         self.runs = latest(self._work)
-        self._sweeps = Sweeps(self.threads, of_call(self.model, [given])[1])
+        self._sweeps = Sweeps(self.threads)
         self._answer: Answer | None = None  # the last one that succeeded
         self._answered: Request | None = None  # also if it failed
         self._kept: tuple[dict[str, Any], dict[str, str]] | None = None  # values, and texts of controls

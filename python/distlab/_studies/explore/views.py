@@ -10,7 +10,7 @@ import json
 import math
 import re
 import textwrap
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -18,7 +18,7 @@ import numpy as np
 from distlab._base import browser, codes, style, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column
-from distlab._base.notices import WITHOUT_EFFECT, Notice, Said, group_by_subject, is_hidden, sentences_of
+from distlab._base.notices import WITHOUT_EFFECT, group_by_subject, is_hidden, sentences_of
 from distlab._inputs import dotted
 from distlab._inputs.literal import literal
 from distlab._markup import markup
@@ -111,22 +111,18 @@ def columns(model: Model, first: str) -> list[Column]:
     return [*model.columns, *(model.column(f"{place}.{name}") for name in names)]
 
 
-def _unexpected(said: Iterable[Notice]) -> Said:
-    return tuple(notice for notice in said if not is_hidden(notice))
-
-
-def remarks(sweep: Sweep, said: Sequence[Said], quiet: Collection[str]) -> str:
-    """Which points are missing; or what has no effect and what the model says; or what the sweep says."""
+def remarks(sweep: Sweep) -> str:
+    """Which points are missing, or else the warnings that a lesson does not expect."""
     if failed := {failure["point"] for failure in sweep.failures}:
         return f"{len(failed)} of {sweep.points} points are missing: {sweep.failures[0]['text']}"
-    said = [left for one in said if (left := _unexpected(one))]
-    urgent = [notice for one in said for notice in one if notice.kind in (*WITHOUT_EFFECT, "left_out")]
-    texts = [notice.sentence for notice in urgent]
-    warned = [notice for notice in _unexpected(sweep.warnings) if notice.kind in ("model", "guarantee")]
-    for group in group_by_subject(warned):
-        points = sum(len(notice.points) for notice in group)
-        texts.append(group[0].sentence + (f" ({points} of {sweep.points} points)" if points else ""))
-    return "; ".join(texts or map(sentences_of, said))
+    shown = [notice for notice in sweep.warnings if not is_hidden(notice)]
+    shown.sort(key=lambda notice: notice.code not in (*WITHOUT_EFFECT, "left_out"))  # these come first
+    texts = []
+    for group in group_by_subject(shown):
+        points = {point for notice in group for point in notice.points}
+        first = [notice for notice in group if notice.points[:1] == group[0].points[:1]]
+        texts.append(sentences_of(first) + (f" ({len(points)} of {sweep.points} points)" if points else ""))
+    return "; ".join(texts)
 
 
 def footnotes(sweep: Sweep, names: Sequence[str]) -> list[str]:

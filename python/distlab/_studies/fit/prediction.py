@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import copy
 import math
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab._base import notices, units
 from distlab._base.aliases import Array
-from distlab._base.checks import need, unknown, warn
+from distlab._base.checks import need, unknown
 from distlab._base.descriptors import Column, Field
+from distlab._base.notices import Notice
+from distlab._diagnostics.studies import format_warnings, pass_on
 from distlab._markup.report import Report, Table
 from distlab._samples.scalability import Estimate
 from distlab._studies import wording
@@ -20,7 +22,7 @@ from distlab._studies.fit import conditions, scale, verdict
 from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.problem import PREDICTION, Problem, deviations, mean_of
 from distlab._studies.fit.region import Part
-from distlab._studies.space import failures
+from distlab._studies.space import cautions, failures
 from distlab._studies.space.runner import EXTRA, Runner
 from distlab._studies.space.space import Space
 
@@ -65,12 +67,9 @@ class Predictor:
         space.fixed = {name: value for name, value in space.fixed.items() if name not in wanted.conditions}
         return space
 
-    def cautions(self, wanted: Observations) -> list[str]:
-        """The first of the model's own warnings about these conditions, such as that of overload."""
-        points = self.points[:1].repeat(wanted.rows, axis=0)
-        found = list(filter(None, Runner(self._space(wanted)).cautions(points, wanted.conditions)))
-        where = f" about {len(found)} of the {wanted.rows} rows, first" if wanted.rows > 1 else ""
-        return [f"The model warns{where}: {text}." for text in found[:1]]
+    def get_warnings(self, runner: Runner, wanted: Observations) -> list[Notice]:
+        """Return the model's warnings about the estimate under conditions that were run. Points are rows."""
+        return runner.get_warnings(self.points[:1].repeat(wanted.rows, axis=0), wanted.conditions)
 
     def runs(self, wanted: Observations, reps: int) -> tuple[Array, Array]:
         """The means at `points`, and the repetitions at the first, on the scale of the comparison.
@@ -78,7 +77,7 @@ class Predictor:
         The other points have fewer repetitions, which give their differences from the first.
         """
         space, on = self._space(wanted), self._scale(wanted.columns, wanted.column)
-        with Runner(space, **self.options) as runner, notices.collected(*notices.WITHOUT_EFFECT) as remarks:
+        with notices.recording(study=True, silent=True) as warnings, Runner(space, **self.options) as runner:
             at_estimate = wanted.simulate(runner, self.points[:1], reps=reps, stream=PREDICTION)
             best = on.of(at_estimate)[0]
             means = _scaled_means(on, at_estimate)
@@ -88,8 +87,12 @@ class Predictor:
                     [means, _scaled_means(on, few) + np.nan_to_num(means - mean_of(best[: few.shape[1]]))]
                 )
         new = wanted.conditions.keys() - self.data.conditions.keys()
-        for remark in remarks:  # the fit has made those about its own settings
-            warn(*(notice for notice in remark if new.intersection(notice.names)))
+        pass_on(  # the fit has named those of its own settings that have no effect
+            notice
+            for notice in warnings
+            if notice.code not in notices.WITHOUT_EFFECT or new.intersection(notice.names)
+        )
+        notices.record(self.get_warnings(runner, wanted))
         return means, best
 
     def spread(self, found: Array, noise: Array | float) -> Array:
@@ -142,6 +145,18 @@ class Predictor:
         return Estimate(value, max(low, float(loads[0])), high)
 
 
+def describe_warned_rows(warnings: Iterable[Notice], rows: int) -> list[str]:
+    """Return a note with the model's warnings about the first row that has any, or no note."""
+    by_row: dict[tuple[int, ...], list[Notice]] = {}
+    for notice in warnings:
+        if notice.code in cautions.OF_POINTS:
+            by_row.setdefault(notice.points, []).append(notice)
+    if not by_row:
+        return []
+    where = f" about {len(by_row)} of the {rows} rows, first" if rows > 1 else ""
+    return [f"The model warns{where}: {notices.sentences_of(by_row[min(by_row)])}."]
+
+
 def _scaled_means(on: scale.Scale, runs: Array) -> Array:
     """The mean of the finite repetitions on a scale; infinite where all that have a value are infinite."""
     means = mean_of(on.of(runs))
@@ -187,6 +202,8 @@ class Prediction(Mapping[str, Estimate]):
         The values of the parameters that were given.
     notes : list of str
         What to know about the numbers, such as the share of requests that a latency leaves out.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     def __init__(
@@ -202,7 +219,7 @@ class Prediction(Mapping[str, Estimate]):
         self._fields: dict[str, Field] = {name: model.field(name) for name in given}
         self._columns, self._single = dict(columns), single
         self._values = {name: every[name] for name in columns}
-        self.notes = [*predictor.notes, *predictor.cautions(asked)]
+        self.notes = [*predictor.notes, *describe_warned_rows(notices.recorded(), asked.rows)]
         for name, rule in rules.items():
             total = np.sum([every[one][0] for one in rule.columns], axis=0)
             self.notes += filter(None, [failures.sentence(model, name, 1 - total if rule.good else total)])
@@ -244,6 +261,7 @@ class Prediction(Mapping[str, Estimate]):
         wording.add_table(report, self._table)
         report.gap()
         report.notes(f"In brackets: {units.number(100 * self.confidence)} % intervals.", *self.notes)
+        report.notes(*format_warnings(self.warnings, explained=cautions.OF_POINTS))
         return report
 
     def __repr__(self) -> str:

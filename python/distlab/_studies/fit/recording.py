@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 import math
-import warnings
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -356,11 +355,9 @@ class Trial:
         times = np.append(np.linspace(0, wanted, 2001), series.LAST)
         also = {name: [value] * len(points) for name, value in {**self.given, **implied}.items()}
         with (
-            warnings.catch_warnings(),
-            notices.collected(*notices.WITHOUT_EFFECT),
+            notices.recording(silent=True),  # the fit itself warns
             Runner(space, threads=1, progress=False, **self.limits) as runner,
         ):
-            warnings.simplefilter("ignore")  # the fit itself warns
             sweep = runner.run(points, also=also, keep=series.keeping(sources, [times] * len(sources)))
         ends = []
         for name, source in self.sources.items():

@@ -12,13 +12,14 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import one_of
+from distlab._diagnostics.studies import format_warnings
 from distlab._markup.report import Report, Table
 from distlab._studies import wording
 from distlab._studies.fit import conditions, verdict
 from distlab._studies.fit.noise import ASSUMED
 from distlab._studies.fit.observations import LENGTHS
 from distlab._studies.fit.search import LEVELS_MAX, Search
-from distlab._studies.space import failures
+from distlab._studies.space import cautions, failures
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Column
@@ -240,7 +241,7 @@ def of(fit: Fit) -> Report:
         report.gap()
         wording.add_table(report, partial(_table, cells, fit))
     report.gap()
-    report.paragraphs(*fit.notes)
+    report.paragraphs(*fit.notes, *format_warnings(fit.warnings, explained=cautions.OF_POINTS))
     return report
 
 

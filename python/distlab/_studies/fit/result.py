@@ -8,17 +8,21 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab import _core
+from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import need, real, short
 from distlab._base.descriptors import Column
+from distlab._base.notices import Notice
+from distlab._diagnostics.studies import HasWarnings, keeps_warnings
 from distlab._inputs import params
 from distlab._samples.scalability import Estimate
 from distlab._studies.fit import conditions, doubts, report, scale, settings, verdict
 from distlab._studies.fit.observations import Observations
-from distlab._studies.fit.prediction import Load, Prediction, Predictor
+from distlab._studies.fit.prediction import Load, Prediction, Predictor, describe_warned_rows
 from distlab._studies.fit.problem import CENTRE, mean_of
 from distlab._studies.fit.region import Region
 from distlab._studies.fit.search import Search
+from distlab._studies.space import cautions
 
 if TYPE_CHECKING:
     from pandas import DataFrame
@@ -26,7 +30,7 @@ if TYPE_CHECKING:
     from distlab._base.style import Picture
 
 
-class Fit:
+class Fit(HasWarnings):
     """A model whose settings were fitted to measurements; made by :func:`fit`.
 
     Attributes
@@ -60,6 +64,8 @@ class Fit:
         Of a load test over time: the steps that were found in it. Print it, or call its ``plot()``.
     runs : int
         The number of runs that the fit took.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     def __init__(
@@ -99,10 +105,13 @@ class Fit:
         self._predictor.notes = [] if self.fits else [report.UNRELIABLE]
         self._failed = verdict.failed_shares(problem, self._point)
         self.runs = problem.runner.runs
-        self.notes = report.notes(self, found, wrong, against) + self._predictor.cautions(data)
+        warnings = self._predictor.get_warnings(problem.runner, data)
+        cautions.warn_if_everywhere(warnings, data.rows)  # a load test overloads its system on purpose
+        self.notes = report.notes(self, found, wrong, against) + describe_warned_rows(warnings, data.rows)
         unsettled = problem.runner.unsettled.get(self._point.tobytes())
         if unsettled and not (problem.in_time or verdict.has_length(problem)):  # the tests may be longer
             self.notes.append(f"In the fitted model, {unsettled}.")
+            notices.record([Notice("unsettled", unsettled, source=self.model.name)])
         self._curves: Any = None
 
     def _open(self) -> set[str]:
@@ -126,6 +135,7 @@ class Fit:
         known = self.observations.columns if np.isnan(self.observations.time).all() else {}
         return known.get(name) or self._predictor.space.column(name)
 
+    @keeps_warnings
     def predict(self, columns: str | Sequence[str] | None = None, /, **parameters: Any) -> Prediction:
         """Predict columns with intervals that carry the uncertainty of the fitted settings.
 
@@ -200,12 +210,7 @@ class Fit:
         found = Load(*self._predictor.crossing(about, load, others, lambda lowest: factor * lowest + limit))
         reached = found.value if np.isfinite(found.value) else self.observations.conditions[load].min()
         at = round(reached) if self.model.field(load).type == "int" else reached
-        there = Prediction(
-            self._predictor,
-            conditions.given_values(self.model, {**parameters, load: at}),
-            {about.name: about},
-            single=True,
-        )
+        there = self.predict(about.name, **{**parameters, load: at})
         found.text = report.load_text(self, about, limit, factor, found, there)
         return found
 

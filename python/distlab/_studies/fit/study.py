@@ -11,6 +11,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import integer, short
+from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import fast_limited
 from distlab._studies.fit import held_out, reading
 from distlab._studies.fit.observations import Observations
@@ -26,6 +27,7 @@ VALUES_MAX = 2000
 OF_A_SWEEP = ("crn", "errors", "keep", "keep_max", "precision", "reps_max", "design")
 
 
+@keeps_warnings
 def fit(
     model: Any,
     data: Any,

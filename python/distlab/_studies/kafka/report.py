@@ -89,7 +89,7 @@ class KafkaWhatIf(Judged):
     advice : list of (failure, symptom, changes, before, after), for the base
     differences : list of str, where the model missed the real Kafka under such failures
     read : list of str, for each file its format and the settings that were taken
-    verdicts, reasons, warnings : as in WhatIf
+    verdicts, reasons, warnings, notices : as in WhatIf
         An assert that depends on something that was not used is undecided.
     """
 

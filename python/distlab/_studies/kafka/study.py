@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import contextlib
-import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import IO, Any
 
 import numpy as np
 
+from distlab._base import notices
 from distlab._base.aliases import FilePath, Quantity
-from distlab._base.checks import DistlabWarning, check_seed, integer, one_of, real, seconds
+from distlab._base.checks import check_seed, integer, one_of, real, seconds
+from distlab._base.notices import Notice
 from distlab._base.reach import digest_value
+from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import sweep
 from distlab._inputs.model import find
 from distlab._real.products.kafka.config import JAVA, LIBRDKAFKA, MODEL, Config, Doubt
@@ -68,8 +70,7 @@ class Trials:
         parameters = self.parameters(config, failure)
         key = digest_value(parameters)
         if key not in self._done:
-            with warnings.catch_warnings():  # the model's remarks use its own names; Config.notes has Kafka's
-                warnings.simplefilter("ignore", DistlabWarning)
+            with notices.recording(silent=True):  # the model warns in its own names; the notes have Kafka's
                 swept = sweep(MODEL, **parameters, **self.call)
             if failure == "none":  # every other one is a transient of a stated length
                 steady.examine(swept, self.call["threads"])
@@ -115,6 +116,7 @@ class Trials:
         return {name: float(values.mean()) for name, values in counts.items()} | {"longest_write": longest}
 
 
+@keeps_warnings
 def whatif_kafka(
     *files: Source,
     broker: Source | Sequence[Source] | None = None,
@@ -186,6 +188,9 @@ def whatif_kafka(
             other = found.as_client(LIBRDKAFKA)
             configs = _configs(other, overrides, variants)
             _confirm_client(report, KafkaWhatIf(other, configs, trials, names, asked, False))
+    of_files = len(found.notes)  # these notes come first
+    notices.record(Notice("input", note) for note in report.warnings[:of_files])
+    notices.record(Notice("study", note) for note in report.warnings[of_files:])
     return report
 
 

@@ -19,6 +19,7 @@ from distlab._base import intervals
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import need, warn
 from distlab._base.notices import Notice
+from distlab._diagnostics.studies import HasWarnings, pass_on
 from distlab._outputs import merged
 from distlab._studies.optimise import front_report
 from distlab._studies.optimise.confirm import REPS, Check, Confirmation, cost_intervals
@@ -45,7 +46,7 @@ ANY_VALUE = intervals.Range(-np.inf, np.inf, False)
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class ParetoFront:
+class ParetoFront(HasWarnings):
     """The settings that meet the goals and that no others beat in both `cost` and `against`.
 
     ``len(front)``, ``front[0]`` and a loop give its points.
@@ -65,6 +66,8 @@ class ParetoFront:
     notes : tuple of str
         What to know before believing the result.
     runs : int
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     model: Model
@@ -171,17 +174,21 @@ def pareto_front(
         tuple(notes),
         runner.runs,
     )
-    cautions = runner.cautions(np.array([group[0].point for group in groups]))
-    if warned := [k for k, text in enumerate(cautions) if text]:
-        more = f" and {len(warned) - 1} more" if len(warned) > 1 else ""
-        warn(f"{space.model.name}: {cautions[warned[0]]} (at point {warned[0]} of the front{more})")
-    elif unsettled := [k for k, group in enumerate(groups) if group[0].unsettled]:
-        more = f" and {len(unsettled) - 1} more" if len(unsettled) > 1 else ""
-        sentence = f"{groups[unsettled[0]][0].unsettled} (at point {unsettled[0]} of the front{more})"
-        warn(Notice("unsettled", sentence, source=space.model.name))
-    if alarm := front_report.alarm(front):
-        warn(f"{space.model.name}: {alarm}")
+    _warn_of_points(front, runner)
     return front
+
+
+def _warn_of_points(front: ParetoFront, runner: Runner) -> None:
+    """Give the warnings about the points of the front, numbered as in the front."""
+    name = front.model.name
+    warnings = runner.get_warnings(np.array([check.point for check in front]))
+    warned = {point for notice in warnings for point in notice.points or (0,)}
+    for k, check in enumerate(front):
+        if check.unsettled and k not in warned:
+            warnings.append(Notice("unsettled", check.unsettled, source=name, points=(k,)))
+    pass_on(warnings)
+    if alarm := front_report.alarm(front):
+        warn(Notice("study", alarm, ("goals",), source=name))
 
 
 def _checked(search: FrontSearch, chosen: Array, runs_max: int) -> tuple[dict[int, Check], Array]:

@@ -11,6 +11,7 @@ import numpy as np
 
 from distlab._base import intervals, units
 from distlab._base.descriptors import Column, Field
+from distlab._diagnostics.studies import format_warnings
 from distlab._markup.report import Report, Table, numeric
 from distlab._studies import wording
 from distlab._studies.optimise.front_search import thinned
@@ -178,7 +179,7 @@ def of(front: ParetoFront) -> Report:
     report.gap()
     wording.add_table(report, lambda words: _table(front, words))
     report.gap()
-    report.notes(_how(front), *_remarks(front))
+    report.notes(_how(front), *_remarks(front), *format_warnings(front.warnings, explained=["study"]))
     report.footer("`[0].settings` `.frame()` `.plot()`")
     return report
 

@@ -13,6 +13,8 @@ import numpy as np
 
 from distlab._base import intervals, units
 from distlab._base.aliases import Array, Axes
+from distlab._base.notices import Code
+from distlab._diagnostics.studies import format_warnings
 from distlab._markup.report import Report, Table
 from distlab._outputs import limits
 from distlab._studies import wording
@@ -276,7 +278,8 @@ def of(best: Optimum) -> Report:
             report.gap()
             wording.add_table(report, table)
     report.gap()
-    report.paragraphs(*notes(best))
+    explained: list[Code] = ["study", "unsettled"] if _shown(best).unsettled else ["study"]
+    report.paragraphs(*notes(best), *format_warnings(best.warnings, explained))
     report.notes(_how(best))
     report.footer("`.frame()` `.plot()`")
     return report

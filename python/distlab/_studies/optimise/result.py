@@ -11,6 +11,7 @@ import numpy as np
 
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import need
+from distlab._diagnostics.studies import HasWarnings
 from distlab._studies.optimise import report
 from distlab._studies.space.goals import Goal, met
 
@@ -28,7 +29,7 @@ EDGE = 0.01  # of a range of real numbers
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class Optimum:
+class Optimum(HasWarnings):
     """The cheapest settings that meet the goals, as ``dl.optimise`` found them. False if there are none.
 
     All checks come from seeds that the search has not seen. A check has `values`, `settings`, `cost`,
@@ -53,6 +54,8 @@ class Optimum:
         The number of cheaper points that were not run; None if the points are too many to count.
     runs, runs_max : int
         The runs that were made, and their limit.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     model: Model

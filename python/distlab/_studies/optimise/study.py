@@ -9,6 +9,7 @@ from typing import Any, overload
 from distlab import _core
 from distlab._base.checks import integer, need, warn
 from distlab._base.notices import Notice
+from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._engine.sweep import fast_limited
 from distlab._studies.optimise import report
 from distlab._studies.optimise.cost import Cost, Formula
@@ -38,6 +39,7 @@ def optimise(
 def optimise(
     model: object, /, *, vary: Vary, cost: Formula, goals: Goals = None, against: Formula, **options: Any
 ) -> ParetoFront: ...
+@keeps_warnings
 def optimise(
     model: object,
     /,
@@ -143,9 +145,11 @@ def _runs(space: Space, runs_max: int | None) -> int:
 
 def _warn(decision: Decision, result: Optimum) -> None:
     answer = decision.answer
-    if answer and (caution := decision.runner.cautions(answer.point[None])[0]):
-        warn(f"{result.model.name}: {caution} (at the answer)")
-    elif answer and answer.unsettled:
-        warn(Notice("unsettled", f"{answer.unsettled} (at the answer)", source=result.model.name))
+    if answer is None:
+        return
+    warnings = decision.runner.get_warnings(answer.point[None])
+    if answer.unsettled and not warnings:
+        warnings = [Notice("unsettled", answer.unsettled, source=result.model.name)]
+    pass_on(notice._replace(sentence=f"{notice.sentence} (at the answer)") for notice in warnings)
     if alarm := report.alarm(result):
-        warn(f"{result.model.name}: {alarm}")
+        warn(Notice("study", alarm, ("goals",), source=result.model.name))

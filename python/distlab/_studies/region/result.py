@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from distlab import _core
-from distlab._base import units
+from distlab._base import notices, units
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import need, unknown
+from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_warnings
 from distlab._markup.report import Report, Table, numeric, plain
 from distlab._outputs import varied
 from distlab._outputs.results import Sweep
@@ -55,6 +56,7 @@ class Box(NamedTuple):
     coverage: Share
 
 
+@keeps_warnings
 def failure_region(sweep: Sweep | Sequence[Sweep], goals: Goals) -> FailureRegion:
     """Describe where goals fail by a few bounds on the settings of a sweep (needs the studies extra).
 
@@ -78,10 +80,19 @@ def failure_region(sweep: Sweep | Sequence[Sweep], goals: Goals) -> FailureRegio
     >>> vary = {"arrival_rate": (10, 95), "service.mean": ("2ms", "10ms")}
     >>> print(dl.failure_region(dl.sample("queueing.station", vary=vary), "wait < 5ms"))
     """
-    return FailureRegion(outcomes.checked(sweep), goals)
+    sweeps = outcomes.checked(sweep)
+    # The sweeps have raised their warnings. The region keeps them, and numbers all points in sequence.
+    offset = 0
+    for part in sweeps:
+        notices.record(
+            notice._replace(points=tuple(offset + point for point in notice.points))
+            for notice in part.warnings
+        )
+        offset += part.points
+    return FailureRegion(sweeps, goals)
 
 
-class FailureRegion:
+class FailureRegion(HasWarnings):
     """The result of ``dl.failure_region``.
 
     Attributes
@@ -96,6 +107,8 @@ class FailureRegion:
     points, failing, held_out, refused : int
         The numbers of points with a result, of those that fail, of those that the search has not seen, and of
         further points at which every run ended with an error.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     def __init__(self, sweeps: Sequence[Sweep], goals: Goals) -> None:
@@ -268,7 +281,7 @@ class FailureRegion:
         boxes = f"{len(self.boxes)} box{'es' if len(self.boxes) != 1 else ''}"
         return f"<distlab failure region of {self.model}: {self.failing} of {self.points} points, {boxes}>"
 
-    def _report(self) -> Report:
+    def _report(self, with_warnings: bool = True) -> Report:
         fill = textwrap.TextWrapper(WIDTH).fill
         report = Report(fill(f"{self.model}: {self._headline()}"), fill)
         rows = [(box, text.replace("; ", "\nand "), *map(str, shares)) for box, text, *shares in self._rows()]
@@ -276,6 +289,8 @@ class FailureRegion:
             head = ("box", "where", "density", "coverage")
             report.table(Table(head, rows, (plain, plain, numeric, numeric), width=10 * WIDTH))
         report.notes(*self._remarks())
+        if with_warnings:
+            report.notes(*format_warnings(self.warnings))
         return report
 
     def __str__(self) -> str:

@@ -208,7 +208,7 @@ def _add_caveats(stage: ExploredStage) -> None:
         stage.caveats[caveat] = None
     for kind in dict.fromkeys(stage.classes):
         if SET_ORDER.format(kind.__name__) in stage.caveats:
-            warn(SET_ORDER.format(kind.__name__))
+            warn(SET_ORDER.format(kind.__name__), code="own_code")
             return
     set_order.check(stage.classes)
 

@@ -10,6 +10,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Axes
+from distlab._diagnostics.studies import HasWarnings, format_warnings
 from distlab._inputs.choices import COIN, Choices
 from distlab._markup.report import Report, Table
 from distlab._stage.opening import of_schedule
@@ -36,7 +37,7 @@ SHOWN = 60  # steps in the summary
 REPLAY = "replay"  # the strategy of a schedule that was given
 
 
-class ScheduleSearch:
+class ScheduleSearch(HasWarnings):
     """The result of a search for a schedule that violates an invariant.
 
     Attributes
@@ -72,6 +73,8 @@ class ScheduleSearch:
         The schedule that fails. ``str(schedule)`` is one line of text that repeats it.
     steps : list of str
         The same in words.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     def __init__(
@@ -218,7 +221,9 @@ class ScheduleSearch:
 
     def _report(self) -> Report:
         report = Report()
-        report.paragraphs(self.verdict)
+        report.paragraphs(
+            self.verdict, *format_warnings(self.warnings, explained=["unused"] if self.ignored else [])
+        )
         report.gap()
         report.table(Table(("", ""), self._facts(), width=100))
         if self._steps or self.broken:

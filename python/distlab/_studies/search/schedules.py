@@ -12,7 +12,9 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import check_seed, integer, one_of, short, size, unknown, warn
 from distlab._base.descriptors import Field
+from distlab._base.notices import Notice
 from distlab._diagnostics.settings import check_warnings
+from distlab._diagnostics.studies import keeps_warnings
 from distlab._diagnostics.unused import unmet, warn_unused
 from distlab._engine.run import check_one
 from distlab._inputs import design, recipe
@@ -132,7 +134,10 @@ def _wanted(target: str | Model, bug: str | None, strategy: str | None, given: d
         params["bug"] = bug
     small, recipes = _core.explorable(model.name) or ("", {})
     if bug and recipes and bug not in recipes and bug in model.field("bug").choices[1:]:
-        warn(f"search_schedules: no schedule shows {bug}; simulate it: dl.run({name!r}, bug={bug!r}, ...)")
+        sentence = (
+            f"search_schedules: no schedule shows {bug}; simulate it: dl.run({name!r}, bug={bug!r}, ...)"
+        )
+        warn(Notice("study", sentence, ("bug",)))
     defaults = _pairs(small) | (_wider(recipes, params) if not scoped else {})
     defaults |= _pairs(recipes.get(bug, "")) if bug and strategy is None and not scoped else {}
     texts = {k: v for k, v in defaults.items() if k in known}
@@ -318,6 +323,7 @@ def _is_cluster(target: object) -> TypeIs[Cluster]:
     return hasattr(type(target), "_run_cluster")
 
 
+@keeps_warnings
 def search_schedules(
     target: str | Model | Cluster,
     /,

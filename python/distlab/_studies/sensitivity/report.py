@@ -10,6 +10,7 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.aliases import Axes
+from distlab._diagnostics.studies import format_warnings
 from distlab._markup.report import Report, Table, plain
 from distlab._studies import wording
 from distlab._studies.sensitivity import length, scales
@@ -228,7 +229,7 @@ def of(result: Sensitivity) -> Report:
     report.gap()
     report.paragraphs(*findings(result))
     report.gap()
-    report.notes(LEGEND if result.effects else "", *conditions(result))
+    report.notes(LEGEND if result.effects else "", *conditions(result), *format_warnings(result.warnings))
     return report
 
 

@@ -12,6 +12,7 @@ from distlab._base.aliases import Array, Axes
 from distlab._base.checks import need, one_of, unknown
 from distlab._base.descriptors import Column
 from distlab._base.late import public
+from distlab._diagnostics.studies import HasWarnings
 from distlab._samples.scalability import Estimate
 from distlab._studies.sensitivity import report, scales
 from distlab._studies.sensitivity.design import FROZEN
@@ -36,7 +37,7 @@ DTYPE = [
 ]  # fmt: skip
 
 
-class Sensitivity:
+class Sensitivity(HasWarnings):
     """Settings ranked by their share of the variance of a column; made by :func:`sensitivity`.
 
     ``result["workers"]`` is the effect of one setting. Its *main* effect is the share that the setting
@@ -65,6 +66,8 @@ class Sensitivity:
         The independent points of the study, one run each.
     points, runs, jobs, seed, confidence
         The size of the study and its arguments. ``jobs`` is the length of a run, or None.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     def __init__(self, study: Study, column: str, scale: str | None, *, failed: bool = False) -> None:
@@ -137,7 +140,9 @@ class Sensitivity:
         about = self.sweep.model.column(column)
         codes.warn_of_mean(about)
         scale = None if scale is None else one_of("scale", scale, scales.SCALES)
-        return Sensitivity(self._study, about.name, scale)
+        other = Sensitivity(self._study, about.name, scale)
+        other.warnings = self.warnings
+        return other
 
     @cached_property
     def failed(self) -> Sensitivity | None:
@@ -147,6 +152,7 @@ class Sensitivity:
             return None
         failed = Sensitivity(self._study._replace(goals=None), self.column, "values", failed=True)
         failed._reason = ""
+        failed.warnings = self.warnings
         return failed
 
     @cached_property
@@ -176,7 +182,9 @@ class Sensitivity:
 
     def summary(self) -> str:
         """The ranking, its notes and the region where the goals fail, as text."""
-        return report.of(self).text() + ("" if self.region is None else f"\n\n{self.region}")
+        return report.of(self).text() + (
+            "" if self.region is None else f"\n\n{self.region._report(with_warnings=False).text()}"
+        )
 
     def plot(self, ax: Axes | None = None, *, slide: bool = False) -> Picture | Any:
         """Draw the effects as bars, beside those on the failed requests (needs the notebooks extra).
@@ -192,4 +200,6 @@ class Sensitivity:
         return f"<distlab sensitivity of {self.column}: {first or 'constant'}>"
 
     def _repr_html_(self) -> str:
-        return report.of(self).html() + ("" if self.region is None else self.region._repr_html_())
+        return report.of(self).html() + (
+            "" if self.region is None else self.region._report(with_warnings=False).html()
+        )

@@ -11,6 +11,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import FilePath
 from distlab._base.checks import integer, need, one_of
+from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import fast_limited
 from distlab._studies.sensitivity import design as designs
 from distlab._studies.sensitivity import length, scales
@@ -27,6 +28,7 @@ POINTS_EXACT, POINTS_SHORT, POINTS_LONG, POINTS_MAX = 1024, 512, 128, 2**16
 NOT_TAKEN = ("reps", "reps_max", "precision", "crn", "design", "errors", "keep", "keep_max")
 
 
+@keeps_warnings
 def sensitivity(
     model: Any,
     /,
@@ -112,7 +114,7 @@ def _sensitivity(
             trial = length.tried(runner, short, column, scale, asked)
         rows = max(BLOCKS, int(str(fast_limited("points", points or _points(runner.space)))))
         design = _run(runner, rows, [column, *(goal.column for goal in asked)], scale)
-    cautions.warn_if_everywhere(design.base)
+    cautions.warn_if_everywhere(design.base.warnings, int(np.count_nonzero(design.base.data.good_runs)))
     jobs = length.jobs(runner.space)
     jobs = jobs and int(design.base.params["jobs"])  # fast mode may have cut it
     study = Study(design, space.factors, runner.confidence, runner.seed, runner.runs, jobs, trial, goals)

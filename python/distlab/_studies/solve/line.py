@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import math
-import warnings
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import notices, units
+from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import integer
 from distlab._base.descriptors import Field
@@ -68,19 +67,17 @@ class Line:
     def sweep(self, values: Sequence[float] | Array) -> Sweep:
         """The model at these values. That one end is overloaded is known here, and not worth a warning."""
         values = np.asarray(values)
-        with warnings.catch_warnings(), notices.collected("unsettled"):
-            warnings.simplefilter("ignore")
-            result = self.sweeps.sweep(
-                self.model,
-                len(values) * self.reps,
-                lambda: self._key(values),
-                reps=self.reps,
-                seed=self.sweeps.seed,
-                keep=dotted.outputs(self.model, self.columns),
-                **self.params,
-                **{self.field.name: values},
-            )
-            self._note(values, result)
+        result = self.sweeps.sweep(
+            self.model,
+            len(values) * self.reps,
+            lambda: self._key(values),
+            reps=self.reps,
+            seed=self.sweeps.seed,
+            keep=dotted.outputs(self.model, self.columns),
+            **self.params,
+            **{self.field.name: values},
+        )
+        self._note(values, result)
         return result
 
     def _note(self, values: Array, result: Sweep) -> None:

@@ -8,10 +8,12 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._base import units
 from distlab._base.descriptors import Column
+from distlab._base.notices import Code
+from distlab._diagnostics.studies import format_warnings
 from distlab._markup.report import Report, Style, Table, numeric, plain
 from distlab._studies import wording
 from distlab._studies.solve.line import FAILED
-from distlab._studies.space import failures
+from distlab._studies.space import cautions, failures
 from distlab._studies.space import goals as _goals
 
 if TYPE_CHECKING:
@@ -140,7 +142,10 @@ def of(found: Solution) -> Report:
         head.append("verdict")
         rows[0].append("")
     report.table(Table(head, rows, styles), sentences)
-    report.paragraphs(*found.notes)
+    explained: list[Code] = ["study"]
+    if found.sweep is not None and 1 in cautions.unsettled(found.sweep):  # point 1 is the answer
+        explained.append("unsettled")
+    report.paragraphs(*found.notes, *format_warnings(found.warnings, explained))
     report.paragraphs(remark(found), bold=True)
     how = "exact"
     if found.sweep is not None:

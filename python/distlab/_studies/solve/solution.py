@@ -17,6 +17,7 @@ from distlab._base.aliases import Array, Axes, Quantity
 from distlab._base.checks import naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
+from distlab._diagnostics.studies import HasWarnings, keeps_warnings, pass_on
 from distlab._engine.run import run
 from distlab._inputs import design, dotted
 from distlab._inputs import params as _params
@@ -40,7 +41,7 @@ ROUNDS = 60
 REPR_MAX = 100
 
 
-class Solution:
+class Solution(HasWarnings):
     """The answer of :func:`solve`.
 
     Attributes
@@ -65,6 +66,8 @@ class Solution:
         Of a random model: the answer's neighbour and the answer, with intervals.
     curves : dict
         For the column and that of each goal, the rows (parameter, mean, low, high) that the search ran.
+    warnings : tuple
+        The records of its warnings, as in a Sweep.
     """
 
     # A solution from an earlier version has these values.
@@ -126,6 +129,7 @@ class Solution:
         return report.of(self).html()
 
 
+@keeps_warnings
 def solve(
     model: str | Model,
     /,
@@ -216,6 +220,7 @@ def _solve(
         value, answer = _search(line, name, sign, level, wanted, (low, high))
         interval = span.around(line, answer) if answer else (value, value)
     one = run(model, seed=1 if model.exact else line.sweeps.seed, **params, **{vary: value})
+    pass_on(one.warnings)
     found = Solution(model, vary, name, level, value, one, answer.pair if answer else None)
     found.sign, found.goals, found.curves = sign, tuple(wanted), line.curves()
     found.interval = interval
@@ -290,11 +295,12 @@ def _mention_doubts(found: Solution, answer: span.Found) -> None:
         names = " and ".join(dict.fromkeys(goal.column for goal in of_runs))
         caution = f"The limit on {names} is about the {pair.reps} runs made; more can move the answer."
         found.notes += (caution,)
-    overloaded = unsettled and cautions.of_row(
-        pair.model, pair.data.rows[1:], pair.data.pool
-    )  # its run has warned
-    if said := " ".join(doubts[:-1] if overloaded else doubts):
-        warn(Notice("unsettled" if unsettled else "other", said.removesuffix("."), source=model.name))
+    if unsettled and any(notice.code in ("overload", "unsettled") for notice in found.run.warnings):
+        doubts.pop()  # the warning of the run says why
+        unsettled = None
+    if doubts:
+        sentence = " ".join(doubts).removesuffix(".")
+        warn(Notice("unsettled" if unsettled else "study", sentence, (found.vary,), source=model.name))
 
 
 def _mention_failures(found: Solution, latency: str | None) -> None:
@@ -305,10 +311,11 @@ def _mention_failures(found: Solution, latency: str | None) -> None:
     found.latency, found.failed_share = latency, found._at_answer(share)
     named_columns = [found.column, *(goal.column for goal in found.goals)]
     if found.failed_share >= failures.NOTABLE and not failures.watched(found.model, latency, named_columns):
-        warn(
+        sentence = (
             f"{found.model.name} at {report.setting(found)}: {report.remark(found)} To limit them, add a "
             f'goal such as "{failures.example_goal(found.model, latency)}"'
         )
+        warn(Notice("study", sentence, ("goals",)))
 
 
 def _resolved(

@@ -19,12 +19,14 @@ import numpy as np
 from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, check_seed, integer, real, warn
+from distlab._base.notices import Notice
 from distlab._diagnostics import unused
+from distlab._diagnostics.studies import FAILED_RUNS, pass_on
 from distlab._engine import executor as executors
 from distlab._engine.checkpoint_file import check_path
 from distlab._engine.progress import Progress
 from distlab._engine.sweep import sweep
-from distlab._inputs import design, dotted
+from distlab._inputs import dotted
 from distlab._inputs.model import Model, has_digests
 from distlab._inputs.released_text import default_print_options, released_hash
 from distlab._inputs.setup import names_own_model
@@ -36,6 +38,7 @@ from distlab._studies.space.space import Space
 from distlab._studies.whatif import steady
 
 EXTRA = "studies"  # the extra that installs SciPy
+Also = Mapping[str, Sequence[Any] | Array] | None  # further settings, with a value for each point
 
 
 class Sweeps:
@@ -127,7 +130,8 @@ class Runner(Sweeps):
         self.space, self.runs, self._written = space, 0, space.is_cluster
         self.confidence = real("confidence", confidence, 0, 1, closed=False)
         self._failed, self._first_failure = 0, ""
-        self._left_out: set[notices.Said] = set()  # what an earlier sweep has warned of
+        self._passed_on: set[object] = set()  # the codes and subjects of which an earlier sweep has warned
+        self._point_warnings: dict[object, list[Notice]] = {}
         self.unsettled: dict[bytes, str] = {}
         self.switch(space)
 
@@ -147,10 +151,11 @@ class Runner(Sweeps):
     ) -> None:
         super().__exit__(kind, error, trace)
         if kind is None and self._failed:
-            warn(
-                f"{self.space.model.name}: {self._failed} of {self.runs} runs ended with an error and have "
+            sentence = (
+                f"{self._failed} of {self.runs} runs ended with an error and have "
                 f"no results; the first: {self._first_failure}"
             )
+            warn(Notice("study", sentence, (FAILED_RUNS,), source=self.space.model.name))
 
     def expect(self, runs: int) -> None:
         """Tell the progress bar how many runs the whole study takes at most."""
@@ -177,7 +182,7 @@ class Runner(Sweeps):
         stream: int = 0,
         crn: bool = True,
         columns: Iterable[str] = (),
-        also: Mapping[str, Sequence[Any] | Array] | None = None,
+        also: Also = None,
         keep: Mapping[str, Any] | None = None,
     ) -> Sweep:
         """A sweep of these points. Its `reps` can be smaller: in fast mode, and for an exact model.
@@ -191,12 +196,7 @@ class Runner(Sweeps):
         kept = dict.fromkeys(dotted.outputs(space.model, columns)) | dict(keep or {})
         reps = 1 if space.model.exact else reps
         fixed, rows_of_design = space.call(points, also)
-        with (
-            notices.collected(*notices.WITHOUT_EFFECT) as remarks,
-            notices.collected("left_out") as touched,
-            notices.collected("unsettled"),
-            unused.of_preset(space.of_preset),
-        ):
+        with unused.of_preset(space.of_preset):
             result = self.sweep(
                 space.runnable,
                 len(points) * reps,
@@ -215,33 +215,43 @@ class Runner(Sweeps):
         rows = result.points * result.reps
         if result.data.failures and not self._failed:
             self._first_failure = result.data.failures[0][3]
-        if not self.runs:
-            if len(result.data.failures) == rows:
-                raise ValueError(f"every run ended with an error; the first: {self._first_failure}")
-            for remark in remarks:
-                warn(*remark)
-            cautions.warn_without_effect(result, space.plan.brought)
-        for said in touched:
-            if said not in self._left_out:
-                warn(*said)
-        self._left_out.update(touched)
+        if not self.runs and len(result.data.failures) == rows:
+            raise ValueError(f"every run ended with an error; the first: {self._first_failure}")
+        self._pass_on_warnings(result)
+        for k, warnings in cautions.list_by_point(result).items():
+            self._point_warnings[_name_point(points, also, k)] = warnings
         self.runs, self._failed = self.runs + rows, self._failed + len(result.data.failures)
         return result
 
-    def cautions(self, points: Array, also: Mapping[str, Sequence[Any] | Array] | None = None) -> list[str]:
-        """The model's own warning, such as that of overload, or nothing, for each point that it accepts."""
-        space = self.space
-        if space.is_cluster or not len(points):
-            return [""] * len(points)
-        plan = design.plan(space.runnable, (), *space.call(points, also), check=False)
-        model = plan.model.for_rows(plan.rows, plan.pool)
-        return [cautions.of_row(model, row, plan.pool) for row in plan.rows.reshape(-1, 1)]
+    def _pass_on_warnings(self, result: Sweep) -> None:
+        """Give the warnings of a sweep that concern the whole study, each for the first point that has it."""
+        codes = ("left_out", "event", *(() if self.runs else notices.WITHOUT_EFFECT))
+        new: dict[object, Notice] = {}
+        for notice in result.warnings:
+            topic = (notice.code, notice.names, notice.rows, notice.source)
+            if notice.code in codes and topic not in self._passed_on:
+                new.setdefault(topic, notice._replace(points=()))
+        self._passed_on.update(new)
+        pass_on(new.values())
+
+    def get_warnings(self, points: Array, also: Also = None) -> list[Notice]:
+        """Return the model's warnings about points that were run, with their places among these points."""
+        return [
+            notice._replace(points=(k,) if len(points) > 1 else ())
+            for k in range(len(points))
+            for notice in self._point_warnings.get(_name_point(points, also, k), ())
+        ]
 
     def _key(self, points: Array, *more: object) -> bytes:
         with default_print_options(), np.printoptions(threshold=2**62, floatmode="unique"):
             about = (self.space.model.name, self._call, self.space.names, list(map(str, self.space.factors)))
             text = repr((about, more))
         return text.encode("utf-8", "surrogateescape") + np.ascontiguousarray(points, float).tobytes()
+
+
+def _name_point(points: Array, also: Also, place: int) -> tuple[object, ...]:
+    """Return a dictionary key for one of the points, with its further settings."""
+    return (*points[place].tolist(), *(repr(values[place]) for values in (also or {}).values()))
 
 
 def _folder(checkpoint: object) -> str:

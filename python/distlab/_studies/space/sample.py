@@ -9,10 +9,11 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import GIB, check_seed, integer, need, one_of, warn
+from distlab._base.notices import Notice
 from distlab._diagnostics import unused
+from distlab._diagnostics.studies import FAILED_RUNS, keeps_warnings, pass_on
 from distlab._engine.sweep import REPS_MOST, fast_limited, sweep
 from distlab._inputs.design import POINTS_MAX, Axis
 from distlab._outputs.results import Sweep
@@ -25,6 +26,7 @@ from distlab._studies.space.space import Space, Vary
 POINTS, REPS = 256, 4
 
 
+@keeps_warnings
 def sample(
     model: Any,
     /,
@@ -105,15 +107,14 @@ def _sampled(space: Space, axes: tuple[Axis, ...], sampler: str, count: int, how
     """Draw the points and run them. how: the options of the sweep."""
     seed, errors = how["seed"], how["errors"]
     drawn = space.numbers(positions(sampler, count, len(space), np.random.default_rng([seed, 0, 1])))
-    quiet: tuple[notices.Kind, ...] = ("unsettled",) if errors == "mask" else ()
-    with unused.of_preset(space.of_preset), notices.collected(*quiet):
+    with unused.of_preset(space.of_preset):
         result: Sweep = sweep(space.runnable, *axes, design=space.design(drawn), **how, **space.fixed)
     describe(result, space, drawn)
     result.about[POINT] = result.about[POINT] | {"sampler": sampler}
     _tell_failures(result)
-    if errors == "mask":  # otherwise the sweep has given the model's warnings
-        cautions.warn_without_effect(result, space.plan.brought)
-        cautions.warn_if_everywhere(result)
+    if errors == "mask":
+        cautions.warn_if_everywhere(result.warnings, int(np.count_nonzero(result.data.good_runs)))
+    pass_on(result.warnings)  # those that are not recorded yet
     return result
 
 
@@ -121,10 +122,11 @@ def _count(points: object, sampler: str) -> int:
     count = integer("points", points, 1, POINTS_MAX)
     if sampler == "sobol" and count & (count - 1):
         below = 1 << count.bit_length() - 1
-        warn(
+        sentence = (
             f"{count} points of a Sobol sequence are spread less evenly than a power of two; use {below} or "
             f'{2 * below} points, or the sampler "lhs"'
         )
+        warn(Notice("input", sentence, ("points",)))
     return integer("points", fast_limited("points", count), 1, POINTS_MAX)
 
 
@@ -142,7 +144,8 @@ def _tell_failures(result: Sweep) -> None:
         raise ValueError(f"every run ended with an error; the first: {result.data.failures[0][3]}")
     if failed:
         point, _, _, text = result.data.failures[0]
-        warn(
-            f"{result.model.name}: {failed} of {runs} runs ended with an error and have no results; the "
-            f"first, at point {point}: {text}"
+        sentence = (
+            f"{failed} of {runs} runs ended with an error and have no results; the first, at point {point}: "
+            f"{text}"
         )
+        warn(Notice("study", sentence, (FAILED_RUNS,), source=result.model.name))

@@ -29,11 +29,12 @@ from pathlib import Path
 from typing import Any
 
 from distlab import _core
-from distlab._base import doubts, units
+from distlab._base import doubts, notices, units
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import one_of, short, unknown, warn
 from distlab._base.descriptors import Field
 from distlab._base.files import text_of
+from distlab._base.notices import Notice
 from distlab._inputs import design, milliseconds, params
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import find
@@ -97,8 +98,10 @@ class Base:
     log: tuple[str, str, int, float] | None = None
     read: Sequence[str] = ()  # bases that were stored without these
     doubts: Sequence[str] = ()
+    warnings: tuple[Notice, ...] = ()  # those that reading it has given
     arguments: frozenset[str] = frozenset()  # the settings that are arguments of policies
 
+    @notices.recording(study=True)
     def __init__(self, given: object) -> None:
         self.path: Path | None = None
         self.text, self.folder = "", Path()
@@ -131,6 +134,7 @@ class Base:
                 text = f"a variant is a table of parameters, not {short(changes)}"
                 raise self.mistake(TypeError(text), "variants", label)
             self.variants[label] = self.values(changes, f"variants.{label}")
+        self.warnings = notices.recorded()
 
     def _load(self, given: object) -> JsonObject:
         if isinstance(given, dict):
@@ -186,9 +190,10 @@ class Base:
 
     def _doubting(self, reader: Callable[..., Any], *given: Any, **options: Any) -> Any:
         """Call a reader, and keep its doubts."""
-        self.doubts = found = list(self.doubts)
-        with doubts.collected(found):
-            return reader(*given, **options)
+        with notices.recording() as warnings:
+            data = reader(*given, **options)
+        self.doubts = [*self.doubts, *(notice.sentence for notice in warnings if doubts.is_doubt(notice))]
+        return data
 
     def _services(self, given: JsonObject | list[JsonObject]) -> dict[str, Any]:
         """The settings of all services."""
@@ -218,9 +223,11 @@ class Base:
             return settings
         for key in changes:
             if label in self.graph.names and key in self.graph.columns:
-                warn(f"variant {label}: {key} applies to all services; write {label}.{key} for this one")
+                sentence = f"variant {label}: {key} applies to all services; write {label}.{key} for this one"
+                warn(Notice("input", sentence, (key,)))
             elif all(f"{name}.{key}" in settings for name in self.graph.names):
-                warn(f"variant {label}: {key} has no effect, because every service sets its own")
+                sentence = f"variant {label}: {key} has no effect, because every service sets its own"
+                warn(Notice("input", sentence, (key,)))
         try:
             found = self.graph.parameters(settings)
             design.plan(self.model, (), found)

@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
+from distlab._diagnostics.studies import HasNotices
 from distlab._outputs import merged, tails
 from distlab._outputs.unsettled import length_of
 from distlab._studies.whatif import assertion, rule
@@ -20,7 +21,7 @@ BASE = "base"
 HEAD = ("assert", "variant", "interval", "verdict")
 
 
-class Judged:
+class Judged(HasNotices):
     """The verdicts on asserts, for a result that has labels, column, value, difference and ratio."""
 
     labels: list[str]

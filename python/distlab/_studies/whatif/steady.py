@@ -13,12 +13,12 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget
-from distlab._diagnostics.settling import model_warnings
 from distlab._inputs import params
 from distlab._outputs import account
 from distlab._outputs.account import Unsettled
 from distlab._outputs.further import further_runs
 from distlab._outputs.job import Job, check_token
+from distlab._studies.space import cautions
 from distlab._studies.whatif import judged
 
 if TYPE_CHECKING:
@@ -28,7 +28,6 @@ PROBE_RUNS = 2 * _core.SETTLING_RUNS
 PROBE_VALUES = 2 * _core.SETTLING_VALUES
 VALUES_LEAST = 10  # fewer are single events, such as an election, which longer runs need not repeat
 JUDGED_LEAST = 128  # shorter runs are judged as this long, or even independent values would be too few
-FAR_LONGER = 1000  # a warning that ends with runs so many times as long is about their length
 
 
 class Probe(NamedTuple):
@@ -45,11 +44,10 @@ def examine(sweep: Sweep, threads: int | None, token: object = None, budget: obj
     known, found = {one.point for one in sweep.data.unsettled}, list(sweep.data.unsettled)
     name = "latency" if "latency" in sweep.model.metrics else "the system"
     probes: dict[int, Probe] = {}
+    warnings = cautions.list_by_point(sweep)
     for k in (k for k in range(sweep.points) if k not in known and not _has_faults(sweep, k)):
-        row = sweep.data.rows[k : k + 1]
-        said = model_warnings(sweep, row)
-        if said and model_warnings(sweep, _longer(sweep, row, FAR_LONGER)) == []:
-            found.append(Unsettled(k, name, 1, said[0], explained=True))
+        if too_short := [notice for notice in warnings.get(k, ()) if notice.code == "unsettled"]:
+            found.append(Unsettled(k, name, 1, too_short[0].sentence))
         elif probe := _probe(sweep, k):
             probes[k] = probe
     found += _measured(sweep, probes, threads, token, budget) if probes else []
@@ -107,5 +105,5 @@ def _measured(
     for one in account.unsettled(trends):
         if factors[one.point] > 1:
             one = one._replace(sentence=f"{one.name} has not settled, as longer runs show", size=1)
-        found.append(one._replace(point=points[one.point], explained=True))
+        found.append(one._replace(point=points[one.point]))
     return found

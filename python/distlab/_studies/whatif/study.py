@@ -8,18 +8,19 @@ from __future__ import annotations
 
 import math
 import time
-import warnings
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, overload
 
 import numpy as np
 
-from distlab._base import units
+from distlab._base import doubts, notices, units
 from distlab._base.aliases import Array, Axes, FilePath, JsonObject
-from distlab._base.checks import need, notices_of, short, unknown, warn
+from distlab._base.checks import need, short, unknown, warn
 from distlab._base.files import check_ending, write_text
 from distlab._base.intervals import EXTREMES
+from distlab._base.notices import Notice
+from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._diagnostics.unused import standing
 from distlab._engine.sweep import sweep
 from distlab._inputs import system
@@ -75,6 +76,8 @@ class WhatIf(Judged):
         `seconds`; `runs` is the number of runs if the assert is about those that were made.
     warnings : list of str
         What to know before believing the result: tails that were not measured, the model's own remarks.
+    notices : tuple
+        The records behind them, like the `warnings` of a Sweep. Point 0 is the base.
 
     If the base has services, the columns of one of them have names such as "db.latency_p99".
     """
@@ -109,6 +112,7 @@ class WhatIf(Judged):
                 self._doubt(k)
             self.warnings = [*told, *(f"the asserts are undecided because of this: {d}" for d in base.doubts)]
         self._failing = failed.notes(self, BASE)
+        notices.record(Notice("study", text, ("asserts",)) for text in self._failing)
         self.warnings = [*self.warnings, *self._failing]
 
     @property
@@ -278,6 +282,7 @@ class WhatIf(Judged):
         return report.fragment(self)
 
 
+@keeps_warnings
 def whatif(
     base: FilePath | JsonObject | Base,
     variants: Variants | None = None,
@@ -312,6 +317,7 @@ def whatif(
     Returns a WhatIf. TypeError, ValueError or UnknownNameError say what is wrong, with file, line and key.
     """
     base = base if isinstance(base, Base) else Base(base)
+    notices.record(base.warnings)
     model, settings = base.model, base.settings
     changes = _variants(base, variants)
     labels = [BASE, *changes]
@@ -330,22 +336,32 @@ def whatif(
     call: dict[str, Any] = {"seed": settings.get("seed", 1) if seed is None else seed}
     given = {"reps": reps, "confidence": confidence}
     call |= {k: settings.get(k) if v is None else v for k, v in given.items()}
-    sources = {name: data.source for name, (data, _, _) in base.laws.items()}
-    told = [f"{name}: {text}" for name, source in sources.items() if source for text in source.remarks]
     keep = services and services.tables([*(columns or ()), *(one.column for one in asked)])
     call |= {"threads": threads, "progress": progress, "keep": keep}
     began = time.perf_counter()
-    swept, more = _run(base, changes, points, call)
+    swept = _run(base, changes, points, call)
     if asked:
         steady.examine(swept, threads)
     seconds = time.perf_counter() - began
     if services:
         services.read(swept)
-        more += _unmeasured(points, swept)
-    more += swept.remarks
+        _warn_of_unmeasured(points, swept)
     of_graph = [*GRAPH_METRICS, *(EFFECTS if swept.model.components else ())]
     shown = columns or [*(of_graph if services else default_metrics(base.model)), *swept.model.counters]
-    return WhatIf(base, changes, swept, shown, asked, told + more, bool(columns), services, seconds)
+    return WhatIf(
+        base, changes, swept, shown, asked, _list_notes(base, bool(asked)), bool(columns), services, seconds
+    )
+
+
+def _list_notes(base: Base, has_asserts: bool) -> list[str]:
+    """Return the remarks on the data, and the warnings so far that no other note explains."""
+    sources = {name: data.source for name, (data, _, _) in base.laws.items()}
+    notes = [f"{name}: {text}" for name, source in sources.items() if source for text in source.remarks]
+    for notice in notices.summarise(notices.recorded()):
+        is_among_remarks = notice.code == "input" and notice.subject == "tail"
+        if not is_among_remarks and not (has_asserts and doubts.is_doubt(notice)):
+            notes.append(notices.text([notice]))
+    return notes
 
 
 def _asserts(
@@ -361,16 +377,14 @@ def _asserts(
     return asked
 
 
-def _unmeasured(points: Points, swept: Sweep) -> list[str]:
-    """Warn of faults outside the measured time, and return the warnings."""
+def _warn_of_unmeasured(points: Points, swept: Sweep) -> None:
+    """Warn of faults outside the measured time."""
     found: dict[str, list[str]] = {}
     for (label, point), offered in zip(points.items(), np.ravel(swept.mean("offered")), strict=True):
         for text in service_graph.unmeasured_faults(swept.model, point, float(offered)):
             found.setdefault(text, []).append(label)
-    told = [f"{', '.join(dict.fromkeys(labels))}: {text}" for text, labels in found.items()]
-    for text in told:
-        warn(text)
-    return told
+    for text, labels in found.items():
+        warn(Notice("study", f"{', '.join(dict.fromkeys(labels))}: {text}", ("faults",)))
 
 
 def _idle(values: Array) -> bool:
@@ -440,8 +454,8 @@ def _label(changes: object) -> str:
     return ", ".join(f"{k}={policies.label(k, v)}" for k, v in changes.items())
 
 
-def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> tuple[Sweep, list[str]]:
-    """The sweep over the variants, and the warnings that came with it."""
+def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> Sweep:
+    """Run the sweep over the variants, and pass on its warnings."""
     model = base.model
     changed = (policies.place_of(n) if n in base.arguments else n for some in changes.values() for n in some)
     names = list(dict.fromkeys(name for name in changed if "." not in name))
@@ -450,13 +464,11 @@ def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> t
     fixed = {k: v for k, v in points[BASE].items() if k not in names}
     points = {label: {n: p.get(n, model.field(n).default) for n in names} for label, p in points.items()}
     call = {k: v for k, v in call.items() if v is not None}
-    with warnings.catch_warnings(record=True) as said, standing(fixed):
-        warnings.simplefilter("always")
+    with standing(fixed):
         try:
             axes = [axis("variant", list(points), points.__getitem__)] if changes else []
-            swept = sweep(model, *axes, **fixed, **call)
+            swept: Sweep = sweep(model, *axes, **fixed, **call)
         except (TypeError, ValueError) as error:
             raise base.blame(error) from None
-    for caught in said:
-        warn(*notices_of(caught.message))
-    return swept, [str(caught.message) for caught in said]
+    pass_on(swept.warnings)
+    return swept

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import functools
 import itertools
-import warnings
 
 import numpy as np
 
+from distlab._base import notices
 from distlab._base.aliases import Axes, FloatArray, Records
-from distlab._base.checks import DistlabWarning
 from distlab._base.style import Picture
 from distlab._engine.run import run
 from distlab.lesson import _figure
@@ -29,7 +28,7 @@ def capacity(batch: int) -> float:
 
 def _batches(rate: float, batch: int, servers: int, seed: int) -> Records:
     """The jobs of a station in the order of their arrival. Each is a full batch."""
-    with warnings.catch_warnings(action="ignore", category=DistlabWarning):
+    with notices.recording(silent=True):
         jobs = run(
             "queueing.station",
             arrival_rate=rate / batch,

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import functools
-import warnings
 
-from distlab._base.checks import DistlabWarning
 from distlab._engine.sweep import sweep
 from distlab.lesson._finding import Finding, Goal
 
@@ -31,21 +29,20 @@ GOODPUT_MIN = 97  # per second
 def measure(sender: str, queue: str) -> dict[str, float]:
     """Means over a few runs of one sender with one queue."""
     (rate, jobs, when_blocked), (_, places, blocks) = SENDERS[sender], QUEUES[queue]
-    with warnings.catch_warnings(action="ignore", category=DistlabWarning):
-        runs = sweep(
-            "queueing.flow_control_pipeline",
-            stages=1,
-            service="exponential(10ms)",
-            buffer=places,
-            when_blocked=when_blocked if blocks else "refuse",
-            arrival_rate=rate,
-            jobs=jobs,
-            deadline="1s",
-            warmup_fraction=0,
-            reps=4,
-            seed=1,
-            progress=False,
-        )
+    runs = sweep(
+        "queueing.flow_control_pipeline",
+        stages=1,
+        service="exponential(10ms)",
+        buffer=places,
+        when_blocked=when_blocked if blocks else "refuse",
+        arrival_rate=rate,
+        jobs=jobs,
+        deadline="1s",
+        warmup_fraction=0,
+        reps=4,
+        seed=1,
+        progress=False,
+    )
     return {name: float(runs.mean(name)) for name in ("goodput", "loss", "latency_mean")}
 
 

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import warnings
-
-from distlab._base.checks import DistlabWarning
 from distlab._engine.sweep import sweep
 from distlab.lesson._finding import Finding, Goal
 
@@ -15,21 +12,19 @@ P99_MAX, MEDIAN_MAX = 120, 90  # ms
 
 def grader(delay: int, budget: int) -> Finding:
     """The verdict on a delay in ms and a budget in per cent of the calls."""
-    # The table shows a budget that is used up, and an overload.
-    with warnings.catch_warnings(action="ignore", category=DistlabWarning):
-        days = sweep(
-            "queueing.fanout_latency",
-            service=CALLS,
-            fanout=1,
-            replicas=10,
-            utilisation=list(DAYS.values()),
-            hedge_after=delay / 1000,
-            hedge_budget=budget / 100,
-            cancel="none",
-            jobs=15_000,
-            reps=3,
-            seed=1,
-        )
+    days = sweep(
+        "queueing.fanout_latency",
+        service=CALLS,
+        fanout=1,
+        replicas=10,
+        utilisation=list(DAYS.values()),
+        hedge_after=delay / 1000,
+        hedge_budget=budget / 100,
+        cancel="none",
+        jobs=15_000,
+        reps=3,
+        seed=1,
+    )
     median, p99 = 1000 * days.mean("latency_p50"), 1000 * days.mean("latency_p99")
     copied, busy = 100 * days.mean("extra_load"), 100 * days.mean("busy")
     rows = [

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import warnings
-
-from distlab._base.checks import DistlabWarning
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
 
@@ -40,17 +37,16 @@ def grader(stock: int, payment: int, offers: int) -> Finding:
         f"name=Payment, service=uniform(400ms, {LONGEST_PAYMENT}ms), timeout={payment}ms",
         f"name=Offers, service={STALLS}, timeout={offers}ms, optional=true",
     ]
-    with warnings.catch_warnings(action="ignore", category=DistlabWarning):
-        shop = run(
-            "services.graph",
-            topology="; ".join(services),
-            workers=1000,
-            max_attempts=1,
-            backoff=None,
-            deadline_propagation="cancel",
-            jobs=10_000,
-            seed=1,
-        )
+    shop = run(
+        "services.graph",
+        topology="; ".join(services),
+        workers=1000,
+        max_attempts=1,
+        backoff=None,
+        deadline_propagation="cancel",
+        jobs=10_000,
+        seed=1,
+    )
     in_time = 100 * float(shop["success_ratio"])
     goals = [Goal("Checkouts that succeed in time", in_time, "%", at_least=99.5)]
     if in_time > 0:

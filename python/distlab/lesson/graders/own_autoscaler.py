@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Iterator
 from math import ceil
 from typing import NamedTuple
 
 import numpy as np
 
-from distlab._base.checks import DistlabWarning
+from distlab._base import notices
 from distlab._engine.run import run as simulate
 from distlab._outputs.run import Run
 from distlab.lesson._finding import Finding, Goal
@@ -51,7 +50,7 @@ def _starter(
 
 def _simulated(autoscaler: object, day: Day) -> Run:
     curve = ";".join(f"time={time},rate={rate}" for time, rate in day.traffic)
-    with warnings.catch_warnings(action="ignore", category=DistlabWarning):
+    with notices.recording(silent=True):
         return simulate(
             "services.autoscaler",
             autoscaler=autoscaler,

@@ -8,15 +8,13 @@ from __future__ import annotations
 
 import random
 import re
-import warnings
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import units
-from distlab._base.checks import DistlabWarning
+from distlab._base import notices, units
 from distlab._engine.run import run as simulate
 from distlab._outputs.span_names import choices
 from distlab.lesson._finding import Finding, Goal
@@ -297,8 +295,7 @@ def trials(system: JsonObject, seed: int) -> Iterator[Trial]:
         for words, fault in source(system, round(draws.uniform(1, 2), 2)):
             own = fault | {"seed": draws.randrange(10**6)}
             settings: dict[str, Any] = {"keep": ["history", "ledger.steps"], **LOAD, **CALLS, **own}
-            with warnings.catch_warnings():
-                warnings.simplefilter("ignore", DistlabWarning)  # most settings matter under few faults
+            with notices.recording(silent=True):  # most settings matter under few faults
                 run = simulate("services.graph", topology=system, read_fraction=0, **settings)
             yield Trial(words, own, source is _disasters, run, _outcome(run))
 

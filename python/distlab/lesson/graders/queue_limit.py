@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Callable
 
-from distlab._base.checks import DistlabWarning
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
 from distlab.lesson.graders.policy_runs import unanswered
@@ -25,17 +23,16 @@ def grader(admit: Callable[..., object]) -> Finding:
     goals, note = [], ""
     table = "| sender | in time | late | refused |\n|---|---|---|---|\n"
     for name, (rate, jobs, deadline) in SENDERS.items():
-        with warnings.catch_warnings(action="ignore", category=DistlabWarning):
-            tried = run(
-                "queueing.station",
-                shed=admit,
-                service="exponential(10ms)",
-                arrival_rate=rate,
-                jobs=jobs,
-                deadline=deadline,
-                warmup_fraction=0,
-                seed=varied(1),
-            )
+        tried = run(
+            "queueing.station",
+            shed=admit,
+            service="exponential(10ms)",
+            arrival_rate=rate,
+            jobs=jobs,
+            deadline=deadline,
+            warmup_fraction=0,
+            seed=varied(1),
+        )
         in_time, refused = 100 * tried.success_ratio, 100 * (tried.loss + tried.drop_ratio)
         late = max(0, 100 - in_time - refused)
         if name == "Meters":

@@ -8,6 +8,7 @@ from itertools import permutations, product
 from typing import TYPE_CHECKING, NamedTuple
 
 from distlab._base import notices
+from distlab._diagnostics.studies import pass_on
 from distlab._engine.run import run
 from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
@@ -57,8 +58,10 @@ class Status(NamedTuple):
 
 def incident(**settings: object) -> Run:
     """A run of the small cluster."""
-    with notices.collected("unused"):
-        return run("consensus.raft", **SMALL | settings)
+    with notices.recording(study=True):
+        result = run("consensus.raft", **SMALL | settings)
+        pass_on(notice for notice in result.warnings if notice.code != "unused")
+    return result
 
 
 def statuses(one: Run, time: float) -> dict[str, Status]:

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import functools
-import warnings
 
-from distlab._base.checks import DistlabWarning
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
 
@@ -18,19 +16,18 @@ LIMITS = {"Search": [20, 35, 50, 70], "Payments": [10, 14, 20, 35], "Invoices": 
 def refused(name: str, limit: int) -> float:
     """The percentage of a dependency's calls that its bulkhead refuses on a normal day."""
     rate, duration = CALLS[name]
-    with warnings.catch_warnings(action="ignore", category=DistlabWarning):
-        day = run(
-            "services.graph",
-            arrival_rate=rate,
-            service=f"{duration}s",
-            bulkhead="fixed",
-            bulkhead_limit=limit,
-            workers=THREADS,
-            timeout=None,
-            max_attempts=1,
-            jobs=20_000,
-            seed=1,
-        )
+    day = run(
+        "services.graph",
+        arrival_rate=rate,
+        service=f"{duration}s",
+        bulkhead="fixed",
+        bulkhead_limit=limit,
+        workers=THREADS,
+        timeout=None,
+        max_attempts=1,
+        jobs=20_000,
+        seed=1,
+    )
     return 100 * float(day["refused"])
 
 
@@ -39,19 +36,18 @@ def served(threads: int) -> float:
     """The percentage of the other requests that are answered in time by the threads that are left."""
     if threads < 1:
         return 0
-    with warnings.catch_warnings(action="ignore", category=DistlabWarning):
-        fault = run(
-            "services.graph",
-            arrival_rate=600,
-            service="exponential(50ms)",
-            workers=threads,
-            queue=10_000,
-            timeout="1s",
-            max_attempts=1,
-            jobs=30_000,
-            warmup_fraction=0.5,
-            seed=1,
-        )
+    fault = run(
+        "services.graph",
+        arrival_rate=600,
+        service="exponential(50ms)",
+        workers=threads,
+        queue=10_000,
+        timeout="1s",
+        max_attempts=1,
+        jobs=30_000,
+        warmup_fraction=0.5,
+        seed=1,
+    )
     return 100 * float(fault["success_ratio"])
 
 

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import warnings
-
-from distlab._base.checks import DistlabWarning
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
 
@@ -23,20 +20,19 @@ def _curve() -> str:
 
 def grader(signal: str, target: int, cooldown: int) -> Finding:
     """Simulate the three hours. The target is in per cent, and the cooldown in minutes."""
-    with warnings.catch_warnings(action="ignore", category=DistlabWarning):
-        sales = run(
-            "services.autoscaler",
-            rate_curve=_curve(),
-            service="6ms",
-            startup_time=60,
-            scale_signal={"cpu", "queue"} if signal == "both" else {signal},
-            target_utilisation=target / 100,
-            target_queue=1000,
-            scale_down_window=60 * cooldown,
-            duration=END,
-            interval=INTERVAL,
-            keep=["fleet"],
-        )
+    sales = run(
+        "services.autoscaler",
+        rate_curve=_curve(),
+        service="6ms",
+        startup_time=60,
+        scale_signal={"cpu", "queue"} if signal == "both" else {signal},
+        target_utilisation=target / 100,
+        target_queue=1000,
+        scale_down_window=60 * cooldown,
+        duration=END,
+        interval=INTERVAL,
+        keep=["fleet"],
+    )
     fleet, found = sales.tables["fleet"], sales.metrics
     table = "| round | replicas ready before it | longest queue |\n|---|---|---|\n"
     for k in range(ROUNDS):

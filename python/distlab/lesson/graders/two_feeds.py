@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import functools
-import warnings
 
-from distlab._base.checks import DistlabWarning
+from distlab._base import notices
 from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
 
@@ -26,7 +25,7 @@ WORDS = {key: words for key, (words, _, _) in RULES.items()}
 def measured(rule: str, can_wait: bool) -> dict[str, float]:
     """What one feed achieves under a rule; `source` and `consumer` are the mean lengths of their queues."""
     _, mode, size = RULES[rule]
-    with warnings.catch_warnings(action="ignore", category=DistlabWarning):
+    with notices.recording(silent=True):
         feed = run(
             "queueing.flow_control_pipeline",
             stages=1,

@@ -8,13 +8,12 @@ import functools
 import math
 import random
 import unicodedata
-import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from distlab._base import fast, units
-from distlab._base.checks import DistlabWarning, short
+from distlab._base import fast, notices, units
+from distlab._base.checks import short
 from distlab._engine.run import run as simulate
 from distlab.lesson import _page, _record
 from distlab.lesson._finding import Goal
@@ -97,7 +96,7 @@ def impose_name(name: str) -> None:
 @contextlib.contextmanager
 def judging() -> Iterator[None]:
     """Runs of full size. They go to extremes on purpose, so they do not warn."""
-    with fast.suspended(), warnings.catch_warnings(action="ignore", category=DistlabWarning):
+    with fast.suspended(), notices.recording(silent=True):
         yield
 
 
