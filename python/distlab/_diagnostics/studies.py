@@ -14,6 +14,7 @@ from distlab._base import notices
 from distlab._base.checks import warn
 from distlab._base.notices import Code, Notice
 from distlab._outputs.rows import Rows
+from distlab._outputs.warned import select_visible
 
 FAILED_RUNS = "errors"  # the subject of the warning that counts the runs which ended with an error
 
@@ -63,4 +64,4 @@ def pass_on(warnings: Iterable[Notice]) -> None:
 def format_warnings(warnings: Iterable[Notice], explained: Collection[Code] = ()) -> list[str]:
     """Return a line of a report for each warning, except for the codes that the report has `explained`."""
     shown = [notice for notice in warnings if notice.code not in explained or notice.subject == FAILED_RUNS]
-    return [f"Warning: {notices.text([notice])}" for notice in notices.summarise(shown)]
+    return [f"Warning: {notices.text([notice])}" for notice in notices.summarise(select_visible(shown))]

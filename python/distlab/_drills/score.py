@@ -20,6 +20,7 @@ from distlab._drills.terms import Grades, span
 from distlab._engine.sweep import sweep
 from distlab._markup.markup import Number, escape, quiet, table
 from distlab._markup.report import Report, Table, numeric, plain
+from distlab._outputs.warned import make_records
 
 Policy = Callable[[Drill], object]
 BASELINES = ("reference", "random")
@@ -114,6 +115,7 @@ class PolicyScore(HasWarnings):
             "policies": {p: {g: named(self.interval(p, g)) for g in Grades._fields} for p in self.grades},
             "versus": {other: named(self.versus(other)) for other in list(self.grades)[1:]},
             "by_cause": self.by_cause(),
+            "warnings": make_records(self.warnings),
         }
 
     def _rows(self) -> list[list[str]]:

@@ -15,12 +15,14 @@ from distlab._base.aliases import JsonObject
 from distlab._base.checks import need, short, unknown
 from distlab._base.descriptors import Column
 from distlab._base.files import text_of, write_text
+from distlab._base.notices import Notice
 from distlab._diagnostics.studies import HasWarnings, format_warnings
 from distlab._engine.run import run_setup
 from distlab._gate.lines import WEIGHTS
 from distlab._gate.system import column_in
 from distlab._inputs.setup import setup
 from distlab._markup.report import Report, Table
+from distlab._outputs.warned import make_records
 from distlab._studies.whatif.assertion import interval_text
 from distlab._studies.whatif.rule import Reason
 
@@ -282,7 +284,8 @@ class ReadinessGate(HasWarnings):
             for at, why in self.reasons.items()
             if why.settings or why.reps
         ]
-        return head | how | {"designs": self.designs, "results": results, "advice": advice}
+        findings = {"results": results, "advice": advice, "warnings": make_records(self.warnings)}
+        return head | how | {"designs": self.designs} | findings
 
     def save(self, path: str | os.PathLike[str]) -> str:
         """Write the evidence (.json) or a page that works offline (.html); returns the path."""
@@ -307,6 +310,7 @@ class ReadinessGate(HasWarnings):
             gate = cls([_result(one, stored["designs"]) for one in stored["results"]], *how)
             advice = [*stored.get("advice", ()), *stored.get("longer", ())]  # older files have two lists
             gate.reasons = {(design, line): _reason(*rest) for design, line, *rest in advice}
+            gate.warnings = tuple(map(_read_warning, stored.get("warnings", ())))
             gate.summary()  # reads every field
         except (
             ValueError,
@@ -342,6 +346,12 @@ def _plain(value: object) -> object:
 def _stored(evidence: Evidence) -> object:
     """The setup of a part can hold a whole log, so only the designs store it."""
     return _plain({key: value for key, value in evidence._asdict().items() if key != "system"})
+
+
+def _read_warning(stored: JsonObject) -> Notice:
+    """Return the record of a stored warning. Those of a gate have no points."""
+    names = tuple(stored["names"])
+    return Notice(stored["code"], stored["sentence"], names, tuple(stored["rows"]), stored["source"])
 
 
 def _reason(text: str, advised: int | dict[str, float], seconds: float) -> Reason:

@@ -43,10 +43,11 @@ class Graph(NamedTuple):
         """The services that get an injection: all, or in a large graph those with the most callers."""
         if len(self.names) <= FEW_SERVICES or len(rows) <= EXAMINED_OF_MANY:
             return rows
-        warn(
+        sentence = (
             f"in a graph of more than {FEW_SERVICES} services, a standard line examines only the "
             f"{EXAMINED_OF_MANY} with the most callers: add your own lines for others"
         )
+        warn(Notice("study", sentence, ("lines",)))
         return sorted(rows, key=lambda row: -self.callers[row])[:EXAMINED_OF_MANY]
 
     def cell(self, row: int, change: str) -> str:

@@ -14,6 +14,7 @@ import numpy as np
 
 from distlab._base.checks import pieces
 from distlab._inputs import design, recipe
+from distlab._outputs.warned import make_records
 from distlab.cli import options, study
 from distlab.cli.terminal import EXIT_BROKEN, EXIT_DONE, PROG, Mistake, command_line, write_json, write_rows
 from distlab.cli.values import _name
@@ -262,5 +263,7 @@ def _write_json(
             "loads": [{"at": at, "load": result.load, **one._asdict()} for at, one in loads.items()],
             "arguments": words,
             "notes": [*result.notes, *(prediction.notes if prediction else ())],
+            "warnings": make_records(result.warnings),
+            "prediction_warnings": make_records(prediction.warnings if prediction else ()),
         }
     )

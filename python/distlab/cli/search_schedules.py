@@ -6,6 +6,7 @@ from typing import Any
 
 from distlab._base.checks import short
 from distlab._inputs.recipe import value_of
+from distlab._outputs.warned import make_records
 from distlab._studies.search.schedules import model_of, search_schedules, settings_of_a_search, targets
 from distlab.cli import options
 from distlab.cli.terminal import (
@@ -41,7 +42,7 @@ def command(argv: list[str]) -> int:
     if args.format == "json":
         about: dict[str, object] = {"target": found.target, "strategy": found.strategy, "scope": found.scope}
         about |= {name: getattr(found, name) for name in JSON.split()}
-        write_json(about | {"schedule": str(found.schedule)})
+        write_json(about | {"schedule": str(found.schedule), "warnings": make_records(found.warnings)})
     else:
         print(found.summary())
         if found.holds is False:

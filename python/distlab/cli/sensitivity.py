@@ -6,6 +6,7 @@ import argparse
 import sys
 from typing import TYPE_CHECKING, Any
 
+from distlab._outputs.warned import make_records
 from distlab.cli import options, study
 from distlab.cli.terminal import EXIT_DONE, write_json, write_rows
 
@@ -82,4 +83,5 @@ def _document(result: Sensitivity) -> dict[str, Any]:
         "failed": result.failed and _settings(result.failed),
         **{name: {"share": one.share, "causes": list(one.causes)} for name, one in outcomes.items()},
         "region": None if result.region is None else result.region.records(),
+        "warnings": make_records(result.warnings),
     }

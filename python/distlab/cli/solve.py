@@ -6,6 +6,7 @@ import re
 from typing import TYPE_CHECKING
 
 from distlab import _core
+from distlab._outputs.warned import make_records
 from distlab._studies.solve import report
 from distlab._studies.solve.solution import solve
 from distlab.cli import options
@@ -46,7 +47,7 @@ def _about(found: Solution) -> dict[str, object]:
     about = {"model": found.model.name, "vary": found.vary, "value": found.value, "column": found.column}
     about |= {"target": found.target, "reached": found.reached}
     about |= dict(zip(("low", "high"), found.interval, strict=True))
-    about |= {"confirmed": found.confirmed, "notes": found.notes}
+    about |= {"confirmed": found.confirmed, "notes": found.notes, "warnings": make_records(found.warnings)}
     if found.goals:
         about["goals"] = [one._asdict() for one in report.findings(found)]
     if found.latency:

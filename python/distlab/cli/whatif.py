@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import pieces
+from distlab._outputs.warned import make_records
 from distlab.cli import options
 from distlab.cli.terminal import FORMATS, PROG, Mistake, Parser, command_line, write_json, write_rows
 
@@ -165,6 +166,7 @@ def _show(result: WhatIf, form: str) -> None:
             "asserts": result._records(),
             "verdict": result.verdict if result.verdicts else None,
             "warnings": result.warnings,
+            "notices": make_records(result.notices),
         }
     )
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING
 
+from distlab._outputs.warned import make_records
 from distlab.cli import options, whatif
 from distlab.cli.terminal import PROG, Parser, write_json, write_rows
 
@@ -108,5 +109,6 @@ def _show(result: KafkaWhatIf, form: str) -> None:
             "asserts": result._records(),
             "verdict": result.verdict if result.verdicts or result.exit_code else None,
             "warnings": result.warnings,
+            "notices": make_records(result.notices),
         }
     )

@@ -14,7 +14,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import need, unknown
 from distlab._base.descriptors import Column, Field
 from distlab._base.notices import Notice
-from distlab._diagnostics.studies import format_warnings, pass_on
+from distlab._diagnostics.studies import HasWarnings, format_warnings, pass_on
 from distlab._markup.report import Report, Table
 from distlab._samples.scalability import Estimate
 from distlab._studies import wording
@@ -190,7 +190,7 @@ def _crossings(
     return found, np.sqrt((reps - 1) * np.var(np.minimum(without, loads[-1])))
 
 
-class Prediction(Mapping[str, Estimate]):
+class Prediction(HasWarnings, Mapping[str, Estimate]):
     """Columns of a fitted model at given conditions; made by ``Fit.predict``.
 
     ``prediction["latency_p99"]`` is (value, low, high) in SI units: arrays if a condition was a list. The

@@ -21,6 +21,7 @@ from distlab._base.checks import need, warn
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import HasWarnings, pass_on
 from distlab._outputs import merged
+from distlab._outputs.warned import make_records
 from distlab._studies.optimise import front_report
 from distlab._studies.optimise.confirm import REPS, Check, Confirmation, cost_intervals
 from distlab._studies.optimise.cost import Cost
@@ -109,7 +110,8 @@ class ParetoFront(HasWarnings):
         head = {"model": self.model.name, "cost": self.measures[0].text, "against": self.measures[1].text}
         state = {"found": self.found, "confirmed": self.confirmed, "runs": self.runs}
         nearest = self.nearest and front_report.record(self, self.nearest)
-        return head | state | {"points": self.records(), "nearest": nearest, "notes": list(self.notes)}
+        limits = {"notes": list(self.notes), "warnings": make_records(self.warnings)}
+        return head | state | {"points": self.records(), "nearest": nearest} | limits
 
     def frame(self) -> DataFrame:
         """``records`` as a pandas DataFrame (needs the sweep extra)."""

@@ -12,6 +12,7 @@ import numpy as np
 from distlab._base.aliases import Array, Axes
 from distlab._base.checks import need
 from distlab._diagnostics.studies import HasWarnings
+from distlab._outputs.warned import make_records
 from distlab._studies.optimise import report
 from distlab._studies.space.goals import Goal, met
 
@@ -137,6 +138,7 @@ class Optimum(HasWarnings):
             "runs_max": self.runs_max,
             "seed": self.seed,
             "notes": self.notes,
+            "warnings": make_records(self.warnings),
         }
 
     def frame(self, *, tried: bool = False) -> DataFrame:

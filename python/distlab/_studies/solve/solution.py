@@ -300,7 +300,7 @@ def _mention_doubts(found: Solution, answer: span.Found) -> None:
         unsettled = None
     if doubts:
         sentence = " ".join(doubts).removesuffix(".")
-        warn(Notice("unsettled" if unsettled else "study", sentence, (found.vary,), source=model.name))
+        warn(Notice("unsettled" if unsettled else "study", sentence, (found.column,), source=model.name))
 
 
 def _mention_failures(found: Solution, latency: str | None) -> None:
