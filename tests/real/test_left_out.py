@@ -148,9 +148,9 @@ def test_results_keep_no_trace_of_the_preset():
 
 @pytest.mark.parametrize("name", PRODUCTS)
 def test_the_example_of_a_scene_does_not_warn_of_its_own_settings(name):
-    with notices.collected("left_out") as said, notices.collected(*notices.WITHOUT_EFFECT):
+    with warnings.catch_warnings(record=True, action="always") as caught:
         dl.show(dl.preset(name))
-    assert said == []
+    assert "left_out" not in [notice.code for warning in caught for notice in warning.message.notices]
 
 
 def test_a_scene_warns_of_what_the_user_has_added():

@@ -1,6 +1,7 @@
 """Campaigns and gates warn of what the preset of their subject leaves out, as a run with their fault does."""
 
 import pickle
+import warnings
 
 import pytest
 
@@ -15,9 +16,10 @@ pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 
 
 def said_by(call, *args, **params):
-    with notices.collected("left_out") as said:
+    with warnings.catch_warnings(record=True, action="always") as caught:
         call(*args, **params)
-    return [notices.text(one) for one in said]
+    raised = [notice for warning in caught for notice in warning.message.notices]
+    return [notices.text([notice]) for notice in raised if notice.code == "left_out"]
 
 
 @pytest.mark.parametrize(

@@ -71,7 +71,7 @@ def warn(*statements: str | Notice, code: notices.Code = "input") -> None:
     It is raised as one DistlabWarning that points at the user's line. Plain text gets the `code`.
     """
     records = [Notice(code, part) if isinstance(part, str) else part for part in statements]
-    left = notices.uncollected(tuple(notices.summarise(notices.record(records))))
+    left = tuple(notices.summarise(notices.record(records)))
     if not left:
         return
     is_mixed = len({notice.code for notice in left}) > 1

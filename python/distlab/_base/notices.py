@@ -175,27 +175,3 @@ def record(notices: Iterable[Notice]) -> list[Notice]:
 def recorded() -> tuple[Notice, ...]:
     """The different notices of the current call so far."""
     return tuple(dict.fromkeys(_calls.get()[-1].notices))
-
-
-Said = tuple[Notice, ...]
-_collectors: ContextVar[tuple[tuple[Sequence[Kind], list[Said]], ...]] = ContextVar("collectors", default=())
-
-
-@contextmanager
-def collected(*kinds: Kind) -> Iterator[list[Said]]:
-    """Collect this thread's notices of these kinds in a list instead of issuing them as warnings."""
-    found: list[Said] = []
-    token = _collectors.set(((kinds, found), *_collectors.get()))
-    try:
-        yield found
-    finally:
-        _collectors.reset(token)
-
-
-def uncollected(said: Said) -> Said:
-    """Hand each notice to the innermost block that collects its kind, and return the others."""
-    for kinds, found in _collectors.get():
-        if taken := tuple(notice for notice in said if notice.kind in kinds):
-            found.append(taken)
-            said = tuple(notice for notice in said if notice.kind not in kinds)
-    return said

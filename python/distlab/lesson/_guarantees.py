@@ -17,6 +17,7 @@ from distlab._base.checks import (
     notices_of,
 )
 from distlab._base.notices import Notice
+from distlab._inputs.model import models
 from distlab.lesson import _page
 
 
@@ -34,8 +35,19 @@ class _Unexpected:
 
     def hides(self, notice: Notice) -> bool:
         """Whether the lesson expects it in this cell. `notices.is_hidden` asks too."""
-        is_named = not {notice.source, *notice.names}.isdisjoint(self.expected.get(notice.kind, ()))
+        expected = list(self.expected.get(notice.kind, ()))
+        if _is_predicted_drift(notice):
+            expected += self.expected.get("model", ())
+        is_named = not {notice.source, *notice.names}.isdisjoint(expected)
         return is_named and (self.always or LESSON_FILTERS[0] in warnings.filters)
+
+
+def _is_predicted_drift(notice: Notice) -> bool:
+    """Whether a model says of a parameter that runs will not settle. The word "model" includes that."""
+    if notice.code != "unsettled" or notice.source not in models():
+        return False
+    is_of_component = "." in notice.subject
+    return is_of_component or notice.subject in models()[notice.source].fields
 
 
 def expect(expected: Mapping[str, Sequence[str]], always: bool = False) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import sqlite3
+import warnings
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -28,9 +29,10 @@ RAFT = {"clients": 0, "duration": 2, "warmup": 0, "heal_time": 0}
 
 
 def unreached(call: Callable[..., Any], *args: Any, **keywords: Any) -> list[str]:
-    with notices.collected("unreached") as said, notices.collected("model", "guarantee", "flat_axis"):
+    with warnings.catch_warnings(record=True, action="always") as caught:
         call(*args, **keywords)
-    return [notices.sentences_of(one) for one in said]
+    raised = [warning.message.notices for warning in caught]
+    return [notices.sentences_of(records) for records in raised if records[0].code == "unreached"]
 
 
 @pytest.mark.parametrize("model", WITH_PLANS)
@@ -51,7 +53,7 @@ def test_every_model_names_a_late_row_and_no_other(model: str) -> None:
     ],
 )
 def test_a_row_is_named_only_if_it_changes_nothing(model: str, how: dict[str, Any]) -> None:
-    with notices.collected("unreached", "model"):
+    with notices.recording(silent=True):
         runs = [dl.run(model, faults=f"{CRASH}, at={1e-3 * 2**k}", **how) for k in range(24)]
     named = [run for run in runs if any(notice.code == "unreached" for notice in run.warnings)]
     assert 0 < len(named) < len(runs) and named[0] is runs[-len(named)]
@@ -254,9 +256,9 @@ def test_events_with_a_time_in_a_component(model: str, how: dict[str, Any], name
     def said(time: float) -> list[str]:
         part = {"model": {"name": model, **how, name: time}}
         rows = {"web": {"calls": "slow|part", "service": "1ms"}, "slow": {"service": "50ms"}, "part": part}
-        with notices.collected("unreached", "unused", "model") as found:
-            dl.run("services.graph", topology=rows, load="closed", clients=1, think_time=0, jobs=200)
-        return [text for one in found if name in (text := notices.sentences_of(one))]
+        with notices.recording(silent=True):
+            run = dl.run("services.graph", topology=rows, load="closed", clients=1, think_time=0, jobs=200)
+        return [notice.sentence for notice in run.warnings if name in notice.sentence]
 
     assert not said(3)
     (late,) = said(9000)

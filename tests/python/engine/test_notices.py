@@ -57,22 +57,26 @@ def test_the_subject_of_a_campaign_passes_its_records_on() -> None:
     assert [(one.kind, one.names) for one in only(caught).notices] == [("unused", ("subject",))]
 
 
-def test_each_kind_goes_to_the_innermost_block_that_collects_it() -> None:
-    unused, flat, own = (Notice(kind, "words", source="m") for kind in ("unused", "flat_axis", "model"))
+def test_a_study_adopts_warnings_about_arguments_once_and_none_from_a_silent_block() -> None:
+    overload = Notice("overload", "too much")
+    of_file = Notice("input", "words", source="m")
     with (
         pytest.warns(dl.DistlabWarning, match="^m: words$") as caught,
-        notices.collected("unused", "flat_axis") as outer,
-        notices.collected("unused") as inner,
+        notices.recording(study=True) as outer,
     ):
-        warn(unused, flat, own)
-    assert (inner, outer, only(caught).notices) == ([(unused,)], [(flat,)], (own,))
+        for _ in range(2):
+            with notices.recording() as inner:
+                warn(overload, of_file)
+        with notices.recording(silent=True):
+            warn("hidden")
+    assert (inner, outer, only(caught).notices) == ([overload, of_file], [of_file], (of_file,))
 
 
 def test_the_warnings_of_another_thread_are_not_collected() -> None:
     with (
         ThreadPoolExecutor(1) as other,
         pytest.warns(dl.DistlabWarning),
-        notices.collected("other") as said,
+        notices.recording(silent=True) as said,
     ):
         other.submit(warn, "words").result()
     assert said == []
@@ -83,5 +87,6 @@ def test_show_warns_in_whole_sentences_and_only_of_what_the_user_set() -> None:
     with pytest.warns(dl.DistlabWarning) as caught:
         dl.show("consensus.raft", faults=late, duration="2s", window=(0, 1))
     assert [(notice.kind, notice.names) for notice in only(caught).notices] == [("unreached", ("faults",))]
-    with warnings.catch_warnings(action="error"), notices.collected("model"):
+    with warnings.catch_warnings(record=True, action="always") as raised:
         dl.show("consensus.raft", duration="0.2s", window=(0, 0.1))
+    assert {notice.kind for warning in raised for notice in warning.message.notices} <= {"model"}

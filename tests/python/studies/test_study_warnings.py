@@ -10,6 +10,7 @@ import pytest
 import distlab as dl
 from distlab._base.checks import warn
 from distlab.cli import main
+from distlab.lesson import _guarantees
 
 pytest.importorskip("scipy")
 
@@ -111,3 +112,10 @@ def test_a_command_shows_a_warning_and_writes_it_as_json(command, options, capsy
     printed = capsys.readouterr()
     assert "no steady state" in printed.err
     assert "overload" in [record["code"] for record in json.loads(printed.out)["warnings"]]
+
+
+def test_a_lesson_that_expects_model_warnings_hides_that_of_a_short_run():
+    with warnings.catch_warnings(record=True, action="always") as shown:
+        _guarantees.expect({"model": [STATION]}, always=True)
+        run = dl.run(STATION, arrival_rate=97, jobs=2000)
+    assert [notice.code for notice in run.warnings] == ["unsettled"] and not shown

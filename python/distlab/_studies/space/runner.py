@@ -20,6 +20,7 @@ from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, check_seed, integer, real, warn
 from distlab._base.notices import Notice
+from distlab._base.reach import digest_value
 from distlab._diagnostics import unused
 from distlab._diagnostics.studies import FAILED_RUNS, pass_on
 from distlab._engine import executor as executors
@@ -251,7 +252,7 @@ class Runner(Sweeps):
 
 def _name_point(points: Array, also: Also, place: int) -> tuple[object, ...]:
     """Return a dictionary key for one of the points, with its further settings."""
-    return (*points[place].tolist(), *(repr(values[place]) for values in (also or {}).values()))
+    return (*points[place].tolist(), *(digest_value(values[place]) for values in (also or {}).values()))
 
 
 def _folder(checkpoint: object) -> str:
