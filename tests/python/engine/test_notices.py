@@ -61,7 +61,7 @@ def test_a_study_adopts_warnings_about_arguments_once_and_none_from_a_silent_blo
     overload = Notice("overload", "too much")
     of_file = Notice("input", "words", source="m")
     with (
-        pytest.warns(dl.DistlabWarning, match="^m: words$") as caught,
+        warnings.catch_warnings(record=True, action="always") as caught,
         notices.recording(study=True) as outer,
     ):
         for _ in range(2):

@@ -18,13 +18,14 @@ import numpy as np
 from distlab._base import browser, codes, style, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column
-from distlab._base.notices import WITHOUT_EFFECT, group_by_subject, is_hidden, sentences_of
+from distlab._base.notices import WITHOUT_EFFECT, group_by_subject, sentences_of
 from distlab._inputs import dotted
 from distlab._inputs.literal import literal
 from distlab._markup import markup
 from distlab._markup.markup import escape
 from distlab._outputs import cells, limits
 from distlab._outputs.theory import reasons, sentences
+from distlab._outputs.warned import select_visible
 from distlab._pages import cores, twin
 from distlab._plots import quantity
 from distlab._plots.scales import scale_of
@@ -115,7 +116,7 @@ def remarks(sweep: Sweep) -> str:
     """Which points are missing, or else the warnings that a lesson does not expect."""
     if failed := {failure["point"] for failure in sweep.failures}:
         return f"{len(failed)} of {sweep.points} points are missing: {sweep.failures[0]['text']}"
-    shown = [notice for notice in sweep.warnings if not is_hidden(notice)]
+    shown = list(select_visible(sweep.warnings))
     shown.sort(key=lambda notice: notice.code not in (*WITHOUT_EFFECT, "left_out"))  # these come first
     texts = []
     for group in group_by_subject(shown):
