@@ -1,4 +1,4 @@
-"""The warnings of a model about its parameters, as records."""
+"""Warn of what a model says about its parameters, and about those of its components."""
 
 from __future__ import annotations
 
@@ -6,27 +6,12 @@ from collections.abc import Collection, Iterable, Sequence
 
 import numpy as np
 
-from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
-from distlab._base.notices import Notice, does_not_apply
+from distlab._base.notices import Notice
 from distlab._inputs import dotted
 from distlab._inputs.model import Model
-
-
-def of_rows(model: Model, rows: Array, pool: Sequence[Array], mask: bool = False) -> list[Notice]:
-    """Return the warnings about these points, each with all points that have it.
-
-    A point that the model refuses is an error, unless `mask` is set.
-    """
-    notices = []
-    for (code, subject, sentence, condition), points in _core.warnings(model.name, rows, pool, mask).items():
-        if condition and model.components:
-            notice = does_not_apply([subject], condition, model.name)
-        else:
-            notice = Notice(code, sentence.rstrip("."), (subject,), source=model.name)
-        notices.append(notice._replace(points=tuple(points)) if rows.size > 1 else notice)
-    return notices
+from distlab._outputs.model_warnings import of_rows
 
 
 def without_effect(

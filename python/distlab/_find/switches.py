@@ -22,11 +22,11 @@ import numpy as np
 from distlab import _core
 from distlab._base import notices
 from distlab._base.descriptors import Field
-from distlab._diagnostics.settings import of_rows
 from distlab._engine.run import run
 from distlab._find.words import stems
 from distlab._inputs import design, example
 from distlab._inputs.model import Model
+from distlab._outputs.model_warnings import of_rows
 
 Setting = dict[str, Any]
 CAUSES = Path(__file__).with_name("causes.toml")

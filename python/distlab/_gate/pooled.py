@@ -8,7 +8,6 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab._base.checks import check_budget
-from distlab._diagnostics.settings import of_rows
 from distlab._engine.progress import Progress
 from distlab._engine.sweep import run_blocks
 from distlab._inputs import dotted
@@ -17,6 +16,7 @@ from distlab._outputs import block
 from distlab._outputs.data import ResultData
 from distlab._outputs.gather import gathered
 from distlab._outputs.job import Job
+from distlab._outputs.model_warnings import of_rows
 from distlab._outputs.results import Sweep
 
 

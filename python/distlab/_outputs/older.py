@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 
 from distlab._base.notices import Notice
-from distlab._outputs import unsettled
+from distlab._outputs import model_warnings, unsettled
 from distlab._outputs.data import ResultData
 
 # The attributes of a pickle, and the fields of ResultData that they have become.
@@ -39,6 +39,7 @@ def take_fields(state: dict[str, Any]) -> dict[str, Any]:
     return fields
 
 
-def recover_warnings(data: ResultData, sentences: Iterable[str]) -> tuple[Notice, ...]:
-    """Return the warnings of a result that has stored only some sentences, and its unsettled points."""
-    return (*(Notice("other", str(sentence)) for sentence in sentences), *unsettled.make_notices(data))
+def recover_warnings(data: ResultData, sentences: Iterable[str]) -> None:
+    """Set the warnings of a result that has stored only some sentences, and its unsettled points."""
+    data.warnings = (*model_warnings.of_result(data), *(Notice("other", str(text)) for text in sentences))
+    data.warnings += tuple(unsettled.make_notices(data))

@@ -104,7 +104,7 @@ def _record(origin: Origin, header: JsonObject, arrays: dict[str, Array]) -> Res
             for code, sentence, names, table_rows, source, points, *_ in header["warnings"]
         )
     else:
-        data.warnings = older.recover_warnings(data, header.get("warned", ()))
+        older.recover_warnings(data, header.get("warned", ()))
     return data
 
 

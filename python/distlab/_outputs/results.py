@@ -278,7 +278,7 @@ class Sweep(ManyRows):
         kept = (*self.tables, *self.data.series)
         if self.model.written:
             return self.model.replay(self, p, r, keep=keep, trace=trace, budget=budget, token=token)
-        run = run_row(
+        return run_row(
             self.model,
             self.data.rows[p],
             self.data.pool,
@@ -291,9 +291,8 @@ class Sweep(ManyRows):
             mutant=self.mutant,
             at=(p, r),
             kept=kept,
+            warnings=self.data.warnings_of_part([p]),
         )
-        run.data.warnings = self.data.warnings_of_part([p])
-        return run
 
     def show(
         self,

@@ -118,7 +118,7 @@ class Rows(Stored):
             fields[part] = {name: read(name, kept[name]) for name in kept if origin.knows(name)}
         self.data = ResultData(**fields | {"origin": origin or None})
         if "warnings" not in fields:
-            self.data.warnings = older.recover_warnings(self.data, state.pop("_warned", ()))
+            older.recover_warnings(self.data, state.pop("_warned", ()))
         vars(self).update(state)
 
     def _every_column(self) -> np.ndarray:

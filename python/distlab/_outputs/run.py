@@ -431,11 +431,15 @@ def _components() -> Any:
 AnyRun = TypeVar("AnyRun", bound=Run)
 
 
-def run_row(model, row, pool, key, seed, *, keep, trace, budget, token, mutant, at, decide=None, kept=()):
+def run_row(
+    model, row, pool, key, seed, *, keep, trace, budget, token, mutant, at, decide=None, kept=(), warnings=()
+):
     """Run one row of parameters with one key.
 
     decide: the checked arguments choices, record and ask. kept: outputs that the same row kept before; they
     are kept again, because a sampler that writes one can be what first notices that a protocol is broken.
+    The result has the warnings of this row, and those among the `warnings` of its sweep that only the call
+    could find. None is raised.
     """
     model = model.for_rows(row, pool)._counting(pool)
     job = job_of_row(model, row, pool, key, keep, trace, budget, token, decide, kept)
@@ -444,7 +448,15 @@ def run_row(model, row, pool, key, seed, *, keep, trace, budget, token, mutant, 
         from distlab._outputs.own_policies import as_run
 
         job.pool = as_run(pool)
-    return run_of_block(Run, job, block, row, seed, mutant, at, decide)
+    run = run_of_block(Run, job, block, row, seed, mutant, at, decide)
+    from distlab._outputs import account, model_warnings
+
+    run.data.warnings = (
+        *model_warnings.of_result(run.data),
+        *(notice for notice in warnings if notice.code in ("unused", "left_out", "input", "own_code")),
+        *account.notices(block.account, model.name),
+    )
+    return run
 
 
 def run_of_block(
