@@ -78,7 +78,7 @@ def describe_job(job: Job) -> Call:
     """Return the record of the call that runs this job, before its first row."""
     runs_own_code = job.model.written or job.policies or names_own_model(job.model, job.pool)
     models = [job.model, *(model for choices in job.model.components.values() for model in choices)]
-    has_subject = any(parameter.type == "model" for parameter in job.model.fields)
+    runs_other_model = any(parameter.type == "model" for parameter in job.model.fields)
     return Call(
         keep={
             name: times.tolist() if isinstance(times, np.ndarray) else times or True
@@ -88,7 +88,7 @@ def describe_job(job: Job) -> Call:
         steps=job.budget["steps"],
         memory=job.budget["memory"],
         version=_core.VERSION,
-        checks_histories=has_subject or any("linearizable" in model.metrics for model in models),
+        checks_histories=runs_other_model or any("linearizable" in model.metrics for model in models),
         build=None if runs_own_code else identify_build(),
         mask=job.mask,
     )

@@ -65,7 +65,7 @@ def combine_identities(plan: Sweep, points: Array, code: Array) -> Array:
 
 
 def pack_plan(plan: Sweep) -> bytes:
-    """Return a plan as a saved result, without the hash of its parameters, which takes as long as the rest."""
+    """Return a plan as a saved result, without the hash of its parameters, which is slow to compute."""
     plan = plan._like()
     plan._cache["provenance"] = {"distlab": _core.VERSION}
     file = io.BytesIO()

@@ -23,7 +23,7 @@ from distlab._outputs.job import Job
 from distlab._outputs.layout import fitted
 from distlab._outputs.results import Sweep
 
-SUBJECT = ("saved",)  # of the warning that the saved rows are outdated
+SAVED = ("saved",)  # the subject of the warning that the saved rows are outdated
 CARRIED = ("event", "unreached", "left_out", "precision", "own_code", "input")  # no plan or metric shows them
 
 
@@ -53,7 +53,7 @@ class SavedRows:
             sentence = (
                 f"the saved rows are run again, because a repeated row has another result ({difference})"
             )
-            warn(Notice("outdated", sentence, SUBJECT, source="grow"))
+            warn(Notice("outdated", sentence, SAVED, source="grow"))
             self.sources[:] = -1
             self.origin = None
             return list(stored)
@@ -87,7 +87,7 @@ class SavedRows:
         data.unsettled = drifts
         data.warnings = recorded()
         warn_of_unsettled(data)
-        data.warnings = tuple(notice for notice in recorded() if notice.names != SUBJECT)
+        data.warnings = tuple(notice for notice in recorded() if notice.names != SAVED)
 
     def _carry_drifts(self) -> list[account.Unsettled]:
         """Return what has not settled at the saved points, at their new places."""
