@@ -17,6 +17,8 @@ from distlab._outputs.rows import Rows
 from distlab._outputs.warned import select_visible
 
 FAILED_RUNS = "errors"  # the subject of the warning that counts the runs which ended with an error
+# With these codes, the notices of one kind share a Python warning, as they do in a run.
+JOINED: tuple[Code, ...] = ("overload", "warmup", "setting", "unsettled", "guarantee", "unused")
 
 
 class HasWarnings:
@@ -51,12 +53,13 @@ def keeps_warnings(study: Callable[Arguments, Result]) -> Callable[Arguments, Re
 
 
 def pass_on(warnings: Iterable[Notice]) -> None:
-    """Give stored warnings as those of the current call: one Python warning for each kind and source."""
-    groups: dict[tuple[str, str], list[Notice]] = {}
+    """Give stored warnings as those of the current call. A study skips those that it has recorded."""
+    groups: dict[object, list[Notice]] = {}
     for notice in warnings:
         if notice.code in notices.OF_ARGUMENTS:  # a study has adopted it in this form
             notice = notice._replace(points=())
-        groups.setdefault((notice.kind, notice.source), []).append(notice)
+        topic = notice.kind if notice.code in JOINED else (notice.code, notice.names, notice.rows)
+        groups.setdefault((topic, notice.source), []).append(notice)
     for group in groups.values():
         warn(*group)
 

@@ -37,7 +37,7 @@ def test_a_warning_keeps_its_text_and_records_in_another_process() -> None:
 def test_the_warning_of_a_model_names_its_point() -> None:
     with pytest.warns(dl.DistlabWarning, match=r"\(at point 1\)") as caught:
         dl.sweep(STATION, arrival_rate=[50, 500], jobs=200, reps=2)
-    assert [(notice.kind, notice.rows) for notice in only(caught).notices] == [("model", (1,))]
+    assert [(notice.kind, notice.points) for notice in only(caught).notices] == [("model", (1,))]
 
 
 def test_a_setting_of_a_component_is_named_with_its_row() -> None:
@@ -54,7 +54,9 @@ def test_the_subject_of_a_campaign_passes_its_records_on() -> None:
         dl.run(
             "lab.fault_campaign", subject=subject, metric="latency_mean", fault="arrival_rate*=1.2", runs=2
         )
-    assert [(one.kind, one.names) for one in only(caught).notices] == [("unused", ("subject",))]
+    assert [(one.kind, one.names) for one in only(caught).notices] == [
+        ("unused", ("subject.db.lease_margin",))
+    ]
 
 
 def test_a_study_adopts_warnings_about_arguments_once_and_none_from_a_silent_block() -> None:

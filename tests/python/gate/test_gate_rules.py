@@ -96,7 +96,8 @@ def test_a_bound_outlasts_ten_times_a_slight_drift():
         ("wait < 9s", 0.06, False),
     ]:
         asked = gate.assertion.parse(dl.queueing.station, bound, ())
-        treated = SimpleNamespace(_unsettled=[SimpleNamespace(size=size) for size in (0, drift)])
+        drifts = [SimpleNamespace(size=size) for size in (0, drift)]
+        treated = SimpleNamespace(data=SimpleNamespace(unsettled=drifts))
         assert gate._outlasts_drift(asked, (1, 1, 1), 1, treated) == outlasts, bound
 
 

@@ -39,7 +39,9 @@ STUDIES = {
     "optimise": partial(SEARCH, goals="latency_p50 < 60s"),
     "front": partial(SEARCH, against="latency_p50"),
     "fit": partial(dl.fit, STATION, MEASURED, vary={"service": ("5ms", "12ms")}, reps=8, hold_out=False),
-    "solve": partial(dl.solve, STATION, vary="servers", between=(1, 2), column="latency_p50", target="< 60s"),
+    "solve": partial(
+        dl.solve, STATION, vary="service", between=("1ms", "1s"), column="latency_p50", target=0.3
+    ),
     "whatif": run_whatif,
     "gate": run_gate,
     "enumerate": partial(dl.enumerate, STATION),
@@ -102,7 +104,7 @@ def test_the_files_of_a_gate_keep_its_warnings(tmp_path):
 @pytest.mark.parametrize(
     ("command", "options"),
     [
-        ("solve", "--target latency_p50<60s"),
+        ("solve", "--target latency_p50<200ms"),
         ("sensitivity", "--points 16"),
         ("optimise", "--cost servers --goal latency_p50<60s --runs-max 20"),
     ],

@@ -36,6 +36,17 @@ def unsettled(sweep: Sweep) -> dict[int, str]:
     }
 
 
+def record_explained_drift(sweep: Sweep) -> None:
+    """Keep the drift at points of which the model warns, so that it is not raised. A sweep does the same."""
+    warned = list_by_point(sweep)
+    explained = {(drift.name, drift.point) for drift in sweep.data.unsettled if drift.point in warned}
+    notices.record(
+        notice
+        for notice in sweep.warnings
+        if notice.code == "unsettled" and (notice.subject, min(notice.points, default=0)) in explained
+    )
+
+
 def warn_if_everywhere(warnings: Iterable[Notice], points: int) -> None:
     """Keep the warnings about single points, and raise them only if all of the `points` have one."""
     kept = [notice for notice in warnings if notice.code in OF_POINTS]

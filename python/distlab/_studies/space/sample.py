@@ -112,6 +112,7 @@ def _sampled(space: Space, axes: tuple[Axis, ...], sampler: str, count: int, how
     describe(result, space, drawn)
     result.about[POINT] = result.about[POINT] | {"sampler": sampler}
     _tell_failures(result)
+    cautions.record_explained_drift(result)
     if errors == "mask":
         cautions.warn_if_everywhere(result.warnings, int(np.count_nonzero(result.data.good_runs)))
     pass_on(result.warnings)  # those that are not recorded yet

@@ -18,6 +18,7 @@ from distlab._outputs import account
 from distlab._outputs.account import Unsettled
 from distlab._outputs.further import further_runs
 from distlab._outputs.job import Job, check_token
+from distlab._outputs.unsettled import make_notices
 from distlab._studies.space import cautions
 from distlab._studies.whatif import judged
 
@@ -52,6 +53,7 @@ def examine(sweep: Sweep, threads: int | None, token: object = None, budget: obj
             probes[k] = probe
     found += _measured(sweep, probes, threads, token, budget) if probes else []
     sweep.data.unsettled = sorted(found, key=lambda one: one.point)
+    sweep.data.warnings += tuple(make_notices(sweep.data))
 
 
 def _has_faults(sweep: Sweep, point: int) -> bool:
@@ -83,7 +85,7 @@ def _longer(sweep: Sweep, row: Array, factor: float) -> Array:
 def _measured(
     sweep: Sweep, probes: dict[int, Probe], threads: int | None, token: object, budget: object
 ) -> list[Unsettled]:
-    """Test some points with runs that serve only this purpose and add no remark."""
+    """Test some points with runs that serve only this purpose."""
     points, reps = list(probes), PROBE_RUNS
     keys = _core.row_keys(int(sweep.data.keys.flat[0]), len(points), reps, True).reshape(len(points), reps)
     rows = np.concatenate([probe.row for probe in probes.values()], dtype=sweep.data.rows.dtype)

@@ -28,6 +28,7 @@ from distlab._inputs.design import axis
 from distlab._inputs.table import is_fault
 from distlab._outputs.compare import compare
 from distlab._studies import wording
+from distlab._studies.space import cautions
 from distlab._studies.whatif import (
     assertion,
     failed,
@@ -342,6 +343,7 @@ def whatif(
     swept = _run(base, changes, points, call)
     if asked:
         steady.examine(swept, threads)
+        notices.record(notice for notice in swept.warnings if notice.code == "unsettled")
     seconds = time.perf_counter() - began
     if services:
         services.read(swept)
@@ -470,5 +472,6 @@ def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> S
             swept: Sweep = sweep(model, *axes, **fixed, **call)
         except (TypeError, ValueError) as error:
             raise base.blame(error) from None
+    cautions.record_explained_drift(swept)
     pass_on(swept.warnings)
     return swept
