@@ -20,6 +20,7 @@ from distlab._engine.run import check_one
 from distlab._inputs import design, recipe
 from distlab._inputs import params as rows
 from distlab._inputs.choices import Choices
+from distlab._inputs.identity import point_identities
 from distlab._inputs.model import Model, find, models
 from distlab._outputs.job import check_token
 from distlab._studies.search.coverage import Coverage
@@ -194,8 +195,8 @@ def _other_parameters(wanted: Wanted, name: str) -> list[list[object]]:
         without = _plan(model, wanted.params | {name: usual})
     except ValueError:
         return [others]
-    texts = {rows.written(model, field, p.rows.reshape(()), p.pool) for p in (plan, without)}
-    if len(texts) == 1:
+    identities = {point_identities(model, p.rows.reshape(1), p.pool).tobytes() for p in (plan, without)}
+    if len(identities) == 1:
         return [others]
     # Such a default may stand for a number, "a majority", and then giving that number is no mistake.
     derived = usual is None and field.type == "int"

@@ -17,6 +17,7 @@ from distlab._base.aliases import Array, Axes, Quantity
 from distlab._base.checks import naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
+from distlab._diagnostics import unused
 from distlab._diagnostics.studies import HasWarnings, keeps_warnings, pass_on
 from distlab._engine.run import run
 from distlab._inputs import design, dotted
@@ -207,6 +208,7 @@ def _solve(
     call: dict[str, Any],
 ) -> Solution:
     """Check the question, search, and examine the answer. call: the options of the sweeps."""
+    find_preset_settings = unused.fixed_by_preset(model, {str(vary): "varied"} | params)
     model, params = _fixed(model, vary, params)
     model, plan, vary, name = _resolved(model, vary, column, params)
     field, wanted = model.field(vary), _goals.parse(model, goals)
@@ -219,7 +221,8 @@ def _solve(
     with line.sweeps:
         value, answer = _search(line, name, sign, level, wanted, (low, high))
         interval = span.around(line, answer) if answer else (value, value)
-    one = run(model, seed=1 if model.exact else line.sweeps.seed, **params, **{vary: value})
+    with unused.of_preset(find_preset_settings(model.name)):
+        one = run(model, seed=1 if model.exact else line.sweeps.seed, **params, **{vary: value})
     pass_on(one.warnings)
     found = Solution(model, vary, name, level, value, one, answer.pair if answer else None)
     found.sign, found.goals, found.curves = sign, tuple(wanted), line.curves()
