@@ -85,9 +85,7 @@ def _name_values(sweep: Sweep, setting: str, values: Array) -> Array:
 
 def _describe_rows(frame: DataFrame, sweep: Sweep, points: Array, counts_runs: bool) -> None:
     """Append the groups, good runs and warnings of the rows' points. Other columns keep their positions."""
-    added = _make_group_columns(_places(sweep)) | warned.describe_points(sweep.data)
-    if not counts_runs:
-        del added["good_runs"]
+    added = _make_group_columns(_places(sweep)) | warned.describe_points(sweep.data, counts_runs)
     _append_columns(frame, added, points)
     frame.attrs.update(warned.make_attributes(sweep.warnings))
 
@@ -175,7 +173,7 @@ def sweep_frame(sweep, per, columns=None):
         for setting, values in _select_with_none(_places(sweep)).items()
         if f"{setting}_name" in (asked or ())
     }
-    counts_runs = asked is None or "good_runs" in asked or bool(sweep.data.failures)
+    counts_runs = asked is None or "good_runs" in asked
     if asked:
         asked = [name for name in asked if name not in (*labels, "good_runs") or name in sweep.model.columns]
     names = sweep.model.columns.names if asked is None else [sweep.column(name).name for name in asked]
@@ -259,7 +257,7 @@ def _output_frame(sweep, output):
     taken = (columns.keys() & sweep.aux.keys()) - set(sweep.dims)
     places = {f"{name}_given" if name in taken else name: values for name, values in places.items()}
     frame = pandas.DataFrame({dim: values[point] for dim, values in places.items()} | columns)
-    _describe_rows(frame, sweep, point, bool(sweep.data.failures))
+    _describe_rows(frame, sweep, point, counts_runs=False)
     return frame
 
 

@@ -93,9 +93,13 @@ def make_export_columns(stored: Sequence[Notice], point_count: int) -> dict[str,
     return {f"warned_{code}": np.sign(flags & BITS[code]) for code in list_codes(flags)}
 
 
-def describe_points(data: ResultData) -> dict[str, Array]:
-    """Return the last columns of an exported sweep: the good runs and the warnings of each point."""
-    return {"good_runs": data.good_runs} | make_export_columns(data.warnings, len(data.rows))
+def describe_points(data: ResultData, counts_runs: bool) -> dict[str, Array]:
+    """Return the last columns of an exported sweep: the good runs and the warnings of each point.
+
+    Without `counts_runs`, the good runs are included only if a run has failed.
+    """
+    counts = {"good_runs": data.good_runs} if counts_runs or data.failures else {}
+    return counts | make_export_columns(data.warnings, len(data.rows))
 
 
 def make_records(stored: Iterable[Notice]) -> list[JsonObject]:

@@ -57,7 +57,7 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
                 row += [names_there[i]] if names_there else []
         rows.append(row)
     if form != "table":
-        described = warned.describe_points(sweep.data)
+        described = warned.describe_points(sweep.data, counts_runs=not asked)
         _append_columns(head, rows, {name: values.tolist() for name, values in described.items()})
     if form == "json":
         write_json(

@@ -28,6 +28,7 @@ from distlab.cli.sweep_table import _print_sweep
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 STATION, RAFT, GRAPH = "queueing.station", "consensus.raft", "services.graph"
 CODES = get_args(Code)
+ABOUT_THE_SWEEP = ("flat_axis", "precision", "outdated", "copies", "display", "study", "other")
 MIDDLE, WHOLE = {1}, {0, 1, 2}
 
 
@@ -158,9 +159,7 @@ def test_a_loaded_checkpoint_has_it(code, tmp_path):
 @each_code
 def test_files_and_pickles_keep_it(code, tmp_path):
     sweep = make_sweep(code)
-    runs = [sweep.replay(point) for point in range(3)]
-    assert find_rows(bool(collect_points(run.warnings, code)) for run in runs) == expect_points(code)
-    for result in (sweep, runs[1]):
+    for result in (sweep, sweep.replay(1)):
         assert dl.load(result.save(tmp_path / "result.npz")).warnings == result.warnings
         assert pickle.loads(pickle.dumps(result)).warnings == result.warnings
 
@@ -190,12 +189,20 @@ def test_text_and_html_show_it(code):
 
 
 @each_code
+def test_a_replayed_run_has_it_unless_it_is_about_the_sweep(code):
+    runs = [make_sweep(code).replay(point) for point in range(3)]
+    expected = set() if code in ABOUT_THE_SWEEP else expect_points(code)
+    assert find_rows(bool(collect_points(run.warnings, code)) for run in runs) == expected
+
+
+@pytest.mark.parametrize("code", [code for code in CODES if code not in ABOUT_THE_SWEEP])
 def test_a_run_shows_it(code):
     pytest.importorskip("pandas", reason="optional: pandas is not installed")
     run = make_sweep(code).replay(1)
-    assert get_sentence(code) in str(run)
-    assert get_sentence(code) in run.summary()
-    assert escape(get_sentence(code)) in run._repr_html_()
+    sentence = next(notice.sentence for notice in run.warnings if notice.code == code)
+    assert sentence in str(run)
+    assert sentence in run.summary()
+    assert escape(sentence) in run._repr_html_()
     assert run.frame()[f"warned_{code}"].all()
 
 
