@@ -146,6 +146,7 @@ def test_describe_has_every_key():
             "source",
             "headline",
             "leaves_out",
+            "results_version",
             "exact",
             "params",
             "metrics",

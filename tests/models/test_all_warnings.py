@@ -69,7 +69,7 @@ def test_a_sweep_gives_each_warning_once_with_its_first_point():
         n for n in notices(dl.sweep, "queueing.station", **setting, reps=1) if n.kind == "model"
     )
     assert overload.sentence.startswith("load 1.5") and overload.sentence.endswith("(at point 0 and 1 more)")
-    assert "too early" in early.sentence and early.rows == (2,)
+    assert "too early" in early.sentence and early.points == (2,)
 
 
 def test_points_with_the_same_sentence_are_all_counted():
@@ -79,7 +79,7 @@ def test_points_with_the_same_sentence_are_all_counted():
     assert unsafe.sentence.endswith("(at point 0 and 2 more)")
 
 
-def test_a_count_that_leaves_points_out_says_so():
+def test_a_count_leaves_no_point_out():
     said = notices(dl.sweep, "queueing.station", arrival_rate=150, jobs=list(range(100, 400)), reps=1)
     (overload,) = (notice for notice in said if notice.sentence.startswith("load 1.5"))
-    assert overload.sentence.endswith("(at point 0 and at least 255 more)")
+    assert overload.sentence.endswith("(at point 0 and 299 more)")

@@ -81,6 +81,8 @@ static bool crashes_miss_the_gap(const dlab_outbox_params *p, const dlab_pool *p
 /* Warn if the sink or the relays cannot keep up. A relay waits for the broker after each batch. */
 static void warn_of_backlog(const dlab_outbox_params *p, const dlab_pool *pool, dlab_warnings *to)
 {
+    enum { BURST_EVENTS = 100 }; /* so few events are a burst, not a steady load */
+    if (p->events <= BURST_EVENTS) return;
     const dlab_queue_load sink = { .subject = "tasks",
                                    .utilisation = p->event_rate * p->sink_time / (double)p->tasks };
     dlab_warn_of_load(

@@ -51,7 +51,8 @@ def test_consumers_whose_work_is_a_call_are_an_m_m_c_queue():
 def test_the_warm_up_and_the_drain_are_not_measured():
     """Two consumers do 20 of 50 messages a second, so the backlog is 30 t, from 20 s to 40 s."""
     system = alone(consumers=2, service="100ms", prefetch=1, poison=0)
-    found = run(system, arrival_rate=50, interarrival="1s", warmup_fraction=0.5, drain_time=100)
+    with pytest.warns(dl.DistlabWarning, match="the backlog grows"):
+        found = run(system, arrival_rate=50, interarrival="1s", warmup_fraction=0.5, drain_time=100)
     assert (own(found, "sent"), own(found, "once"), found.effects_pending) == (1000, 1, 0)
     assert own(found, "goodput") == pytest.approx(20, rel=0.01)
     assert own(found, "queue_length") == pytest.approx(900, rel=0.01)

@@ -1,0 +1,128 @@
+"""Models warn of overload where a backlog has no limit. The second witness is a time that keeps growing."""
+
+import pytest
+
+import distlab as dl
+
+pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
+
+PATIENT = {"queue": None, "timeout": None}
+FRONT = {"name": "web", "calls": "db", "service": "1ms", "blocking": False}
+
+
+def system(**inner):
+    return {"topology": dl.table([FRONT | PATIENT, {"name": "db", **inner}]), "jobs": 2000}
+
+
+def case(model, load, light, heavy, subject, /, column="latency_mean", **settings):
+    """The last of the settings is the length of the run."""
+    return pytest.param(model, load, [light, heavy], subject, column, settings, id=f"{model}-{subject}")
+
+
+RATE = "arrival_rate"
+GRAPH = "services.graph"
+STORE = "replication.leader_follower_store"
+OUTBOX = "messaging.outbox_relay"
+TIER = {"column": "read_latency_mean", "duration": 2}
+FLEET = {"profile": "steady", "duration": 60}
+LAG = {"column": "lag_mean", "warmup": 0, "duration": 2}
+QUEUE = "messaging.queue(consumers=1, service=10ms)"
+CASES = [
+    case("queueing.station", RATE, 50, 150, RATE, jobs=2000),
+    case("queueing.network", RATE, 50, 150, RATE, load="open", warmup=0, duration=10),
+    case("queueing.flow_control_pipeline", RATE, 30, 200, RATE, jobs=2000),
+    case(
+        "queueing.fanout_latency",
+        "utilisation",
+        0.02,
+        0.5,
+        "utilisation",
+        fanout=2,
+        slow_replicas=1,
+        jobs=1000,
+    ),
+    case("clocks.id_generator", RATE, 500, 4000, RATE, generators=1, sequence_bits=1, ids=2000),
+    case(GRAPH, RATE, 50, 150, RATE, **PATIENT, workers=1, jobs=2000),
+    case(GRAPH, RATE, 50, 150, RATE, **PATIENT, workers=1, delay="1ms", jobs=2000),
+    case(GRAPH, RATE, 50, 150, "db", **system(**PATIENT, workers=1)),
+    case(GRAPH, RATE, 50, 150, "db", **system(**PATIENT, workers=1, error_probability=0.1)),
+    case(GRAPH, RATE, 50, 150, "db", "db.wait_p50", **system(model=QUEUE)),
+    case("observability.trace_pipeline", RATE, 50, 150, "db", **system(**PATIENT, workers=1)),
+    case("services.load_balancer", "offered_load", 0.5, 1.5, "offered_load", servers=2, warmup=0, duration=5),
+    case("services.container_pod", RATE, 20, 400, "cpu_quota", jobs=1000),
+    case("services.autoscaler", RATE, 100, 1000, "max_replicas", max_replicas=3, **FLEET),
+    case("services.autoscaler", RATE, 100, 1000, "replicas", autoscaler="none", replicas=3, **FLEET),
+    case("services.autoscaler", RATE, 100, 1000, "dependency_capacity", dependency_capacity=500, **FLEET),
+    case("messaging.queue", RATE, 50, 200, "consumers", warmup=0, duration=5),
+    case(
+        "messaging.stream_processor",
+        "event_rate",
+        20,
+        100,
+        "process_rate",
+        process_rate=50,
+        window_size=1,
+        duration=60,
+    ),
+    case(OUTBOX, "event_rate", 50, 200, "tasks", "sink_latency_mean", sink_time=0.01, events=1000),
+    case(OUTBOX, "event_rate", 30, 200, "batch", "publish_latency_mean", batch=1, events=1000),
+    case("caching.tier", "read_rate", 100, 1000, "workers", capacity=10, workers=20, **TIER),
+    case("caching.tier", "read_rate", 100, 1000, "cache_service", cache_service="2ms", **TIER),
+    case("sharding.partitioned_store", RATE, 500, 4000, RATE, shards=2, duration=1),
+    case(STORE, "write_rate", 100, 1000, "write_rate", apply_time="2ms", **LAG),
+    case(STORE, "write_rate", 100, 1000, "bandwidth", write_size=100, bandwidth=5e4, **LAG),
+    case(
+        "replication.multi_leader_store",
+        "write_rate",
+        10,
+        400,
+        "bandwidth",
+        "convergence_time",
+        bandwidth=4000,
+        warmup=0,
+        heal_time=300,
+        duration=2,
+    ),
+    case("transactions.saga", RATE, 0.5, 50, "workers", workers=1, sagas=100),
+    case("batch.dag", RATE, 2, 20, RATE, "wait_mean", workers=10, tasks=500),
+]
+
+
+def list_overloads(result):
+    return [(notice.subject, notice.points) for notice in result.warnings if notice.code == "overload"]
+
+
+@pytest.mark.parametrize(("model", "load", "values", "subject", "column", "settings"), CASES)
+def test_overload_is_reported_where_times_grow(model, load, values, subject, column, settings):
+    length = list(settings)[-1]
+    short, long = (
+        dl.sweep(model, **settings | {load: values, length: settings[length] * factor}, reps=1, seed=1)
+        for factor in (1, 4)
+    )
+    light_growth, heavy_growth = long.stats(column)["mean"] / (short.stats(column)["mean"] + 1e-3)
+    assert light_growth < 2 < heavy_growth
+    assert list_overloads(long) == [(subject, (1,))]
+
+
+@pytest.mark.parametrize(
+    ("model", "settings"),
+    [
+        (GRAPH, {RATE: 150, "workers": 1, "timeout": None, "jobs": 2000}),
+        (GRAPH, {RATE: 150, "workers": 1, "queue": None, "jobs": 2000}),
+        (GRAPH, PATIENT | {RATE: 50, "workers": 1, "delay": "1ms", "crowd": 1000, "jobs": 2000}),
+        (GRAPH, system(model="messaging.queue(delivery_delay=100)")),
+        ("messaging.queue", {RATE: 200, "queue": 50, "duration": 5}),
+        ("messaging.queue", {RATE: 10, "initial_messages": 1000, "duration": 5}),
+        ("caching.tier", {"capacity": 10, "workers": 20, "queue": 50, "duration": 2}),
+    ],
+)
+def test_limits_and_passing_backlogs_are_no_overload(model, settings):
+    assert list_overloads(dl.run(model, **settings, seed=1)) == []
+
+
+@pytest.mark.parametrize(("model", "settings"), [("queueing.station", {}), (GRAPH, PATIENT | {"workers": 1})])
+@pytest.mark.parametrize("errors", ["raise", "mask"])
+def test_the_same_queue_gets_the_same_codes(model, settings, errors):
+    sweep = dl.sweep(model, **settings, arrival_rate=[50, 97, 100, 150], jobs=1000, reps=1, errors=errors)
+    codes = [(notice.code, notice.points) for notice in sweep.warnings]
+    assert codes == [("unsettled", (1,)), ("overload", (2,)), ("overload", (3,))]
