@@ -23,6 +23,8 @@ static struct {
     uint64_t key;
     const char *kept;
     const void *rows;
+    dlab_warning_summary warnings;
+    char code_names[DLAB_ERROR_TEXT];
 } page;
 
 char *page_open(size_t size)
@@ -32,6 +34,7 @@ char *page_open(size_t size)
     free(page.names);
     free(page.table);
     dlab_scene_close(page.study.sweep.scene);
+    if (page.study.plan != NULL) dlab_warning_summary_free(&page.study, &page.warnings);
     dlab_study_close(&page.study);
     memset(&page, 0, sizeof page);
     page.size = size;
@@ -231,58 +234,24 @@ static int write_table(dlab_study *s, const request *r)
     return s->err.code;
 }
 
-/* The different warnings of a sweep, and at how many points each holds. */
-enum { WARNINGS_MAX = 8 };
-typedef struct warning_list {
-    size_t count, point; /* the point that is asked */
-    struct {
-        dlab_warning warning;
-        size_t first_point, points;
-    } rows[2 * WARNINGS_MAX]; /* half of them for parameters without effect, which may yet be dropped */
-    size_t unused;
-} warning_list;
+enum { WARNINGS_MAX = 8 }; /* sentences in a remark */
 
-/* Plurals do not count either. */
-static bool differ_only_in_numbers(const char *a, const char *b)
-{
-    for (;; a++, b++) {
-        a += strspn(a, "0123456789.e+-s");
-        b += strspn(b, "0123456789.e+-s");
-        if (*a != *b || *a == '\0') return *a == *b;
-    }
-}
-
-static void list_warning(void *arg, const dlab_warning *w)
-{
-    warning_list *list = arg;
-    const bool unused = w->kind == DLAB_WARNING_UNUSED;
-    for (size_t k = 0; k < list->count; k++) {
-        const dlab_warning *known = &list->rows[k].warning;
-        if (known->kind != w->kind || list->rows[k].first_point == list->point) continue;
-        if (unused ? strcmp(known->name, w->name) != 0 : !differ_only_in_numbers(known->text, w->text))
-            continue;
-        list->rows[k].points++;
-        return;
-    }
-    if ((unused ? list->unused : list->count - list->unused) == WARNINGS_MAX) return;
-    list->unused += unused;
-    list->rows[list->count].warning = *w;
-    list->rows[list->count].first_point = list->point;
-    list->rows[list->count++].points = 1;
-}
-
-/* That a parameter has no effect counts only if all points say so. */
+/* Append a sentence for each code and subject, and keep the codes of each point for page_warning_codes. */
 static void append_warnings(dlab_study *s, dlab_appender *to)
 {
-    warning_list list = { .count = 0 };
-    for (; list.point < dlab_study_size(s); list.point++)
-        dlab_study_warnings(s, list.point, &(dlab_warnings){ list_warning, &list });
-    for (size_t k = 0; k < list.count; k++)
-        if (list.rows[k].warning.kind != DLAB_WARNING_UNUSED || list.rows[k].points >= list.point)
-            dlab_append(to, "%s%s", to->length > 0 ? "; " : "", list.rows[k].warning.text);
+    (void)dlab_study_summarise_warnings(s, &page.warnings);
+    for (size_t k = 0; k < page.warnings.groups.count && k < WARNINGS_MAX; k++)
+        dlab_append(to, "%s%s", to->length > 0 ? "; " : "", page.warnings.groups.rows[k].first.text);
 }
 
-/* Set the reply's text to a remark for the reader: the points that failed, or else the model's warnings.
+const char *page_warning_codes(size_t point)
+{
+    dlab_appender to = dlab_appender_of(page.code_names, sizeof page.code_names);
+    if (point < page.warnings.codes.count) dlab_append_warning_codes(&to, page.warnings.codes.rows[point]);
+    return page.code_names;
+}
+
+/* Set the reply's text to a remark for the reader: the points that failed, and the warnings.
  * It fails if all points did. */
 static int remark(dlab_study *s)
 {
@@ -300,7 +269,7 @@ static int remark(dlab_study *s)
         return dlab_fail(&s->err, failed[0].error.code, "%s", failed[0].error.text);
     if (missing > 0)
         dlab_append(&to, "%zu of %zu points are missing: %s", missing, points, failed[0].error.text);
-    else append_warnings(s, &to);
+    append_warnings(s, &to);
     return page_answer(text, strlen(text)) < 0 ? dlab_fail(&s->err, DLAB_ENOMEM, "no memory") : DLAB_OK;
 }
 

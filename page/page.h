@@ -36,6 +36,9 @@ const char *page_text(void);  /* why a request failed; or a remark, or the answe
 int page_sweep(void);
 const double *page_table(void);
 
+/* The codes of the warnings about a point, such as "overload, guarantee"; valid until the next call. */
+const char *page_warning_codes(size_t point);
+
 /* The kept rows of the first run: their number, and where they are (dlab_trace_row). */
 int page_rows(void);
 const void *page_rows_at(void);

@@ -7,9 +7,10 @@ import { safely, shown, ticks } from "./numbers.js";
 /**
  * A result in display units. Over categories, x is the position in their list.
  * Where all runs `agree`, the interval is a bound; that of a `hollow` point is not drawn.
- * A `note` tells of failures behind the value, and `run` is for the linked view.
+ * A `note` tells of failures behind the value, `warnings` lists codes, and `run` is for the linked view.
  * @typedef {{x: number, mean: number, low?: number, high?: number, theory?: number,
- *   agree?: boolean, hollow?: boolean, note?: string, run?: import("./linked.js").Watched}} ChartPoint
+ *   agree?: boolean, hollow?: boolean, note?: string, warnings?: string,
+ *   run?: import("./linked.js").Watched}} ChartPoint
  */
 /** @typedef {{name: string, points: ChartPoint[], faint?: boolean, scatter?: boolean}} ChartCurve */
 /**
@@ -273,6 +274,13 @@ function failureMarks(spec, frame) {
   return path && `<path d="${path}" stroke-width="1.6" style="stroke:${TONES.bad}"/>`;
 }
 
+/** @type {(spec: ChartSpec, frame: ChartFrame) => string} An asterisk beside each point with warnings. */
+function warningMarks(spec, frame) {
+  const warned = placesIn(spec, frame).filter(({ point }) => point.warnings);
+  const path = warned.map(({ left, top }) => `M${left - 8} ${top - 12}v8m-3.5 -6l7 4m0 -4l-7 4`).join("");
+  return path && `<path d="${path}" fill="none" stroke-width="1.4" style="stroke:${TONES.bad}"/>`;
+}
+
 /** @type {(spec: ChartSpec, frame: ChartFrame) => string} A triangle for each 0 on a logarithmic axis. */
 function zeroMarks(spec, frame) {
   const zeros = placesIn(spec, frame).filter(({ point }) => frame.under(point.mean));
@@ -417,7 +425,7 @@ export function chart(given) {
   const body = spec.curves.map((curve, k) =>
     frame.slot && !curve.scatter ? asBars(spec, k, frame) : asCurve(curve, seriesTone(spec.curves, k), frame),
   );
-  body.push(zeroMarks(spec, frame), failureMarks(spec, frame));
+  body.push(zeroMarks(spec, frame), failureMarks(spec, frame), warningMarks(spec, frame));
   return (
     `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${safely(chartSummary(spec))}"` +
     ' style="display:block;width:100%;font:12.5px var(--sans,system-ui,sans-serif)">' +
@@ -442,11 +450,13 @@ export function legend(curves, extreme, bars = false, confidence = 95) {
   /** @type {(p: ChartPoint) => boolean} */
   const varies = ({ low = NaN, high = NaN }) => low < high;
   const merged = extreme && curves.some(({ points }) => points.some(varies));
+  const codes = new Set(all.flatMap(({ warnings }) => (warnings ? warnings.split(", ") : [])));
   const remarks = [
     all.some(varies) && `with ${confidence} % interval`,
     all.some((p) => p.high === Infinity) && "open at the top: no upper limit on this scale",
     all.some((p) => p.hollow) && "hollow: all runs agree, but a rare one may differ",
     all.some((p) => p.note) && "×: leaves out failures",
+    codes.size > 0 && `*: warning (${safely([...codes].join(", "))})`,
     merged && `the ${extreme} value seen`,
   ];
   names.push(...remarks.filter(Boolean).map((text) => `<span class="dl-quiet">${text}</span>`));

@@ -17,9 +17,13 @@ const REQUEST_STEPS = 2e9; // of all runs of a request together: about a minute
  * What worker.js answers. Each kind of request fills only its own members.
  * @typedef {{points: number, values: Float64Array, remark: string, took: number, rows: ArrayBuffer,
  *   count: number, bytes: ArrayBuffer, names: string[] | null, verdict: object,
- *   noScatter: boolean[]}} CoreAnswer
+ *   noScatter: boolean[], warnings?: string[]}} CoreAnswer
  */
-/** @typedef {{mean: number, low: number, high: number, theory: number, agree?: boolean}} Estimate */
+/**
+ * `warnings` has the codes of the warnings about its point: "overload, guarantee".
+ * @typedef {{mean: number, low: number, high: number, theory: number, agree?: boolean,
+ *   warnings?: string}} Estimate
+ */
 /**
  * @typedef {{id: number, asker: unknown, kind: string, request: Uint8Array, columns: number, begun?: number,
  *   resolve: (answer: CoreAnswer) => void, reject: (why: unknown) => void}} CoreJob
@@ -198,13 +202,14 @@ export const traceRequest = (setting, rep) => runRequest(setting, rep, ["keep tr
  * The numbers of an answer, for each point and column.
  * @type {(answer: CoreAnswer, columns: string[]) => Estimate[][]}
  */
-export function table({ points, values, noScatter }, columns) {
+export function table({ points, values, noScatter, warnings: codes }, columns) {
   return Array.from({ length: points }, (_, i) =>
     columns.map((name, c) => {
       const [mean, low, high, theory] = values.subarray(4 * (i * columns.length + c));
       const isQuantile = /_p\d+\b/.test(name); // its interval is no bound, even if all runs agree
       const agree = noScatter[i * columns.length + c] && low < high && !isQuantile;
-      return { mean, low, high, theory, ...(agree && { agree }) };
+      const warnings = codes?.[i];
+      return { mean, low, high, theory, ...(agree && { agree }), ...(warnings && { warnings }) };
     }),
   );
 }

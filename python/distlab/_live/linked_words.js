@@ -46,6 +46,7 @@ export function pointHtml({ x, y, confidence = 95 }, { point }) {
     agree && "All runs agree",
     !Number.isNaN(theory) && `Closed form: ${amountText(drawn, theory)}`,
     note,
+    point.warnings && `Warning: ${point.warnings}`,
   ];
   return (
     where.map((line) => `<div>${safely(line)}</div>`).join("") +

@@ -1,8 +1,8 @@
 /* The core of distlab in a worker. The first message brings it, compiled or not; the others are requests. */
 let core;
 
-const text = () => {
-  const bytes = new Uint8Array(core.memory.buffer, core.page_text());
+const text = (at = core.page_text()) => {
+  const bytes = new Uint8Array(core.memory.buffer, at);
   return new TextDecoder().decode(bytes.subarray(0, bytes.indexOf(0)));
 };
 
@@ -23,7 +23,9 @@ const answers = {
     const points = done(core.page_sweep());
     const all = new Float64Array(core.memory.buffer, core.page_table(), 5 * points * columns);
     const [values, errors] = [all.slice(0, 4 * points * columns), all.slice(4 * points * columns)];
-    return { points, values, noScatter: Array.from(errors, (error) => error === 0), remark: text() };
+    const noScatter = Array.from(errors, (error) => error === 0);
+    const warnings = Array.from({ length: points }, (_, point) => text(core.page_warning_codes(point)));
+    return { points, values, noScatter, warnings, remark: text() };
   },
   /** The rows of the trace of one run. */
   trace() {

@@ -25,7 +25,7 @@ from distlab._markup import markup
 from distlab._markup.markup import escape
 from distlab._outputs import cells, limits
 from distlab._outputs.theory import reasons, sentences
-from distlab._outputs.warned import select_visible
+from distlab._outputs.warned import compute_marks, format_marks, select_visible
 from distlab._pages import cores, twin
 from distlab._plots import quantity
 from distlab._plots.scales import scale_of
@@ -144,10 +144,12 @@ def estimates(sweep: Sweep, name: str, factor: float = 1) -> list[JsonObject]:
     numbers = {key: np.ravel(stats[key]) for key in ("mean", "low", "high")}
     numbers["theory"] = np.full(sweep.points, np.nan) if found.theory is None else np.ravel(found.theory)
     shares = np.zeros(sweep.points) if found.failed is None else np.ravel(found.failed)
+    marks = format_marks(compute_marks(sweep.warnings, sweep.points))
     return [
         {key: float(values[k]) * factor for key, values in numbers.items()}
         | {"agree": bool(np.ravel(found.agree)[k])}
         | ({"note": note} if (note := failure_note(share, found.failure)) else {})
+        | ({"warnings": marks[k]} if marks and marks[k] else {})
         for k, share in enumerate(shares.tolist())
     ]
 
