@@ -29,7 +29,7 @@ LAG = {"column": "lag_mean", "warmup": 0, "duration": 2}
 QUEUE = "messaging.queue(consumers=1, service=10ms)"
 CASES = [
     case("queueing.station", RATE, 50, 150, RATE, jobs=2000),
-    case("queueing.network", RATE, 50, 150, RATE, load="open", warmup=0, duration=10),
+    case("queueing.network", RATE, 50, 150, RATE, load="open", method="simulation", warmup=0, duration=10),
     case("queueing.flow_control_pipeline", RATE, 30, 200, RATE, jobs=2000),
     case(
         "queueing.fanout_latency",
