@@ -12,7 +12,7 @@ struct dlab_warnings {
 };
 
 /* What the descriptor says, about the models inside this one and its own parameters; then the faults within
- * the warm-up, and the void guarantees. A subject that recurs with the same code gets "#2", "#3" and so on. */
+ * the warm-up, and the void guarantees. A subject that recurs with the same code gets "#2" and so on. */
 void dlab_own_warnings(const dlab_model *model, const void *params, const dlab_pool *pool, dlab_warnings *to);
 
 /* Those, then the parameters that were changed and do not apply. */
