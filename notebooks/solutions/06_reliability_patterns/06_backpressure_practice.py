@@ -8,7 +8,7 @@ window, push, pull = (rules.sel(mode=mode) for mode in ("credits", "push", "pull
 
 
 def longer(**changes):
-    with notices.collected("unused"):  # push never blocks
+    with notices.recording(silent=True):  # push never blocks
         return dl.sweep(FLOW, **indexer | dict(jobs=100_000, reps=3, seed=2) | changes)
 
 
