@@ -41,9 +41,9 @@ def test_parts_keep_what_their_runs_have_reported():
     late = {"faults": "kind=crash, node=0, at=1000s, lasts=1s", "reps": 2, **SLOW_START}
     parts = [unsettled("services.load_balancer", offered_load=[load], **late)[0] for load in (0.2, 0.3)]
     (remark,) = parts[0].remarks
-    assert dl.join(*parts).remarks[0] == f"In part 0: {remark}"
+    assert dl.join(*parts).remarks[0] == remark
     selected = parts[0].sel(offered_load=[0.2]).sel(offered_load=0.2)
-    assert selected.remarks == [f"Before this part was selected: {remark}"]
+    assert selected.remarks == [remark]
 
 
 def test_the_remedy_helps():

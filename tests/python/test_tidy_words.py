@@ -28,7 +28,6 @@ RETIRED = {
     "promise": "invariant",
     "room": "capacity",
     "strike": "inject",
-    "subject": "search_target",
     "tangled": "in_cycle",
     "watch": "monitor",
 }
@@ -64,12 +63,6 @@ PROPER = {
         "csrc/models/consensus/paxos/",
         "csrc/models/lab/schedule_explorer/",
         "csrc/models/transactions/atomic_commit/",
-    ),
-    "subject": (
-        "python/distlab/_gate/gate.py",  # a parameter of lab.fault_campaign, as in the next two
-        "python/distlab/_diagnostics/left_out.py",
-        "python/distlab/_inputs/of_preset.py",
-        "python/distlab/_studies/avro/",  # of a schema registry
     ),
     "watch": (
         "python/distlab/lesson/graders/coordination.py",

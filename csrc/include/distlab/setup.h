@@ -7,6 +7,7 @@
  *
  *     timeout=50ms                    sets a parameter
  *     arrival_rate*=2                 multiplies a number
+ *     service.mean=5ms                scales a distribution
  *     faults+=(kind=crash, ...)       appends rows to a table
  *     topology.db.workers=2           sets a cell, in the row with this name or number
  *     retry.credit=0.2                sets an argument of a policy; also topology.db.retry.credit

@@ -22,6 +22,8 @@ if TYPE_CHECKING:
     from distlab._inputs.model import Model
 
 OF_RUNS = ("model", "seed", "mutant", "fingerprint", "point", "rep", "tables", "series", "metrics")
+# Attributes that a Run gained after counters could have their names. Such a counter is read as run["data"].
+LATER_ATTRIBUTES = ("data", "warnings")
 OF_EXPORTS = ("row", "time", "code", "text")
 ENDINGS = ("low", "high", "name", "given")  # that exports add to the name of a column
 
@@ -120,4 +122,5 @@ def _namesake(model: Model, name: str, counters: tuple[str, ...]) -> str:
     stem, _, ending = name.rpartition("_")
     if name in OF_EXPORTS or (ending in ENDINGS and (stem in model.columns or stem in counters)):
         return "a column of frame()"
-    return "an attribute of a Run" if name in OF_RUNS or hasattr(public("Run"), name) else ""
+    is_attribute = name in OF_RUNS or hasattr(public("Run"), name)
+    return "an attribute of a Run" if is_attribute and name not in LATER_ATTRIBUTES else ""
