@@ -368,6 +368,7 @@ def grow(
     token: Token | None = None,
     executor: Any = None,
     budget: _Budget = None,
+    checkpoint: str | PathLike[str] | None = None,
     **axes: Any,
 ) -> Sweep: ...
 def hyperexponential(
@@ -381,7 +382,7 @@ def hyperexponential(
     unit: str | None = None,
 ) -> Distribution: ...
 def join(*parts: Sweep | Sequence[Sweep]) -> Sweep: ...
-def load(path: str | PathLike[str]) -> Sweep: ...
+def load(path: str | PathLike[str], *, call: Any = None) -> Sweep: ...
 def lognormal(
     median: _Real | None = None,
     sigma: _Real | None = None,
