@@ -9,14 +9,15 @@ import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Literal, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 Code = Literal[
     "overload",  # the load exceeds a capacity, so there is no steady state
     "unsettled",  # the runs have not reached a steady state
     "guarantee",  # the settings are outside those for which an invariant is promised
     "warmup",  # a fault or another event falls into the warm-up
-    "unreached",  # a fault, crash point or service took no part in any run, or a fault found nobody in one
+    "unreached",  # a fault, crash point or service took no part in any run
+    "missed",  # a fault found nobody in some runs, and took part in others
     "unused",  # a setting does not apply
     "setting",  # anything else that a model says about its parameters
     "event",  # something happened in a run, such as reaching a limit
@@ -31,7 +32,7 @@ Code = Literal[
     "study",  # a study doubts its own answer
     "other",  # from another library, or from a file that stores no codes
 ]
-WITHOUT_EFFECT: tuple[Code, ...] = ("unused", "unreached", "flat_axis")
+WITHOUT_EFFECT: tuple[Code, ...] = ("unused", "unreached", "missed", "flat_axis")
 OF_MODEL: tuple[Code, ...] = ("overload", "warmup", "setting", "event")
 # The subject of warnings about a checkpoint. A sweep does not store them, because it equals a fresh one.
 # A study has a file for each of its sweeps, and gives only the first such warning of each code.
@@ -44,6 +45,7 @@ Kind = Literal[
     "unused", "unreached", "flat_axis", "model", "unsettled", "guarantee", "left_out", "copies", "other"
 ]
 _KINDS: dict[str, str] = {
+    "missed": "unreached",
     **dict.fromkeys(OF_MODEL, "model"),
     **dict.fromkeys(("precision", "own_code", "outdated", "input", "display", "study"), "other"),
 }
@@ -66,8 +68,16 @@ class Notice(NamedTuple):
 
     @property
     def kind(self) -> str:
-        """The code, or a word for several of them: "model" or "other"."""
+        """The code, or a word for several of them: "unreached", "model" or "other"."""
         return _KINDS.get(self.code, self.code)
+
+
+def restore_notices(records: Iterable[Sequence[Any]]) -> tuple[Notice, ...]:
+    """Return the notices whose members were stored as JSON. Members that a later version adds are ignored."""
+    return tuple(
+        Notice(code, sentence, tuple(names), tuple(rows), source, tuple(points))
+        for code, sentence, names, rows, source, points, *_ in records
+    )
 
 
 def group_by_subject(notices: Iterable[Notice]) -> list[list[Notice]]:

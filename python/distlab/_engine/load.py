@@ -11,7 +11,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.checks import integer, plural
 from distlab._base.files import check_file, check_path
-from distlab._base.notices import CHECKPOINT, Notice
+from distlab._base.notices import CHECKPOINT, Notice, restore_notices
 from distlab._engine import format1, migration
 from distlab._engine.calls import Call
 from distlab._engine.checkpoint_file import FORMAT, MAGIC, UnfinishedWrite
@@ -136,13 +136,10 @@ def _assemble_sweep(plan: Sweep, call: Call, blocks: list[Block], origin: Origin
     data = result.data
     missing = [(*place, UNFINISHED, "not finished yet") for place in np.argwhere(~is_finished).tolist()]
     data.failures = sorted([*data.failures, *missing])
-    data.warnings += tuple(
-        Notice(code, sentence, tuple(names), tuple(table_rows), source, tuple(points))
-        for code, sentence, names, table_rows, source, points, *_ in call.warnings
-    )
+    data.warnings += restore_notices(call.warnings)
     if not call.is_finished:  # what has taken no part so far may still do so
         reported = account.notices(data.account, plan.model.name, keys.shape)
-        data.warnings += tuple(notice for notice in reported if not account.says_never(notice))
+        data.warnings += tuple(notice for notice in reported if notice.code != "unreached")
         data.warnings += tuple(unsettled.make_notices(data))
     if "params_sha256" in plan.provenance:  # as in formats 2 and 3
         result._cache["provenance"] = plan.provenance | {"reps": reps} | result._made_by

@@ -24,7 +24,8 @@ from distlab._outputs.layout import fitted
 from distlab._outputs.results import Sweep
 
 SAVED = ("saved",)  # the subject of the warning that the saved rows are outdated
-CARRIED = ("event", "unreached", "left_out", "precision", "own_code", "input")  # no plan or metric shows them
+# The codes of the warnings that no plan or metric shows.
+CARRIED = ("event", "unreached", "missed", "left_out", "precision", "own_code", "input")
 
 
 class SavedRows:
@@ -110,7 +111,7 @@ class SavedRows:
 
         # A setting that is the same at old and new points has taken part, unless both say that it has not.
         def is_about_all_runs(notice: Notice) -> bool:
-            return account.says_never(notice) and notice.names[0] not in self._grown
+            return notice.code == "unreached" and notice.subject not in self._grown
 
         in_old, in_new = ({notice.names for notice in filter(is_about_all_runs, part)} for part in (old, new))
         unreached = in_old & in_new if len(old_points) < self.sources.size else in_old

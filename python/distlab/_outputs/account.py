@@ -19,7 +19,6 @@ from distlab._base.notices import Code, Notice
 
 ROW = 0xFFFFFFFF  # the bits of an item that are the row of a table
 SETTLING = "settling"  # the subject of a model that has tested the settling of its inner runs
-_IN_SOME_RUNS = "in some runs, which therefore lack this fault"
 _MEASURES = ("early", "late", "deviation", "allowance", "shortfall")
 TREND = np.dtype([("point", "u8"), ("name", "u4"), *((name, "f4") for name in _MEASURES)])  # a dlab_trend
 ACCOUNT_ROW = np.dtype([(name, "u4") for name in ("point", "rep", "outline", "details")])
@@ -322,7 +321,8 @@ def _make_notice(finding: _Finding, points: Sequence[int], source: str, shape: S
         if finding.times > 1:
             asides.append(f"{finding.times} times{' in one run' if shape[0] * shape[1] > 1 else ''}")
     elif kind == "missed":
-        asides.append(_IN_SOME_RUNS)
+        code = "missed"
+        asides.append("in some runs, which therefore lack this fault")
     else:
         if shape[0] > 1 and not points:
             asides.append("in the first run, and it takes part in no other")
@@ -330,11 +330,6 @@ def _make_notice(finding: _Finding, points: Sequence[int], source: str, shape: S
             asides.append(f"{len(finding.ranks) - 1} more took no part either")
     sentence = f"{finding.text} ({'; '.join(asides)})" if asides else finding.text
     return Notice(code, sentence, (name,), rows, source, tuple(points))
-
-
-def says_never(notice: Notice) -> bool:
-    """Whether a notice says that its subject has taken part in no run at all."""
-    return notice.code == "unreached" and bool(notice.names) and _IN_SOME_RUNS not in notice.sentence
 
 
 class Trends(NamedTuple):

@@ -9,7 +9,7 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import short, warn
-from distlab._base.notices import Notice
+from distlab._base.notices import restore_notices
 from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find
 from distlab._inputs.written import WrittenModel
@@ -99,10 +99,7 @@ def _record(origin: Origin, header: JsonObject, arrays: dict[str, Array]) -> Res
         origin=origin or None,
     )
     if "warnings" in header:
-        data.warnings = tuple(
-            Notice(code, sentence, tuple(names), tuple(table_rows), source, tuple(points))
-            for code, sentence, names, table_rows, source, points, *_ in header["warnings"]
-        )
+        data.warnings = restore_notices(header["warnings"])
     else:
         older.recover_warnings(data, header.get("warned", ()))
     return data

@@ -19,7 +19,8 @@ if TYPE_CHECKING:
     from distlab._outputs.run import Run
 
 GID = "warned"
-SPELLED_OUT = (*warned.ABOUT_NUMBERS, "unreached")  # a footnote gives only the code of other warnings
+# A footnote gives only the code of other warnings.
+SPELLED_OUT = (*warned.ABOUT_NUMBERS, "unreached", "missed")
 FEW_POINTS = 40  # more get smaller marks
 FOOTNOTE_MAX = 200  # characters, beyond which further warnings are only named
 

@@ -32,7 +32,7 @@ def unreached(call: Callable[..., Any], *args: Any, **keywords: Any) -> list[str
     with warnings.catch_warnings(record=True, action="always") as caught:
         call(*args, **keywords)
     raised = [warning.message.notices for warning in caught]
-    return [notices.sentences_of(records) for records in raised if records[0].code == "unreached"]
+    return [notices.sentences_of(records) for records in raised if records[0].kind == "unreached"]
 
 
 @pytest.mark.parametrize("model", WITH_PLANS)

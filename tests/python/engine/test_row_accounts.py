@@ -88,7 +88,7 @@ def test_any_selection_of_rows_warns_like_its_single_runs(grid):
         selected = Account.join(block.take(sources, targets) for block in stored)
         for notice in account.notices(selected, grid.model, shape):
             sentences.add(notice.sentence)
-            asked = notice.code == "unreached" and "in some runs" not in notice.sentence
+            asked = notice.code == "unreached"
             entries = [reasons.pop((k, notice.subject, asked)) for k in notice.points or range(shape[0])]
             for entry in entries if notice.points else entries[:1]:
                 count = f" ({entry.times} times" if entry.times > 1 else ""

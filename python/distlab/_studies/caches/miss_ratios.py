@@ -185,7 +185,7 @@ def miss_ratios(
         for capacity in sizes:
             result = run(MODEL, seed=seed, policy=chosen[name], **{axis: capacity}, **own)
             # A policy may have nothing to decide in a cache that is larger than the first.
-            pass_on(notice for notice in result.warnings if notice.code != "unreached" or not ratios)
+            pass_on(notice for notice in result.warnings if notice.kind != "unreached" or not ratios)
             ratios.append((result.miss_ratio, 1 - result.byte_hit_ratio))
         found[name] = np.array(ratios)
     return MissRatios(
