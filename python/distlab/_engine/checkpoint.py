@@ -44,6 +44,7 @@ class Checkpoint(RowStore):
     def __init__(self, path: object, job: Job, plan: Sweep) -> None:
         super().__init__(check_path(path))
         self.origin = Origin(job.model, _core.VERSION, f"checkpoint {self.path}")
+        self.outdated = 0  # the number of stored rows that run again
         self._job = job
         self._plan = plan
         pool = job.pool
@@ -123,6 +124,7 @@ class Checkpoint(RowStore):
     def take(self, r0: int, r1: int) -> list[Block]:
         """Return the stored rows that serve as repetitions r0..r1, and prepare the file for the others."""
         picks, outdated = self._reuse.choose_rows(r0, r1)
+        self.outdated += sum(pick.reps.size for pick in outdated)
         blocks = []
         for block in self._stock.read_blocks(picks, self.origin):
             resample_at_given_times(self._job.model, block, self._job.keep)

@@ -38,6 +38,7 @@ class SavedRows:
     def __init__(self, saved: Sweep, job: Job, grown: Collection[str]) -> None:
         self._grown = grown
         self.origin = saved.origin
+        self.outdated = 0  # the number of saved rows that run again
         self._saved = saved
         self._job = job
         numbers = {identity: point for point, identity in enumerate(_list_identities(saved.data))}
@@ -55,6 +56,7 @@ class SavedRows:
                 f"the saved rows are run again, because a repeated row has another result ({difference})"
             )
             warn(Notice("outdated", sentence, SAVED, source="grow"))
+            self.outdated = points.size
             self.sources[:] = -1
             self.origin = None
             return list(stored)

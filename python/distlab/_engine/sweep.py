@@ -349,6 +349,8 @@ class _Rounds:
         result = gathered(self.empty, self.blocks, self.job.keys, keep, origin, spend=is_final)
         if self.reused:
             result.reused = self.reused
+        if outdated := sum(source.outdated for source in (self.store, self.saved) if source):
+            result.outdated = outdated
         return result
 
 

@@ -66,9 +66,12 @@ class Sweep(ManyRows):
     reused : int
         The number of rows that the call took from its checkpoint, or from the sweep that it grew. Files,
         pickles and parts of the sweep have 0.
+    outdated : int
+        Likewise, the number of stored rows that the call ran again, because they came from other code.
     """
 
     reused = 0
+    outdated = 0
 
     def __init__(
         self,
@@ -99,7 +102,8 @@ class Sweep(ManyRows):
             array.setflags(write=False)
 
     def __getstate__(self):
-        return {name: value for name, value in super().__getstate__().items() if name != "reused"}
+        state = super().__getstate__()
+        return {name: value for name, value in state.items() if name not in ("reused", "outdated")}
 
     def __setstate__(self, state):
         super().__setstate__(state)
@@ -436,9 +440,9 @@ class Sweep(ManyRows):
         grid = " x ".join(f"{d}: {n}" for d, n in zip(self.dims, self.shape, strict=True)) or "one point"
         failed = f", {len(self.data.failures)} failed" if self.data.failures else ""
         reps = plural(self.reps, "rep")
-        reused = f", {plural(self.reused, 'row')} reused" if self.reused else ""
+        reuse = describe_reuse(self)
         text = short(_Text(f"<distlab sweep of {self.model.name}: {grid}, {reps}{failed}>"), 100)
-        return f"{text.removesuffix('>')}{reused}>" if reused else text
+        return f"{text.removesuffix('>')}, {reuse}>" if reuse else text
 
     def __str__(self):
         from distlab._outputs.summary import table
@@ -449,6 +453,14 @@ class Sweep(ManyRows):
         from distlab._pages.results import sweep_html
 
         return sweep_html(self)
+
+
+def describe_reuse(sweep: Sweep) -> str:
+    """Say what the call did with stored rows, or return "" if it had none."""
+    reused = f"{plural(sweep.reused, 'row')} reused"
+    if sweep.outdated:
+        return f"{reused}, {plural(sweep.outdated, 'outdated row')} run again"
+    return reused if sweep.reused else ""
 
 
 class _Text(str):

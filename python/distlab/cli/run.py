@@ -265,8 +265,6 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
 
         pictures.plot_sweep(sweep, x=args.x, y=y, hue=args.hue).save(args.plot)
     _print_sweep(sweep, names, args.format, bool(args.columns))
-    if sweep.reused:
-        print(f"reused {sweep.reused} of {plural(sweep.points * sweep.reps, 'row')}", file=sys.stderr)
     _print_violations(sweep)
     if failures := sweep.data.failures:
         point, rep, _, text = failures[0]

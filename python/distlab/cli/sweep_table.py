@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 import sys
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -15,10 +14,8 @@ from distlab._base.checks import is_nan
 from distlab._base.descriptors import Field
 from distlab._outputs import cells, limits, omitted, varied, warned
 from distlab._outputs.export import rename_apart
+from distlab._outputs.results import Sweep, describe_reuse
 from distlab.cli.terminal import write_json, write_rows
-
-if TYPE_CHECKING:
-    from distlab._outputs.results import Sweep
 
 WIDTH = 120  # characters, beyond which a table leaves out columns that were not asked for
 COLUMNS_LEAST = 4
@@ -59,6 +56,8 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
     if form != "table":
         described = warned.describe_points(sweep.data, counts_runs=not asked)
         _append_columns(head, rows, {name: values.tolist() for name, values in described.items()})
+        if reuse := describe_reuse(sweep):
+            print(reuse, file=sys.stderr)  # the data equal those of a fresh sweep
     if form == "json":
         write_json(
             {
@@ -79,7 +78,7 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
         _append_columns(head, rows, warned.make_table_columns(sweep.data, range(sweep.points)))
         units = [_units.field_unit(sweep.column(n)) for n in names]
         note = ", ".join(f"{n} in {u}" for n, u in zip(names, units, strict=True) if u)
-        how = ", ".join(filter(None, (varied.sample_text(sweep), limits.heading(sweep))))
+        how = ", ".join(filter(None, (varied.sample_text(sweep), limits.heading(sweep), describe_reuse(sweep))))
         print(f"{sweep.model.name}: {how}" + (f"; {note}" if note else ""))
     write_rows(form, head, rows, right=[*names, *(n for n, v in settings.items() if v.dtype.kind != "U")])
     for sentence in limits.remarks(sweep, names) + omitted.remarks(sweep, names) if form == "table" else ():

@@ -2,6 +2,7 @@
 
 import pickle
 import time
+import warnings
 from pathlib import Path
 
 import pytest
@@ -30,7 +31,22 @@ def test_reused_rows_are_counted_in_print_and_on_the_command_line(path, capsys):
     assert "1 row reused" in str(resumed) and pickle.loads(pickle.dumps(resumed)).reused == 0
     command = "sweep queueing.station --arrival-rate 80,50,60 --jobs 20 --reps 3 --checkpoint"
     assert cli.main([*command.split(), str(path)]) == 0
-    assert "reused 6 of 9 rows" in capsys.readouterr().err
+    assert "6 rows reused" in capsys.readouterr().out
+    assert cli.main([*command.split(), str(path), "--format", "csv"]) == 0
+    assert "9 rows reused" in capsys.readouterr().err
+
+
+def test_outdated_rows_are_counted_in_print_and_on_the_command_line(path, capsys, monkeypatch):
+    station(checkpoint=path)
+    monkeypatch.setattr(identity, "RELEASED_VERSION", -1)
+    with pytest.warns(dl.DistlabWarning, match="outdated"):
+        resumed = station(checkpoint=path, reps=1)
+    assert "0 rows reused, 2 outdated rows run again" in str(resumed)
+    assert pickle.loads(pickle.dumps(resumed)).outdated == 0
+    command = "sweep queueing.station --arrival-rate 50,80 --jobs 20 --reps 3 --checkpoint"
+    with warnings.catch_warnings(action="ignore"):
+        assert cli.main([*command.split(), str(path)]) == 0
+    assert "2 rows reused, 4 outdated rows run again" in capsys.readouterr().out
 
 
 def test_a_larger_budget_goes_on_and_a_smaller_one_fails_as_it_would_afresh(path):
