@@ -32,6 +32,7 @@ class Call:
     version: str
     checks_histories: bool = False  # a check that lacks memory is undecided, and its run does not fail
     build: str | None = None  # of distlab; None if the user's code has run, or if it is not known
+    is_converted: bool = False  # it stands for all calls that have written a file of an earlier format
 
     # What is needed to put its result together again.
     plan: str = ""  # a key of the table `plans`

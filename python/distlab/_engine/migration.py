@@ -60,6 +60,7 @@ def read_call(store: RowStore, entries: dict[str, Any]) -> Call:
         steps=arguments["steps"],
         memory=arguments["memory"],
         version=entries["version"],
+        is_converted=True,
         reps=store.db.execute("SELECT max(rep + reps) FROM tasks").fetchone()[0] or 0,
     )
 

@@ -91,8 +91,8 @@ class Reuse:
     def _sample_generation(self, picks: Sequence[Pick], total: int) -> list[Pick]:
         """Return single rows to repeat for one generation, whose share of `total` rows are these picks."""
         generation = picks[0].offer.generation
-        build = self._stock.read_call(picks[0].offer.batch.call).build
-        may_have_changed = build is None or build != self._call.build
+        writer = self._stock.read_call(picks[0].offer.batch.call)
+        may_have_changed = writer.build is None or writer.build != self._call.build
         rows = self._find_witnesses(generation)
         if self._witnesses[generation] and not rows and may_have_changed:
             self.distrusted[generation] = "an earlier call could not repeat a row that was stored with them"
@@ -108,6 +108,8 @@ class Reuse:
             # A row that fails as before says nothing about the good ones, and the other way round.
             is_failed = np.concatenate([pick.find_failed() for pick in picks])
             indices = sorted({*indices, int(is_failed.argmin()), int(is_failed.argmax())})
+        if writer.is_converted:
+            indices = sorted({*indices, *_find_oldest_and_newest(picks)})
         for index in indices:
             number = int(np.searchsorted(starts, index, "right")) - 1
             rows.append(picks[number].select([index - starts[number]]))
@@ -122,3 +124,16 @@ class Reuse:
                 if position in pick.positions:
                     rows.append(pick.select(pick.positions == position))
         return rows
+
+
+def _find_oldest_and_newest(picks: Sequence[Pick]) -> list[int]:
+    """Return the indices of the converted rows that the first and the last call can have written.
+
+    Earlier releases overlooked some edits, and then continued a file with the rows of another experiment.
+    A later call added the last points, or further repetitions.
+    """
+    points = np.concatenate([pick.positions + pick.offer.batch.where[0] for pick in picks])
+    reps = np.concatenate([pick.reps for pick in picks])
+    by_point = np.lexsort((reps, points))
+    by_repetition = np.lexsort((points, reps))
+    return [int(by_point[0]), int(by_point[-1]), int(by_repetition[-1])]

@@ -8,12 +8,14 @@ import shutil
 import signal
 import sqlite3
 import sys
+import zlib
 from pathlib import Path
 
 import pytest
 
 import distlab as dl
-from distlab._engine import checkpoint_file
+from distlab._engine import checkpoint_file, migration
+from distlab._engine.row_store import RowStore
 
 STORED = Path(__file__).resolve().parents[2] / "stored"
 sys.path.insert(0, str(STORED))
@@ -54,6 +56,21 @@ def test_an_edit_before_the_conversion_can_be_undone(name, tmp_path):
     with pytest.warns(dl.DistlabWarning, match="^checkpoint"):
         assert sweep(limit=2, checkpoint=path).reused == 0
     assert sweep(checkpoint=path).reused == 6
+
+
+@pytest.mark.parametrize("foreign", [0, -1])
+def test_a_file_that_mixes_two_experiments_is_outdated(foreign, tmp_path):
+    path = shutil.copy(STORED / "checkpoints_3/station.sqlite", tmp_path)
+    with RowStore(path) as store:
+        (p0, p1, r0, r1), head, body = list(migration.read_tasks(store))[foreign]
+        metrics = dl.load(path).data.metrics.reshape(-1)
+        utilization = metrics["utilization"][foreign]
+        changed = zlib.decompress(body).replace(utilization.tobytes(), (utilization / 2).tobytes())
+        record = (p0, r0, p1 - p0, r1 - r0, head, zlib.compress(changed))
+        checksum = checkpoint_file.sum_of(*record)
+        store.db.execute("REPLACE INTO tasks VALUES (?, ?, ?, ?, ?, ?, ?)", (*record, checksum))
+    with pytest.warns(dl.DistlabWarning, match="6 outdated rows"):
+        assert checkpoint_calls.station(checkpoint=path, reps=3).reused == 0
 
 
 def test_a_study_of_the_release_runs_nothing_again(tmp_path, monkeypatch):
