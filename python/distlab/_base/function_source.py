@@ -187,6 +187,16 @@ def passed_to_base(code: CodeType) -> int:
     return 0
 
 
+def list_attributes(source: Source, variable: str) -> set[str]:
+    """The attributes read from a global or enclosed variable; none if it is also used in another way."""
+    uses = [
+        after
+        for step, after in pairwise(source.steps)
+        if step.argument == variable and (step.operation in GLOBALS or step.operation.endswith("DEREF"))
+    ]
+    return {use.argument for use in uses} if all(use.operation == "LOAD_ATTR" for use in uses) else set()
+
+
 def of(code: CodeType) -> Source:
     """The source of a function, without the values of its defaults."""
     return _source(code, code.co_filename)  # code in different files can be equal

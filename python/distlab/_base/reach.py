@@ -98,6 +98,8 @@ class Reach:
     counts only if its code reads it. For anything else, such as a node, only global variables are treated so,
     because invariants and the cluster read its attributes too.
 
+    Of a namespace of argparse only the options count that the code names, unless `all_options` is set.
+
     Attributes
     ----------
     digest : str
@@ -110,13 +112,15 @@ class Reach:
         The names of the values among the parts.
     """
 
-    def __init__(self, code: object, *, is_policy: bool = True) -> None:
+    def __init__(self, code: object, *, is_policy: bool = True, all_options: bool = False) -> None:
+        self.has_selected_options = False
         self.functions: list[types.FunctionType] = []
         self.iterators: list[str] = []  # shared values whose state cannot be seen
         self.modules: set[str] = set()  # the user's modules whose code or attributes it uses
         self.met_modules: set[str | None] = set()  # these, and those of libraries
         self.read: set[str] = set(getattr(code, "counters", ()) if is_policy else ())
         self._is_policy = is_policy
+        self._all_options = all_options
         self._written: set[str] = set()
         self._home = getattr(code, "__module__", None) if is_policy else None
         self._definitions: dict[str, str] = {}  # the text of each class and function
@@ -273,9 +277,26 @@ class Reach:
         own |= function.__kwdefaults__ or {}
         own |= {f"{function.__name__}.{k}": v for k, v in vars(function).items() if not k.startswith("__")}
         if self._is_policy:
-            return written.text + self.text(self._code_among(used | own), depth)
+            return written.text + self.text(self._code_among(self._select_options(used | own, written)), depth)
         shared = {name: value for name, value in used.items() if name not in code.co_freevars}
-        return written.text + self.text([self._code_among(shared), own], depth)
+        helpers = self._code_among(self._select_options(shared, written))
+        return written.text + self.text([helpers, self._select_options(own, written)], depth)
+
+    def _select_options(self, values: dict[str, object], source: function_source.Source) -> dict[str, object]:
+        """Replace each namespace of argparse by the options that a function reads, such as "args.wait".
+
+        The others, such as the number of repetitions, can then change without outdating any row.
+        """
+        selected: dict[str, object] = {}
+        for name, value in values.items():
+            is_namespace = (type(value).__module__, type(value).__name__) == ("argparse", "Namespace")
+            options = function_source.list_attributes(source, name) if is_namespace else set()
+            if options and options <= set(vars(value)) and not self._all_options:
+                selected |= {f"{name}.{option}": getattr(value, option) for option in sorted(options)}
+                self.has_selected_options = True
+            else:
+                selected[name] = value
+        return selected
 
     def _container(self, value: Any, depth: int) -> str | None:
         """The text of an array, a dict, a set, a list or a tuple; None for anything else."""

@@ -51,7 +51,7 @@ def _by_value(cloudpickle: ModuleType, value: object, modules: Iterable[str]) ->
 
     file = io.BytesIO()
     before = cloudpickle.list_registry_pickle_by_value()
-    used = Reach(value, is_policy=False).modules.union(modules)
+    used = Reach(value, is_policy=False, all_options=True).modules.union(modules)
     names = {name for name in used if name not in before and name in sys.modules}
     own = [sys.modules[name] for name in names if name.partition(".")[0] not in ("__main__", "distlab")]
     with contextlib.ExitStack() as stack:

@@ -26,11 +26,12 @@ class _ReachByFolder(Reach):
 
 
 def find_former_digest(code: object, reach: Reach) -> str | None:
-    """The digest that 0.3.0 gave a policy; None unless it took other modules for libraries."""
-    if all(libraries.in_library(module) == node_digests.in_library(module) for module in reach.met_modules):
+    """The digest that 0.3.0 gave a policy; None unless it saw other libraries or more options."""
+    agreements = (libraries.in_library(name) == node_digests.in_library(name) for name in reach.met_modules)
+    if all(agreements) and not reach.has_selected_options:
         return None
     try:
-        return policy_text.source_digest(_ReachByFolder(code).digest)
+        return policy_text.source_digest(_ReachByFolder(code, all_options=True).digest)
     except Exception:  # noqa: BLE001 - the inner objects of a library can refuse in any way
         return None
 

@@ -75,6 +75,34 @@ def test_a_changed_value_changes_the_code_of_a_node(way):
     assert first[0] == changed[0] and first[1] != changed[1]
 
 
+OPTIONS = """
+import argparse
+args = argparse.Namespace(wait={wait}, reps={reps})
+def retry(attempt):
+    return {use}
+def enclose(args):
+    return lambda attempt: {use}
+enclosed = enclose(args)
+"""
+
+
+@pytest.mark.parametrize("is_policy", [True, False])
+@pytest.mark.parametrize("function", ["retry", "enclosed"])
+@pytest.mark.parametrize("use", ["args.wait", "args.wait * len(str(args))", "args.__dict__['wait']"])
+def test_only_the_options_that_code_can_read_count(use, function, is_policy):
+    first, more_reps, other_wait = (
+        Reach(define(OPTIONS.format(wait=wait, reps=reps, use=use))[function], is_policy=is_policy).digest
+        for wait, reps in [(1, 4), (1, 8), (2, 4)]
+    )
+    assert first != other_wait
+    assert (first == more_reps) == (use == "args.wait")
+
+
+def test_the_released_digest_of_all_options_is_recognised():
+    retry = define(OPTIONS.format(wait=1, reps=4, use="args.wait"))["retry"]
+    assert known.is_unchanged(reading.checked(retry, "retry", ()), Reach(retry, all_options=True).digest)
+
+
 def test_a_point_of_a_cluster_does_not_depend_on_the_others():
     node, other = make_node(), make_node("VALUE = 2")
     (alone,) = identify(node, wait=1)
