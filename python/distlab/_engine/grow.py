@@ -44,8 +44,10 @@ def grow(
     ----------
     saved : Sweep
         The sweep, for example from ``dl.load``. Its seed, repetitions and kept outputs are used again.
-    threads, progress, token, executor, budget
+    threads, progress, token, executor
         As in ``dl.sweep``.
+    budget : dict, optional
+        As in ``dl.sweep``. If you give another budget than ``saved`` had, points with failed rows run again.
     checkpoint : path, optional
         A file that keeps the new rows, as in ``dl.sweep``. The rows of ``saved`` are not copied into it.
     **axes
@@ -54,7 +56,8 @@ def grow(
     Returns
     -------
     Sweep
-        The same result as from a single call of ``dl.sweep`` with all values.
+        The same result as from a single call of ``dl.sweep`` with all values. However, series keep their
+        saved times, and new points get no warnings of the codes ``precision`` and ``left_out``.
 
     Examples
     --------
@@ -91,6 +94,8 @@ def grow(
         )
         grown = dotted.parameters(plan.model, [name for name, dim in plan.varied.items() if dim in axes])
         rows = SavedRows(saved, job, grown)
+        if budget is not None and job.budget != saved.data.budget:
+            rows.drop_failed_points()
         result = _sweep.run_plan(plan, job, sampling, Progress(progress), checkpoint, saved=rows)
     result.picked = dict(saved.picked)
     return result

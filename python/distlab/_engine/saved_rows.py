@@ -44,10 +44,17 @@ class SavedRows:
         numbers = {identity: point for point, identity in enumerate(_list_identities(saved.data))}
         self.sources = np.array([numbers.get(identity, -1) for identity in _list_identities(job)])
 
+    def drop_failed_points(self) -> None:
+        """Let the points with a failed row run again."""
+        failed = [point for point, *_ in self._saved.data.failures]
+        self.sources[np.isin(self.sources, failed)] = -1
+
     def add_to(self, stored: Sequence[Block]) -> list[Block]:
         """Return the saved rows, and of these blocks from a checkpoint the rows at the other points."""
         model = self._job.model
         points = np.repeat(np.flatnonzero(self.sources >= 0), self._saved.reps)
+        if not points.size:
+            return list(stored)
         reps = np.arange(points.size) % self._saved.reps
         rows = (self.sources[points], reps)
         blocks = [take_rows(model, _make_block(self._saved.data), rows, (points, reps))]

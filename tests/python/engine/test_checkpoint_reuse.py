@@ -210,3 +210,13 @@ def test_grow_has_the_warnings_of_the_whole_sweep(model, fixed, name, old, new, 
     saved = dl.load(dl.sweep(model, **call, **{name: old}).save(tmp_path / "part.npz"))
     whole = dl.sweep(model, **call, **{name: sorted(old + new)})
     assert sorted(dl.grow(saved, **{name: new}).warnings) == sorted(whole.warnings)
+
+
+@pytest.mark.parametrize("jobs", [[20, 2000], [2000]])
+def test_grow_with_a_larger_budget_runs_failed_points_again(jobs):
+    call = {"arrival_rate": 50, "method": "events", "errors": "mask"}
+    saved = station(jobs=jobs, budget=500, **call)
+    assert len(dl.grow(saved, jobs=[2100]).failures) == len(saved.failures) == 3
+    grown = dl.grow(saved, jobs=[2100], budget=10**6)
+    assert grown.reused == 3 * (len(jobs) - 1)
+    assert digest(grown) == digest(station(jobs=[*jobs, 2100], **call))
