@@ -28,7 +28,7 @@ from distlab.cli.sweep_table import _print_sweep
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 STATION, RAFT, GRAPH = "queueing.station", "consensus.raft", "services.graph"
 CODES = get_args(Code)
-ABOUT_THE_SWEEP = ("flat_axis", "precision", "outdated", "copies", "display", "study", "other")
+ABOUT_THE_SWEEP = ("missed", "flat_axis", "precision", "outdated", "copies", "display", "study", "other")
 MIDDLE, WHOLE = {1}, {0, 1, 2}
 
 
@@ -63,7 +63,13 @@ CASES = {
     "warmup": Case(RAFT, {"warmup": [0.1, 1, 0.2], "duration": 2, "faults": crash_at(0.8)}),
     "unreached": Case(RAFT, {"faults": [crash_at(1.2), crash_at(30), crash_at(1.5)], "duration": 2}),
     "missed": Case(
-        RAFT, {"election_timeout": [0.1, 1.2, 0.15], "faults": crash_at(1), "warmup": 0, "duration": 2}
+        RAFT,
+        {
+            "design": [{"election_timeout": seconds} for seconds in (0.1, 1.2, 0.15)],
+            "faults": crash_at(1),
+            "warmup": 0,
+            "duration": 2,
+        },
     ),
     "unused": Case(GRAPH, {"arrival_rate": [10, 20, 30], "jobs": 50, "breaker_window": 7}, WHOLE),
     "setting": Case("quorum.system", {"zones": [2, 1, 3], "zone_availability": 0.999, "reps": 1}),
