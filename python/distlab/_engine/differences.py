@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping
 
 from distlab._base import policy_text
+from distlab._base.descriptors import Field
 from distlab._engine import format1
 from distlab._engine.calls import Call
-from distlab._inputs import released_text
+from distlab._inputs import cells, recipe
 from distlab._outputs.results import Sweep
 
 DIFFERENCES_SHOWN = 4
 POINTS_COMPARED = 100
+CHARACTERS_SHOWN = 70
 
 
 def list_differences(there: Mapping[str, str], here: Mapping[str, str]) -> str:
@@ -38,14 +41,35 @@ def describe_limits(call: Call) -> dict[str, str]:
 
 def compare_plans(stored: Sweep, plan: Sweep) -> str:
     """Say how the seeds and the parameters of two plans differ."""
-    return list_differences(_describe_plan(stored), _describe_plan(plan)) or "the values of parameters differ"
+    there = _describe_plan(stored)
+    here = _describe_plan(plan)
+    for name in there.keys() & here.keys():
+        position = len(os.path.commonprefix([there[name], here[name]]))
+        there[name] = _cut_around(there[name], position)
+        here[name] = _cut_around(here[name], position)
+    return list_differences(there, here) or "the values of parameters differ"
+
+
+def _cut_around(text: str, position: int) -> str:
+    """Shorten a long text to the part around a position."""
+    start = max(0, min(position - CHARACTERS_SHOWN // 2, len(text) - CHARACTERS_SHOWN))
+    end = start + CHARACTERS_SHOWN
+    return ("..." if start else "") + text[start:end] + ("..." if end < len(text) else "")
+
+
+def _describe_values(plan: Sweep, field: Field) -> str:
+    """The different values of a parameter at the first points, as a user would write them."""
+    rows = plan.data.rows[:POINTS_COMPARED]
+    firsts, _ = cells.distinct(rows[field.name])
+    settings = (recipe.assignment(plan.model, field, rows[point], plan.data.pool) for point in sorted(firsts))
+    texts = list(dict.fromkeys(setting.partition("=")[2] for setting in settings))
+    return texts[0] if len(texts) == 1 else f"[{', '.join(texts)}]"
 
 
 def _describe_plan(plan: Sweep) -> dict[str, str]:
     settings = {"seed": str(plan.seed), "crn": str(plan.crn)}
     for field in plan.model.fields:
-        text = released_text.field_text(plan.model, field, plan.data.rows[:POINTS_COMPARED], plan.data.pool)
-        settings[f"parameter {field.name}"] = format1.short(policy_text.without_digests(text))
+        settings[f"parameter {field.name}"] = policy_text.without_digests(_describe_values(plan, field))
     settings["the number of points"] = str(plan.points)
     for name, labels in plan.model.written["labels"].items() if plan.model.written else ():
         if marks := [mark for mark, literal in labels.values() if literal is None]:
@@ -69,4 +93,4 @@ def name_changed_code(stored: Sweep, plan: Sweep) -> str:
         )
     if not names:
         return "your code, a library that it uses, or the model has changed"
-    return f"the code of {', '.join(names[:DIFFERENCES_SHOWN])} has changed"
+    return f"the code of {', '.join(names[:DIFFERENCES_SHOWN])} has changed, or a value that it reads"

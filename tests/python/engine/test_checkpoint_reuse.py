@@ -220,3 +220,19 @@ def test_grow_with_a_larger_budget_runs_failed_points_again(jobs):
     grown = dl.grow(saved, jobs=[2100], budget=10**6)
     assert grown.reused == 3 * (len(jobs) - 1)
     assert digest(grown) == digest(station(jobs=[*jobs, 2100], **call))
+
+
+@pytest.mark.parametrize(
+    ("name", "values", "words"),
+    [
+        ("topology", ["name=db, workers=2", "name=db, workers=3"], "workers=2.* in the file and .*workers=3"),
+        ("jitter", ["none", "full"], "jitter is none in the file and full in"),
+        ("service", [dl.empirical([0.001] * 5000 + [last]) for last in (0.002, 0.003)], "service is "),
+    ],
+)
+def test_a_difference_is_told_as_the_user_would_write_it(path, name, values, words):
+    call = {"jobs": 5, "reps": 1, "checkpoint": path}
+    dl.sweep("services.graph", **call, **{name: values[0]})
+    with pytest.warns(dl.DistlabWarning, match=words) as caught:
+        dl.sweep("services.graph", **call, **{name: values[1]})
+    assert all(len(str(warning.message)) < 300 + len(str(path)) for warning in caught)
