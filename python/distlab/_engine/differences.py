@@ -14,6 +14,7 @@ from distlab._outputs.results import Sweep
 
 DIFFERENCES_SHOWN = 4
 POINTS_COMPARED = 100
+LONG_VALUES_COMPARED = 3  # of tables and distributions, which can hold many samples
 CHARACTERS_SHOWN = 70
 
 
@@ -61,8 +62,12 @@ def _describe_values(plan: Sweep, field: Field) -> str:
     """The different values of a parameter at the first points, as a user would write them."""
     rows = plan.data.rows[:POINTS_COMPARED]
     firsts, _ = cells.distinct(rows[field.name])
-    settings = (recipe.assignment(plan.model, field, rows[point], plan.data.pool) for point in sorted(firsts))
+    limit = LONG_VALUES_COMPARED if field.type in ("table", "distribution") else POINTS_COMPARED
+    points = sorted(firsts)[:limit]
+    settings = (recipe.assignment(plan.model, field, rows[point], plan.data.pool) for point in points)
     texts = list(dict.fromkeys(setting.partition("=")[2] for setting in settings))
+    if len(firsts) > limit:
+        texts.append("...")
     return texts[0] if len(texts) == 1 else f"[{', '.join(texts)}]"
 
 

@@ -23,6 +23,7 @@ from distlab import _core
 from distlab._base import browser, notices
 from distlab._base.checks import nearest, plural, short, warn
 from distlab._engine.stop import Stop, StopMonitor, Stopped
+from distlab._engine.task_inputs import TaskInputs
 from distlab._inputs.model import find
 from distlab._outputs import block as _block
 from distlab._outputs.job import Job, named, row_steps
@@ -311,6 +312,7 @@ class Crew:
         self.points, self.store = points, store
         self.job, self.cutter, self.tick, self.before = job, cutter, tick, before
         self.blocks, self.unsaved, self.flying = [], [], {}
+        self.inputs = TaskInputs(job)
         self.arrived = queue.SimpleQueue()
         self.fatal = None  # (first row, where, (type, text, row, *cause)) of the lowest row known to fail
         self.rows_done = self.kept = 0
@@ -355,14 +357,15 @@ class Crew:
         job, (p0, p1, r0, r1) = self.job, where
         points = self.points[p0:p1]
         first_point = int(points[0])
+        rows, pool = self.inputs.select(points)
         return {
             "format": FORMAT,
             "version": _core.VERSION,
             "where": (first_point, first_point + len(points), r0, r1),
             "model": job.model if job.model.written else job.model.name,
-            "rows": job.rows.take(points),
+            "rows": rows,
             "keys": np.ascontiguousarray(job.keys[points, r0:r1]),
-            "pool": job.pool,
+            "pool": pool,
             "policies": self.parcel,
             "keep": job.keep,
             "budget": job.budget,

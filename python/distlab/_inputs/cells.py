@@ -104,8 +104,11 @@ def _change_table(
             "sweep fewer points at once"
         )
     starts, made = np.cumsum(counts) - counts, np.zeros(int(counts.sum()), table.table.dtype)
+    whole_line = np.dtype(f"V{made.itemsize}")  # NumPy copies structs field by field, which is far slower
+    lines = made.view(whole_line)
     for start, (source, begin, count) in zip(starts.tolist(), refs[first].tolist(), strict=True):
-        made[start : start + count] = pool.arrays[source][begin : begin + count]
+        original = np.asarray(pool.arrays[source][begin : begin + count], made.dtype)
+        lines[start : start + count] = original.view(whole_line)
     taken: dict[tuple[str, bool, int], str] = {}
     for name, one, numbers, values in cells:
         other = taken.setdefault((one.field.name, one.mean, int(numbers[0])), name)

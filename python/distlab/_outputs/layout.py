@@ -103,11 +103,18 @@ def filled(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) -> list[s
             refs = rows[field.name]
             nothing, used = packed(blank(model, field)), set()
             for k in np.unique(refs["table"][refs["count"] > 0]).tolist():
-                table = packed(pool[k])
+                table = packed(_select_varied_rows(pool[k]))
                 same = {name: nothing[name].tobytes() * len(table) for name in nothing.dtype.names or ()}
                 used |= {name for name, cells in same.items() if table[name].tobytes() != cells}
             out += [f"{field.name}.{name}" for name in (nothing.dtype.names or ()) if name in used]
     return out
+
+
+def _select_varied_rows(table: np.ndarray) -> np.ndarray:
+    """A few rows of a table, among which every column varies that varies in the whole."""
+    raw = np.ascontiguousarray(table).view(np.uint8).reshape(len(table), -1)
+    varying = raw[:, np.bitwise_or.reduce(raw) != np.bitwise_and.reduce(raw)]
+    return table.take(sorted({0, *(varying != varying[0]).argmax(axis=0).tolist()}))
 
 
 def _named(fields: Iterable[Field]) -> dict[str, list[str]]:

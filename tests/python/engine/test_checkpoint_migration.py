@@ -64,8 +64,8 @@ def test_a_file_that_mixes_two_experiments_is_outdated(foreign, tmp_path):
     with RowStore(path) as store:
         (p0, p1, r0, r1), head, body = list(migration.read_tasks(store))[foreign]
         metrics = dl.load(path).data.metrics.reshape(-1)
-        utilisation = metrics["utilisation"][foreign]
-        changed = zlib.decompress(body).replace(utilisation.tobytes(), (utilisation / 2).tobytes())
+        utilisation = metrics["utilisation"][foreign].tobytes()
+        changed = zlib.decompress(body).replace(utilisation, bytes(len(utilisation)))
         record = (p0, r0, p1 - p0, r1 - r0, head, zlib.compress(changed))
         checksum = checkpoint_file.sum_of(*record)
         store.db.execute("REPLACE INTO tasks VALUES (?, ?, ?, ?, ?, ?, ?)", (*record, checksum))

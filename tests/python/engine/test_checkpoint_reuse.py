@@ -236,3 +236,16 @@ def test_a_difference_is_told_as_the_user_would_write_it(path, name, values, wor
     with pytest.warns(dl.DistlabWarning, match=words) as caught:
         dl.sweep("services.graph", **call, **{name: values[1]})
     assert all(len(str(warning.message)) < 300 + len(str(path)) for warning in caught)
+
+
+def test_a_task_gets_only_the_tables_of_its_points(path, monkeypatch):
+    call = {"topology": "name=web, calls=db; name=db", "db.workers": range(1, 21), "jobs": 20, "reps": 1}
+    call["db.service"] = ["1ms", dl.empirical([0.001, 0.004])]
+    run_task = executor.run_task
+    tasks = []
+    monkeypatch.setattr(executor, "run_task", lambda task: tasks.append(task) or run_task(task))
+    stored = dl.sweep("services.graph", **call, checkpoint=path)
+    assert digest(stored) == digest(dl.sweep("services.graph", **call))
+    (number,) = set(stored.data.rows["topology"]["table"].tolist())
+    assert len(tasks) > 1
+    assert sum(len(task["pool"][number]) for task in tasks) == 2 * stored.points
