@@ -107,7 +107,7 @@ def test_the_parts_do_not_depend_on_the_threads(grid):
 def test_the_entries_of_a_block_warn_as_before_and_never_falsely(grid):
     def list_claims(kept, shape):
         return {
-            (notice.code, notice.subject, row, point)
+            (notice.kind, notice.subject, row, point)
             for notice in account.notices(kept, grid.model, shape)
             for row in notice.rows or [None]
             for point in notice.points or range(shape[0])
