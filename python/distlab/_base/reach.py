@@ -277,7 +277,8 @@ class Reach:
         own |= function.__kwdefaults__ or {}
         own |= {f"{function.__name__}.{k}": v for k, v in vars(function).items() if not k.startswith("__")}
         if self._is_policy:
-            return written.text + self.text(self._code_among(self._select_options(used | own, written)), depth)
+            helpers = self._code_among(self._select_options(used | own, written))
+            return written.text + self.text(helpers, depth)
         shared = {name: value for name, value in used.items() if name not in code.co_freevars}
         helpers = self._code_among(self._select_options(shared, written))
         return written.text + self.text([helpers, self._select_options(own, written)], depth)

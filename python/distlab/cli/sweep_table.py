@@ -78,7 +78,8 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
         _append_columns(head, rows, warned.make_table_columns(sweep.data, range(sweep.points)))
         units = [_units.field_unit(sweep.column(n)) for n in names]
         note = ", ".join(f"{n} in {u}" for n, u in zip(names, units, strict=True) if u)
-        how = ", ".join(filter(None, (varied.sample_text(sweep), limits.heading(sweep), describe_reuse(sweep))))
+        facts = (varied.sample_text(sweep), limits.heading(sweep), describe_reuse(sweep))
+        how = ", ".join(filter(None, facts))
         print(f"{sweep.model.name}: {how}" + (f"; {note}" if note else ""))
     write_rows(form, head, rows, right=[*names, *(n for n, v in settings.items() if v.dtype.kind != "U")])
     for sentence in limits.remarks(sweep, names) + omitted.remarks(sweep, names) if form == "table" else ():
