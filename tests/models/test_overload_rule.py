@@ -27,6 +27,7 @@ TIER = {"column": "read_latency_mean", "duration": 2}
 FLEET = {"profile": "steady", "duration": 60}
 LAG = {"column": "lag_mean", "warmup": 0, "duration": 2}
 QUEUE = "messaging.queue(consumers=1, service=10ms)"
+STAGES = "name=read; name=parse, after=read, input=each, concurrency=10"
 CASES = [
     case("queueing.station", RATE, 50, 150, RATE, jobs=2000),
     case("queueing.network", RATE, 50, 150, RATE, load="open", method="simulation", warmup=0, duration=10),
@@ -85,6 +86,11 @@ CASES = [
     ),
     case("transactions.saga", RATE, 0.5, 50, "workers", workers=1, sagas=100),
     case("batch.dag", RATE, 2, 20, RATE, "wait_mean", workers=10, tasks=500),
+    case("batch.dag", "slowdown", 0.2, 3, RATE, "wait_mean", arrival_rate=8, workers=10, tasks=500),
+    case("batch.dag", RATE, 2, 20, "parse", graph=STAGES, task_time=1, tasks=300),
+    case("messaging.queue", "error_probability", 0, 0.7, "consumers", redelivery_delay=0, duration=8),
+    case("messaging.queue", "sessions", 1000, 2, "consumers", duration=5),
+    case("messaging.partitioned_log", "bandwidth", 1e5, 3e4, "bandwidth", heal_time=20, duration=2),
 ]
 
 
@@ -113,6 +119,10 @@ def test_overload_is_reported_where_times_grow(model, load, values, subject, col
         (GRAPH, system(model="messaging.queue(delivery_delay=100)")),
         ("messaging.queue", {RATE: 200, "queue": 50, "duration": 5}),
         ("messaging.queue", {RATE: 10, "initial_messages": 1000, "duration": 5}),
+        ("messaging.queue", {RATE: 97}),
+        ("messaging.queue", {"ack_loss": 0.03, "prefetch": 100}),
+        ("messaging.partitioned_log", {"bandwidth": 1e6, "linger": 1, "duration": 3}),
+        ("batch.dag", {RATE: 9.7, "graph": STAGES, "task_time": 1}),
         ("caching.tier", {"capacity": 10, "workers": 20, "queue": 50, "duration": 2}),
     ],
 )

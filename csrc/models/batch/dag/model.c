@@ -94,7 +94,9 @@ static void warn_of_arrivals(const params *p, const dlab_pool *pool, dlab_warnin
     const dlab_dag_params *job = &p->job;
     if (job->arrival_rate == 0 || job->graph.count + job->task_list.count > 0) return;
     const double task_time = dlab_distribution_mean(&job->stage.task_time, pool);
-    const double busy = job->arrival_rate * task_time;
+    const double slowdown = dlab_distribution_mean(&job->slowdown, pool);
+    const bool cuts_stragglers = job->speculate_at >= 0 || (job->lease > 0 && !job->renew_lease);
+    const double busy = job->arrival_rate * task_time * (cuts_stragglers ? fmin(slowdown, 1) : slowdown);
     const dlab_queue_load queue = { .subject = "arrival_rate", .utilisation = busy / (double)job->workers };
     dlab_warn_of_load(
         to, &queue,

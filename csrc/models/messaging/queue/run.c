@@ -1,5 +1,8 @@
 /* The main loop. See queue.h. After `duration` no message is sent and no node crashes; the run goes on until
  * nothing is left to do, for at most heal_time. */
+#include "engine/frame/backlog_trend.h"
+#include "engine/frame/overload.h"
+#include "engine/frame/warning.h"
 #include "models/messaging/queue/internal.h"
 
 static void draw_arrival(queue_run *q)
@@ -49,14 +52,50 @@ static bool finished(const queue_run *q)
            q->unanswered + q->under_way + backlog(q) + q->count[DELAYED] + q->count[LOCKED] == 0;
 }
 
+static void note_overload(void *is_overloaded, const dlab_warning *warning)
+{
+    if (warning->code == DLAB_WARNING_OVERLOAD) *(bool *)is_overloaded = true;
+}
+
+/* Whether a growing backlog would be news: no limit stops it, and no outage or other warning explains it. */
+static bool watches_backlog(const queue_run *q)
+{
+    const dlab_queue_settings *p = q->p;
+    if (p->workload.profile != DLAB_PROFILE_STEADY || p->workload.arrival_times.count > 0) return false;
+    if (p->queue > 0 || p->retention < p->duration) return false;
+    if (p->faults.count > 0 || p->dependency_outage > 0 || p->stuck_time > 0) return false;
+    bool is_overloaded = false;
+    dlab_queue_warn_of_load(p, q->ctx->pool, &(dlab_warnings){ note_overload, &is_overloaded });
+    return !is_overloaded;
+}
+
+/* Sample the backlog, and report overload after the last sample. Returns the time of the next one. */
+__attribute__((noinline, cold)) static int64_t sample_backlog(const queue_run *q, dlab_backlog_trend *trend)
+{
+    int64_t stored = 0;
+    for (int state = 0; state < STATES; state++) stored += q->count[state];
+    dlab_backlog_sample(trend, (double)stored, (double)backlog(q));
+    if (trend->samples <= DLAB_BACKLOG_PARTS)
+        return q->from + (q->until - q->from) / DLAB_BACKLOG_PARTS * trend->samples;
+
+    const dlab_queue_load load = { .subject = "consumers", .utilisation = dlab_backlog_utilisation(trend) };
+    dlab_account_for_load(q->ctx, &load,
+                          "the backlog grows throughout the run, so latency depends on duration: "
+                          "look for redeliveries, too few sessions or a small prefetch");
+    return INT64_MAX;
+}
+
 static int simulate(queue_run *q)
 {
+    dlab_backlog_trend trend = { 0 };
+    int64_t next_sample_ns = watches_backlog(q) ? q->from : INT64_MAX;
     const int64_t limit = q->until + dlab_ns(q->p->heal_time);
     while (q->ctx->err.code == DLAB_OK && !dlab_step(q->ctx, 1) && !finished(q)) {
         const int64_t before = now(q);
         dlab_event e;
         if (!dlab_next_inline(&q->scheduler, limit, &e)) break;
         if (e.time > before) dlab_queue_count_time(q, before);
+        if (e.time >= next_sample_ns) next_sample_ns = sample_backlog(q, &trend);
         step(q, &e);
     }
     return q->ctx->err.code;

@@ -1,4 +1,6 @@
 /* Runs the jobs one after the other: set each up, handle its events, and count what happened. */
+#include "engine/frame/backlog_trend.h"
+#include "engine/frame/overload.h"
 #include "models/batch/dag/job/internal.h"
 
 static const double BULK = 0.95; /* the tasks that commit after this share are the stragglers */
@@ -77,9 +79,30 @@ static void close_intervals(job *j, int64_t until)
     if (!dlab_step(j->ctx, (uint64_t)j->p->workers / 256)) dlab_intervals_close(&j->series, until);
 }
 
+/* Sample each stage after each quarter of the first stage's arrivals, and report those that fall behind. */
+static void sample_backlogs(const job *j, dlab_backlog_trend *trends)
+{
+    const int64_t arrivals = j->stages[0].spec->row.own.tasks;
+    if (j->stages[0].now.totals.tasks * DLAB_BACKLOG_PARTS < arrivals * trends[0].samples) return;
+    for (uint32_t k = 0; k < j->plan->count; k++) {
+        const job_stage *s = &j->stages[k];
+        if (k > 0 && s->spec->row.input == JOB_ORDERED) continue; /* a merge waits for its slowest input */
+        dlab_backlog_sample(&trends[k], (double)s->now.totals.tasks, (double)s->now.backlog);
+        const dlab_queue_load load = { .subject = s->spec->row.name.text,
+                                       .utilisation = dlab_backlog_utilisation(&trends[k]) };
+        dlab_account_for_load(
+            j->ctx, &load,
+            "stage %s gets tasks faster than it runs them, so waits grow with the number of tasks",
+            load.subject);
+    }
+}
+
 /* The dispatcher runs only after all events with the same time have been handled. */
 static void simulate(job *j)
 {
+    const bool watches_backlogs =
+        j->recording && j->p->arrival_rate > 0 && j->p->graph.count > 0 && j->plan->faults.count == 0;
+    dlab_backlog_trend *trends = watches_backlogs ? dlab_alloc(j->ctx, j->plan->count, sizeof *trends) : NULL;
     dlab_event event;
     for (dlab_dag_advance(j); !j->ctx->err.code && j->now.ended < j->plan->count; dlab_dag_advance(j)) {
         if (dlab_peek(&j->scheduler) > j->scheduler.now) dlab_dag_dispatch(j);
@@ -94,6 +117,7 @@ static void simulate(job *j)
         if (event.kind == EVENT_RESTART && j->scene != NULL)
             dlab_scene_state(j->scene, event.time, event.node, "status=up");
         if (event.kind == EVENT_ARRIVAL) dlab_dag_arrive(j, event.node);
+        if (event.kind == EVENT_ARRIVAL && trends != NULL) sample_backlogs(j, trends);
         if (event.kind == EVENT_RETRY) dlab_dag_retry(j, event.node);
         if (event.kind == EVENT_FAULT) dlab_dag_meet_faults(j);
     }
