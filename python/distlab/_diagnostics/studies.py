@@ -52,6 +52,12 @@ def keeps_warnings(study: Callable[Arguments, Result]) -> Callable[Arguments, Re
     return call
 
 
+def add_warnings(result: HasWarnings | Rows, earlier: Iterable[Notice]) -> None:
+    """Store warnings that were given before the call, while its arguments were read."""
+    holder = result.data if isinstance(result, Rows) else result
+    vars(holder)["warnings"] = tuple(dict.fromkeys([*earlier, *result.warnings]))
+
+
 def pass_on(warnings: Iterable[Notice]) -> None:
     """Give stored warnings as those of the current call. A study skips those that it has recorded."""
     groups: dict[object, list[Notice]] = {}

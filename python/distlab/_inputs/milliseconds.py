@@ -11,6 +11,7 @@ import re
 
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
+from distlab._base.notices import Notice
 from distlab._inputs.table import Table
 
 BARE = re.compile(r"\s*\d+(\.\d*)?\s*")
@@ -42,4 +43,5 @@ def check(name: str, field: Field, value: object) -> None:
             if found := next(((k, cell) for k, cell in cells if looks_like(column, cell)), None):
                 check(f"{name}: {value._place(found[0])}: {column.name}", column, found[1])
     elif looks_like(field, value):
-        warn(f'{name} = {value} means {value} seconds; write "{value}ms" or "{value}s"')
+        sentence = f'{name} = {value} means {value} seconds; write "{value}ms" or "{value}s"'
+        warn(Notice("input", sentence, (field.name,)))

@@ -60,25 +60,45 @@ class Rows(Stored):
         """The model that was run."""
         return self.data.model
 
+    @model.setter
+    def model(self, model: Model) -> None:
+        self.data.model = model
+
     @property
     def seed(self) -> int:
         """The seed of the random numbers."""
         return self.data.seed
+
+    @seed.setter
+    def seed(self, seed: int) -> None:
+        self.data.seed = seed
 
     @property
     def mutant(self) -> str | None:
         """The planted bug, if the environment variable DISTLAB_MUTANT selected one."""
         return self.data.mutant
 
+    @mutant.setter
+    def mutant(self, mutant: str | None) -> None:
+        self.data.mutant = mutant
+
     @property
     def origin(self) -> Origin | None:
         """How the version that stored the result differs from this one; None if it does not."""
         return self.data.origin
 
+    @origin.setter
+    def origin(self, origin: Origin | None) -> None:
+        self.data.origin = origin
+
     @property
     def tables(self) -> dict[str, np.ndarray]:
         """The kept output tables, as structured arrays."""
         return self.data.tables
+
+    @tables.setter
+    def tables(self, tables: dict[str, np.ndarray]) -> None:
+        self.data.tables = tables
 
     @property
     def warnings(self) -> tuple[Notice, ...]:

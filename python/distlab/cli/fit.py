@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab._base.checks import pieces
+from distlab._diagnostics.studies import add_warnings
 from distlab._inputs import design, recipe
 from distlab._outputs.warned import make_records
 from distlab.cli import options, study
@@ -98,6 +99,7 @@ def command(argv: list[str]) -> int:
     except ValueError as error:
         error.args = (_for_terminal(str(error)),)
         raise
+    add_warnings(result, call.input_warnings)
     result.notes = [_for_terminal(note) for note in result.notes]
     prediction = result.predict(_predicted(result), **asked) if asked else None
     loads = {f"{column}={text}": _load_at(result, column, text) for column, text in limits}

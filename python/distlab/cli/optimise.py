@@ -7,6 +7,7 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
+from distlab._diagnostics.studies import add_warnings
 from distlab.cli import options, study
 from distlab.cli.terminal import (
     EXIT_BROKEN,
@@ -68,6 +69,7 @@ def command(argv: list[str]) -> int:
         runs_max=runs,
         **call.keywords,
     )
+    add_warnings(result, call.input_warnings)
     if args.plot:  # before anything is printed: a reader such as `head` can end the output at any line
         result.plot().save(args.plot)
     answers = list(result) if args.against is not None else ([result] if result.found else [])

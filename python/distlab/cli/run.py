@@ -13,6 +13,7 @@ from distlab._base import codes, notices
 from distlab._base import units as _units
 from distlab._base.checks import pieces, plural, warn
 from distlab._base.late import public
+from distlab._diagnostics.studies import add_warnings
 from distlab._inputs import design, dotted
 from distlab._outputs import named, omitted, warned
 from distlab._outputs.component_run import violations
@@ -118,11 +119,13 @@ def _run(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
     for n, text in given.items():
         if model.field(n).type in ("double", "int", "bool") and len(pieces(text, ",")) > 1:
             raise Mistake(f"{n}={text} has several values: use `{PROG} sweep {model.name} {n}={text}`")
-    call = options.parameters(model, given) | options.numbers(args, "seed")
+    with notices.recording() as input_warnings:
+        call = options.parameters(model, given) | options.numbers(args, "seed")
     if getattr(args, "table", None):
-        return _print_table(model, call, args)
+        return _print_table(model, call, args, input_warnings)
     names = _wanted(model, args, [c.name for c in model.columns])
     run = model(**call, keep=dotted.outputs(model, names))
+    add_warnings(run, input_warnings)
     theory = dict(run.theory or {})
     if args.plot:
         from distlab._plots import pictures
@@ -148,11 +151,14 @@ def _run(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
     return EXIT_DONE
 
 
-def _print_table(model: Model, call: dict[str, Any], args: argparse.Namespace) -> int:
+def _print_table(
+    model: Model, call: dict[str, Any], args: argparse.Namespace, input_warnings: list[notices.Notice]
+) -> int:
     """The rows of one output table in SI units, with the columns of `Run.table`."""
     if args.plot:
         raise Mistake("--plot draws the metrics; leave out --table or --plot")
     run = model(**call, keep=args.table)
+    add_warnings(run, input_warnings)
     table = run.table(args.table)
     known = list(table.dtype.names)
     head = [name.strip() for name in args.columns.split(",")] if args.columns else known
@@ -241,8 +247,9 @@ def _run_sample(model: Model, **arguments: object) -> Sweep:
 
 
 def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int:
-    vary = varied(model, args.vary or ())
-    given, from_files = from_file.taken(model, without_preset(given, vary, args))
+    with notices.recording() as input_warnings:
+        vary = varied(model, args.vary or ())
+        given, from_files = from_file.taken(model, without_preset(given, vary, args))
     values = from_files | {n: _sweep_value(model, n, text) for n, text in given.items()}
     call = _sweep_call(args)
     from distlab._outputs.main_columns import main_columns, shown_columns
@@ -256,6 +263,7 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
         keep = {named.locate(plan.model, name, plan.rows, plan.pool)[0] for name in parts} - {""}
         call["keep"] = None if args.checkpoint else keep  # a checkpoint does not depend on what is printed
     sweep = _run_sample(model, vary=vary, **call, **values) if vary else model.sweep(**call, **values)
+    add_warnings(sweep, input_warnings)
     if args.format == "table" and not args.columns:
         names = shown_columns(sweep, COLUMNS_SHOWN)
     if args.save:  # before anything is printed: a reader such as `head` can end the output at any line

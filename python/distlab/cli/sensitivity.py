@@ -6,6 +6,7 @@ import argparse
 import sys
 from typing import TYPE_CHECKING, Any
 
+from distlab._diagnostics.studies import add_warnings
 from distlab._outputs.warned import make_records
 from distlab.cli import options, study
 from distlab.cli.terminal import EXIT_DONE, write_json, write_rows
@@ -40,13 +41,14 @@ COMMAND = study.Command(
 
 def command(argv: list[str]) -> int:
     """Run, print, draw."""
-    model, vary, keywords, args = study.parse(COMMAND, argv)
+    model, vary, keywords, args, input_warnings = study.parse(COMMAND, argv)
     from distlab._studies.sensitivity.study import sensitivity
 
     points = None if args.points is None else options.integer("points", args.points)
     result = sensitivity(
         model, vary=vary, column=args.column, goals=args.goal, points=points, scale=args.scale, **keywords
     )
+    add_warnings(result, input_warnings)
     if args.format == "json":
         write_json(_document(result))
     elif args.format == "csv":

@@ -6,6 +6,8 @@ import re
 from typing import TYPE_CHECKING
 
 from distlab import _core
+from distlab._base import notices
+from distlab._diagnostics.studies import add_warnings
 from distlab._outputs.warned import make_records
 from distlab._studies.solve import report
 from distlab._studies.solve.solution import solve
@@ -29,11 +31,13 @@ def command(argv: list[str]) -> int:
     column, target = _target(args.target)
     model, given = options.given_texts(model, args)
     options.check_files(args)
-    values = options.parameters(model, without_preset(given, {vary: (low, high)}, args))
+    with notices.recording() as input_warnings:
+        values = options.parameters(model, without_preset(given, {vary: (low, high)}, args))
     call = options.of_runs(args, "reps")
     found = solve(
         model, vary=vary, between=(low, high), column=column, target=target, goals=args.goal, **call, **values
     )
+    add_warnings(found, input_warnings)
     if args.plot:
         found.plot().save(args.plot)
     if args.format == "json":

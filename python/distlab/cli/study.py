@@ -6,6 +6,7 @@ import argparse
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from distlab._base import notices
 from distlab.cli import options
 from distlab.cli.terminal import PROG, Mistake, Parser
 from distlab.cli.values import VARY_HELP, varied, without_preset
@@ -30,6 +31,7 @@ class Call(NamedTuple):
     vary: dict[str, Any]
     keywords: dict[str, Any]
     args: argparse.Namespace
+    input_warnings: list[notices.Notice]  # given while the parameters were read
 
 
 def parse(command: Command, argv: list[str]) -> Call:
@@ -41,8 +43,9 @@ def parse(command: Command, argv: list[str]) -> Call:
     model, given = options.given_texts(model, args)
     vary = varied(model, args.vary)
     options.check_files(args)
-    values = options.parameters(model, without_preset(given, vary, args))
-    return Call(model, vary, values | options.of_runs(args, "confidence"), args)
+    with notices.recording() as input_warnings:
+        values = options.parameters(model, without_preset(given, vary, args))
+    return Call(model, vary, values | options.of_runs(args, "confidence"), args, input_warnings)
 
 
 def _parser(command: Command, model: Model | None) -> Parser:

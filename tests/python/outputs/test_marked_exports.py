@@ -178,3 +178,29 @@ def test_a_lesson_without_an_edition_shows_no_broken_guarantee():
     with warnings.catch_warnings():
         _guarantees.silence()
         assert "guarantee" not in str(run)
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "run",
+        "run --table jobs",
+        "sweep --reps 2",
+        "solve --vary servers=1:30 --target 'wait<=1' --reps 2",
+        "sensitivity --vary servers=1:2 --points 16",
+        "optimise --vary servers=1:2 --cost servers --runs-max 30",
+    ],
+)
+def test_json_has_the_warnings_about_its_arguments(command, capsys):
+    name, *options = shlex.split(command)
+    cli.main([name, STATION, "service=500", "jobs=20", *options, "--format", "json"])
+    records = json.loads(capsys.readouterr().out)["warnings"]
+    assert [record["subject"] for record in records if record["code"] == "input"] == ["service"]
+
+
+@pytest.mark.parametrize("name", ["model", "seed", "mutant", "origin", "tables"])
+def test_the_attributes_of_a_result_can_be_assigned(name):
+    run = dl.run(STATION, jobs=10)
+    value = object()
+    setattr(run, name, value)
+    assert getattr(run, name) is getattr(run.data, name) is value
