@@ -7,35 +7,12 @@
 #include <math.h>
 #include <string.h>
 
-#include "app/app.h"
+#include "binding/rows.h"
 #include "binding/warning_list.h"
 #include "engine/frame/condition.h"
 #include "engine/frame/guarantees.h"
-#include "engine/frame/metric_rules.h"
-#include "engine/frame/policy.h"
 
-typedef struct rows_call {
-    dlab_py_state *state;
-    const dlab_py_model_info *info;
-    PyArrayObject *params;
-    dlab_py_pool pool;
-    dlab_py_gil gil;
-    dlab_host host;
-    struct dlab_watch watch;
-    atomic_int stop;
-    atomic_size_t rows_done;
-    dlab_error err;
-    size_t count;
-    dlab_memory memory;
-    dlab_ready ready;
-    bool raised;
-    bool skips_invalid; /* rows that fail their check are not visited, and are no error */
-} rows_call;
-
-/* What to do with a row that passed its check; nonzero ends the loop, with err or raised set. */
-typedef int rows_visit(rows_call *call, size_t index, void *data);
-
-static int rows_open(rows_call *call, PyObject *module, PyObject *args)
+int dlab_py_rows_open(rows_call *call, PyObject *module, PyObject *args)
 {
     const char *model;
     PyObject *params, *pool = NULL;
@@ -57,15 +34,14 @@ static int rows_open(rows_call *call, PyObject *module, PyObject *args)
     return 0;
 }
 
-static void rows_close(rows_call *call)
+void dlab_py_rows_close(rows_call *call)
 {
     dlab_ready_close(&call->ready);
     dlab_py_pool_close(&call->pool);
     Py_CLEAR(call->params);
 }
 
-/* Prepare each row and call `visit` for it. Returns 0, or -1 with an exception. */
-static int rows_each(rows_call *call, rows_visit *visit, void *data)
+int dlab_py_rows_each(rows_call *call, rows_visit *visit, void *data)
 {
     const dlab_model *model = call->info->model;
     const char *from = PyArray_DATA(call->params);
@@ -91,9 +67,9 @@ static int rows_each(rows_call *call, rows_visit *visit, void *data)
 static PyObject *core_check(PyObject *module, PyObject *args)
 {
     rows_call call;
-    if (rows_open(&call, module, args) < 0) return NULL;
-    const int result = rows_each(&call, NULL, NULL);
-    rows_close(&call);
+    if (dlab_py_rows_open(&call, module, args) < 0) return NULL;
+    const int result = dlab_py_rows_each(&call, NULL, NULL);
+    dlab_py_rows_close(&call);
     return result < 0 ? NULL : Py_NewRef(Py_None);
 }
 
@@ -109,15 +85,16 @@ static PyObject *core_warnings(PyObject *module, PyObject *args)
     if (!PyArg_ParseTuple(args, "OO|Op", &model, &params, &pool, &skips_invalid)) return NULL;
     rows_call call;
     PyObject *row_args = PyTuple_GetSlice(args, 0, 3);
-    const bool is_open = row_args != NULL && rows_open(&call, module, row_args) == 0;
+    const bool is_open = row_args != NULL && dlab_py_rows_open(&call, module, row_args) == 0;
     Py_XDECREF(row_args);
     if (!is_open) return NULL;
 
     call.skips_invalid = skips_invalid;
     dlab_py_warning_list list = dlab_py_warning_list_open(&call.err);
-    PyObject *result = rows_each(&call, visit_warn, &list) == 0 ? dlab_py_warning_list_convert(&list) : NULL;
+    PyObject *result =
+        dlab_py_rows_each(&call, visit_warn, &list) == 0 ? dlab_py_warning_list_convert(&list) : NULL;
     dlab_py_warning_list_close(&list);
-    rows_close(&call);
+    dlab_py_rows_close(&call);
     return result;
 }
 
@@ -166,7 +143,7 @@ static int append_inapplicable(rows_call *call, applies_call *a, PyObject *name,
     a->applies = a->changed = false;
     a->unmet[0] = '\0';
     dlab_ready_close(&call->ready);
-    if (rows_each(call, visit_applies, a) < 0) return -1;
+    if (dlab_py_rows_each(call, visit_applies, a) < 0) return -1;
     if (a->applies || a->unmet[0] == '\0') return 0;
     PyObject *changed = a->changed ? Py_True : Py_False;
     return dlab_py_append(list, Py_BuildValue("(OsOs)", name, a->unmet, changed, a->names));
@@ -198,7 +175,7 @@ static PyObject *core_inapplicable(PyObject *module, PyObject *args)
         return NULL;
     rows_call call;
     PyObject *first = PyTuple_Pack(3, model, params, pool);
-    const int opened = first != NULL ? rows_open(&call, module, first) : -1;
+    const int opened = first != NULL ? dlab_py_rows_open(&call, module, first) : -1;
     Py_XDECREF(first);
     if (opened < 0) return NULL;
     PyArrayObject *metrics =
@@ -208,7 +185,7 @@ static PyObject *core_inapplicable(PyObject *module, PyObject *args)
     else if (!PyErr_Occurred()) PyErr_NoMemory();
     PyMem_Free(a);
     Py_XDECREF((PyObject *)metrics);
-    rows_close(&call);
+    dlab_py_rows_close(&call);
     return result;
 }
 
@@ -229,159 +206,12 @@ static PyObject *core_guaranteed(PyObject *module, PyObject *args)
     rows_call call;
     uint64_t held = UINT64_MAX;
     const char *name;
-    if (rows_open(&call, module, args) < 0) return NULL;
-    PyObject *list = rows_each(&call, visit_guaranteed, &held) == 0 ? PyList_New(0) : NULL;
+    if (dlab_py_rows_open(&call, module, args) < 0) return NULL;
+    PyObject *list = dlab_py_rows_each(&call, visit_guaranteed, &held) == 0 ? PyList_New(0) : NULL;
     for (int k = 0; list != NULL && k < 64 && (name = dlab_guarantee_name(call.info->model, k)) != NULL; k++)
         if ((held >> k & 1) != 0 && dlab_py_append(list, PyUnicode_FromString(name)) < 0) Py_CLEAR(list);
-    rows_close(&call);
+    dlab_py_rows_close(&call);
     return list;
-}
-
-/* All that dlab_metric_variation reads of a point. That function parses the model's rules for each metric,
- * which takes longer than a short run, so points with equal traits share its answers. */
-typedef struct point_traits {
-    uint64_t rules_held; /* a bit for each row of the model's `varying` */
-    double method;
-    bool has_random_faults, missed_upset, has_random_policy;
-} point_traits;
-
-enum { TRAIT_RULES_MAX = 64, KNOWN_TRAITS_MAX = 32 };
-
-/* Where the variations of the columns first .. first + count - 1 go. */
-typedef struct variations_call {
-    int first, count;
-    const char *runs; /* `reps` rows of metrics for each row of parameters */
-    size_t reps;
-    const char *drew; /* for each row of parameters: 0 if its policies drew no random numbers */
-    int8_t *out;
-    dlab_condition *rules; /* the model's `varying`, parsed */
-    size_t rule_count;
-    dlab_member method;
-    point_traits known_traits[KNOWN_TRAITS_MAX];
-    const int8_t *known_answers[KNOWN_TRAITS_MAX];
-    size_t known_count;
-} variations_call;
-
-/* Parse the model's rules into v->rules, which the caller frees. Returns 0, or -1 with an exception. */
-static int parse_varying(rows_call *call, variations_call *v)
-{
-    const dlab_model *model = call->info->model;
-    v->method = dlab_member_find(model->params, "method");
-    while (model->varying != NULL && model->varying[v->rule_count].names != NULL) v->rule_count++;
-    v->rules = PyMem_Malloc(v->rule_count * sizeof *v->rules);
-    if (v->rules == NULL) {
-        PyErr_NoMemory();
-        return -1;
-    }
-    for (size_t k = 0; k < v->rule_count; k++) {
-        const dlab_when *rule = &model->varying[k];
-        if (dlab_condition_open_text(&v->rules[k], model, rule->names, rule->when, &call->err)) {
-            (void)dlab_py_raise(call->state, &call->err);
-            return -1;
-        }
-        v->rules[k].exact = false;
-    }
-    return 0;
-}
-
-/* The traits of the prepared row, which is point number `index`. */
-static point_traits read_traits(const rows_call *call, const variations_call *v, size_t index)
-{
-    const dlab_model *model = call->info->model;
-    const char *row = call->ready.row;
-    const dlab_pool *pool = &call->ready.pool;
-    const char *runs = v->runs + index * v->reps * model->metrics_size;
-    point_traits traits = {
-        .method = v->method.field != NULL ? dlab_field_number(v->method.field, row + v->method.base) : 0,
-        .has_random_faults = dlab_metric_variation(model, NULL, row, pool, false, false) != DLAB_MAY_VARY,
-        .missed_upset = dlab_runs_miss_an_upset(model, &call->info->metrics.layout, runs, v->reps, row, pool),
-        .has_random_policy = v->drew[index] != 0 && dlab_row_has_own_policy(model->params, row, pool),
-    };
-    const dlab_situation situation = { .params = row, .pool = pool };
-    for (size_t k = 0; k < v->rule_count && k < TRAIT_RULES_MAX; k++)
-        if (dlab_condition_holds(&v->rules[k], 0, &situation)) traits.rules_held |= UINT64_C(1) << k;
-    return traits;
-}
-
-static bool are_traits_equal(point_traits a, point_traits b)
-{
-    return a.rules_held == b.rules_held && a.method == b.method && a.missed_upset == b.missed_upset &&
-           a.has_random_faults == b.has_random_faults && a.has_random_policy == b.has_random_policy;
-}
-
-static const char *metric_of_column(const dlab_py_view *view, int column)
-{
-    return view->layout.fields[view->columns[column].field].name;
-}
-
-static int visit_variations(rows_call *call, size_t index, void *data)
-{
-    variations_call *v = data;
-    const dlab_py_view *view = &call->info->metrics;
-    const dlab_model *model = call->info->model;
-    const point_traits traits = read_traits(call, v, index);
-    int8_t *out = v->out + index * (size_t)v->count;
-    for (size_t k = 0; k < v->known_count; k++) {
-        if (!are_traits_equal(traits, v->known_traits[k])) continue;
-        memcpy(out, v->known_answers[k], (size_t)v->count);
-        return 0;
-    }
-    if (v->known_count < KNOWN_TRAITS_MAX && v->rule_count <= TRAIT_RULES_MAX) {
-        v->known_traits[v->known_count] = traits;
-        v->known_answers[v->known_count++] = out;
-    }
-    for (int k = 0; k < v->count; k++) {
-        const char *metric = metric_of_column(view, v->first + k);
-        if (k > 0 && metric == metric_of_column(view, v->first + k - 1)) out[k] = out[k - 1];
-        else
-            out[k] = (int8_t)dlab_metric_variation(model, metric, call->ready.row, &call->ready.pool,
-                                                   traits.missed_upset, v->drew[index] != 0);
-    }
-    return 0;
-}
-
-static PyObject *list_variations(rows_call *call, variations_call *v)
-{
-    const dlab_py_view *view = &call->info->metrics;
-    if (v->first < 0 || v->count < 0 || v->count > view->column_count - v->first)
-        return PyErr_Format(PyExc_ValueError, "%s has %d columns", view->name, view->column_count);
-    const npy_intp dims[] = { (npy_intp)call->count, v->count };
-    PyObject *result = PyArray_ZEROS(2, dims, NPY_INT8, 0);
-    bool ruled = false;
-    for (int k = 0; k < v->count; k++)
-        ruled |= dlab_metric_has_rule(call->info->model, metric_of_column(view, v->first + k));
-    if (result == NULL || !ruled) return result;
-    v->out = PyArray_DATA((PyArrayObject *)result);
-    call->skips_invalid = true;
-    if (parse_varying(call, v) < 0 || rows_each(call, visit_variations, v) < 0) Py_CLEAR(result);
-    PyMem_Free(v->rules);
-    return result;
-}
-
-static PyObject *core_variations(PyObject *module, PyObject *args)
-{
-    PyObject *model, *params, *pool, *given, *result = NULL;
-    variations_call v = { .rules = NULL };
-    Py_ssize_t points;
-    rows_call call;
-    if (!PyArg_ParseTuple(args, "OOOOy#ii:variations", &model, &params, &pool, &given, &v.drew, &points,
-                          &v.first, &v.count))
-        return NULL;
-    PyObject *first = PyTuple_Pack(3, model, params, pool);
-    const int opened = first != NULL ? rows_open(&call, module, first) : -1;
-    Py_XDECREF(first);
-    if (opened < 0) return NULL;
-    PyArrayObject *metrics = dlab_py_structs(given, call.info->metrics.dtype, "metrics");
-    if (metrics != NULL && (size_t)points != call.count) {
-        PyErr_Format(PyExc_ValueError, "drew: expected %zu bytes, got %zd", call.count, points);
-    } else if (metrics != NULL) {
-        v.runs = PyArray_DATA(metrics);
-        v.reps = call.count > 0 ? (size_t)PyArray_SIZE(metrics) / call.count : 0;
-        result = list_variations(&call, &v);
-    }
-    Py_XDECREF((PyObject *)metrics);
-    rows_close(&call);
-    return result;
 }
 
 static int visit_steps(rows_call *call, size_t index, void *out)
@@ -394,11 +224,11 @@ static int visit_steps(rows_call *call, size_t index, void *out)
 static PyObject *core_steps(PyObject *module, PyObject *args)
 {
     rows_call call;
-    if (rows_open(&call, module, args) < 0) return NULL;
+    if (dlab_py_rows_open(&call, module, args) < 0) return NULL;
     PyArrayObject *result =
         (PyArrayObject *)PyArray_SimpleNew(PyArray_NDIM(call.params), PyArray_DIMS(call.params), NPY_DOUBLE);
-    if (result != NULL && rows_each(&call, visit_steps, PyArray_DATA(result)) < 0) Py_CLEAR(result);
-    rows_close(&call);
+    if (result != NULL && dlab_py_rows_each(&call, visit_steps, PyArray_DATA(result)) < 0) Py_CLEAR(result);
+    dlab_py_rows_close(&call);
     return (PyObject *)result;
 }
 
@@ -445,7 +275,7 @@ static int theory_rows(rows_call *call, double *out, const char **reasons)
     t->ctx = (dlab_ctx){
         .arena = { .memory = &t->memory }, .model = model, .steps_max = UINT64_MAX, .watch = &call->watch
     };
-    const int result = rows_each(call, visit_theory, t);
+    const int result = dlab_py_rows_each(call, visit_theory, t);
     dlab_arena_free(&t->ctx.arena);
     PyMem_Free(t);
     return result;
@@ -454,11 +284,11 @@ static int theory_rows(rows_call *call, double *out, const char **reasons)
 static PyObject *core_theory(PyObject *module, PyObject *args)
 {
     rows_call call;
-    if (rows_open(&call, module, args) < 0) return NULL;
+    if (dlab_py_rows_open(&call, module, args) < 0) return NULL;
     const npy_intp dims[] = { (npy_intp)call.count, call.info->theory_count };
     PyArrayObject *result = (PyArrayObject *)PyArray_SimpleNew(2, dims, NPY_DOUBLE);
     if (result != NULL && theory_rows(&call, (double *)PyArray_DATA(result), NULL) < 0) Py_CLEAR(result);
-    rows_close(&call);
+    dlab_py_rows_close(&call);
     return (PyObject *)result;
 }
 
@@ -479,7 +309,7 @@ static PyObject *reasons_of(const dlab_py_model_info *info, const double *values
 static PyObject *core_theory_reasons(PyObject *module, PyObject *args)
 {
     rows_call call;
-    if (rows_open(&call, module, args) < 0) return NULL;
+    if (dlab_py_rows_open(&call, module, args) < 0) return NULL;
     const size_t width = (size_t)call.info->theory_count;
     double *values = PyMem_Calloc(call.count * width + 1, sizeof *values);
     const char **reasons = PyMem_Calloc(call.count * width + 1, sizeof *reasons);
@@ -492,7 +322,7 @@ static PyObject *core_theory_reasons(PyObject *module, PyObject *args)
     }
     PyMem_Free(values);
     PyMem_Free(reasons);
-    rows_close(&call);
+    dlab_py_rows_close(&call);
     return result;
 }
 
@@ -513,7 +343,7 @@ PyMethodDef dlab_py_rows_methods[] = {
     { "guaranteed", core_guaranteed, METH_VARARGS,
       PyDoc_STR("guaranteed(model, params, pool=(), /)\n--\n\n"
                 "The invariants that every row guarantees.") },
-    { "variations", core_variations, METH_VARARGS,
+    { "variations", dlab_py_variations, METH_VARARGS,
       PyDoc_STR("variations(model, params, pool, metrics, drew, first, count, /)\n--\n\n"
                 "(rows, count) dlab_variation of the columns from first on, for `merge`.") },
     { "steps", core_steps, METH_VARARGS,

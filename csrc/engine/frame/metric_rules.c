@@ -143,7 +143,7 @@ static bool varies(const dlab_model *model, const dlab_when *row, const void *pa
            (drew && strcmp(row->names, "*") == 0 && dlab_row_has_own_policy(model->params, params, pool));
 }
 
-/* binding/rows.c reuses the answer between points, so its point_traits must have all that is read here. */
+/* binding/variations.c shares answers between points, so its point_traits must have all that is read here. */
 dlab_variation dlab_metric_variation(const dlab_model *model, const char *metric, const void *params,
                                      const dlab_pool *pool, bool missed, bool drew)
 {

@@ -20,7 +20,7 @@ bool dlab_is_unsettled(const dlab_queue_load *load)
     return dlab_empty_start_bias(load->start) > TOLERATED_BIAS;
 }
 
-__attribute__((format(printf, 3, 0))) static bool judge_load(dlab_warnings *to, const dlab_queue_load *load,
+__attribute__((format(printf, 3, 0))) static bool check_load(dlab_warnings *to, const dlab_queue_load *load,
                                                              const char *format, va_list arguments)
 {
     if (!dlab_is_overloaded(load)) return dlab_warn_if_unsettled(to, load);
@@ -32,7 +32,7 @@ bool dlab_warn_of_load(dlab_warnings *to, const dlab_queue_load *load, const cha
 {
     va_list arguments;
     va_start(arguments, format);
-    const bool has_warned = judge_load(to, load, format, arguments);
+    const bool has_warned = check_load(to, load, format, arguments);
     va_end(arguments);
     return has_warned;
 }
@@ -59,6 +59,6 @@ void dlab_account_for_load(dlab_ctx *ctx, const dlab_queue_load *load, const cha
 {
     va_list arguments;
     va_start(arguments, format);
-    (void)judge_load(&(dlab_warnings){ enter_in_account, ctx }, load, format, arguments);
+    (void)check_load(&(dlab_warnings){ enter_in_account, ctx }, load, format, arguments);
     va_end(arguments);
 }
