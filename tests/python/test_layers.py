@@ -163,6 +163,7 @@ PUBLIC_ORDER = [
     "chooser",
     "trace",
     "core",
+    "warning",
     "model",
     "policy",
     "decision",

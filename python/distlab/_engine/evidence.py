@@ -73,6 +73,7 @@ def find_differences(job: Job, crn: bool, samples: Sequence[Sample]) -> list[str
     """Run these rows again, and return for each its first difference as text, or None."""
     if not samples:
         return []
+    assert job.seed is not None, "a sweep has a seed"
     keys = [np.ravel(_core.row_keys(job.seed, 1, 1, crn, sample.point, sample.rep)) for sample in samples]
     rows = job.rows[[sample.point for sample in samples]]
     trial = dataclasses.replace(job, rows=rows, keys=np.array(keys, np.uint64), mask=True)

@@ -134,7 +134,8 @@ def _assemble_sweep(plan: Sweep, call: Call, blocks: list[Block], origin: Origin
         origin.notes.append(f"Unfinished checkpoint: it has {is_finished.sum()} of {rows} so far.")
     result = gathered(plan, blocks, keys, call.restore_keep(), origin, spend=True)
     data = result.data
-    missing = [(*place, UNFINISHED, "not finished yet") for place in np.argwhere(~is_finished).tolist()]
+    places = np.argwhere(~is_finished).tolist()
+    missing = [(point, rep, UNFINISHED, "not finished yet") for point, rep in places]
     data.failures = sorted([*data.failures, *missing])
     data.warnings += restore_notices(call.warnings)
     if not call.is_finished:  # what has taken no part so far may still do so

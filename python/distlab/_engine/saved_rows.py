@@ -24,8 +24,8 @@ from distlab._outputs.layout import fitted
 from distlab._outputs.results import Sweep
 
 SAVED = ("saved",)  # the subject of the warning that the saved rows are outdated
-# The codes of the warnings that no plan or metric shows.
-CARRIED = ("event", "unreached", "missed", "left_out", "precision", "own_code", "input")
+# The codes of the warnings that the plan and the metrics may not show.
+CARRIED = ("overload", "event", "unreached", "missed", "left_out", "precision", "own_code", "input")
 
 
 class SavedRows:

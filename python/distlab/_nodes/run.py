@@ -123,7 +123,8 @@ class ClusterRun(Run):
                     f"the trace keeps only the last events, from {first:g} s on; give trace=(begin, end)"
                 )
                 warn(Notice("display", sentence, ("trace",)))
-        return self._trace
+        trace: NodeTrace = self._trace
+        return trace
 
     def diagram(
         self, start: float | str | None = None, stop: float | str | None = None, **more: Any

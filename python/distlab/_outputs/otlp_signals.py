@@ -240,7 +240,7 @@ def _histograms(run: Run, table: str, column: str, rows: np.ndarray) -> Iterator
 
     Each bucket of the simulation is counted at its middle, which is within 0.4 % of its values.
     """
-    model, cells, first = run.model.name, run.data.cells[table], np.array([0])
+    model, cells, first = run.model.name, (run.data.cells or {})[table], np.array([0])
     means = _core.columns(model, rows, cells, table)[f"{column}_mean"]
     buckets: Counter[int] = Counter()
     zeros, total = 0, 0.0

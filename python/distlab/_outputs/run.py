@@ -71,7 +71,7 @@ class Run(OneRow):
         self.data = data
         self.point, self.rep = at
         self.fingerprint = int(data.fingerprints[0, 0]) or None
-        self._trace = None
+        self._trace: Any = None
         self._read()
 
     def _read(self):

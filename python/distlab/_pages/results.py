@@ -18,6 +18,7 @@ from distlab._markup import markup
 from distlab._markup.markup import escape
 from distlab._outputs import cells, failures, limits, omitted, summary, varied, warned
 from distlab._outputs.main_columns import COLUMNS_SHOWN, main_columns, shown_columns, shown_counters
+from distlab._outputs.results import describe_reuse
 from distlab._pages.names import identifier, label, settings
 from distlab._pages.spark import curve
 
@@ -240,9 +241,10 @@ def sweep_html(sweep: Sweep, picture: str = "") -> str:
         special = limits.remarks(sweep, names, range(min(points, count))) if count else []
         many = len(sweep.data.failures)
         failed = f" · {many} run{'s' if many != 1 else ''} failed" if many else ""
+        reuse = describe_reuse(sweep)
         return markup.block(
             f"<p><b>{escape(model.name)}</b> · {points} point{'s' if points != 1 else ''}"
-            f" · {limits.heading(sweep)}{failed}</p>",
+            f" · {limits.heading(sweep)}{failed}{reuse and ' · '}{reuse}</p>",
             *map(_failure_line, worst),
             PICTURE,
             markup.style(HEADING_CSS),

@@ -66,7 +66,7 @@ def paint(
 def _mark_warnings(ax: Axes, lines: Sequence[Series], grid: Array, norm: Normalize) -> list[str]:
     """Draw an asterisk in the upper left corner of each cell that has a warning, and return its key."""
     flags = np.array([np.zeros(len(line.at)) if line.warned is None else line.warned for line in lines])
-    rows, places = np.indices(grid.shape)
+    places, rows = np.meshgrid(np.arange(grid.shape[1]), np.arange(grid.shape[0]))
     is_dark = np.ma.filled(norm(np.ma.masked_invalid(grid)) < DARK, False)
     drawn = [
         warning_marks.draw(ax, places - 0.36, rows + 0.25, np.where(cells, flags, 0), ink, beside=False)

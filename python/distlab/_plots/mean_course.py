@@ -314,7 +314,7 @@ def _plan(result: Run | Sweep, request: Request, has_keys: bool) -> tuple[str | 
         raise ValueError(
             f"a plot over time shows at most three dimensions in {PANELS_MAX} panels; select fewer {advice}"
         )
-    if (count := size.get(hue, 1)) > LINES_MAX and request.kind != "heat":
+    if (count := size.get(hue or "", 1)) > LINES_MAX and request.kind != "heat":
         raise ValueError(f"a plot has at most {LINES_MAX} lines, not {count}; select fewer {advice}")
     return hue if size else None, rest
 

@@ -106,7 +106,7 @@ def test_copies_do_not_narrow_the_intervals_of_a_failure_region() -> None:
     thrice, _ = copies(dl.failure_region, [drawn] * 3, "wait < 10ms")
     joined = dl.failure_region(copies(dl.join, drawn, drawn)[0], "wait < 10ms")
     assert once.density is not None and thrice.density == joined.density == once.density
-    assert str(thrice) == str(once)
+    assert str(thrice).startswith(f"{once}\nWarning: failure_region: 128 points were given more than once")
 
 
 def test_the_recipe_for_slurm_survives_a_repeated_part(

@@ -183,8 +183,8 @@ def _refused(result: Sensitivity) -> str:
         return ""
     return (
         f"At {failures.percent(result.refused.share)} of the points the run ended with an error, such as: "
-        f"{result.sweep.data.failures[0][3].rstrip('.')}. {_causes(result.refused)} These points are left out, "
-        "which distorts the shares: choose ranges that avoid them."
+        f"{result.sweep.data.failures[0][3].rstrip('.')}. {_causes(result.refused)} "
+        "These points are left out, which distorts the shares: choose ranges that avoid them."
     )
 
 
