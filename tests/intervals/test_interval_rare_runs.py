@@ -99,5 +99,5 @@ def test_clear_effects_of_random_faults_are_found():
 
 def test_a_point_whose_model_has_warned_keeps_a_remark():
     sweep = covering.quietly("queueing.station", arrival_rate=[50, 99], jobs=2000)
-    assert "has not settled" in sweep.remarks[0] and not sweep.sel(arrival_rate=50).remarks
-    assert "have not settled" in sweep.compare("arrival_rate").summary()
+    assert "does not settle" in sweep.remarks[0] and not sweep.sel(arrival_rate=50).remarks
+    assert "does not settle" in sweep.compare("arrival_rate").summary()

@@ -49,7 +49,7 @@ def test_only_the_learners_cells_warn(
 def test_a_lesson_hides_only_the_notices_that_it_expects(monkeypatch: pytest.MonkeyPatch) -> None:
     shown: list[str] = []
     overload, idle = (
-        Notice("model", "full", source="queue"),
+        Notice("overload", "full", source="queue"),
         Notice("unused", "idle", ("retries",), source="a"),
     )
     monkeypatch.setattr(warnings, "showwarning", lambda message, *_: shown.append(str(message)))
@@ -60,7 +60,7 @@ def test_a_lesson_hides_only_the_notices_that_it_expects(monkeypatch: pytest.Mon
         _guarantees.silence()
         warn(overload, idle)
         warn(overload._replace(source="cache"))
-        warn(overload._replace(kind="left_out", sentence="pause"))
+        warn(overload._replace(code="left_out", sentence="pause"))
         warn(idle, idle._replace(names=("timeout",), sentence="long"))
         warnings.warn("foreign", stacklevel=1)
     assert shown == ["queue: full", "cache: full", "queue: pause", "a: idle; long", "foreign"]

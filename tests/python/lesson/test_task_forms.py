@@ -310,7 +310,10 @@ def test_a_threshold_is_where_most_seeds_tip(lesson, monkeypatch):
 
 
 def test_a_design_is_shown_in_the_first_trial_that_it_fails(lesson, monkeypatch):
-    monkeypatch.setattr(_lab_tasks, "simulate", lambda _, **settings: settings)
+    class SettingsAsRun(dict):
+        warnings = ()
+
+    monkeypatch.setattr(_lab_tasks, "simulate", lambda _, **settings: SettingsAsRun(settings))
     task = lesson.change_system("pool", "", lab=Pool)
     for servers, words in [(5, "over the budget"), (4, "leave a margin"), (2, "the trial *Load 3*")]:
         finding = task.answer(Pool().design(servers=servers))

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import style
+from distlab._base import notices, style
 from distlab._engine.run import run
 from distlab.lesson import _figure
 from distlab.lesson._finding import Finding, Goal
@@ -36,7 +36,8 @@ REMEDIES: dict[str, JsonObject] = {
 def run_of(table: str, remedy: str, seed: int = 1) -> Run:
     """One run of a table with a remedy."""
     params = STORE | TABLES[table] | REMEDIES[remedy]
-    return run("sharding.partitioned_store", **params, keep="load", seed=seed)
+    with notices.recording(silent=True):  # each table is overloaded on purpose
+        return run("sharding.partitioned_store", **params, keep="load", seed=seed)
 
 
 def dashboard() -> str:

@@ -161,10 +161,12 @@ def test_only_the_partition_of_a_key_keeps_its_order():
 
 def test_a_backlog_is_pending_until_it_has_drained():
     slow = "consumers=1, service=10ms"
-    run, own = system(slow, drain_time=1)
+    with pytest.warns(dl.DistlabWarning, match="log: work arrives faster"):
+        run, own = system(slow, drain_time=1)
     assert run["effects_pending"] == own["unconsumed"] > 500
     assert run["effects_lost"] == 0
-    run, own = system(slow)
+    with pytest.warns(dl.DistlabWarning, match="log: work arrives faster"):
+        run, own = system(slow)
     assert run["effects_pending"] == own["unconsumed"] == 0
     assert own["consumer_throughput"] == pytest.approx(100, rel=0.01)
 
