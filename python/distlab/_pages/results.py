@@ -232,11 +232,11 @@ def sweep_html(sweep: Sweep, picture: str = "") -> str:
                 )
                 for d, values in inputs.items()
             ]
-            row += [markup.Number(escape(text[i], 60)) for text in texts]
-            rows.append(row + [column[i] for column in marks.values()])
+            row += [column[i] for column in marks.values()]  # a wide table scrolls its end out of sight
+            rows.append(row + [markup.Number(escape(text[i], 60)) for text in texts])
         head = [_heading(_field(sweep, d) | {"name": d}, d) for d in inputs]
-        head += [_heading(sweep.column(n), n) for n in names]
         head += [markup.with_class(heading, "h") for heading in marks]
+        head += [_heading(sweep.column(n), n) for n in names]
         more = points - min(points, count)
         special = limits.remarks(sweep, names, range(min(points, count))) if count else []
         many = len(sweep.data.failures)
