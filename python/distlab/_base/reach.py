@@ -56,13 +56,13 @@ _CODE = (type, types.FunctionType, types.ModuleType, staticmethod, classmethod, 
 def variables(function: types.FunctionType) -> dict[str, object]:
     """The globals and the variables of the closure that a function names."""
     names = function_source.of(function.__code__).globals
-    found = {name: function.__globals__[name] for name in names if name in function.__globals__}
+    named_values = {name: function.__globals__[name] for name in names if name in function.__globals__}
     for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
         try:
-            found[name] = cell.cell_contents
+            named_values[name] = cell.cell_contents
         except ValueError:  # not assigned yet
             continue
-    return found
+    return named_values
 
 
 def _is_written_by_user(name: str, member: object) -> bool:
@@ -83,11 +83,11 @@ def _is_plain_table(value: Any) -> bool:
     """Whether a value holds only numbers and text, directly or in rows."""
     tables = [value]
     for _ in range(3):
-        items = [*chain(*tables, *(one.values() for one in tables if type(one) is dict))]
+        items = [*chain(*tables, *(member.values() for member in tables if type(member) is dict))]
         kinds = set(map(type, items)) - _SCALARS
         if not kinds or not kinds <= _TABLES:
             return not kinds
-        tables = [one for one in items if type(one) in _TABLES]
+        tables = [member for member in items if type(member) in _TABLES]
     return False
 
 
@@ -251,7 +251,14 @@ class Reach:
             members |= kind.__members__
         fields = dataclasses.fields(kind) if dataclasses.is_dataclass(kind) else ()
         defaults = [
-            [f.name, *(one for one in (f.default, f.default_factory) if one is not dataclasses.MISSING)]
+            [
+                f.name,
+                *(
+                    default
+                    for default in (f.default, f.default_factory)
+                    if default is not dataclasses.MISSING
+                ),
+            ]
             for f in fields
         ]
         return self.text([kind.__bases__, self._own_members(members, f"{kind.__name__}."), defaults], depth)

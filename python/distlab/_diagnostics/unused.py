@@ -187,11 +187,11 @@ def warn_of_account(
     result: Rows, shape: Sequence[int] = (1, 1), is_quiet: Callable[[str], bool] = lambda _name: False
 ) -> list[str]:
     """Issue the warnings in the account of a result, and return the settings that took no part."""
-    found = account.notices(result.data.account, result.model.name, shape)
-    found = [notice for notice in found if notice.kind != "unreached" or not is_quiet(notice.names[0])]
-    for group in group_by_subject(found):
+    reported = account.notices(result.data.account, result.model.name, shape)
+    reported = [notice for notice in reported if notice.kind != "unreached" or not is_quiet(notice.names[0])]
+    for group in group_by_subject(reported):
         warn(*group)
-    return [notice.names[0] for notice in found if notice.kind == "unreached"]
+    return [notice.names[0] for notice in reported if notice.kind == "unreached"]
 
 
 def unmet(point: Point, names: Iterable[str], kept: Collection[str] | None = None) -> dict[str, str | None]:
@@ -294,7 +294,9 @@ def _is_flat(sweep: Sweep, axis: int) -> bool:
     if any((np.fmax.reduce(values, axis) > np.fmin.reduce(values, axis)).any() for values in counted):
         return False
     before = math.prod(sweep.shape[:axis])
-    series = (values for one in sweep.data.series.values() for name, values in one.items() if name != "time")
+    series = (
+        values for columns in sweep.data.series.values() for name, values in columns.items() if name != "time"
+    )
     return all(
         _repeats(array.reshape(before, sweep.shape[axis], -1)) for array in (sweep.data.metrics, *series)
     ) and all(_table_repeats(table, sweep, axis) for table in sweep.tables.values())

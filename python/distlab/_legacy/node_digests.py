@@ -41,8 +41,8 @@ def parts(value: object, values: bool = True) -> dict[str, str]:
     """{name: digest} of a value (under "") and of each function, class and global value that it reaches."""
     walk = Walk()
     whole = short_hash(walk.text(value, 0))
-    found = walk.found | (walk.values if values else {})
-    return {"": whole} | {name: short_hash(text) for name, text in sorted(found.items())}
+    reached = walk.found | (walk.values if values else {})
+    return {"": whole} | {name: short_hash(text) for name, text in sorted(reached.items())}
 
 
 def mark_of(name: str, value: object) -> str:
@@ -172,4 +172,6 @@ class WholeWalk(Walk):
             pieces = value.__reduce_ex__(4)
         except Exception:  # noqa: BLE001 - a class may refuse in any way
             return text
-        return text + self.text([list(one) if isinstance(one, Iterator) else one for one in pieces], depth)
+        return text + self.text(
+            [list(piece) if isinstance(piece, Iterator) else piece for piece in pieces], depth
+        )

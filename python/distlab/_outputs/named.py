@@ -187,16 +187,18 @@ def column_of_sweep(sweep: Sweep, name: str) -> tuple[Part | counts.Counted, str
     """Like `of_sweep`, for a column that can also be a counter."""
     if not dotted.is_counter(sweep.model, name):
         return of_sweep(sweep, name)
-    found = counts.Counted(sweep.model, name, sweep.data.rows, sweep.data.pool, sweep.data.counts, sweep.reps)
-    return found, found.name
+    counted = counts.Counted(
+        sweep.model, name, sweep.data.rows, sweep.data.pool, sweep.data.counts, sweep.reps
+    )
+    return counted, counted.name
 
 
 def column_of_run(run: Run, name: str) -> tuple[Part | counts.Counted, str]:
     """The same for a Run."""
     if not dotted.is_counter(run.model, name):
         return of_run(run, name)
-    found = counts.Counted(run.model, name, run.data.row, run.data.pool, run.data.counts, 1)
-    return found, found.name
+    counted = counts.Counted(run.model, name, run.data.row, run.data.pool, run.data.counts, 1)
+    return counted, counted.name
 
 
 def of_sweep(sweep: Sweep, name: str) -> tuple[Part, str]:

@@ -46,8 +46,10 @@ class Worst(NamedTuple):
 def worst(sweep: Sweep) -> list[Worst]:
     """The failures at any point, the most serious first. A table shows only some of the points."""
     if "worst" not in sweep._cache:
-        found = (_worst(sweep, one) for one in failures.of_model(sweep.model))
-        sweep._cache["worst"] = failures.telling({one.column.name: one for one in found if one is not None})
+        worst_cases = (_worst(sweep, failure) for failure in failures.of_model(sweep.model))
+        sweep._cache["worst"] = failures.telling(
+            {failure.column.name: failure for failure in worst_cases if failure is not None}
+        )
     return list(sweep._cache["worst"])
 
 

@@ -176,17 +176,17 @@ def _values(named: Sides, change: Change) -> tuple[Series, Scale]:
     has_limits = not comparison.model.exact and column.kind not in EXTREMES
     if has_limits and (estimates := comparison._estimates(column.name)):
         low, high = (np.concatenate([side[..., k].ravel() for side in estimates]) for k in (2, 3))
-    found = Series("", np.arange(mean.size, dtype=float), mean, low, high, column=column)
-    found = found._replace(warned=warned.compute_marks(comparison._value_warnings, mean.size))
+    quantity = Series("", np.arange(mean.size, dtype=float), mean, low, high, column=column)
+    quantity = quantity._replace(warned=warned.compute_marks(comparison._value_warnings, mean.size))
     if has_limits and column.kind != "quantile":
         runs = (comparison._a[column.name], comparison._b[column.name])
         same = np.append(*((side == side[..., :1]).all(axis=-1) for side in runs))
-        found = found._replace(agree=same & (low < high) & (np.min(comparison.reps) > 1))
+        quantity = quantity._replace(agree=same & (low < high) & (np.min(comparison.reps) > 1))
     rule, shares = comparison._left_out(column.name)
     if rule is not None:
-        found = found._replace(failed=shares, failure=rule.what)
+        quantity = quantity._replace(failed=shares, failure=rule.what)
     scale = scales.scale_of(column, units.column_title(column))
-    return found.converted(1.0, lambda values: scale.factor * values), scale
+    return quantity.converted(1.0, lambda values: scale.factor * values), scale
 
 
 def _difference_label(column: Column) -> str:

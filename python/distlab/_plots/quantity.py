@@ -136,18 +136,18 @@ def of(result: Sweep | Run, text: str) -> Quantity:
     elif parts and not isinstance(result, Run) and result.reps > 1:
         low, high = _within_corners(formula, values, parts, *_together(result, mean, ends))
     agree = (low < high) & np.all([part.agree | (part.low == part.high) for part in parts.values()], axis=0)
-    found = Quantity(formula.column, mean, low, high, agree, warned=warning_marks.compute_marks(result))
+    quantity = Quantity(formula.column, mean, low, high, agree, warned=warning_marks.compute_marks(result))
     known = {name: part.theory for name, part in parts.items() if part.theory is not None}
     if parts and len(known) == len(parts):
-        found = found._replace(theory=formula(fixed | known))
+        quantity = quantity._replace(theory=formula(fixed | known))
     if typical := {name: part.typical for name, part in parts.items() if part.typical is not None}:
-        found = found._replace(typical=None if found.theory is None else formula(values | typical))
+        quantity = quantity._replace(typical=None if quantity.theory is None else formula(values | typical))
     if len(parts) == 1 and not any(value.ndim for value in fixed.values()):
-        found = found._replace(convert=lambda real: formula(fixed | dict.fromkeys(parts, real)))
-    latency = next((part for part in parts.values() if part.failure), found)
+        quantity = quantity._replace(convert=lambda real: formula(fixed | dict.fromkeys(parts, real)))
+    latency = next((part for part in parts.values() if part.failure), quantity)
     remark = "; ".join(f"{units.column_title(p.column)}: {p.remark}" for p in parts.values() if p.remark)
     measured = tuple(part.column.name for part in parts.values())
-    return found._replace(failed=latency.failed, failure=latency.failure, remark=remark, measured=measured)
+    return quantity._replace(failed=latency.failed, failure=latency.failure, remark=remark, measured=measured)
 
 
 def ends_of(formula: Formula, values: Mapping[str, Array], name: str, part: Quantity) -> tuple[Array, ...]:

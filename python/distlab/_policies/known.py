@@ -75,17 +75,19 @@ def candidates(
 ) -> list[PolicyClass]:
     """The best class for a name, once for each decision that it can make; None stands for any decision."""
     among = [decision] if decision else list(decisions())
-    used = [one for one in list(reading.USED.get(name, {}).values())[::-1] if one.decision in among]
-    if same := [one for one in used if source_digest(one.digest) == source_digest(digest)]:
+    used = [policy for policy in list(reading.USED.get(name, {}).values())[::-1] if policy.decision in among]
+    if same := [policy for policy in used if source_digest(policy.digest) == source_digest(digest)]:
         return same
     errors: list[Exception] = []
-    found = [one for code in _defined(name) for one in _read(code, among, given, errors)] + used
-    examples = [one for d in among for code in _examples(name, d) for one in _read(code, [d], given, [])]
-    if same := [one for one in found + examples if had_source(one, digest)]:
-        return [reading.remember(one) for one in same]
-    if name != "lambda" and (found := found or ([] if errors or digest else examples)):
-        latest = {one.decision: one for one in reversed(found)}
-        return [one for one in found if latest[one.decision] is one]
+    candidates = [policy for code in _defined(name) for policy in _read(code, among, given, errors)] + used
+    examples = [
+        policy for d in among for code in _examples(name, d) for policy in _read(code, [d], given, [])
+    ]
+    if same := [policy for policy in candidates + examples if had_source(policy, digest)]:
+        return [reading.remember(policy) for policy in same]
+    if name != "lambda" and (candidates := candidates or ([] if errors or digest else examples)):
+        latest = {policy.decision: policy for policy in reversed(candidates)}
+        return [policy for policy in candidates if latest[policy.decision] is policy]
     if errors and name != "lambda":
         raise UnknownPolicy(f"{name} cannot be used as a policy: {errors[0]}")
     if name == "lambda":

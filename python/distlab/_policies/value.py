@@ -300,13 +300,13 @@ def completed(text: str) -> str:
 def labels(field: Field, policies: list[Policy]) -> dict[Policy, str]:
     """Short names on an axis: with the arguments that are not defaults or that tell namesakes apart."""
     by_name: dict[str, list[Policy]] = {}
-    for one in dict.fromkeys(policies):
-        by_name.setdefault(one.name, []).append(one)
+    for namesake in dict.fromkeys(policies):
+        by_name.setdefault(namesake.name, []).append(namesake)
     out = {}
     for namesakes in by_name.values():
-        chosen = {name for one in namesakes for name in one._chosen()}
-        versions = len({policy_text.source_digest(one._parts.digest) for one in namesakes}) > 1
-        for one in namesakes:
-            label = policy_text.show(one.text, digest=versions, only=chosen)
-            out[one] = f"{label}()" if label in field.choices else label
+        chosen = {name for namesake in namesakes for name in namesake._chosen()}
+        versions = len({policy_text.source_digest(namesake._parts.digest) for namesake in namesakes}) > 1
+        for namesake in namesakes:
+            label = policy_text.show(namesake.text, digest=versions, only=chosen)
+            out[namesake] = f"{label}()" if label in field.choices else label
     return out

@@ -82,4 +82,4 @@ def end_silence() -> None:
 
 def _lift() -> None:
     if isinstance(warnings.filters, list):
-        warnings.filters[:] = [one for one in warnings.filters if one not in LESSON_FILTERS]
+        warnings.filters[:] = [entry for entry in warnings.filters if entry not in LESSON_FILTERS]

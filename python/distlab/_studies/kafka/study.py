@@ -74,7 +74,7 @@ class Trials:
                 swept = sweep(MODEL, **parameters, **self.call)
             if failure == "none":  # every other one is a transient of a stated length
                 steady.examine(swept, self.call["threads"])
-                if any(one.name == "latency" and one.direction > 0 for one in swept.data.unsettled):
+                if any(drift.name == "latency" and drift.direction > 0 for drift in swept.data.unsettled):
                     self._backlogged.add(key)
             rows = swept.array.reshape(-1)
             found = {

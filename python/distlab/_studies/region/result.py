@@ -121,7 +121,7 @@ class FailureRegion(HasWarnings):
         self.goals = [goal.text for goal in asked]
         settings, every = outcomes.settings_of(sweeps), outcomes.of(sweeps, asked)
         self._settings, self._seen = outcomes.without_copies(sweeps, settings, every)
-        self._error = next((str(one.data.failures[0][3]) for one in sweeps if one.data.failures), "")
+        self._error = next((str(sweep.data.failures[0][3]) for sweep in sweeps if sweep.data.failures), "")
         self._shared_noise = bool(first.crn and not first.model.exact)
         fails, usable = self._seen.fails, ~self._seen.refused
         self._cautions = outcomes.without_value(first, asked, self._seen)

@@ -42,17 +42,17 @@ def examine(sweep: Sweep, threads: int | None, token: object = None, budget: obj
     """Add such points to those that the sweep has found. A point with faults is about a transient."""
     if sweep.model.exact or sweep.model.written:
         return
-    known, found = {one.point for one in sweep.data.unsettled}, list(sweep.data.unsettled)
+    known, drifts = {drift.point for drift in sweep.data.unsettled}, list(sweep.data.unsettled)
     name = "latency" if "latency" in sweep.model.metrics else "the system"
     probes: dict[int, Probe] = {}
     warnings = cautions.list_by_point(sweep)
     for k in (k for k in range(sweep.points) if k not in known and not _has_faults(sweep, k)):
         if too_short := [notice for notice in warnings.get(k, ()) if notice.code == "unsettled"]:
-            found.append(Unsettled(k, name, 1, too_short[0].sentence))
+            drifts.append(Unsettled(k, name, 1, too_short[0].sentence))
         elif probe := _probe(sweep, k):
             probes[k] = probe
-    found += _measured(sweep, probes, threads, token, budget) if probes else []
-    sweep.data.unsettled = sorted(found, key=lambda one: one.point)
+    drifts += _measured(sweep, probes, threads, token, budget) if probes else []
+    sweep.data.unsettled = sorted(drifts, key=lambda drift: drift.point)
     sweep.data.warnings += tuple(make_notices(sweep.data))
 
 
