@@ -20,8 +20,11 @@ from distlab._inputs.model import Model
 from distlab._outputs import block as _block
 from distlab._outputs import layout
 from distlab._outputs.account import Account, Trends
-from distlab._outputs.archive import LARGE, LEVEL
+from distlab._outputs.archive import LEVEL
 from distlab._outputs.layout import Origin
+
+# zlib takes about 3 ms for this much. For larger bodies it would add a fifth to the time of short rows.
+COMPRESSED_BYTES_MAX = 1 << 17
 
 
 def layout_text(structs: dict[str, Any], names: dict[str, Any]) -> tuple[str, str]:
@@ -76,7 +79,7 @@ def pack(block: _block.Block, mark: str) -> tuple[str, bytes]:
     head = {"arrays": [[name, list(a.shape)] for name, a in arrays], "failures": plain["failures"]}
     head |= {"row_accounts": plain["account"][0], "row_trends": plain["trends"][0]}
     body = b"".join(a.tobytes() for _, a in arrays)
-    if len(body) > LARGE:
+    if len(body) > COMPRESSED_BYTES_MAX:
         return json.dumps(head | {"layout": mark, "plain": True}), body
     return json.dumps(head | {"layout": mark}), zlib.compress(body, LEVEL)
 
