@@ -58,7 +58,7 @@ static void note_overload(void *is_overloaded, const dlab_warning *warning)
 }
 
 /* Whether a growing backlog would be news: no limit stops it, and no outage or other warning explains it. */
-static bool watches_backlog(const queue_run *q)
+static bool monitors_backlog(const queue_run *q)
 {
     const dlab_queue_settings *p = q->p;
     if (p->workload.profile != DLAB_PROFILE_STEADY || p->workload.arrival_times.count > 0) return false;
@@ -88,7 +88,7 @@ __attribute__((noinline, cold)) static int64_t sample_backlog(const queue_run *q
 static int simulate(queue_run *q)
 {
     dlab_backlog_trend trend = { 0 };
-    int64_t next_sample_ns = watches_backlog(q) ? q->from : INT64_MAX;
+    int64_t next_sample_ns = monitors_backlog(q) ? q->from : INT64_MAX;
     const int64_t limit = q->until + dlab_ns(q->p->heal_time);
     while (q->ctx->err.code == DLAB_OK && !dlab_step(q->ctx, 1) && !finished(q)) {
         const int64_t before = now(q);

@@ -287,7 +287,7 @@ void dlab_log_advance(cluster *c, int64_t until, const bool *interrupted)
 }
 
 /* Whether the producers have a steady load on limited links, and no fault or timeout interferes. */
-static bool watches_backlog(const dlab_log_params *p)
+static bool monitors_backlog(const dlab_log_params *p)
 {
     if (p->workload.profile != DLAB_PROFILE_STEADY || p->workload.arrival_times.count > 0) return false;
     if (p->faults.count > 0 || p->crash_rate + p->producer_crash_rate > 0 || isfinite(p->power_loss_at))
@@ -314,7 +314,7 @@ int dlab_log_run(dlab_topic *log)
 {
     cluster *c = cluster_of(log);
     dlab_ctx *ctx = log->ctx;
-    if (log->port == NULL && watches_backlog(&c->p)) advance_watching_backlog(c);
+    if (log->port == NULL && monitors_backlog(&c->p)) advance_watching_backlog(c);
     if (log->port != NULL) dlab_log_serve_graph(c);
     else dlab_log_advance(c, log->end_ns, &(const bool){ false });
     if (failed(c)) return ctx->err.code;
