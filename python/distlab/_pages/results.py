@@ -226,7 +226,7 @@ def sweep_html(sweep: Sweep, picture: str = "") -> str:
     def build(count: int) -> str:
         rows = []
         for i in range(min(points, count)):
-            row = [
+            row: list[str] = [
                 markup.Number(
                     escape(units.value_text(values[i], units.in_percent(_field(sweep, d)), unit=False), 40)
                 )
