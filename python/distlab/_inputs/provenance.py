@@ -24,8 +24,14 @@ RULES = {
 
 def params_hash(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) -> str:
     """SHA-256 of the model's name and of the settings of all points, by value and in order."""
-    points = identity.setting_identities(model, rows, pool)
-    return hashlib.sha256(f"{model.name}\n".encode() + points.tobytes()).hexdigest()
+    points_at_once = 4096  # limits the memory
+    flat = rows.reshape(-1)
+    digest = hashlib.sha256(f"{model.name}\n".encode())
+    for first in range(0, flat.size, points_at_once):
+        digest.update(
+            identity.setting_identities(model, flat[first : first + points_at_once], pool).tobytes()
+        )
+    return digest.hexdigest()
 
 
 def provenance(

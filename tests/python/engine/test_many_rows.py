@@ -238,7 +238,7 @@ from distlab._inputs import model
 print(*sorted(set(sys.modules) - before))
 print(*model._cache)
 """
-OF_A_RUN = {"_base", "_core", "_engine", "_inputs", "_outputs", "_traces"}
+OF_A_RUN = {"_base", "_core", "_diagnostics", "_engine", "_inputs", "_outputs", "_traces"}
 
 
 @pytest.mark.parametrize(
