@@ -191,7 +191,7 @@ class Reach:
         if isinstance(value, (*PLAIN, enum.Enum)):
             return repr(value)
         if isinstance(value, (type, types.FunctionType)):
-            return self._named(value, depth)
+            return self._describe_definition(value, depth)
         if isinstance(value, types.ModuleType):
             self.met_modules.add(value.__name__)
             return f"module {value.__name__}"
@@ -224,7 +224,7 @@ class Reach:
         """The attributes that belong into the text of their owner."""
         return self._code_among(members, prefix) if self._is_policy else members
 
-    def _named(self, value: Any, depth: int) -> str:
+    def _describe_definition(self, value: Any, depth: int) -> str:
         if self._is_library(value.__module__):
             name = f"{STORED_AS.get(value.__module__, value.__module__)}.{value.__qualname__}"
             is_from_factory = isinstance(value, types.FunctionType) and "<locals>" in name

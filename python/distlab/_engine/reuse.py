@@ -89,7 +89,10 @@ class Reuse:
             self._trusted.update(by_generation)
 
     def _sample_generation(self, picks: Sequence[Pick], total: int) -> list[Pick]:
-        """Return single rows to repeat for one generation, whose share of `total` rows are these picks."""
+        """Choose the rows of one generation to run again.
+
+        `picks` are its rows. Its sample grows with their share of the `total` rows that are being checked.
+        """
         generation = picks[0].offer.generation
         writer = self._stock.read_call(picks[0].offer.batch.call)
         may_have_changed = writer.build is None or writer.build != self._call.build

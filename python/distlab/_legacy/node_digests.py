@@ -68,7 +68,7 @@ class Walk:
         if isinstance(value, (*PLAIN, enum.Enum)):
             return repr(value)
         if isinstance(value, (type, types.FunctionType)):
-            return self._named(value, depth)
+            return self._describe_definition(value, depth)
         if isinstance(value, types.ModuleType):
             return f"module {value.__name__}"
         if id(value) in self._open or depth > DEPTH_MAX:
@@ -111,7 +111,7 @@ class Walk:
         own = not in_library(module) or module.partition(".")[0] in ("distlab", "types")
         return self.text([type(value), getattr(value, "__dict__", None) if own else None], depth)
 
-    def _named(self, value: Any, depth: int) -> str:
+    def _describe_definition(self, value: Any, depth: int) -> str:
         if in_library(value.__module__):
             return f"{STORED_AS.get(value.__module__, value.__module__)}.{value.__qualname__}"
         if id(value) not in self.names:
