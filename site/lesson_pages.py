@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import base64
 import posixpath
 import re
 from collections.abc import Collection, Mapping
-from html import escape
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import lite
 
+from distlab._base.picture_output import image_tag
 from distlab._base.stored_outputs import without_outputs
 from distlab.lesson import _course_page, _export, _page
 
@@ -94,7 +95,7 @@ def with_inline_pictures(cell: NotebookNode) -> str:
 
     def image(match: re.Match[str]) -> str:
         kind, data = next(iter(cell.attachments[match[2]].items()))
-        return f'<img alt="{escape(match[1])}" src="data:{kind};base64,{"".join(data.split())}">'
+        return image_tag(base64.b64decode(data), match[1], mime_type=kind)
 
     return ATTACHED.sub(image, cell.source)
 

@@ -12,13 +12,17 @@ from html import escape
 from distlab._base.aliases import JsonObject
 
 PNG, SVG = "image/png", "image/svg+xml"
+FIT_TO_PAGE = "max-width:100%;height:auto"
 
 
-def image_tag(image: bytes, alt: str, width: float | None = None, mime_type: str = PNG) -> str:
+def image_tag(
+    image: bytes, alt: str, width: float | None = None, mime_type: str = PNG, style: str = FIT_TO_PAGE
+) -> str:
     """Return an image that travels inside the page, `width` pixels wide if there is room for that."""
     size = f' width="{width:.0f}"' if width else ""
+    css = f' style="{style}"' if style else ""
     source = f"data:{mime_type};base64,{base64.b64encode(image).decode()}"
-    return f'<img alt="{escape(alt)}"{size} style="max-width:100%;height:auto" src="{source}">'
+    return f'<img alt="{escape(alt)}"{size}{css} src="{source}">'
 
 
 def png_bundle(png: bytes, alt: str, width: int, height: int) -> tuple[JsonObject, JsonObject]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import io
 import math
 import warnings
@@ -10,6 +9,7 @@ import warnings
 import numpy as np
 
 from distlab._base import style, units
+from distlab._base.picture_output import FIT_TO_PAGE, image_tag
 from distlab._markup import markup
 from distlab._outputs import parts, summary, varied
 from distlab._outputs.results import Sweep
@@ -46,12 +46,11 @@ def _image(sweep: Sweep) -> str:
     part = thin_sweep(sweep)
     picture = chart.draw(part, Request(title="", _may_repeat=False))
     assert isinstance(picture, style.Picture)
-    data = base64.b64encode(_with_palette(picture.png(2 * PIXELS))).decode()
-    image = (
-        f'<img alt="{markup.escape(picture.description)}" '
-        f'width={round(PIXELS * picture.figure.get_figwidth())} '
-        f'style="max-width:100%;height:auto;margin:.4em 0;border-radius:4px" '
-        f'src="data:image/png;base64,{data}"/>'
+    image = image_tag(
+        _with_palette(picture.png(2 * PIXELS)),
+        picture.description,
+        PIXELS * picture.figure.get_figwidth(),
+        style=f"{FIT_TO_PAGE};margin:.4em 0;border-radius:4px",
     )
     note = f"The picture shows {part.points} of the {units.number(sweep.points)} points."
     return image + markup.quiet(note if part.points < sweep.points else "")

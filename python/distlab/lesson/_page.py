@@ -7,13 +7,13 @@ in front of the page decides how a box behaves: `person()` knows.
 
 from __future__ import annotations
 
-import base64
 import html
 import re
 import string
 from collections.abc import Mapping, Sequence
 
 from distlab._base.front_end import flag, person, shell, widgets  # noqa: F401 - lessons ask this module
+from distlab._base.picture_output import image_tag
 from distlab._markup.markup import escape, page_table, style
 from distlab._pages import twin
 
@@ -140,9 +140,7 @@ def fold(summary: str, body: str) -> str:
 
 def image(png: bytes, alt: str = "", width: float | None = None) -> str:
     """A PNG that travels inside the page."""
-    data = base64.b64encode(png).decode()
-    limit = f' style="max-width:{width:.0f}px"' if width else ""
-    return f'<img alt="{escape(alt)}"{limit} src="data:image/png;base64,{data}">'
+    return image_tag(png, alt, style=f"max-width:{width:.0f}px" if width else "")
 
 
 def table(rows: list[list[str]], head: list[str]) -> str:

@@ -156,7 +156,7 @@ def _vary(field: Field, value: object) -> Weighted:
 
 def _divide(value: object, default: object) -> float:
     """Return the ratio of two numbers or of the means of distributions, and otherwise NaN."""
-    value, default = (one.mean if isinstance(one, Distribution) else one for one in (value, default))
+    value, default = (given.mean if isinstance(given, Distribution) else given for given in (value, default))
     if isinstance(value, int | float) and isinstance(default, int | float) and default != 0:
         return value / default
     return math.nan

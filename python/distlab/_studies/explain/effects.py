@@ -113,9 +113,10 @@ def _find_unloaded(sweep: Sweep, trials: Sequence[Trial], columns: Sequence[Answ
 
 def _weigh_trials(sweep: Sweep, trials: Sequence[Trial], columns: Sequence[Answer]) -> Array:
     """Return the weight of each trial, including the unchanged one. It is 0 if the trial says nothing."""
-    weights = np.array([0.0, *(trial.alternative.weight for trial in trials if trial.alternative)])
+    tried = [trial.alternative for trial in trials if trial.alternative]
+    weights = np.array([0.0, *(alternative.weight for alternative in tried)])
     # If the system breaks without a mechanism that the user never asked for, that is worth knowing.
-    is_forced = np.array([False, *(one.alternative.value is not None for one in trials if one.alternative)])
+    is_forced = np.array([False, *(alternative.value is not None for alternative in tried)])
     for code, is_warned in sweep.data.warned_points().items():
         if code in BREAKING_CODES:
             by_trial = is_warned.reshape(sweep.shape)

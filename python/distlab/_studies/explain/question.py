@@ -93,12 +93,14 @@ def _find_flat_axis(sweep: Sweep, columns: list[Answer], *, is_named: bool) -> Q
     for axis, dim in enumerate(sweep.dims):
         if sweep.shape[axis] < 2 or dim == varied.POINT:  # the points of a design are no axis
             continue
-        flat = [one for one in leading if not one.column.choices and _is_flat(sweep, dim, one)]
+        flat = [answer for answer in leading if not answer.column.choices and _is_flat(sweep, dim, answer)]
         lines = np.moveaxis(grid, axis, -1).reshape(-1, sweep.shape[axis])
         ends = lines[len(lines) // 2][[0, -1]]
         if flat and sweep.data.good_runs[ends].all():
-            flat += [one for one in further if not one.column.choices and _is_flat(sweep, dim, one)]
-            moved = [one.column.name for one in columns if _is_moved(sweep, dim, one)]
+            flat += [
+                answer for answer in further if not answer.column.choices and _is_flat(sweep, dim, answer)
+            ]
+            moved = [answer.column.name for answer in columns if _is_moved(sweep, dim, answer)]
             return Question(columns, ends.tolist(), dim, flat, moved)
     return None
 

@@ -200,7 +200,9 @@ class _Search:
         self.question = self.question._replace(flat_columns=flat if names else ())
         self.explanation.flat_columns = names
         if self.question.flat_axis:
-            moved = [one.column.name for one in self.question.columns if is_moved_by_axis(sweep, one)]
+            moved = [
+                answer.column.name for answer in self.question.columns if is_moved_by_axis(sweep, answer)
+            ]
             self.explanation.moved_columns = list(dict.fromkeys([*self.question.moved_columns, *moved]))
         if not names:
             self.explanation.flat_axis = None

@@ -15,6 +15,7 @@ import numpy as np
 
 from distlab._base import front_end, style, units
 from distlab._base.checks import short, unknown
+from distlab._base.picture_output import image_tag
 from distlab._inputs import phrase, setup
 from distlab._inputs.design import Axis, axis
 from distlab._inputs.literal import literal
@@ -222,8 +223,7 @@ class Live(Explorer):
         if png is None:
             picture = self.picture()
             png, caption = picture.png(), caption or picture.description
-        data = base64.b64encode(png).decode()
-        image = f'<img alt="{escape(caption)}" src="data:image/png;base64,{data}">'
+        image = image_tag(png, caption)
         if self.model._policies or self.model._node_designs:  # a page cannot run the user's Python code
             return f"<figure>{image}</figure>"
         spec = escape(json.dumps(self._about()["figure"], separators=(",", ":"), ensure_ascii=False))

@@ -19,6 +19,7 @@ from distlab._base import browser, codes, style, units
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column
 from distlab._base.notices import WITHOUT_EFFECT, group_by_subject, sentences_of
+from distlab._base.picture_output import FIT_TO_PAGE, PNG, SVG, image_tag
 from distlab._inputs import dotted
 from distlab._inputs.literal import literal
 from distlab._markup import markup
@@ -213,15 +214,12 @@ def chart_html(sweeps: Mapping[str, Sweep], x: JsonObject, y: JsonObject, here: 
     svg, key = json.loads(browser.javascript(code)(drawing))
     key = key.replace('<i class="dl-dashed"></i>', "dashed: ").replace("</span><span", "</span> · <span")
     svg = svg.replace("<svg ", '<svg xmlns="http://www.w3.org/2000/svg" width="720" ', 1)
-    return picture_html(svg.encode(), f"{y['label']} against {x['label']}", "svg+xml") + f"<p>{key}</p>"
+    return picture_html(svg.encode(), f"{y['label']} against {x['label']}", SVG) + f"<p>{key}</p>"
 
 
-def picture_html(image: bytes, caption: str, kind: str = "png") -> str:
+def picture_html(image: bytes, caption: str, mime_type: str = PNG) -> str:
     """A picture that travels inside the page."""
-    return (
-        f'<img alt="{escape(caption)}" style="width:{PIXELS}px;max-width:100%;background:#fff" '
-        f'src="data:image/{kind};base64,{base64.b64encode(image).decode()}">'
-    )
+    return image_tag(image, caption, PIXELS, mime_type, style=f"{FIT_TO_PAGE};background:#fff")
 
 
 class Still:

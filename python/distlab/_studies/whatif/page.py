@@ -6,7 +6,6 @@ says so and has its tables alone.
 
 from __future__ import annotations
 
-import base64
 import math
 from collections.abc import Iterable, Sequence
 from pathlib import Path
@@ -14,6 +13,7 @@ from typing import TYPE_CHECKING
 
 from distlab import _core
 from distlab._base import units
+from distlab._base.picture_output import image_tag
 from distlab._inputs import source
 from distlab._markup import markup, reading
 from distlab._markup.markup import escape
@@ -156,9 +156,7 @@ def _pictures(result: WhatIf) -> str:
 
 
 def _picture(picture: Picture) -> str:
-    data = base64.b64encode(picture.png(DPI)).decode()
-    text = escape(picture.description, quote=True)
-    return f'<figure><img alt="{text}" src="data:image/png;base64,{data}"></figure>'
+    return f"<figure>{image_tag(picture.png(DPI), picture.description)}</figure>"
 
 
 def _data(result: WhatIf) -> str:
