@@ -20,10 +20,11 @@ from lesson_text import attach, keep_outputs, to_notebook, to_text  # isort: spl
 
 import nbformat
 
-from distlab._base import curriculum
+from distlab._base import curriculum, editions
 from lesson_minutes import core_of, minutes_of, sizes_of, store
 
 HOME = Path(__file__).resolve().parents[2] / "notebooks"
+ARCHIVE_IN_CHECKOUT = HOME.parent / "python" / "distlab" / "_archive" / editions.ARCHIVE.name
 
 
 def notebooks_in(source: Path) -> list[Path]:
@@ -102,6 +103,7 @@ def main() -> None:
         case "archive":
             from lesson_archive import add_release
 
+            editions.ARCHIVE = ARCHIVE_IN_CHECKOUT  # the imported package may be an installed copy
             added = [f"added {path}" for path in add_release(args.source)]
             print("\n".join(added) or "the archive has every lesson")
 
