@@ -20,6 +20,7 @@ class Release(NamedTuple):
 RELEASES = {
     "0.3.0": Release(500, "af79d8c21da311650aec1d310f4a1954eaadf2cd9a5cc1cb23926b5dcce032b4"),
     "0.4.0": Release(653, "92b4c6372bfd5007d1c68911c776b9c6aeb0ea7f19e73c56ba8bb9dcff43d34e"),
+    "0.5.0": Release(676, "1d9e9bbf6d8abdc74970b8e0fd5b4575874792bcfb9e243e59b5decb76a864f6"),
 }
 
 
