@@ -21,6 +21,7 @@ from distlab._base import browser, notices
 from distlab._base.aliases import Array
 from distlab._base.checks import plural, warn
 from distlab._base.notices import CHECKPOINT
+from distlab._base.word_lists import join_words
 from distlab._engine import differences, migration, tasks
 from distlab._engine.calls import describe_job
 from distlab._engine.checkpoint_file import FORMAT, check_path
@@ -60,6 +61,7 @@ class Checkpoint(RowStore):
         self._call.plan = name_plan(self._packed_plan, self._identities)
         self._entries: dict[str, str | None] = {}  # to be written with the call
         self._reasons: set[str] = set()  # for outdated rows, of which the user has been told
+        self._has_warned_of_unrecorded = False
         self._copy: WorkingCopy | None = None
         self._holding = contextlib.ExitStack()
 
@@ -139,6 +141,7 @@ class Checkpoint(RowStore):
         writers = {pick.offer.batch.call for pick in picks}
         if writers and self.origin.remarks():
             self.origin.version = self._stock.read_call(min(writers)).version
+            self._warn_of_unrecorded()
         with self.in_words():
             if outdated:
                 self._warn_of_outdated(outdated)
@@ -210,6 +213,17 @@ class Checkpoint(RowStore):
 
     def _warn(self, code: notices.Code, sentence: str) -> None:
         warn(notices.Notice(code, sentence, CHECKPOINT))
+
+    def _warn_of_unrecorded(self) -> None:
+        """Say once which metrics the reused rows lack. They are NaN in the rows that run now, too."""
+        if self.origin.metrics and not self._has_warned_of_unrecorded:
+            self._has_warned_of_unrecorded = True
+            self._warn(
+                "outdated",
+                f"checkpoint {self.path} has rows of distlab {self.origin.version}, which did not record "
+                f"{join_words(self.origin.metrics)}. So the result has NaN for that at every point; use a "
+                "new file to get the values",
+            )
 
     def _warn_of_outdated(self, picks: Sequence[Pick]) -> None:
         """Say why these rows run again, and how to read them. The first pick is from the latest call."""

@@ -205,7 +205,8 @@ def test_a_model_that_grew_goes_on(tmp_path: Path, ran: list[tuple[int, int]]) -
     dl.sweep(NAME, checkpoint=path, **CALL)
     become(2)
     ran.clear()
-    both = dl.sweep(NAME, checkpoint=path, **{**CALL, "reps": 6})
+    with pytest.warns(dl.DistlabWarning, match="did not record done, late, size and share.*a new file"):
+        both = dl.sweep(NAME, checkpoint=path, **{**CALL, "reps": 6})
     assert sorted(ran) == [(p, r) for p in range(2) for r in (4, 5)]
     alone = dl.sweep(NAME, **{**CALL, "reps": 6})
     for column in OLD_COLUMNS:

@@ -107,6 +107,20 @@ def test_a_sweep_of_a_model_that_grew(way: str, tmp_path: Path) -> None:
     assert dl.compare(new, over="order").difference("total")["mean"].shape == (1, 2)
 
 
+def test_a_point_of_both_versions_is_joined_by_the_columns_that_both_have(tmp_path: Path) -> None:
+    path = sweep().save(tmp_path / "sweep.npz")
+    become(2)
+    old = dl.load(path)
+    with pytest.warns(dl.DistlabWarning, match="join"):
+        joined = dl.join(old, sweep(order=["last", "urgent"]))
+    assert joined.shape == (3, 2) and joined.unrecorded == old.unrecorded
+    assert joined.tables["jobs"].dtype.names == old.tables["jobs"].dtype.names
+    assert len(joined.tables["jobs"]) == 1.5 * len(old.tables["jobs"])
+    become(3)
+    with pytest.raises(ValueError, match="different results"):
+        dl.join(dl.load(path), sweep())
+
+
 def test_it_is_saved_as_it_was(tmp_path: Path) -> None:
     """Saving what was opened does not turn "not recorded" into zeros."""
     for name, result in (("run", run()), ("sweep", sweep())):
