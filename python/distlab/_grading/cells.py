@@ -233,6 +233,14 @@ def task_set_by(node: ast.AST) -> object:
     return next((getattr(call.args[0], "value", None) for call in setting(node, KINDS) if call.args), None)
 
 
+def spellings_of_task(program: Sequence[Statement], task: str, aliases: Collection[str] = ()) -> str:
+    """Return a regular expression for the expressions that stand for a task, such as `task`."""
+    variables = [
+        name for statement in program if task_set_by(statement.node) == task for name in statement.binds
+    ]
+    return "|".join(map(re.escape, [*aliases, *variables, f"lesson.tasks[{task!r}]"]))
+
+
 def answers(program: Sequence[Statement], owner: str, task: str) -> list[tuple[int, ast.Call]]:
     """Return each call `owner.answer(...)` with its statement's index, unless it answers another task."""
     answer_calls: list[tuple[int, ast.Call]] = []

@@ -77,15 +77,8 @@ class Quiet(_activities.Activities):
 
     def rule(self, task: _tasks.RuleTask) -> Rule:
         """Return what a grading process needs to find a task's answer in a notebook and to grade it."""
-        names = [name for name, value in self.names.items() if value is task]
-
-        names += [
-            name
-            for statement in self._statements
-            if cells.task_set_by(statement.node) == task.name
-            for name in statement.binds
-        ]
-        owner = "|".join(map(re.escape, [*names, f"lesson.tasks[{task.name!r}]"]))
+        aliases = [name for name, value in self.names.items() if value is task]
+        owner = cells.spellings_of_task(self._statements, task.name, aliases)
         for k, call in cells.answers(self._statements, owner, task.name):
             above = self._cells[: self._statements[k].cell + 1]
             return Rule(task.grader, owner, ast.unparse(call), above, task.name, self.edition is not None)

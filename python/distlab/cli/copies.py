@@ -120,7 +120,7 @@ def _answer_cells(path: Path, sources: Sequence[str]) -> Iterator[tuple[int, str
                 ast.unparse(key_arguments["answer"]) if "answer" in key_arguments else f'{task}.key["answer"]'
             )
             if cells.setting(call, ["write_rule"]):
-                k, answer_call = cells.answers(statements, r".*", name)[0]
+                k, answer_call = cells.answers(statements, cells.spellings_of_task(statements, name), name)[0]
                 code = textwrap.dedent(ast.literal_eval(answer)).strip()
                 yield statements[k].cell, f"{code}\n\n\n{task}.answer({ast.unparse(answer_call.args[0])})"
             else:
@@ -229,6 +229,11 @@ def _without_stored_outputs(cell: JsonObject) -> JsonObject:
     }
 
 
+def _has_stored_outputs(data: bytes) -> bool:
+    """Whether a file has outputs that came with it, and that show the results of an earlier version."""
+    return f'"{STORED}":'.encode() in data
+
+
 def _mark(data: bytes, kind: str) -> str:
     """Return "KIND DIGEST" for a file. Only a notebook's cells are hashed, as Jupyter reformats the file."""
     with contextlib.suppress(ValueError, LookupError, TypeError, AttributeError, RecursionError):
@@ -270,7 +275,9 @@ def _write(target: Path, contents: dict[str, Copy], force: bool) -> Iterator[str
             copied += 1
         elif (existing_mark := _mark(existing, record.kind)) == record.written:
             manifest[name] = record
-            continue
+            if not _has_stored_outputs(existing):
+                continue
+            renewed += 1
         elif existing_mark in (earlier.written, record.version) or (
             record.kind == "learner" and sealed.is_untouched(existing)
         ):

@@ -9,6 +9,7 @@ import nbformat
 import pytest
 
 from distlab._base import curriculum, syllabus
+from distlab._base.stored_outputs import STORED
 from distlab.cli import EXIT_MISTAKE, copies, main
 
 HOME, LESSONS = curriculum.folder(), curriculum.lessons()
@@ -100,6 +101,30 @@ def test_a_copy_for_the_class_has_one_more_cell(flag, added, tmp_path):
     (new,) = (cell for cell in copy if cell not in own)
     assert added in new.source and len(copy) == len(own) + 1
     assert (tmp_path / "teaching/06_reliability_patterns.md").exists() == (flag == "--answers")
+
+
+def test_the_answer_to_a_rule_replaces_the_learners_and_no_method_of_a_node(tmp_path):
+    assert main(["notebooks", str(tmp_path), "--answers", "L17.03"]) == 0
+    sources = [cell.source for cell in nbformat.read(tmp_path / LESSONS["L17.03"]["path"], 4).cells]
+    assert any("self.answer(" in source for source in sources)
+    (position,) = (k for k, source in enumerate(sources) if source.startswith("# The answer of the key"))
+    assert sources[position - 1].endswith("task.answer(can_answer)")
+    assert sources[position].endswith('lesson.tasks["can_answer"].answer(can_answer)')
+
+
+@pytest.mark.parametrize("is_executed", [False, True])
+def test_an_update_removes_only_the_outputs_that_came_with_a_copy(is_executed, tmp_path):
+    main(["notebooks", str(tmp_path), "L06.03"])
+    fresh = (tmp_path / BREAKERS).read_bytes()
+    copy = nbformat.read(tmp_path / BREAKERS, 4)
+    first, second, *_ = (cell for cell in copy.cells if cell.cell_type == "code")
+    first.outputs = [nbformat.v4.new_output("display_data", {"text/plain": "1"}, metadata={STORED: True})]
+    if is_executed:
+        second.outputs = [nbformat.v4.new_output("display_data", {"text/plain": "2"})]
+    nbformat.write(copy, tmp_path / BREAKERS)
+    before = (tmp_path / BREAKERS).read_bytes()
+    main(["notebooks", str(tmp_path), "L06.03"])
+    assert (tmp_path / BREAKERS).read_bytes() == (before if is_executed else fresh)
 
 
 def test_a_laboratory_asks_for_the_name_once(tmp_path):
