@@ -52,6 +52,9 @@ def test_a_library_of_its_own(tmp_path):
     command = [sys.executable, "-c", RELOADED]
     done = subprocess.run(command, cwd=folder, env=env, capture_output=True, text=True, check=False)
     assert done.returncode == 0 and done.stdout.endswith("another title\n"), done.stdout + done.stderr
+    is_current = ["make", "--question", f"PYTHON={sys.executable}"]
+    assert subprocess.call(is_current, cwd=folder, env=env) == 0
+    assert subprocess.call([*is_current, "VERSION=9.0.0"], cwd=folder, env=env) == 1, "after an upgrade"
     report = execute_lesson(folder, PYTHONPATH=package)
     assert report == {"flaws": [], "edited": False, "scenes": 1, "warnings": []}
     assert not list(folder.glob("*.toml")), "the notebook stands alone"
