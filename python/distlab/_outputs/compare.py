@@ -30,12 +30,11 @@ from distlab._outputs import (
     omitted,
     run_length,
 )
-from distlab._outputs.explainable import Explainable
 from distlab._outputs.layout import Origin, fitted
 from distlab._outputs.one_run import OneRun
 from distlab._outputs.results import STATS, Sweep
 from distlab._outputs.run import Run
-from distlab._outputs.stored import Stored
+from distlab._outputs.stored import Explainable, Stored
 
 if TYPE_CHECKING:
     from distlab._plots.request import Columns

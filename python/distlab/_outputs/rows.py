@@ -12,7 +12,7 @@ from distlab._base.checks import is_nan, text_table, unknown
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
 from distlab._base.vocabulary import METRICS
-from distlab._inputs import default_warmup, dotted
+from distlab._inputs import dotted
 from distlab._inputs import params as _params
 from distlab._inputs.model import Model
 from distlab._outputs.data import ResultData
@@ -26,7 +26,9 @@ if TYPE_CHECKING:
 
 def _with_used_warmup(result: Rows, values: dict[str, Any]) -> dict[str, Any]:
     """Return parameters with the warm-up as the core has shortened it, or without it if it then varies."""
-    used = default_warmup.find_shortened(result.model, result.data.rows, result.data.pool)
+    from distlab._inputs.default_warmup import find_shortened
+
+    used = find_shortened(result.model, result.data.rows, result.data.pool)
     if used is None:
         return values
     if used.min() == used.max():
