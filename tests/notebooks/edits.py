@@ -72,6 +72,8 @@ def _replacements(node: ast.AST) -> Iterator[tuple[str, ast.expr, ast.expr]]:
             yield from (("list", node, ast.List(rest)) for rest in (node.elts[1:], node.elts[:-1]))
     elif isinstance(node, ast.Constant) and (other := _changed(node)):
         yield "number", node, other
+    elif isinstance(node, ast.Call) and ast.unparse(node.func) == "np.percentile":
+        yield from _replacements(node.args[0])  # NumPy rightly refuses three times the 99th percentile
     else:
         for child in node.values if isinstance(node, ast.Dict) else ast.iter_child_nodes(node):
             yield from _replacements(child)
