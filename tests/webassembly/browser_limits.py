@@ -21,6 +21,7 @@ from distlab._base import browser, extras
 LIBRARIES = {"yaml", "PIL", *(name for extra in extras.libraries().values() for name in extra)}
 LACKING = re.compile(
     r"can't start new thread|does not support processes|_multiprocessing|Function not implemented|'/proc/|"
+    r"lacks multiprocessing\.synchronize|"
     r"No module named '(fcntl|resource|pwd|termios|quickjs)'|module '(os|signal)' has no attribute"
 )
 
