@@ -7,9 +7,9 @@ another form of the same output. nbconvert's LaTeX takes no HTML. So an output h
 from __future__ import annotations
 
 import base64
-from html import escape
 
 from distlab._base.aliases import JsonObject
+from distlab._base.html_text import escape
 
 PNG, SVG = "image/png", "image/svg+xml"
 FIT_TO_PAGE = "max-width:100%;height:auto"

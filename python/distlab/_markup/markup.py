@@ -1,4 +1,4 @@
-"""The one place that writes HTML's structure: escaped text, tables, style elements and whole pages.
+"""The one place that writes HTML's structure: tables, style elements and whole pages.
 
 Arguments are HTML unless they are called text, value or title, so a user's text goes through `escape` first.
 Blocks for notebooks inherit their colours (`currentColor`, `opacity`), so that light and dark themes work.
@@ -6,11 +6,11 @@ Blocks for notebooks inherit their colours (`currentColor`, `opacity`), so that 
 
 from __future__ import annotations
 
-import html
 from collections.abc import Callable, Iterable, Sequence
 
 from distlab._base import units
 from distlab._base.descriptors import Column, Field
+from distlab._base.html_text import escape as escape  # noqa: PLC0414 - pages import it from here
 
 BYTES_MAX = 8000  # of a block in a notebook
 BLOCK_CSS = (
@@ -23,17 +23,6 @@ BLOCK_CSS = (
     ".dlab.dlab p{margin:.25em 0}.dlab summary{cursor:pointer}"
 )
 VIEWPORT = '<meta name="viewport" content="width=device-width, initial-scale=1">'
-
-
-def escape(value: object, limit: int = 0, *, quote: bool = True) -> str:
-    """A value as text, cut to `limit` characters. With quote=False it must not stand in an attribute."""
-    text = str(value)
-    return html.escape(text if not limit or len(text) <= limit else text[: limit - 1] + "…", quote)
-
-
-def single_quoted(text: str) -> str:
-    """Text for an attribute in single quotes. It escapes the minimum, so a whole page in one stays small."""
-    return text.replace("&", "&amp;").replace("'", "&#39;")
 
 
 def prose(value: object, limit: int = 0) -> str:

@@ -20,9 +20,10 @@ import numpy as np
 from distlab._base.aliases import Json
 from distlab._base.checks import integer
 from distlab._base.files import check_ending, write_text
+from distlab._base.html_text import escape, single_quoted
 from distlab._base.style import COLOURS
 from distlab._markup.look import colours
-from distlab._markup.markup import document, escape, single_quoted
+from distlab._markup.markup import document
 from distlab._traces.client_lane import ALL_NODES, NODES_SHOWN
 from distlab._traces.data import INSTANT, NS, Flights, Names, faults, stretches
 

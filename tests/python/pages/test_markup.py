@@ -3,22 +3,25 @@
 import re
 from pathlib import Path
 
+from distlab._base import html_text
 from distlab._markup import markup
 
 PACKAGE = Path(markup.__file__).parents[1]
-BY_HAND = re.compile(r"(?i)<(table|tr|td|th|style|html|!doctype)[ >{]|html\.escape|from html import|&amp;")
+STRUCTURE = re.compile(r"(?i)<(table|tr|td|th|style|html|!doctype)[ >{]")
+ESCAPING = re.compile(r"(?i)html\.escape|from html import|&amp;")
 
 
 def test_no_other_module_writes_tables_pages_styles_or_escapes():
-    writers = [path for path in sorted(PACKAGE.rglob("*.py")) if BY_HAND.search(path.read_text("utf-8"))]
-    assert writers == [Path(markup.__file__)]
+    sources = {path: path.read_text("utf-8") for path in sorted(PACKAGE.rglob("*.py"))}
+    assert [path for path, text in sources.items() if STRUCTURE.search(text)] == [Path(markup.__file__)]
+    assert [path for path, text in sources.items() if ESCAPING.search(text)] == [Path(html_text.__file__)]
 
 
 def test_text_stays_text():
     assert markup.escape("<b>&\"'") == "&lt;b&gt;&amp;&quot;&#x27;"
     assert markup.escape("<'>", quote=False) == "&lt;'&gt;"
     assert markup.escape("a&&&", 3) == "a&amp;…"  # cut first, so that no entity is cut in two
-    assert markup.single_quoted("<p title='&'>") == "<p title=&#39;&amp;&#39;>"
+    assert html_text.single_quoted("<p title='&'>") == "<p title=&#39;&amp;&#39;>"
     assert markup.prose("Use `<a>`.") == "Use <code>&lt;a&gt;</code>"
     assert "<title>&lt;/title&gt;</title>" in markup.document("</title>", "", "")
 
