@@ -70,7 +70,9 @@ def test_a_failure_has_its_run_and_the_original():
 def test_the_verdict_on_a_failure_has_a_picture_of_both_systems():
     found = check_design(LAB.design({"router.shed": lambda: False}))
     assert found.failed_trials[0] == "A normal day"
-    assert "Boots that fail: 0 % with the original system" in found.judged()["evidence"]["html"]
+    picture = found.judged()["evidence"]["html"]
+    assert 'alt="A normal day. Boots that fail.' in picture
+    assert "“original system” stays at 0 %" in picture and "“your design” swings" in picture
 
 
 @pytest.mark.parametrize(("edition", "is_told"), [(1, True), (2, False)])
