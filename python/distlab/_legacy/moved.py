@@ -225,6 +225,7 @@ RENAMED = {
     "_cli_run._model_options": "cli.options.add_parameters",
     "_cli_run._real": "cli.options.real",
     "_design._design_dim": "_inputs.design._design_values",
+    "_design._fill": "_inputs.axis_values.fill_rows",
     "_design._mapped_dim": "_inputs.design._mapped",
     "_plot_history._bar": "_histories.plot.draw_bar",
     "_read_prometheus._number": "_samples.prometheus.number",
