@@ -16,6 +16,7 @@ import pytest
 
 import distlab as dl
 import growing
+from distlab._outputs.layout import Origin
 from growing import NAME, become
 
 CLASSES = [{"weight": 2, "order": "last", "pause": "1s"}, {"weight": 3}]
@@ -116,9 +117,22 @@ def test_a_point_of_both_versions_is_joined_by_the_columns_that_both_have(tmp_pa
     assert joined.shape == (3, 2) and joined.unrecorded == old.unrecorded
     assert joined.tables["jobs"].dtype.names == old.tables["jobs"].dtype.names
     assert len(joined.tables["jobs"]) == 1.5 * len(old.tables["jobs"])
+    assert joined.data.series["load"].keys() == old.data.series["load"].keys()
     become(3)
     with pytest.raises(ValueError, match="different results"):
         dl.join(dl.load(path), sweep())
+
+
+def test_a_join_does_not_change_what_its_parts_lack(tmp_path: Path) -> None:
+    path = sweep().save(tmp_path / "old.npz")
+    become(2)
+    old, complete = dl.load(path), dl.load(sweep(order=["urgent"]).save(tmp_path / "complete.npz"))
+    complete.data.origin = Origin(complete.model, "0.3.0", "a file")
+    for parts in ((old, complete), (complete, old)):
+        joined = dl.join(*parts)
+        assert set(joined.unrecorded) == set(old.unrecorded) != set()
+        assert joined.data.series["load"].keys() == old.data.series["load"].keys()
+        assert not complete.unrecorded and complete.origin.version == "0.3.0"
 
 
 def test_it_is_saved_as_it_was(tmp_path: Path) -> None:
