@@ -73,7 +73,9 @@ def _replacements(node: ast.AST) -> Iterator[tuple[str, ast.expr, ast.expr]]:
     elif isinstance(node, ast.Constant) and (other := _changed(node)):
         yield "number", node, other
     elif isinstance(node, ast.Call) and ast.unparse(node.func) == "np.percentile":
-        yield from _replacements(node.args[0])  # NumPy rightly refuses three times the 99th percentile
+        yield from _replacements(node.args[0])
+        if isinstance(rank := node.args[-1], ast.Constant):
+            yield "number", rank, ast.Constant(rank.value / 2)  # NumPy refuses a rank above 100
     else:
         for child in node.values if isinstance(node, ast.Dict) else ast.iter_child_nodes(node):
             yield from _replacements(child)

@@ -103,7 +103,7 @@ def test_a_copy_for_the_class_has_one_more_cell(flag, added, tmp_path):
     assert (tmp_path / "teaching/06_reliability_patterns.md").exists() == (flag == "--answers")
 
 
-def test_the_answer_to_a_rule_replaces_the_learners_and_no_method_of_a_node(tmp_path):
+def test_the_keys_rule_follows_the_learners_rule_and_not_a_method_of_a_node(tmp_path):
     assert main(["notebooks", str(tmp_path), "--answers", "L17.03"]) == 0
     sources = [cell.source for cell in nbformat.read(tmp_path / LESSONS["L17.03"]["path"], 4).cells]
     assert any("self.answer(" in source for source in sources)
