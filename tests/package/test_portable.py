@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
+from c_draws import lines_with_unordered_draws
 
 ROOT = Path(__file__).resolve().parents[2]
 STANDARD_HEADERS = """assert complex ctype errno float inttypes limits locale math setjmp stdalign stdarg
@@ -126,3 +127,27 @@ def test_every_file_can_exist_on_windows_and_macos():
     refused = re.compile(r'[<>:"|?*\\]|[. ](/|$)|(^|/)(con|prn|aux|nul|com\d|lpt\d)([./]|$)', re.IGNORECASE)
     assert not [name for name in names if refused.search(name) or len(name) > 120]  # of 260, with the folder
     assert len({name.lower() for name in names}) == len(names), "two names differ only in case"
+
+
+def test_draws_in_an_open_order_are_seen():
+    unordered = [
+        "g(pick(r), dlab_unit(r));", "x = pick(r) - pick(r);", "a[pick(r)] = dlab_unit(r);",
+        "pair p = { pick(r), 1 + pick(r) };", "g(c ? pick(r) : 0, h(pick(r)));", "if (pick(r) < pick(r)) g();",
+    ]  # fmt: skip
+    ordered = [
+        "int a = pick(r), b = pick(r);", "if (pick(r)) g(pick(r));", "g(pick(r) && pick(r), 1);",
+        "g(c ? pick(r) : pick(r));", "pick(pick(r));", "g(pick(r), other(r));", "while (pick(r)) { pick(r); }",
+    ]  # fmt: skip
+    library = "int dlab_unit(R *r) { return dlab_rng_u64(r); }\nstatic int other(R *r) { dlab_unit(r); }\n"
+    for line in unordered + ordered:
+        text = f"static int pick(R *r) {{ return dlab_unit(r); }}\nvoid f(R *r)\n{{\n    {line}\n}}\n"
+        found = list(lines_with_unordered_draws({"library.c": library, "user.c": text}))
+        assert found == (["user.c:4"] if line in unordered else []), line
+
+
+@pytest.mark.tier("ci")
+def test_the_compiler_does_not_choose_the_order_of_draws():
+    """Draw the first number in a statement of its own: gcc and clang evaluate arguments in other orders."""
+    paths = sorted((ROOT / "csrc").rglob("*.[ch]"))
+    texts = {path.relative_to(ROOT).as_posix(): path.read_text(encoding="utf-8") for path in paths}
+    assert list(lines_with_unordered_draws(texts)) == []

@@ -170,8 +170,8 @@ static inline dlab_node_work serve_request(const dlab_freezes *freezes, dlab_fau
 static bool is_forgotten(dlab_fault_timeline *faults, uint32_t server, int64_t done, int64_t window)
 {
     const int64_t reported = dlab_later(done - done % window, window);
-    return dlab_timeline_state(faults, server, done - 1).crashes !=
-           dlab_timeline_state(faults, server, reported - 1).crashes;
+    const dlab_node_state at_reply = dlab_timeline_state(faults, server, done - 1);
+    return at_reply.crashes != dlab_timeline_state(faults, server, reported - 1).crashes;
 }
 
 int dlab_traffic_run(const dlab_traffic *t, dlab_ref plan, int64_t window, dlab_measured *out, dlab_ctx *ctx)

@@ -55,7 +55,8 @@ static dlab_operation *operation_at(generation *m, uint64_t k)
 
 static int choose_cas(generation *m, dlab_operation *op, const dlab_object *o)
 {
-    const dlab_value pair[2] = { dlab_int(guess(m, o)), dlab_int(new_value(m)) };
+    const int64_t expected = guess(m, o);
+    const dlab_value pair[2] = { dlab_int(expected), dlab_int(new_value(m)) };
     op->f = DLAB_F_CAS;
     return dlab_history_list(m->history, pair, 2, &op->argument, m->err);
 }

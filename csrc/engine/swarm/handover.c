@@ -151,7 +151,10 @@ int dlab_swarm_count_reply(dlab_swarm_run *run, uint32_t node, uint32_t sender)
     if (--tenure->replies_left > 0) {
         if (tenure->monitors_predecessor || happens(&run->rng, 0.3)) prompt(run, tenure->predecessor, 2);
         prompt(run, node, 3);
-        if (happens(&run->rng, 0.5)) prompt(run, draw_server(run), between(&run->rng, 0.1, 4));
+        if (happens(&run->rng, 0.5)) {
+            const double hops = between(&run->rng, 0.1, 4);
+            prompt(run, draw_server(run), hops);
+        }
     } else {
         depose(run, 0);
         restart_some(run, sender);

@@ -49,7 +49,8 @@ double dlab_outbox_slowness(const pipeline *s, uint32_t node)
 int64_t dlab_outbox_delay(pipeline *s, uint32_t node, const dlab_sampler *time)
 {
     const uint32_t store = time == &s->broker_delay ? s->broker_node : DATABASE_NODE;
-    const double slow = fmax(dlab_outbox_slowness(s, node), dlab_outbox_slowness(s, store));
+    const double node_slowness = dlab_outbox_slowness(s, node);
+    const double slow = fmax(node_slowness, dlab_outbox_slowness(s, store));
     const int64_t drawn = draw(s, time), usual = slow == 1 ? drawn : bounded_ns(dlab_seconds(drawn) * slow);
     return toss(s, COIN_STALL, s->p->step_stall) ? dlab_later(usual, dlab_ns(s->p->stall_time)) : usual;
 }

@@ -282,10 +282,11 @@ static int probe(dlab_drill *d, size_t k)
     const bool large = m->action == PROBE_LARGE, answers = runs(d, m->target, m->done);
     if (!answers) dlab_drill_log(d, m->done, SILENT, m->target, DLAB_DRILL_NONE, 0, 0);
     for (int32_t peer = 0; answers && peer < NODES; peer++)
-        if (peer != m->target)
-            dlab_drill_log(d, m->done, large ? LARGE : SMALL, m->target, peer,
-                           lost_packets(d, m->target, peer, m->done, large),
-                           lost_packets(d, peer, m->target, m->done, large));
+        if (peer != m->target) {
+            const double lost_to_peer = lost_packets(d, m->target, peer, m->done, large);
+            const double lost_from_peer = lost_packets(d, peer, m->target, m->done, large);
+            dlab_drill_log(d, m->done, large ? LARGE : SMALL, m->target, peer, lost_to_peer, lost_from_peer);
+        }
     return d->ctx->err.code;
 }
 
