@@ -89,6 +89,8 @@ static const dlab_field param_fields[] = {
 #define FAILS "faults or crash_rate or partition_rate or pause_rate or loss"
 #define UNANSWERED FAILS " or corrupt or replica_timeout < 100ms or read_timeout < 100ms or result.hints"
 #define WAITS "bandwidth or node_bandwidth or processing or fsync or delay > 1ms or links or duplicate"
+#define COMPARES_CLOCKS "(conflict = lww and timestamps != quorum) or delete_fraction or drop_late_writes"
+#define MAY_BE_LATE UNANSWERED " or " WAITS " or drift or skew or sync_interval or keep = trace"
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("read_repair", "n > 1"),
@@ -100,6 +102,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("resend", "retry_timeout"),
     DLAB_WHEN("sloppy", UNANSWERED),
     DLAB_WHEN("drop_late_writes", "replica_timeout"),
+    DLAB_WHEN("drop_late_writes drop_late_replies", MAY_BE_LATE),
     DLAB_WHEN("latency_tolerance hedge_quantile", "r < n or quorum_system"),
     DLAB_WHEN("storage handoff", UNANSWERED " or " WAITS " or keep = trace"),
     DLAB_WHEN("retry_timeout", UNANSWERED " or " WAITS " or retry_timeout < 50ms or keep = trace"),
@@ -110,8 +113,9 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("gc_grace", "delete_fraction"),
     DLAB_WHEN("fsync_lie", "faults or crash_rate or bug != none or keep = trace"),
     DLAB_WHEN("flush_interval", "faults or crash_rate or fsync or processing or keep = trace"),
-    DLAB_WHEN("skew sync_interval clock_error",
-              "(conflict = lww and timestamps != quorum) or delete_fraction or drop_late_writes"),
+    DLAB_WHEN("skew", COMPARES_CLOCKS),
+    /* A coordinator judges a reply by its own clock, which a synchronisation can step. */
+    DLAB_WHEN("sync_interval clock_error", COMPARES_CLOCKS " or drop_late_replies"),
     DLAB_WHEN("op_timeout", FAILS " or corrupt or bandwidth or node_bandwidth or processing or fsync or "
                                   "delay > 1ms or op_timeout < 100ms or keep = trace"),
     DLAB_WHEN("stop_on_violation", "result.violations"),

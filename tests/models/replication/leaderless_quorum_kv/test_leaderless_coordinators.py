@@ -114,6 +114,17 @@ def test_a_replica_that_wakes_up_ignores_old_writes():
     assert result.divergent_keys == pytest.approx(np.sum((sent_at > 2) & (sent_at < 3.5)), rel=0.03)
 
 
+@pytest.mark.may_warn("event")
+@pytest.mark.parametrize("switch", ["drop_late_writes", "drop_late_replies"])
+def test_dropping_late_messages_is_called_unused_only_if_none_can_be_late(switch):
+    healthy = {"conflict": "siblings", "duration": 2, switch: True}
+    with pytest.warns(dl.DistlabWarning, match=f"{switch} has no effect"):
+        in_time = dl.run(STORE, **healthy)
+    with_clock_steps = dl.run(STORE, **healthy, sync_interval="10ms", clock_error=2)
+    assert with_clock_steps.array.tobytes() != in_time.array.tobytes()
+    assert "unused" not in {warning.code for warning in with_clock_steps.warnings}
+
+
 def slow_reads(at, until, **settings):
     """Return the mean latency of quorum reads at server 0. From 3 s on, its nearest peer is slow."""
     sites = dl.topology({"a": {"a": 2, "b": 20, "c": 100}, "b": {"c": 100}}, clients=["a"])
