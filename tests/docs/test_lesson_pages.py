@@ -40,7 +40,7 @@ def test_a_page_has_the_facts_the_notebook_and_the_slide(page):
     assert "distlab-scene" in soup.select_one(".distlab-scene, .highlight")["class"]
     assert soup.select_one(".highlight").text.startswith("import distlab as dl\n")
     assert soup.select(".dl-answer li") and soup.select(".dl-live[data-spec]")
-    assert soup.select('img[alt^="services.graph: Calls refused"]')
+    assert soup.select('img[alt^="False alarms. Calls refused (%) against Calls that fail (%)"]')
     local = {a["href"] for a in soup.select("a[href]") if not a["href"].startswith(("#", "https:"))}
     assert local == {"more.html", NOTEBOOK.name, soup.select_one(".dl-answer a[download]")["href"]}
     assert all((page.parent / name).is_file() for name in local)

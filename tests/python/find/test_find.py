@@ -156,7 +156,8 @@ def test_the_line_of_a_parameter_sets_its_switches():
         result = eval(hit.line, {"dl": dl})
         assert hit.name in result.changed if hit in runs else result.name == hit.name, hit.line
         if hit in runs:  # a run may tell what happened in it, but must not complain of the settings
-            assert {warning.code for warning in result.warnings} <= {"closed_loop", "event"}, hit.line
+            codes = {warning.code for warning in result.warnings}
+            assert codes <= {"closed_loop", "event", "omitted"}, hit.line
 
 
 def test_a_condition_names_the_parameters_that_it_tests():

@@ -18,6 +18,7 @@ KINDS = [
     *("integers", "fractions", "none", "text", "lists", "functions", "classes", "counts", "workloads"),
     *("invariants", "faults", "built_in", "means", "networks", "links", "masked", "kept", "derived"),
 ]
+NEW_REMARKS = ("Counts are per run of", "Saved by distlab 0.4.0")
 SAME_BYTECODE = pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="pickled classes hold bytecode")
 
 
@@ -51,8 +52,11 @@ def test_a_file_has_the_released_table_and_the_numbers_of_today(stored, program,
     saved = dl.load(stored / f"{kind}.npz")
     assert_same(saved, program["sweep"](kind))
     saved.save(tmp_path / "again.npz")
+    released = (stored / f"{kind}.txt").read_text().splitlines()
     for result in (saved, dl.load(tmp_path / "again.npz"), pickle.loads(pickle.dumps(saved))):
-        assert str(result).startswith((stored / f"{kind}.txt").read_text())  # a remark may follow
+        lines = str(result).splitlines()
+        without_new_remarks = [line for line in lines if not line.startswith(NEW_REMARKS)]
+        assert without_new_remarks == released
 
 
 def test_settings_keep_their_labels(stored):
