@@ -132,11 +132,13 @@ def test_every_file_can_exist_on_windows_and_macos():
 def test_draws_in_an_open_order_are_seen():
     unordered = [
         "g(pick(r), dlab_unit(r));", "x = pick(r) - pick(r);", "a[pick(r)] = dlab_unit(r);",
-        "pair p = { pick(r), 1 + pick(r) };", "g(c ? pick(r) : 0, h(pick(r)));", "if (pick(r) < pick(r)) g();",
+        "pair p = { pick(r), 1 + pick(r) };", "g(c ? pick(r) : 0, h(pick(r)));",
+        "if (pick(r) < pick(r)) g();",
     ]  # fmt: skip
     ordered = [
         "int a = pick(r), b = pick(r);", "if (pick(r)) g(pick(r));", "g(pick(r) && pick(r), 1);",
-        "g(c ? pick(r) : pick(r));", "pick(pick(r));", "g(pick(r), other(r));", "while (pick(r)) { pick(r); }",
+        "g(c ? pick(r) : pick(r));", "pick(pick(r));", "g(pick(r), other(r));",
+        "while (pick(r)) { pick(r); }",
     ]  # fmt: skip
     library = "int dlab_unit(R *r) { return dlab_rng_u64(r); }\nstatic int other(R *r) { dlab_unit(r); }\n"
     for line in unordered + ordered:
