@@ -90,7 +90,10 @@ static const dlab_field param_fields[] = {
 #define UNANSWERED FAILS " or corrupt or replica_timeout < 100ms or read_timeout < 100ms or result.hints"
 #define WAITS "bandwidth or node_bandwidth or processing or fsync or delay > 1ms or links or duplicate"
 #define COMPARES_CLOCKS "(conflict = lww and timestamps != quorum) or delete_fraction or drop_late_writes"
-#define MAY_BE_LATE UNANSWERED " or " WAITS " or drift or skew or sync_interval or keep = trace"
+/* Hints reveal the rare long delays of a quick network, unless the store keeps none. */
+#define HIDES_DELAYS "delay varies and (hint_ttl = 0 or coordinator = client)"
+#define MAY_BE_LATE \
+    UNANSWERED " or " WAITS " or (" HIDES_DELAYS ") or drift or skew or sync_interval or keep = trace"
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("read_repair", "n > 1"),
@@ -113,8 +116,8 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("gc_grace", "delete_fraction"),
     DLAB_WHEN("fsync_lie", "faults or crash_rate or bug != none or keep = trace"),
     DLAB_WHEN("flush_interval", "faults or crash_rate or fsync or processing or keep = trace"),
-    DLAB_WHEN("skew", COMPARES_CLOCKS),
     /* A coordinator judges a reply by its own clock, which a synchronisation can step. */
+    DLAB_WHEN("skew", COMPARES_CLOCKS " or (drop_late_replies and sync_interval)"),
     DLAB_WHEN("sync_interval clock_error", COMPARES_CLOCKS " or drop_late_replies"),
     DLAB_WHEN("op_timeout", FAILS " or corrupt or bandwidth or node_bandwidth or processing or fsync or "
                                   "delay > 1ms or op_timeout < 100ms or keep = trace"),

@@ -125,6 +125,27 @@ def test_dropping_late_messages_is_called_unused_only_if_none_can_be_late(switch
     assert "unused" not in {warning.code for warning in with_clock_steps.warnings}
 
 
+@pytest.mark.may_warn("setting")
+@pytest.mark.parametrize(
+    ("settings", "change"),
+    [
+        (
+            {"timestamps": "quorum", "drop_late_replies": True, "sync_interval": 1, "delay": "20ms"},
+            {"skew": 2},
+        ),
+        (
+            {"delay": "lognormal(mean=1ms, scv=100)", "replica_timeout": "100ms", "hint_ttl": 0, "seed": 7},
+            {"drop_late_writes": True},
+        ),
+    ],
+    ids=["the first synchronisation undoes the skew", "a rare long delay leaves no hint"],
+)
+def test_what_makes_a_message_late_is_not_called_unused(settings, change):
+    changed = dl.run(STORE, **settings, **change)
+    assert changed.throughput != dl.run(STORE, **settings).throughput
+    assert "unused" not in {warning.code for warning in changed.warnings}
+
+
 def slow_reads(at, until, **settings):
     """Return the mean latency of quorum reads at server 0. From 3 s on, its nearest peer is slow."""
     sites = dl.topology({"a": {"a": 2, "b": 20, "c": 100}, "b": {"c": 100}}, clients=["a"])
