@@ -1,18 +1,19 @@
 """A plugin for pytest in Pyodide: the rule for which tests count there.
 
 Every test is tried. A failure counts as skipped if the test has met a library that the folder of Pyodide
-lacks, if distlab says that the call cannot work in a browser, or if the test itself wants a thread, a process
-or a signal. If distlab wants one of these, or QuickJS, the test fails.
+lacks, if distlab says that the call cannot work in a browser, or if the test itself wants a thread,
+a process, a signal or an event loop. If distlab wants one of these, or QuickJS, the test fails.
 
 The mark `desktop` is for the rest: the advice to use pip, an endless loop that a thread must end, or nesting
 so deep that Python's own parsers overflow the stack of JavaScript, which ends Pyodide.
 """
 
+import asyncio
 import concurrent.futures
 import re
 import sys
 import traceback
-from collections.abc import Generator
+from collections.abc import Coroutine, Generator
 
 import pytest
 
@@ -66,6 +67,14 @@ def _no_pool(*_: object, **__: object) -> None:
     pytest.skip("needs an operating system")
 
 
+def _no_second_loop(main: Coroutine, **_: object) -> None:
+    """Replaces asyncio.run: the browser's event loop is always running."""
+    main.close()
+    if sys._getframe(1).f_globals["__name__"].startswith("distlab"):
+        pytest.fail("distlab starts an event loop")
+    pytest.skip("needs an event loop of its own")
+
+
 def _refused(error: OSError, text: str) -> None:
     OSError.__init__(error, text)
     _met.append("a desktop")
@@ -74,6 +83,7 @@ def _refused(error: OSError, text: str) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "timeout: has no effect, because it needs signals")
     concurrent.futures.ThreadPoolExecutor.__init__ = _no_pool
+    asyncio.run = _no_second_loop
     browser.NotInBrowser.__init__ = _refused
     sys.meta_path.append(_Missing)
 
