@@ -13,7 +13,7 @@ import numpy as np
 
 from distlab._base.checks import warn
 from distlab._base.notices import Notice
-from distlab._inputs import cells
+from distlab._inputs.parts import cells
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Array

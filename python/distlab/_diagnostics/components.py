@@ -7,8 +7,8 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab._base.aliases import Array
-from distlab._inputs import cells, dotted
 from distlab._inputs.model import Model
+from distlab._inputs.parts import cells, dotted
 
 
 def service_cells(model: Model, rows: Array, pool: Sequence[np.ndarray]) -> dict[str, str]:

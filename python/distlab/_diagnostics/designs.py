@@ -8,9 +8,10 @@ from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.node_classes import is_node_design
 from distlab._base.notices import Notice
-from distlab._inputs import design_models, design_settings, dotted, setup_text
+from distlab._inputs import setup_text
 from distlab._inputs.design import Plan
 from distlab._inputs.model import find
+from distlab._inputs.parts import design_models, design_settings, dotted
 
 
 def warn_of_skipped(plan: Plan) -> None:
@@ -47,7 +48,7 @@ def _declines_resending(text: str) -> bool:
 def _name_design(text: str) -> str:
     if not is_node_design(text):
         return f"{design_models.model_name(text)} with retry_timeout=None"
-    from distlab._inputs.node_designs import split_label
+    from distlab._inputs.parts.node_designs import split_label
 
     return f"the class {split_label(text)[0]}"
 

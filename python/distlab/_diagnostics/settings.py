@@ -8,8 +8,8 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.notices import Notice
-from distlab._inputs import dotted
 from distlab._inputs.model import Model
+from distlab._inputs.parts import dotted
 from distlab._outputs.model_warnings import of_rows
 
 
@@ -40,7 +40,7 @@ def without_effect(
 
 def _locate_component_settings(model: Model, rows: Array, pool: Sequence[Array]) -> dict[str, set[int]]:
     """Return the points at which each setting of a component, such as "db.ttl", is given."""
-    from distlab._inputs.components import stored
+    from distlab._inputs.parts.components import stored
     from distlab._inputs.setup_text import parameters_in
 
     topology = dotted.topology(model)

@@ -12,9 +12,9 @@ from collections.abc import Sequence
 
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._inputs import cells
 from distlab._inputs.model import Model
 from distlab._inputs.params import decode
+from distlab._inputs.parts import cells
 
 OFF_WORDS = ("none", "off")
 

@@ -12,9 +12,10 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
-from distlab._inputs import cells, params
-from distlab._inputs.components import stored
+from distlab._inputs import params
 from distlab._inputs.design import Plan
+from distlab._inputs.parts import cells
+from distlab._inputs.parts.components import stored
 
 # For each setting of a system, the condition under which it has an effect, as the warning words it.
 CONDITIONS = {

@@ -16,9 +16,9 @@ from distlab._diagnostics.unused import fixed_by_preset
 from distlab._inputs import design
 from distlab._inputs import params as _params
 from distlab._inputs.first_argument import find_with
+from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model, find
 from distlab._inputs.table import plan_hint
-from distlab._inputs.whole_call import names_all_unknown
 from distlab._outputs.block import run_block
 from distlab._outputs.job import job_of_row
 from distlab._outputs.run import Run, run_of_block, run_row

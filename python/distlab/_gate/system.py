@@ -18,11 +18,11 @@ from distlab._base.aliases import FilePath
 from distlab._base.checks import naming, one_of, short, unknown
 from distlab._base.descriptors import Column
 from distlab._gate.lines import REPLACED_BY, STANDARD, WEIGHTS, Line, fixed
-from distlab._inputs.counters import Counter, with_counters
 from distlab._inputs.first_argument import is_code
 from distlab._inputs.model import Model, find
+from distlab._inputs.parts.counters import Counter, with_counters
+from distlab._inputs.parts.system import of_call
 from distlab._inputs.setup import changes, read, setup
-from distlab._inputs.system import of_call
 from distlab._inputs.table import fault_as_plan
 from distlab._studies.whatif.base_file import VARIANTS_MAX, Base
 from distlab._studies.whatif.judged import BASE

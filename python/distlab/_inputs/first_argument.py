@@ -20,7 +20,7 @@ def find_with(
     """The Model and the parameters of a call. Those of user code take types from `given` and `varied`."""
     if callable(model) and not isinstance(model, (Model, type)):
         from distlab._base import user_module
-        from distlab._inputs.own_function import model_of
+        from distlab._inputs.user_code.own_function import model_of
 
         function, model = model, model_of(model, {**(varied or {}), **given})
         model.reference = user_module.find_reference(function)

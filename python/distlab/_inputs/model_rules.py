@@ -8,8 +8,9 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.node_classes import is_node_design
-from distlab._inputs import components, design_models, setup
+from distlab._inputs import setup
 from distlab._inputs.model import Model
+from distlab._inputs.parts import components, design_models
 
 # A model inside another: the name by which users know it, its Model, its row of parameters and their pool.
 InnerModel = tuple[str, Model, np.ndarray, list[np.ndarray]]

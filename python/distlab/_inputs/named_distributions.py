@@ -18,7 +18,7 @@ from distlab._inputs.distribution import (
     distribution,
     shifted,
 )
-from distlab._inputs.wrong_arguments import lists_arguments
+from distlab._inputs.mistakes.wrong_arguments import lists_arguments
 
 PARTS_MAX = 64
 

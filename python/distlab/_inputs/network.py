@@ -22,10 +22,10 @@ from distlab._base.checks import integer, naming, one_of, real, short
 from distlab._base.descriptors import Field, schema_of
 from distlab._inputs import params, site_matrix
 from distlab._inputs.distribution import Distribution
+from distlab._inputs.mistakes.wrong_arguments import lists_arguments
 from distlab._inputs.site_matrix import SiteMatrix, plain_name
 from distlab._inputs.sites import PairTable, SiteMap, make_delay
 from distlab._inputs.table import Table, table, without_aliases
-from distlab._inputs.wrong_arguments import lists_arguments
 
 if TYPE_CHECKING:
     from numpy.typing import ArrayLike

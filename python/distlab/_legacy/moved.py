@@ -148,14 +148,14 @@ HOMES = {
     ],
     "_inputs.written": ["_legacy.clusters.model"],
     "_nodes.runner": ["_legacy.clusters.model"],
-    "_base.dotted": ["_inputs.dotted"],
+    "_base.dotted": ["_inputs.parts.dotted"],
     "_base.editions": ["_legacy.held_cells"],
     "_base.held_cells": ["_legacy.held_cells"],
     "_base.omitted": ["_outputs.omitted"],
     "lesson": ["_legacy.lesson._lesson", "_legacy.lesson._predict"],
     "lesson._grade": ["_legacy.lesson._exercise"],
     "lesson._prose": ["_legacy.lesson._magic"],
-    "_studies.space.shapes": ["_inputs.shapes"],
+    "_studies.space.shapes": ["_inputs.parts.shapes"],
 }
 
 # Modules that have moved as a whole.
@@ -172,6 +172,9 @@ WHOLE = {
         "ticket_sales", "token_buckets",
     )
 } | {
+    "_inputs.components": "_inputs.parts.components",
+    "_inputs.counters": "_inputs.parts.counters",
+    "_inputs.policy_places": "_inputs.parts.policy_places",
     "_base.shipping": "_base.code_transfer",
     "_drills.signs": "_drills.symptoms",
     "_drills.terms": "_drills.playbook_values",

@@ -1,4 +1,4 @@
-/* The columns and parameters of the services in a topology, with the names that _inputs/dotted.py gives them.
+/* The columns and parameters of the services in a topology, with the names that dotted.py gives them.
  * The core does not know such names, so an axis such as "db.workers" becomes one topology for each point. */
 
 /** @import {EntryAxis, EntryColumn} from "./entry.js" */

@@ -12,14 +12,15 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from distlab._base.checks import short, unknown
-from distlab._inputs import own_tables, params
+from distlab._inputs import params
 from distlab._inputs.design import Axis
 from distlab._inputs.model import hosted
 from distlab._inputs.network import faults as fault_plan
-from distlab._inputs.own_definition import WHOLE_MAX, Parameter
-from distlab._inputs.own_labels import counted_names, is_code, make_label
-from distlab._inputs.own_parameters import describe_parameter, is_integer
 from distlab._inputs.table import Table, is_fault
+from distlab._inputs.user_code import own_tables
+from distlab._inputs.user_code.own_definition import WHOLE_MAX, Parameter
+from distlab._inputs.user_code.own_labels import counted_names, is_code, make_label
+from distlab._inputs.user_code.own_parameters import describe_parameter, is_integer
 from distlab._nodes import mistakes
 
 if TYPE_CHECKING:

@@ -273,7 +273,7 @@ def check_user_parameters(cluster: Cluster, names: Iterable[str], built_in: Iter
     if not messages:
         return notices
     from distlab._base.joined_errors import join_errors
-    from distlab._inputs.unknown_names import find_renames
+    from distlab._inputs.mistakes.unknown_names import find_renames
 
     misspelt = {name: cluster.params[name] for name in messages}
     renames = find_renames(cluster.model, misspelt, [*cluster.settings, *cluster.params, "nodes"])

@@ -15,11 +15,11 @@ from typing import Literal, NamedTuple
 import numpy as np
 
 from distlab._base.checks import nearest, short
-from distlab._inputs import own_results
 from distlab._inputs.model import Model, hosted
-from distlab._inputs.own import OwnModel
-from distlab._inputs.own_code import Code
-from distlab._inputs.own_definition import Definition, Parameter
+from distlab._inputs.user_code import own_results
+from distlab._inputs.user_code.own import OwnModel
+from distlab._inputs.user_code.own_code import Code
+from distlab._inputs.user_code.own_definition import Definition, Parameter
 from distlab._nodes import mistakes
 from distlab._nodes.node import Node
 

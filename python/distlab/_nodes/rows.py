@@ -16,8 +16,8 @@ from distlab._engine import executor
 from distlab._inputs import distribution, params, recipe
 from distlab._inputs.design import Axis
 from distlab._inputs.model import hosted
-from distlab._inputs.own import OwnModel
 from distlab._inputs.table import table
+from distlab._inputs.user_code.own import OwnModel
 from distlab._nodes import call_values, program
 from distlab._nodes.call_values import CLASSES, Splitter
 from distlab._nodes.disk import Disk

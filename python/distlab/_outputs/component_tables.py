@@ -11,9 +11,10 @@ from collections.abc import Iterable, Sequence
 import numpy as np
 
 from distlab._base.aliases import Array
-from distlab._inputs import cells, component_settings, design_models, dotted, params, phrase
-from distlab._inputs.components import list_owners
+from distlab._inputs import params, phrase
 from distlab._inputs.model import Model
+from distlab._inputs.parts import cells, component_settings, design_models, dotted
+from distlab._inputs.parts.components import list_owners
 
 PARAMETER = "component_tables"
 # The number of 64-bit words of data in each piece.

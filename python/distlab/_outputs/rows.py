@@ -12,9 +12,9 @@ from distlab._base.checks import is_nan, text_table, unknown
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
 from distlab._base.vocabulary import METRICS
-from distlab._inputs import dotted
 from distlab._inputs import params as _params
 from distlab._inputs.model import Model
+from distlab._inputs.parts import dotted
 from distlab._outputs.data import ResultData
 from distlab._outputs.stored import Stored
 
@@ -275,7 +275,7 @@ class ManyRows(Rows):
     def _coordinate(self, dim, wanted):
         """Return one or several values of a dimension, with each policy or design replaced by its label."""
         if self.model._is_test_bed and dim in self.dims and self.varied.get(dotted.DESIGN) == dim:
-            from distlab._inputs.designs import find_label
+            from distlab._inputs.parts.designs import find_label
 
             return find_label(self.coords[dim].tolist(), wanted)
         if dim not in self.dims or self.coords[dim].dtype.kind != "U" or not self.data.has_own_policy:

@@ -10,7 +10,8 @@ from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
-from distlab._inputs import cells, identity
+from distlab._inputs import identity
+from distlab._inputs.parts import cells
 from distlab._outputs.results import Sweep
 
 

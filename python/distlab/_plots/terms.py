@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 from distlab._base.checks import suggestion
 from distlab._base.descriptors import Column, Field, TableSchema, as_column
-from distlab._inputs import cells
 from distlab._inputs.model import Model
+from distlab._inputs.parts import cells
 from distlab._outputs import featured
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run

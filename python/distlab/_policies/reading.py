@@ -21,7 +21,7 @@ from distlab._policies.decisions import EVERYWHERE, Method, decisions
 from distlab._policies.signatures import VARIADIC, Code, name_of
 
 REQUIRED = Parameter.empty
-# The `decision` of a node class on the test bed, which is no real decision; see _inputs/node_designs.py.
+# The `decision` of a node class on the test bed, which is no real decision; see node_designs.py.
 NODE = "node"
 COUNTERS_MAX, COUNTER_BYTES_MAX = 64, 39
 

@@ -20,8 +20,8 @@ from distlab._engine.run import check_one
 from distlab._inputs import design, first_argument
 from distlab._inputs.choices import Choices
 from distlab._inputs.first_argument import find_with
+from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model
-from distlab._inputs.whole_call import names_all_unknown
 from distlab._markup import markup
 from distlab._markup.report import Report, Table, numeric
 from distlab._outputs.account import Account

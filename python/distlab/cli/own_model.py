@@ -25,7 +25,7 @@ from distlab.cli.values import _name
 if TYPE_CHECKING:
     import argparse
 
-    from distlab._inputs.own import OwnModel
+    from distlab._inputs.user_code.own import OwnModel
     from distlab._nodes.cluster import Cluster
     from distlab._outputs.results import Sweep
     from distlab._outputs.run import Run
@@ -157,7 +157,7 @@ def with_code(saved: Result, reference: str | None) -> Result:
         raise Mistake("a saved result does not contain your code; name it with --model FILE.py:NAME")
     code = load(reference).code
     if callable(code):
-        from distlab._inputs.own_function import with_function
+        from distlab._inputs.user_code.own_function import with_function
 
         saved.data.model = with_function(saved.model, code)
         return saved

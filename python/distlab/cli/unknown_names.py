@@ -10,7 +10,7 @@ from distlab._base.checks import pieces
 from distlab._base.joined_errors import join_messages
 from distlab._base.parameter_hints import find_hint
 from distlab._core import UnknownNameError
-from distlab._inputs.unknown_names import explain_each, find_renames
+from distlab._inputs.mistakes.unknown_names import explain_each, find_renames
 from distlab.cli.terminal import Mistake, _near, command_line
 from distlab.cli.values import _flag, _name
 

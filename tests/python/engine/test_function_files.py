@@ -13,7 +13,7 @@ import pytest
 
 import distlab as dl
 from distlab._base import function_source
-from distlab._inputs.own_function import with_function
+from distlab._inputs.user_code.own_function import with_function
 
 FACTOR = 1
 SQUARES: dict[int, int] = {}

@@ -11,7 +11,7 @@ import pytest
 
 import distlab as dl
 from distlab._base import code_transfer
-from distlab._inputs.own_code import list_code
+from distlab._inputs.user_code.own_code import list_code
 
 SIMULATION = """
 N = 1

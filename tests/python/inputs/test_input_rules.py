@@ -7,8 +7,9 @@ import numpy as np
 import distlab as dl
 import transcripts
 from distlab import _core
-from distlab._inputs import design, literal, mutant, phrase, policy_arguments, recipe
+from distlab._inputs import design, literal, mutant, phrase, recipe
 from distlab._inputs.model import find
+from distlab._inputs.parts import policy_arguments
 from distlab._legacy.clusters.model import FormerModel  # noqa: F401
 from distlab._legacy.clusters.operations import join_entries  # noqa: F401
 

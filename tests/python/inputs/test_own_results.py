@@ -13,8 +13,8 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._inputs import own_results
-from distlab._inputs.own_results import BadResult
+from distlab._inputs.user_code import own_results
+from distlab._inputs.user_code.own_results import BadResult
 
 
 def swept(make_results, reps=2, **options):

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
-from distlab._inputs import dotted
+from distlab._inputs.parts import dotted
 
 STATION, SMALL = "queueing.station", {"jobs": 200, "reps": 2, "threads": 1}
 TEXTS = ["lognormal(median=2ms, sigma=0.5)", "lognormal(median=2ms, sigma=1)"]

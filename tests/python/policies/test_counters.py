@@ -160,7 +160,7 @@ def test_a_counter_needs_a_name_of_its_own(name, other):
 
 
 def test_no_attribute_of_a_run_can_hide_a_counter():
-    from distlab._inputs.counters import _find_name_clash
+    from distlab._inputs.parts.counters import _find_name_clash
 
     run = dl.run(GRAPH, jobs=50)
     allowed = [name for name in dir(run) if name[0] != "_" and not _find_name_clash(run.model, name, ())]

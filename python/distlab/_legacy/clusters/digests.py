@@ -14,8 +14,8 @@ from distlab._base.digest import short_hash
 from distlab._base.reachable_code import Reach
 from distlab._inputs import identity, params, phrase
 from distlab._inputs.model import hosted
-from distlab._inputs.own_labels import counted_names
 from distlab._inputs.table import Table
+from distlab._inputs.user_code.own_labels import counted_names
 
 LABEL_MAX = 60
 LITERAL_MAX = 100_000

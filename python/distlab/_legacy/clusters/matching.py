@@ -13,7 +13,7 @@ from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._inputs import params
 from distlab._inputs.model import Model, hosted
-from distlab._inputs.own import OwnModel
+from distlab._inputs.user_code.own import OwnModel
 from distlab._legacy.clusters import digests
 from distlab._legacy.clusters.model import FormerModel, Values, Written
 from distlab._legacy.stored_code import restate_digests

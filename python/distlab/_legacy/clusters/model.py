@@ -19,11 +19,11 @@ from distlab._base.aliases import Array, JsonObject
 from distlab._base.digest import former
 from distlab._inputs import phrase
 from distlab._inputs.model import Model, hosted
-from distlab._inputs.own import OwnModel
-from distlab._inputs.own_definition import Definition, Parameter
+from distlab._inputs.user_code.own import OwnModel
+from distlab._inputs.user_code.own_definition import Definition, Parameter
 
 if TYPE_CHECKING:
-    from distlab._inputs.own_code import Code
+    from distlab._inputs.user_code.own_code import Code
     from distlab._nodes.cluster import Cluster
     from distlab._nodes.run import ClusterRun
     from distlab._outputs.results import Sweep

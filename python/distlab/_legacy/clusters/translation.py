@@ -17,9 +17,9 @@ from distlab._base.aliases import Array
 from distlab._inputs import params, phrase
 from distlab._inputs.identity import point_identities
 from distlab._inputs.model import hosted
-from distlab._inputs.own import OwnModel
-from distlab._inputs.own_code import VALUES
 from distlab._inputs.table import Table
+from distlab._inputs.user_code.own import OwnModel
+from distlab._inputs.user_code.own_code import VALUES
 from distlab._legacy.clusters import digests, without_code
 from distlab._legacy.clusters.matching import Marks, Today, list_keywords
 from distlab._legacy.clusters.model import FormerModel, Values, Written, name_field

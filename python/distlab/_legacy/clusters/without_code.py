@@ -12,8 +12,8 @@ from distlab._base.checks import plural
 from distlab._inputs import params, phrase
 from distlab._inputs.identity import point_identities
 from distlab._inputs.model import hosted
-from distlab._inputs.own import OwnModel
-from distlab._inputs.own_labels import identify
+from distlab._inputs.user_code.own import OwnModel
+from distlab._inputs.user_code.own_labels import identify
 from distlab._legacy.clusters.digests import NOT_FINITE, Digested
 from distlab._legacy.clusters.model import Written
 from distlab._nodes.call_values import CLASSES

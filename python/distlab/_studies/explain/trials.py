@@ -16,7 +16,7 @@ from distlab._base.checks import GIB
 from distlab._engine import sweep as engine
 from distlab._engine.progress import Progress
 from distlab._inputs import axis_values, design, params
-from distlab._inputs.own import OwnModel
+from distlab._inputs.user_code.own import OwnModel
 from distlab._outputs.job import row_steps
 from distlab._studies.explain.defaults import list_applicable, list_chosen, list_length_parameters
 

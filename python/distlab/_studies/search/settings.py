@@ -73,7 +73,7 @@ def refuse_unknown(
     if not wrong:
         return
     from distlab._base.joined_errors import join_errors
-    from distlab._inputs.unknown_names import find_renames
+    from distlab._inputs.mistakes.unknown_names import find_renames
 
     known = {**dict.fromkeys(others), **fields}
     messages = [str(unknown(f"{search}: setting", name, known, PARAMETERS)) for name in wrong]

@@ -38,10 +38,11 @@ from distlab._base.descriptors import Field
 from distlab._base.files import text_of
 from distlab._base.notices import Notice
 from distlab._base.vocabulary import PARAMETERS
-from distlab._inputs import design, dotted, first_argument, milliseconds, params
+from distlab._inputs import design, first_argument, milliseconds, params
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.first_argument import find_with
 from distlab._inputs.model import Model, find
+from distlab._inputs.parts import dotted
 from distlab._inputs.presets import NAMES, preset
 from distlab._inputs.table import BLANK, FileTable, Table, fault_as_plan, table, table_of_text
 from distlab._policies.value import Policy

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from distlab._inputs import design, design_models, designs, dotted, of_preset, setup_text
-from distlab._inputs.dotted import DESIGN
+from distlab._inputs import design, of_preset, setup_text
 from distlab._inputs.model import Model
 from distlab._inputs.model_cells import is_model
+from distlab._inputs.parts import design_models, designs, dotted
+from distlab._inputs.parts.dotted import DESIGN
 
 
 def flatten(pairs: Iterable[tuple[str, Any]]) -> Iterator[tuple[str, Any]]:

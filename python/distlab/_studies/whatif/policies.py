@@ -16,8 +16,9 @@ from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import naming
 from distlab._base.node_classes import is_node_class
-from distlab._inputs import axis_values, design, params, phrase, policy_places
+from distlab._inputs import axis_values, design, params, phrase
 from distlab._inputs.model import Model
+from distlab._inputs.parts import policy_places
 from distlab._inputs.table import is_fault
 from distlab._policies import arguments, parameters
 from distlab._policies.value import Policy, is_policy, labels, of_setting

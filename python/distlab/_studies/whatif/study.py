@@ -23,9 +23,9 @@ from distlab._base.notices import Notice
 from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._diagnostics.unused import of_preset, standing
 from distlab._engine.sweep import sweep
-from distlab._inputs import designs, dotted, system
 from distlab._inputs.design import axis
 from distlab._inputs.model_cells import is_model
+from distlab._inputs.parts import designs, dotted, system
 from distlab._inputs.table import is_fault
 from distlab._outputs import bottleneck
 from distlab._outputs.compare import compare
