@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
-from distlab._base import editions
 from distlab._stage import design, looks
 from distlab.lesson import walk
 
@@ -38,14 +37,10 @@ def test_looks_have_documented_keys_and_the_roles_of_their_model(model):
 
 
 def test_the_lessons_use_exactly_the_named_looks():
-    """Released editions count too, because their copies use the installed looks."""
     used = set()
     for path in ROOT.glob("notebooks/*/[0-9]*.ipynb"):
         cells = json.loads(path.read_text(encoding="utf-8"))["cells"]
         code = "\n".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "code")
-        for lesson_id in re.findall(r'lesson\.start\(\s*"(L\d\d\.\d\d)"', code):
-            for edition in editions.archived(lesson_id):
-                code += "\n".join(text for _, text in edition.cells)
         used.update(re.findall(r'(?:look=|"base": )"(\w+)"', code))
     assert used == {name for model in MODELS for name in looks.load(model)}
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import inspect
 import math
 from collections.abc import Callable, Mapping, Sequence
@@ -14,7 +15,7 @@ from distlab._pages.twin import Twin
 from distlab._stage import looks, page
 from distlab._stage.scene import Scene
 from distlab._stage.walk import Walk
-from distlab.lesson import _former_scenes, _keys, _lab_tasks, _page, _panel, _prose, _tasks
+from distlab.lesson import _keys, _lab_tasks, _page, _panel, _prose, _tasks
 from distlab.lesson._adversary import NEEDS_KERNEL, Adversary
 from distlab.lesson._drill import LessonDrill, checklist_page, is_task
 from distlab.lesson._finding import Evidence, Showable
@@ -62,26 +63,22 @@ def walk(
     of messages other names, or hides them with None. `look` is the name of one of the model's looks,
     or a dict that replaces keys of its scene.toml; with `"base": name`, the dict adjusts a named look.
     """
-    base_scene = run if isinstance(run, Scene) else run.show()
-    changes = looks.changes_for(base_scene, look)
+    scene = copy.copy(run if isinstance(run, Scene) else run.show())
+    changes = looks.changes_for(scene, look)
     messages = dict(changes.get("messages", {}))
     for kind, name in (arrows or {}).items():
         messages[kind] = messages.get(kind, {}) | ({"hidden": True} if name is None else {"name": name})
     changes["messages"] = messages
-    failures = []
-    for scene in _former_scenes.candidates(base_scene, changes):
-        walk_look = scene._design.pop("walk", None)
-        tour = Walk(Walk(scene, view, walk_look).scene if walk_look else scene, view, changes)
-        try:
-            _add_steps(tour, steps)
-        except ValueError as error:
-            failures.append((tour, error))
-        else:
-            return tour
-    tour, failure = max(failures, key=lambda attempt: len(attempt[0].steps))
-    if not tour.note or not (_page.person() or is_old()):
-        raise failure
-    tour.steps.clear()
+    scene._design = dict(scene._design)
+    if walk_look := scene._design.pop("walk", None):
+        scene = Walk(scene, view, walk_look).scene
+    tour = Walk(scene, view, changes)
+    try:
+        _add_steps(tour, steps)
+    except ValueError:
+        if not tour.note or not (_page.person() or is_old()):
+            raise
+        tour.steps.clear()
     return tour
 
 

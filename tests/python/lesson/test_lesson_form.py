@@ -57,6 +57,18 @@ def test_a_step_that_does_not_happen_fails(run, cue, said):
         walk(run, ("state=leader", "First."), (cue, "Second."))
 
 
+@pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
+def test_a_cue_matches_with_other_fields_between_its_words():
+    event = walk(dl.show("queueing.flow_control_pipeline")).find("pull=0 to")
+    assert event.text == "Stage 1 sends credit amount=1 pull=0 bytes=0 to Source"
+    assert event.time == pytest.approx(0.591)
+
+
+def test_the_error_names_the_cue_that_does_not_happen(run):
+    with pytest.raises(ValueError, match="'flies' does not happen"):
+        walk(run, ("state=leader", "First."), ("flies", "Second."))
+
+
 def test_a_strip_has_each_step_and_the_names_of_arrows(run):
     steps = [("state=candidate", "First."), ("state=leader", "Second.")]
     made = walk(run, *steps, view="space-time", arrows={"vote request": "Ask({term})", "heartbeat": None})
