@@ -2,7 +2,6 @@
  * timestamps that they carry, and the versions of the replicated value. */
 #include <inttypes.h>
 
-#include "engine/scene/former.h"
 #include "engine/containers/text.h"
 #include "models/clocks/logical/internal.h"
 
@@ -108,7 +107,7 @@ static stamp_text text_of(const shown *v, uint32_t event)
     for (uint32_t k = 0; v->scheme == DLAB_SCHEME_VECTOR && k < v->c->processes; k++)
         append_entry(&to, 'P', k, v->c->processes, dlab_vector_entry(v->vectors, event, k), &written);
     /* Only its own entry tells an event from the previous one. */
-    if (written > 2 && !dlab_scene_is_former(v->scene)) {
+    if (written > 2) {
         to = dlab_appender_of(out.text, sizeof out.text);
         dlab_append(&to, "[P%u:%u,…]", e->process, dlab_vector_entry(v->vectors, event, e->process));
     }
@@ -162,7 +161,6 @@ static void show_event(const shown *v, uint32_t event)
                           event + 1 - EVENTS_SHOWN, DLAB_ITEM_LEFT);
     if (e->kind == DLAB_LOGICAL_RECEIVE) {
         const bool has_earlier = e->earlier != DLAB_LOGICAL_NO_EVENT;
-        dlab_scene_remove(s, e->time, DLAB_PLACE("inbox", e->process), e->cause, DLAB_ITEM_LEFT);
         dlab_scene_event(s, e->time, e->process, e->peer,
                          "receives carried=%s stamp=%s order=%d jump=%u lead=%g", text_of(v, e->cause).text,
                          stamp.text, dlab_logical_compare(v->scheme, v->c, v->vectors, e->cause, event),
@@ -188,11 +186,6 @@ static void show_message(const shown *v, uint32_t event, const dlab_drop *drop)
     dlab_scene_message(v->scene, hop, "message stamp=%s event=%u", stamp.text, event + 1);
     if (drop != NULL && drop->reason == DLAB_DROP_REFUSED)
         dlab_scene_event(v->scene, drop->time, e->peer, e->process, "refuses");
-    if (!dlab_scene_is_former(v->scene)) return;
-    const dlab_place inbox = DLAB_PLACE("inbox", e->peer);
-    if (hop.end != DLAB_ARRIVED || hop.ended > v->c->events[v->c->count - 1].time) return;
-    dlab_scene_put(v->scene, hop.ended, inbox, event, "waiting stamp=%s", stamp.text);
-    if (drop != NULL) dlab_scene_remove(v->scene, drop->time, inbox, event, DLAB_ITEM_LOST);
 }
 
 int dlab_logical_show_events(int32_t scheme, const dlab_computation *c, const dlab_vectors *vectors,

@@ -5,7 +5,6 @@
 #include <math.h>
 
 #include "engine/containers/text.h"
-#include "engine/scene/former.h"
 #include "models/consensus/binary/simulation.h"
 
 enum { STEP_REPORTS, STEP_PROPOSES, STEP_PROPOSALS, STEP_RESULT };
@@ -44,15 +43,6 @@ void dlab_binary_show_round(simulation *sim)
                          (int)sim->round, count[DLAB_VALUE_0], count[DLAB_VALUE_1]);
 }
 
-/* In the former scene design (engine/scene/former.h), show a cell for a message that a process counts. */
-static void show_counted(const simulation *sim, uint32_t i, unsigned phase, uint32_t from, double at)
-{
-    const uint8_t content = sim->state.messages[0][phase][from];
-    if (at < BINARY_TIME_MAX && dlab_scene_is_former(sim->ctx->scene))
-        dlab_scene_put(sim->ctx->scene, dlab_ns(at), DLAB_PLACE(phase_names[phase], i), from, "%s value=%d",
-                       kind_of(phase, content), content == DLAB_VALUE_1);
-}
-
 void dlab_binary_show_phase(const simulation *sim, uint32_t i, unsigned phase)
 {
     const dlab_binary_process *process = &sim->state.process[i];
@@ -62,9 +52,6 @@ void dlab_binary_show_phase(const simulation *sim, uint32_t i, unsigned phase)
     const int64_t time = dlab_ns(sim->sent_at[phase][i]);
     const int value = content == DLAB_VALUE_1, round = (int)sim->round + 1;
     dlab_scene_state(scene, time, i, "state=%s", phase_names[phase]);
-    dlab_scene_clear(scene, time, DLAB_PLACE(phase_names[phase], i), DLAB_ITEM_LEFT);
-    if ((dlab_binary_expected_senders(sim->config, i, phase) >> i & 1) != 0)
-        show_counted(sim, i, phase, i, sim->sent_at[phase][i]);
     if (phase == DLAB_PROPOSAL) {
         if (sim->config->protocol != DLAB_BINARY_LEADER)
             dlab_scene_put(scene, time, DLAB_PLACE("steps", i), STEP_PROPOSES, "%s value=%d",
@@ -112,14 +99,8 @@ void dlab_binary_show_heard(simulation *sim, uint32_t i, unsigned phase, const a
                             uint32_t count, double at)
 {
     uint32_t heard[DLAB_BINARY_CONTENTS] = { 0 };
-    if (sim->state.process[i].decided != 0) return;
-    for (uint32_t k = 0; k < count; k++) {
-        const delivery *pending = &arrived->messages[k];
-        heard[sim->state.messages[0][phase][pending->from]]++;
-        show_counted(sim, i, phase, pending->from,
-                     step_time(sim, i, fmax(pending->at, sim->sent_at[phase][i])));
-    }
-    if (!(at < BINARY_TIME_MAX)) return;
+    if (sim->state.process[i].decided != 0 || !(at < BINARY_TIME_MAX)) return;
+    for (uint32_t k = 0; k < count; k++) heard[sim->state.messages[0][phase][arrived->messages[k].from]]++;
     show_tally(sim->ctx->scene, dlab_ns(at), i, phase, heard);
     dlab_scene_event(sim->ctx->scene, dlab_ns(at), i, DLAB_NOBODY,
                      "counts %s round=%d zeros=%u ones=%u values=%u", phase_names[phase], (int)sim->round,

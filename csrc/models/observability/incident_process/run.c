@@ -41,13 +41,6 @@ static int64_t draw_cause(simulation *h)
     return DLAB_FIRST_WHERE(int64_t, k, 0, last, u < h->causes[k].below);
 }
 
-static void show_cause(const simulation *h, int64_t k)
-{
-    const double weight = h->causes[k].below - (k > 0 ? h->causes[k - 1].below : 0);
-    dlab_incident_process_show_cause(h->ctx->scene, h->now, k,
-                                     weight / h->causes[h->p->root_causes - 1].below, h->causes[k].remaining);
-}
-
 static int log_incident(simulation *h, int64_t number, int64_t k, const double *part)
 {
     dlab_incident_process_row row = {
@@ -151,11 +144,9 @@ static void close_action(simulation *h)
     best->remaining *= dlab_pow(1 - h->p->fix_efficacy, 1 / (double)h->p->action_items);
     h->m->actions_open--;
     h->m->actions_closed++;
-    if (dlab_recording(h->ctx)) {
+    if (dlab_recording(h->ctx))
         dlab_incident_process_show_closed(h->ctx->scene, h->now, source->number, source->cause,
                                           source->actions - 1, best->remaining);
-        show_cause(h, source->cause);
-    }
     if (--source->actions == 0) {
         best->first = source->next;
         release(h, source);
@@ -213,7 +204,6 @@ static int prepare(simulation *h)
         h->causes[k] = (cause){ .below = total, .remaining = 1, .runbook = k < p->runbooks };
     }
     if (dlab_recording(ctx)) dlab_incident_process_show_open(ctx->scene);
-    for (int64_t k = 0; dlab_recording(ctx) && k < p->root_causes; k++) show_cause(h, k);
     dlab_stream(ctx, &h->failures, dlab_purpose_of("observability.incidents.failures"), 0);
     dlab_stream(ctx, &h->team, dlab_purpose_of("observability.incidents.actions"), 0);
     return DLAB_OK;

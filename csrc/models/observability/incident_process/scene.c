@@ -3,10 +3,8 @@
 
 #include <stdio.h>
 
-#include "engine/scene/former.h"
-
 enum { SERVICE, BACKLOG, DONE };
-enum { CAUSES_SHOWN = 10, PHASES = 4, ITEM_BITS = 10 };
+enum { PHASES = 4, ITEM_BITS = 10 };
 
 static const double LAST = 4e9; /* s; nothing later is recorded */
 
@@ -30,45 +28,11 @@ static cause_fields fields_of(int64_t cause)
 
 void dlab_incident_process_show_open(dlab_scene *s)
 {
-    if (dlab_scene_is_former(s)) return; /* its places belong to nobody */
     dlab_scene_actor(s, SERVICE, DLAB_NOBODY, "service");
     dlab_scene_actor(s, BACKLOG, DLAB_NOBODY, "backlog");
     dlab_scene_actor(s, DONE, DLAB_NOBODY, "done");
     dlab_scene_link(s, 0, SERVICE, BACKLOG, "files");
     dlab_scene_link(s, 0, BACKLOG, DONE, "closes");
-}
-
-static dlab_place actions(dlab_scene *s)
-{
-    return DLAB_PLACE("actions", dlab_scene_is_former(s) ? DLAB_NOBODY : BACKLOG);
-}
-
-void dlab_incident_process_show_cause(dlab_scene *s, double now, int64_t cause, double share, double left)
-{
-    if (cause < CAUSES_SHOWN && now < LAST && dlab_scene_is_former(s))
-        dlab_scene_put(s, dlab_ns(now), DLAB_PLACE("causes", DLAB_NOBODY), cause, "cause value=%.4g fixed=%d",
-                       share * left, left < 1);
-}
-
-static void show_former_phases(dlab_scene *s, int64_t number, const dlab_incident_process_row *row,
-                               const double *parts, double last)
-{
-    static const char *const phases[PHASES] = { "unnoticed", "waiting", "diagnosing", "mitigating" };
-    static const char *const names[PHASES] = { "detect", "acknowledge", "diagnose", "mitigate" };
-    char past[128] = "";
-    double time = row->start;
-    for (int i = 0, used = 0; i <= PHASES && time <= last; i++) {
-        if (i > 0)
-            used += snprintf(past + used, sizeof past - (size_t)used, " %s=%.4g", names[i - 1], parts[i - 1]);
-        dlab_scene_put(s, dlab_ns(time), DLAB_PLACE("incidents", DLAB_NOBODY), number,
-                       "incident phase=%d cause=%lld repeat=%d runbook=%d length=%.4g%s", i,
-                       (long long)row->cause, row->repeat, row->runbook, time - row->start, past);
-        if (i == PHASES) break;
-        dlab_scene_stay(s, dlab_ns(time), dlab_ns(fmin(time + parts[i], last)),
-                        DLAB_PLACE("phases", DLAB_NOBODY), number, "%s cause=%lld", phases[i],
-                        (long long)row->cause);
-        time += parts[i];
-    }
 }
 
 void dlab_incident_process_show_incident(dlab_scene *s, int64_t number, const dlab_incident_process_row *row,
@@ -82,7 +46,6 @@ void dlab_incident_process_show_incident(dlab_scene *s, int64_t number, const dl
     dlab_scene_event(s, dlab_ns(time), DLAB_NOBODY, DLAB_NOBODY,
                      "strikes cause=%d number=%lld repeat=%d name=%s", (int)row->cause, (long long)number,
                      row->repeat, cause.name);
-    if (dlab_scene_is_former(s)) show_former_phases(s, number, row, parts, last);
     dlab_scene_put(s, dlab_ns(time), history, number, "outage %s", cause.text);
     for (int i = 0; i < PHASES; i++) {
         dlab_scene_put(s, dlab_ns(time), phases, number, "incident phase=%d runbook=%d previous=%.4g %s", i,
@@ -107,7 +70,8 @@ void dlab_incident_process_show_filed(dlab_scene *s, double now, int64_t number,
     const cause_fields fields = fields_of(cause);
     dlab_scene_put(s, dlab_ns(now), DLAB_PLACE("history", BACKLOG), number, "unfixed %s", fields.text);
     for (int64_t k = 0; k < count; k++)
-        dlab_scene_put(s, dlab_ns(now), actions(s), number << ITEM_BITS | k, "action %s", fields.text);
+        dlab_scene_put(s, dlab_ns(now), DLAB_PLACE("actions", BACKLOG), number << ITEM_BITS | k, "action %s",
+                       fields.text);
 }
 
 void dlab_incident_process_show_closed(dlab_scene *s, double now, int64_t number, int64_t cause, int64_t left,
@@ -116,7 +80,7 @@ void dlab_incident_process_show_closed(dlab_scene *s, double now, int64_t number
     if (now >= LAST) return;
     const cause_fields fields = fields_of(cause);
     const int64_t time = dlab_ns(now);
-    dlab_scene_remove(s, time, actions(s), number << ITEM_BITS | left, DLAB_ITEM_LEFT);
+    dlab_scene_remove(s, time, DLAB_PLACE("actions", BACKLOG), number << ITEM_BITS | left, DLAB_ITEM_LEFT);
     if (left == 0) dlab_scene_remove(s, time, DLAB_PLACE("history", BACKLOG), number, DLAB_ITEM_LEFT);
     dlab_scene_put(s, time, DLAB_PLACE("causes", DONE), cause, "cause rarer=%.3f %s", 1 - rate_left,
                    fields.text);

@@ -8,9 +8,6 @@
 /* Declare the service and the two lists of fixes. */
 void dlab_incident_process_show_open(dlab_scene *s);
 
-/* For the former design: a cause with its original share of all incidents, and what fixes have left of it. */
-void dlab_incident_process_show_cause(dlab_scene *s, double now, int64_t cause, double share, double left);
-
 /* An incident that begins, with the lengths of its four phases. */
 void dlab_incident_process_show_incident(dlab_scene *s, int64_t number, const dlab_incident_process_row *row,
                                          const double *parts, double duration);

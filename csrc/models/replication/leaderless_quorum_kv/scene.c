@@ -4,12 +4,11 @@
 
 #include "engine/containers/text.h"
 #include "engine/protocol/client_scene.h"
-#include "engine/scene/former.h"
 #include "components/quorum_sets/quorum_rule.h"
 #include "models/replication/leaderless_quorum_kv/internal.h"
 #include "models/replication/leaderless_quorum_kv/monitor.h"
 
-enum { KEYS_SHOWN = 5, FORMER_KEYS = 6, SIBLINGS_SHOWN = 3, REPLIES_SHOWN = 8, FIELDS_MAX = 144 };
+enum { KEYS_SHOWN = 5, SIBLINGS_SHOWN = 3, REPLIES_SHOWN = 8, FIELDS_MAX = 144 };
 /* With more keys than this, the first keys are rarely used, so the scene shows the most recently written
  * ones. */
 enum { FEW_KEYS = 20 };
@@ -53,10 +52,8 @@ static void show_copies(const dlab_leaderless_quorum_kv *store, const dlab_shown
     const step_context step = { .c = store, .state = (unsigned char *)(uintptr_t)node->state };
     const dlab_place copies = DLAB_PLACE("copies", node->node);
     char text[FIELDS_MAX];
-    const bool former = dlab_scene_is_former(node->scene);
-    const uint32_t first = former ? FORMER_KEYS : KEYS_SHOWN;
-    const bool many = !former && store->clients.keys > FEW_KEYS && store->monitor != NULL;
-    for (uint32_t k = 0; k < (many ? (uint32_t)LEADERLESS_RECENT_KEYS : first); k++) {
+    const bool many = store->clients.keys > FEW_KEYS && store->monitor != NULL;
+    for (uint32_t k = 0; k < (many ? (uint32_t)LEADERLESS_RECENT_KEYS : KEYS_SHOWN); k++) {
         const uint32_t key = many ? store->monitor->written[k] - 1 : k;
         if (key >= store->clients.keys) continue;
         const leaderless_cell *cell = leaderless_cell_of(&step, key);

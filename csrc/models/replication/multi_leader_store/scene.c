@@ -2,10 +2,9 @@
  * version vector of key 0, and what becomes of the latest writes of those keys. */
 #include "engine/containers/text.h"
 #include "engine/protocol/client_scene.h"
-#include "engine/scene/former.h"
 #include "models/replication/multi_leader_store/internal.h"
 
-enum { KEYS_SHOWN = 3, FORMER_KEYS = 5, SIBLINGS_SHOWN = 3, WRITES_SHOWN = 8, FIELDS_MAX = 144 };
+enum { KEYS_SHOWN = 3, SIBLINGS_SHOWN = 3, WRITES_SHOWN = 8, FIELDS_MAX = 144 };
 enum { CARDS_MAX = 6 }; /* with more sites, each is drawn as a disc, and all users are in the centre */
 
 typedef struct recent_write {
@@ -122,8 +121,7 @@ void dlab_multi_leader_store_show(const dlab_core *core, const dlab_shown *node)
         dlab_scene_value(scene, node->time, node->node, "site", node->node % store->sites);
     if (node->node >= store->sites) return;
     if (store->recent != NULL) show_recent(store, node);
-    const uint32_t keys = dlab_scene_is_former(scene) ? FORMER_KEYS : KEYS_SHOWN;
-    for (uint32_t key = 0; key < store->clients.keys && key < keys; key++) {
+    for (uint32_t key = 0; key < store->clients.keys && key < KEYS_SHOWN; key++) {
         const multi_leader_cell *cell = multi_leader_cell_at(store, node->state, key);
         if (cell->number != 0)
             dlab_scene_put(scene, node->time, copies, key, "copy %s", cell_fields(store, cell, text));

@@ -2,13 +2,11 @@
  * keys, where users enter, and what becomes of their latest writes. */
 #include <string.h>
 
-#include "engine/containers/ring.h"
 #include "engine/protocol/client_scene.h"
-#include "engine/scene/former.h"
 #include "models/replication/multi_region/internal.h"
 #include "models/replication/multi_region/monitor.h"
 
-enum { KEYS_SHOWN = 3, FORMER_KEYS = 6, WRITES_SHOWN = 9, NEWEST_KEPT = 3 };
+enum { KEYS_SHOWN = 3, WRITES_SHOWN = 9, NEWEST_KEPT = 3 };
 enum { WRITE_NEW, WRITE_ALONE, WRITE_LOST, WRITE_COPIED, WRITE_REPLACED };
 #define WRITES DLAB_PLACE("writes", DLAB_NOBODY)
 
@@ -69,28 +67,12 @@ static void show_duty(const dlab_multi_region *store, const multi_region_region 
                      region->ready ? duty : "catching up");
 }
 
-static void show_unsent(const dlab_multi_region *store, const multi_region_region *region,
-                        const dlab_shown *node)
-{
-    dlab_scene *scene = node->scene;
-    const multi_region_waiting *ring =
-        (const void *)((const unsigned char *)node->state + store->ring_offset);
-    const dlab_place unsent = DLAB_PLACE("unsent", node->node);
-    for (uint32_t k = 0; k < region->count; k++) {
-        const uint32_t value = ring[dlab_ring_slot(region->first, k, store->ring_size)].change.value;
-        dlab_scene_put(scene, node->time, unsent, (int64_t)region->first + k, "unsent by=%u label=%s",
-                       origin_of(store, value), dlab_value_name_of(value).text);
-    }
-    dlab_scene_prune(scene, node->time, unsent, DLAB_ITEM_LEFT);
-}
-
 static void show_region(const dlab_multi_region *store, const dlab_shown *node)
 {
     dlab_scene *scene = node->scene;
     const multi_region_region *region = multi_region_region_of(store, node->state);
     const dlab_place copies = DLAB_PLACE("copies", node->node);
-    const uint32_t keys = dlab_scene_is_former(scene) ? FORMER_KEYS : KEYS_SHOWN;
-    for (uint32_t key = 0; key < store->clients.keys && key < keys; key++) {
+    for (uint32_t key = 0; key < store->clients.keys && key < KEYS_SHOWN; key++) {
         const uint32_t value = multi_region_cell_at(node->state, key)->value;
         if (value != 0)
             dlab_scene_put(scene, node->time, copies, key, "copy by=%u label=%s price=%s",
@@ -99,7 +81,6 @@ static void show_region(const dlab_multi_region *store, const dlab_shown *node)
     }
     dlab_scene_prune(scene, node->time, copies, DLAB_ITEM_LOST);
     if (node->down) return;
-    if (dlab_scene_is_former(scene)) show_unsent(store, region, node);
     dlab_scene_value(scene, node->time, node->node, "unsent", region->count);
     show_duty(store, region, node);
 }
