@@ -10,6 +10,7 @@
 #include "engine/frame/frame.h"
 #include "engine/frame/guarantees.h"
 #include "engine/swarm/ahead.h"
+#include "engine/swarm/formats.h"
 
 static const double NEVER = 1e8; /* s, after the end of any run */
 
@@ -28,7 +29,8 @@ typedef struct model_player {
     bool may_tear;        /* the guarantees hold if a crash tears a write */
     bool tears_writes;    /* in the next run */
     dlab_swarm_plan plan; /* from which `row` was made */
-    bool is_of_0_4;       /* the run replays a schedule of that version */
+    /* What the next run may vary; NULL: what the descriptor suggests. */
+    const dlab_swarm_variables *variables;
 } model_player;
 
 /* NULL if the model has none of this name. */
@@ -42,7 +44,8 @@ static inline const dlab_field *find_parameter(const model_player *player, const
 static inline bool is_given(const model_player *player, const char *name)
 {
     const dlab_field *field = find_parameter(player, name);
-    if (field == NULL) return false;
+    if (field == NULL || dlab_when_is_about(&(dlab_when){ .names = player->m->inherited }, name))
+        return false;
     return dlab_when_is_about(&(dlab_when){ .names = player->m->given != NULL ? player->m->given : "" },
                               name) ||
            !dlab_field_is_default(field, player->m->params);

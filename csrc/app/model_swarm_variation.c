@@ -9,9 +9,7 @@
 #include "engine/swarm/trials.h"
 
 /* Switches and limits that describe the trial or its faults, and not the protocol. */
-static const dlab_when NO_TUNING = {
-    .names = "check_history stop_on_violation clients keys checksum recoverable"
-};
+static const char NO_TUNING[] = "check_history stop_on_violation clients keys checksum recoverable";
 
 /* --- What the guarantees allow */
 
@@ -64,11 +62,24 @@ void dlab_model_swarm_prepare_variation(model_player *player)
 
 /* --- One run */
 
-/* A schedule does not store what was varied, so its replay must pass over the parameters that later releases
- * have added. A further release that adds one needs such a rule for the schedules of 0.5.0. */
-static bool is_known_to_run(const model_player *player, const dlab_field *field)
+static bool is_among(const char *names, const dlab_field *field)
 {
-    return !player->is_of_0_4 || field->since == NULL || strcmp(field->since, "0.4.0") <= 0;
+    return dlab_when_is_about(&(dlab_when){ .names = names }, field->name);
+}
+
+static bool may_vary(const model_player *player, const dlab_field *field)
+{
+    const dlab_swarm_variables *variables = player->variables;
+    return variables == NULL || is_among(variables->tuning, field) || is_among(variables->others, field);
+}
+
+/* Is this a switch of the protocol that is on by default, or a limit that may be 1? */
+static bool is_tuning(const model_player *player, const dlab_field *field)
+{
+    if (player->variables != NULL) return is_among(player->variables->tuning, field);
+    const bool is_switch = field->type == DLAB_BOOL && field->dflt == 1;
+    const bool is_limit = field->type == DLAB_INT && field->log_scale && field->low == 1 && field->dflt > 1;
+    return (is_switch || is_limit) && !is_among(NO_TUNING, field);
 }
 
 /* Change one parameter for this run, unless the user has chosen it, the model refuses the value, or that
@@ -76,7 +87,7 @@ static bool is_known_to_run(const model_player *player, const dlab_field *field)
 static bool vary(model_player *player, const char *name, double value)
 {
     const dlab_field *field = find_parameter(player, name);
-    if (field == NULL || is_given(player, name) || !is_known_to_run(player, field)) return false;
+    if (field == NULL || is_given(player, name) || !may_vary(player, field)) return false;
     memcpy(player->before, player->row, player->m->model->params_size);
     if (field->type == DLAB_DOUBLE) value = fmin(fmax(value, field->min), field->max);
     dlab_field_store(field, player->row, value);
@@ -112,12 +123,8 @@ static void vary_tuning(model_player *player, dlab_rng *rng)
     const double share = (double)dlab_rng_below(rng, 3) / 2;
     for (int k = 0; k < player->layout->count; k++) {
         const dlab_field *field = &player->layout->fields[k];
-        if (!is_known_to_run(player, field)) continue;
-        const bool is_switch = field->type == DLAB_BOOL && field->dflt == 1;
-        const bool is_limit =
-            field->type == DLAB_INT && field->log_scale && field->low == 1 && field->dflt > 1;
-        const bool is_tuning = (is_switch || is_limit) && !dlab_when_is_about(&NO_TUNING, field->name);
-        if (is_tuning && dlab_rng_unit(rng) < share) (void)vary(player, field->name, is_limit);
+        if (is_tuning(player, field) && dlab_rng_unit(rng) < share)
+            (void)vary(player, field->name, field->type == DLAB_BOOL ? 0 : 1);
     }
 }
 
@@ -137,7 +144,7 @@ void dlab_model_swarm_vary(model_player *player, const dlab_swarm_run *run, cons
     dlab_rng rng;
     player->m->varied[0] = '\0';
     player->tears_writes = false;
-    player->is_of_0_4 = dlab_swarm_is_of_0_4(run);
+    player->variables = dlab_swarm_find_variables(run, player->m->model->name);
     if (dlab_swarm_is_calm(run)) return;
     dlab_rng_seed(&rng, plan->key, dlab_purpose_of("app.swarm.parameters"), 0);
     vary_tuning(player, &rng);

@@ -162,7 +162,6 @@ PyObject *dlab_py_describe_field(dlab_py_state *state, const dlab_field *field, 
         (field->label != NULL && put(dict, "label", text_or_none(field->label)) < 0) ||
         (timing != NULL && put(dict, "timing", text_or_none(timing)) < 0) ||
         (field->alias != NULL && put(dict, "alias", text_or_none(field->alias)) < 0) ||
-        (field->since != NULL && put(dict, "since", text_or_none(field->since)) < 0) ||
         (field->phrases != NULL && put(dict, "phrases", dlab_py_names(field->phrases, UINT32_MAX)) < 0) ||
         (field->is_queue && put(dict, "is_queue", Py_NewRef(Py_True)) < 0) ||
         (field->is_assumption && put(dict, "is_assumption", Py_NewRef(Py_True)) < 0) ||

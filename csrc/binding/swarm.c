@@ -237,19 +237,19 @@ typedef struct model_call {
 
 static int open_model_call(model_call *call, PyObject *args, PyObject *kwargs)
 {
-    char *names[] = { "model",  "params",   "given",      "pool",      "size",          "seed",
-                      "sizes",  "excluded", "runs_max",   "steps_max", "run_steps_max", "shrink",
-                      "replay", "scene",    "memory_max", "token",     "threads",       NULL };
+    char *names[] = { "model",      "params",   "given",     "pool",          "size",   "seed",   "sizes",
+                      "excluded",   "runs_max", "steps_max", "run_steps_max", "shrink", "replay", "scene",
+                      "memory_max", "token",    "threads",   "inherited",     NULL };
     dlab_model_swarm *m = &call->m;
     const char *model;
     unsigned long long seed = 1, runs_max = 0, steps_max = 0, run_steps_max = 0, memory_max = 0;
     PyObject *params, *pool = NULL, *sizes = NULL, *excluded = NULL, *replay = Py_None, *scene = NULL;
     PyObject *token = NULL;
     int shrink = 1;
-    if (!PyArg_ParseTupleAndKeywords(args, kwargs, "sOs|$OzKO!O!KKKpOOKOI:swarm_of_model", names, &model,
+    if (!PyArg_ParseTupleAndKeywords(args, kwargs, "sOs|$OzKO!O!KKKpOOKOIz:swarm_of_model", names, &model,
                                      &params, &m->given, &pool, &m->size, &seed, &PyTuple_Type, &sizes,
                                      &PyTuple_Type, &excluded, &runs_max, &steps_max, &run_steps_max, &shrink,
-                                     &replay, &scene, &memory_max, &token, &m->threads))
+                                     &replay, &scene, &memory_max, &token, &m->threads, &m->inherited))
         return -1;
     dlab_py_model_info *info = dlab_py_model_info_of(call->state, model);
     call->params = info != NULL ? dlab_py_params(params, info->params_dtype) : NULL;
@@ -339,7 +339,7 @@ PyMethodDef dlab_py_swarm_methods[] = {
       PyDoc_STR(
           "swarm_of_model(model, params, given, *, pool=(), size=None, seed=1, sizes=(), excluded=(), "
           "runs_max=0, steps_max=0, run_steps_max=0, shrink=True, replay=None, scene=None, memory_max=0, "
-          "token=None, threads=0)\n--\n\n"
+          "token=None, threads=0, inherited=None)\n--\n\n"
           "Search as in <distlab/model_swarm.h>, or play the schedule `replay` once.") },
     { "swarm", (PyCFunction)(void (*)(void))core_swarm, METH_VARARGS | METH_KEYWORDS,
       PyDoc_STR(

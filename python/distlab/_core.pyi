@@ -373,6 +373,7 @@ def swarm_of_model(
     memory_max: int = 0,
     token: Token | None = None,
     threads: int = 0,
+    inherited: str | None = None,
 ) -> dict[str, Any]:
     """Search as in <distlab/model_swarm.h>, or play the schedule `replay` once."""
 

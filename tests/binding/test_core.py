@@ -83,7 +83,7 @@ def test_text_that_is_not_a_text():
 @pytest.mark.parametrize(
     "symbol, message",
     [
-        ("probe_old", "built for ABI 15.*compile it again"),
+        ("probe_old", "built for ABI 16.*compile it again"),
         ("probe_unnamed", "family.name"),
         ("probe_misnamed", "family.name"),
         ("probe_taken", "built-in"),
@@ -169,7 +169,7 @@ def test_describe_has_every_key():
         fields = d["params"] + d["metrics"] + [c for o in d["outputs"] for c in o["columns"]]
         for f in fields:
             rare = {"applies", "applies_by_result", "decision", "label", "timing", "shape_only", "is_queue"}
-            rare |= {"is_assumption", "since", "phrases"}
+            rare |= {"is_assumption", "phrases"}
             assert set(f) - rare == {
                 "name",
                 "unit",

@@ -18,7 +18,7 @@ from hypothesis import strategies as st
 
 import distlab as dl
 import probe
-from distlab._engine.run import run_recipe
+from distlab._engine.replay import run_recipe
 
 STATION = "queueing.station"
 MISTAKES = (TypeError, ValueError, KeyError)

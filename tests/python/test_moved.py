@@ -15,7 +15,8 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
-from distlab._inputs import design, provenance, released_text
+from distlab._inputs import design, provenance
+from distlab._stored import released_text
 
 TEXT = (Path(__file__).parent / "released_names.txt").read_text()
 RELEASED = {
@@ -78,7 +79,7 @@ def test_a_new_parameter_keeps_the_hash_that_names_the_checkpoints_of_studies():
         name, released = line.split()
         plan = design.plan(name, (), {}, check=False)
         found = released_text.released_hash(plan.model, plan.rows.reshape(-1), plan.pool)
-        assert found.startswith(released), f"{name}: mark a new parameter with .since in its DLAB_FIELD"
+        assert found.startswith(released), f"{name}: list a new parameter in ADDED of _stored/releases.py"
 
 
 def test_a_new_column_keeps_that_hash():

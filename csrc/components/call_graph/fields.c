@@ -136,34 +136,29 @@ const dlab_field dlab_service_option_fields[] = {
         .doc = "Who has the budgets, breakers, bulkhead, throttle, balancer and connections for calls to the "
                "service. "
                "service: all clients share them, as do the replicas of a calling service; caller: each of "
-               "the `clients` and each replica has its own.",
-        .since = "0.3.0"),
+               "the `clients` and each replica has its own."),
     DLAB_FIELD(dlab_service_options, reconnect_backoff, RECONNECT_WAIT, DLAB_OFF(0), .low = 0.1, .high = 10,
                .label = "First back-off of a connection",
                .doc =
                    "First wait until a caller reconnects to a replica that has crashed, which gets no calls "
                    "meanwhile. Each further wait is 1.6 times as long, with 20 % of jitter, as in gRPC. "
-                   "None: callers keep sending calls to a crashed replica.",
-               .since = "0.4.0"),
+                   "None: callers keep sending calls to a crashed replica."),
     DLAB_FIELD(dlab_service_options, reconnect_backoff_max, RECONNECT_WAIT, .dflt = 120, .low = 1,
                .high = 120, .when = "reconnect_backoff", .label = "Longest back-off of a connection",
-               .doc = "Limit on these further waits, before jitter.", .since = "0.4.0"),
+               .doc = "Limit on these further waits, before jitter."),
     DLAB_FIELD(dlab_service_options, inherent_share, DLAB_SHARE, .when = "service varies", .group = "Work",
                .label = "Calls with inherent work",
                .doc = "Share of calls whose service time lies in the request, so that every retry and hedged "
                       "copy has the same, also if a caller further up retries. Other calls draw it anew for "
-                      "each attempt.",
-               .since = "0.5.0"),
+                      "each attempt."),
     DLAB_FIELD(dlab_service_options, contention, DLAB_SHARE, .high = 0.5, .when = "workers > 1",
                .doc = "Share of the work that waits for a resource which a replica's workers share. While n "
                       "calls do their own work there, abandoned ones included, each is slower by the factor "
-                      "1 + contention (n - 1) + coherency n (n - 1).",
-               .since = "0.5.0"),
+                      "1 + contention (n - 1) + coherency n (n - 1)."),
     DLAB_FIELD(dlab_service_options, coherency, DLAB_SHARE, .high = 0.01, .when = "workers > 1",
                .label = "Coherency cost",
                .doc = "Cost of agreement between each pair of calls at work in a replica, as a share of the "
-                      "work of one. With it, a replica's throughput falls beyond some number of calls.",
-               .since = "0.5.0"),
+                      "work of one. With it, a replica's throughput falls beyond some number of calls."),
     DLAB_END,
 };
 

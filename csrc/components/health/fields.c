@@ -78,8 +78,7 @@ const dlab_field dlab_health_fields[] = {
     DLAB_FIELD(dlab_health_rule, ejection_rounds_up, .when = HAS_OUTLIERS,
                .label = "Ejection limit rounded up",
                .doc = "Whether the number of hosts that `ejection_share` allows is rounded up, as in gRPC: "
-                      "at 0.1, two of 11 hosts.",
-               .since = "0.4.0"),
+                      "at 0.1, two of 11 hosts."),
     DLAB_END,
 };
 

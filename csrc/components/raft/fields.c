@@ -44,7 +44,6 @@ const dlab_field dlab_raft_fields[] = {
                .label = "Size limit per append",
                .doc = "Maximum size of one append. A larger entry is sent by itself."),
     DLAB_FIELD(dlab_raft_params, batch_while_busy, .when = "storage != turns", .label = "Batches while busy",
-               .since = "0.5.0",
                .doc = "The leader sends the commands that arrived while it was busy in one append. With "
                       "storage=async, a server also has one write under way at a time, and acknowledges once "
                       "for it."),
@@ -67,11 +66,11 @@ const dlab_field dlab_raft_fields[] = {
                    "How a leader finds the point where a follower's log diverges. by_term: a refused append "
                    "skips a whole term; one_by_one: it skips one entry."),
     DLAB_FIELD(dlab_raft_params, commit_notice, .choices = DLAB_NAMES(DLAB_RAFT_COMMIT_NOTICES),
-               .label = "Notice of a commit", .since = "0.5.0",
+               .label = "Notice of a commit",
                .doc = "How followers learn that an entry is committed. at_once: from an append of its own "
                       "(etcd); piggyback: from the next append or heartbeat (the Raft paper)."),
     DLAB_FIELD(dlab_raft_params, append_resend, .choices = DLAB_NAMES(DLAB_RAFT_RESENDS),
-               .label = "Resending to followers", .since = "0.5.0",
+               .label = "Resending to followers",
                .doc = "When the leader sends again to a follower that has not acknowledged all entries. "
                       "eager: whenever the follower answers a heartbeat (etcd); patient: only if that "
                       "heartbeat was sent after the entries."),
@@ -86,7 +85,7 @@ const dlab_field dlab_raft_fields[] = {
                    "to the leader until its write has ended (etcd); async: it writes and applies entries in "
                    "the background."),
     DLAB_FIELD(dlab_raft_params, backend_interval, TIMEOUT, .dflt = 0, DLAB_OFF(0), .min = 1e-4, .low = 0.01,
-               .high = 1, .label = "Time between commits of the backend", .since = "0.5.0",
+               .high = 1, .label = "Time between commits of the backend",
                .doc = "Time between commits of a database behind the log, as in etcd. A server that has "
                       "applied entries then neither applies nor reads for two fsyncs, which run beside "
                       "those of the log. None: there is no such database."),
@@ -102,7 +101,7 @@ const dlab_field dlab_raft_fields[] = {
                .max = DLAB_RAFT_CHUNK_MAX, .low = 64, .high = 4096, .log_scale = true,
                .label = "Snapshot chunk size",
                .doc = "Size of the part of a snapshot that one message holds."),
-    DLAB_FIELD(dlab_raft_params, stream_snapshots, .label = "Streamed snapshots", .since = "0.5.0",
+    DLAB_FIELD(dlab_raft_params, stream_snapshots, .label = "Streamed snapshots",
                .doc = "The leader sends the chunks of a snapshot without waiting for each reply, and they "
                       "have the size of the written values. Otherwise it sends one chunk in each round trip, "
                       "with 8 bytes for each key."),

@@ -72,8 +72,7 @@ const dlab_field dlab_retry_fields[] = {
                .doc = "Concurrent retries that are always allowed."),
     DLAB_RETRY_FIELD(
         dlab_retry,
-        .doc = "Rule for whether and when to retry. backoff: by max_attempts, backoff and retry_budget.",
-        .since = "0.3.0"),
+        .doc = "Rule for whether and when to retry. backoff: by max_attempts, backoff and retry_budget."),
     DLAB_END,
 };
 

@@ -15,7 +15,7 @@ double dlab_histogram_scale_of(const dlab_field *field)
 }
 
 static int splice(dlab_layout *layout, const dlab_field *fields, size_t offset, const char *prefix,
-                  const char *group, bool blank, const char *since, dlab_error *err)
+                  const char *group, bool blank, dlab_error *err)
 {
     for (const dlab_field *f = fields; f->name != NULL; f++) {
         if (f->group != NULL) group = f->group;
@@ -23,8 +23,7 @@ static int splice(dlab_layout *layout, const dlab_field *fields, size_t offset, 
             char inner[DLAB_NAME_MAX];
             const int n = snprintf(inner, sizeof inner, "%s%s", prefix, f->prefix ? f->prefix : "");
             if (DLAB_CHECK(err, n >= 0 && n < (int)sizeof inner)) return err->code;
-            if (splice(layout, f->fields, offset + f->offset, inner, group, blank || f->blank,
-                       f->since != NULL ? f->since : since, err))
+            if (splice(layout, f->fields, offset + f->offset, inner, group, blank || f->blank, err))
                 return err->code;
             continue;
         }
@@ -41,7 +40,6 @@ static int splice(dlab_layout *layout, const dlab_field *fields, size_t offset, 
         flat->name = name;
         flat->group = group;
         flat->offset = offset + f->offset;
-        if (flat->since == NULL) flat->since = since;
         if (blank) {
             flat->blank = true;
             flat->dflt = NAN;
@@ -78,7 +76,7 @@ static void yield_names(dlab_layout *layout)
 int dlab_layout_init(dlab_layout *layout, const dlab_field *fields, dlab_error *err)
 {
     layout->count = 0;
-    const int code = splice(layout, fields, 0, "", NULL, false, NULL, err);
+    const int code = splice(layout, fields, 0, "", NULL, false, err);
     if (code == DLAB_OK) yield_names(layout);
     return code;
 }

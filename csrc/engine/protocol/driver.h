@@ -12,17 +12,16 @@
     " cassandra: as Cassandra's Java driver, they ask the less busy of two replicas, and take a refused " \
     "request to one other server."
 
-#define DLAB_DRIVER_FIELD(...)                                                                               \
-    {                                                                                                        \
-        .name = "driver", .offset = offsetof(dlab_driver, kind), .type = DLAB_TYPE_OF(dlab_driver, kind),    \
-        .is_assumption = true, .group = "Clients", .label = "Clients' driver", .since = "0.5.0", __VA_ARGS__ \
+#define DLAB_DRIVER_FIELD(...)                                                                            \
+    {                                                                                                     \
+        .name = "driver", .offset = offsetof(dlab_driver, kind), .type = DLAB_TYPE_OF(dlab_driver, kind), \
+        .is_assumption = true, .group = "Clients", .label = "Clients' driver", __VA_ARGS__                \
     }
 #define DLAB_RESEND_FIELD                                                                                 \
     DLAB_FIELD(dlab_driver, resend, .choices = DLAB_NAMES(DLAB_RESENDS), .label = "When clients resend",  \
                .doc = "What a client does after retry_timeout. on_timeout: it asks the next server; "     \
                       "on_silence: it keeps waiting while its server answers older requests, and avoids " \
-                      "the servers that the driver has left.",                                            \
-               .since = "0.5.0")
+                      "the servers that the driver has left.")
 
 /* The choices of the member `driver` of dlab_traits. */
 #define DLAB_STATED_DRIVERS(X) X(0, "unstated") DLAB_DRIVERS(X)

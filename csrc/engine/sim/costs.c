@@ -12,13 +12,11 @@ const dlab_field dlab_cost_fields[] = {
     DLAB_FIELD(dlab_costs, node_bandwidth, .unit = "byte/s", DLAB_OFF(INFINITY), .dflt = INFINITY, .min = 1,
                .max = 1e12, .low = 1e6, .high = 1e10, .log_scale = true, .label = "Bandwidth of a server",
                .doc = "Bandwidth of a server's network card in each direction, which all its links share. "
-                      "None: no limit.",
-               .since = "0.4.0"),
+                      "None: no limit."),
     DLAB_FIELD(dlab_costs, fsync_bytes, .unit = "byte", DLAB_OFF(INFINITY), .dflt = INFINITY, .min = 1,
                .max = 1e12, .low = 4096, .high = 1e7, .log_scale = true, .when = "fsync",
                .label = "Bytes per fsync",
                .doc = "Most bytes that one fsync writes, so a disk's bandwidth is fsync_bytes / fsync. None: "
-                      "no limit.",
-               .since = "0.4.0"),
+                      "no limit."),
     DLAB_END,
 };

@@ -46,19 +46,16 @@ static const dlab_field link_columns[] = {
                .doc = "Queue of each of these links; blank: the parameter."),
     DLAB_FIELD(dlab_link_row, ordering, .choices = orderings, .dflt = -1, .label = "Message ordering",
                .doc = "Ordering on these links; blank: the parameter."),
-    DLAB_FIELD(dlab_link_row, from_site, .optional = true, .alias = "from", .label = "Sending site",
-               .doc =
-                   "Sending site, by its name. The row also holds for the way back, unless that has its own.",
-               .since = "0.4.0"),
+    DLAB_FIELD(
+        dlab_link_row, from_site, .optional = true, .alias = "from", .label = "Sending site",
+        .doc = "Sending site, by its name. The row also holds for the way back, unless that has its own."),
     DLAB_FIELD(dlab_link_row, to_site, .optional = true, .alias = "to", .label = "Receiving site",
-               .doc = "Receiving site, by its name.", .since = "0.4.0"),
+               .doc = "Receiving site, by its name."),
     DLAB_FIELD(dlab_link_row, node_sites, .optional = true, .alias = "nodes", .label = "Sites of the servers",
-               .doc = "The site of each server, such as virginia|virginia|tokyo; blank: all sites in turn.",
-               .since = "0.4.0"),
+               .doc = "The site of each server, such as virginia|virginia|tokyo; blank: all sites in turn."),
     DLAB_FIELD(dlab_link_row, client_sites, .optional = true, .alias = "clients",
                .label = "Sites of the clients",
-               .doc = "The sites at which clients stand in turn; blank: those that have a server.",
-               .since = "0.4.0"),
+               .doc = "The sites at which clients stand in turn; blank: those that have a server."),
     DLAB_END,
 };
 

@@ -70,8 +70,8 @@ typedef enum swarm_mode {
 
 enum { CALM_SEEDS = 2 }; /* the seeds of the calm runs are below this, and all others are not */
 
-/* Rules for drawing or following a run that earlier releases did not have. A stored schedule replays by the
- * rules that its recipe names, so a released feature keeps its number and its meaning. */
+/* Rules for drawing or following a run. A stored schedule replays by the rules that its recipe names, so a
+ * feature keeps its number and its meaning. See also formats.c. */
 typedef enum swarm_feature {
     FEATURE_CRASH_IN_STEP, /* a crash can fall between the writes and sends of one step */
     FEATURE_CLOCK_JUMPS,   /* wall clocks that are read jump */
@@ -81,7 +81,7 @@ typedef enum swarm_feature {
 enum { FEATURES_OF_SEARCH = (1 << FEATURE_COUNT) - 1 }; /* a new search has them all */
 
 /* All that decides a run, besides a script. Times are in ns. A schedule begins with these numbers.
- * A new one is appended, stays below 2^50, and is 0 in the schedules of earlier releases. */
+ * A new one is appended, stays below 2^50, and is 0 in a schedule that lacks it. */
 typedef struct swarm_recipe {
     uint64_t seed, mode, nodes, excluded, steps_max;
     uint64_t scale, duration, heal_time;

@@ -31,8 +31,6 @@ uint32_t dlab_swarm_excluded_by(const char *setting, bool is_zero)
 
 bool dlab_swarm_is_calm(const dlab_swarm_run *run) { return run->recipe.seed < CALM_SEEDS; }
 
-bool dlab_swarm_is_of_0_4(const dlab_swarm_run *run) { return run->recipe.features == 0; }
-
 bool dlab_swarm_is_dying(const dlab_swarm_run *run, uint32_t server) { return run->nodes[server].is_dying; }
 
 void dlab_swarm_tear_writes(dlab_swarm_run *run) { run->tears_writes = true; }

@@ -17,9 +17,6 @@ uint32_t dlab_swarm_excluded_by(const char *setting, bool is_zero);
 /* Is this one of the first runs, which have no faults, or a replay of one? */
 bool dlab_swarm_is_calm(const dlab_swarm_run *run);
 
-/* Is this the replay of a schedule that version 0.4.0 has made? */
-bool dlab_swarm_is_of_0_4(const dlab_swarm_run *run);
-
 /* Let the crashes of this run keep a part of the writes that are under way. Call it before the trial. */
 void dlab_swarm_tear_writes(dlab_swarm_run *run);
 

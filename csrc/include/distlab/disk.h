@@ -51,7 +51,7 @@ extern const dlab_field dlab_disk_fields[];
 
 /* The description of `fsync_spread`, for a model that has disks without this group of parameters. */
 #define DLAB_FSYNC_SPREAD                                                                              \
-    .min = 0, .max = 1, .low = 0, .high = 0.2, .label = "Spread of fsync times", .since = "0.5.0",     \
+    .min = 0, .max = 1, .low = 0, .high = 0.2, .label = "Spread of fsync times",                       \
     .doc = "Fraction by which each fsync is randomly longer or shorter, at most. With 0, fsyncs of a " \
            "constant time can lock the clients of a closed loop in step."
 

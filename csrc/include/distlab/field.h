@@ -134,10 +134,6 @@ typedef struct dlab_field {
     const char *label;
     dlab_timing timing;                   /* column of a series */
     const struct dlab_decision *decision; /* a choice that also takes policies of users, see decision.h */
-    /* The release that added this parameter or input column to a model that was already released, such as
-     * "0.4.0"; otherwise NULL. While it is not set, it does not change the names of checkpoints. The mark of
-     * a component goes to those of its fields that have none. */
-    const char *since;
     /* Of a metric that states a choice of a design: the words by which a label tells it from the designs that
      * have chosen otherwise. A choice has a phrase for each of its names, where "" goes without saying. A
      * number has one phrase, with {} in its place. NULL-terminated; NULL: labels do not name the metric. */

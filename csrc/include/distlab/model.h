@@ -14,7 +14,7 @@
 #include <distlab/warning.h>
 
 /* The version of the structs that a model shares with the library, and the oldest that it accepts. */
-enum { DLAB_ABI = 16, DLAB_ABI_OLDEST = 16 };
+enum { DLAB_ABI = 17, DLAB_ABI_OLDEST = 17 };
 
 /* Where the value of a design's parameter comes from, once its host has completed it. */
 typedef enum dlab_origin {
@@ -225,7 +225,7 @@ typedef struct dlab_model {
     /* For a warm-up that is a number of jobs: the expected times. NULL: from `warmup` to `duration`. */
     dlab_measured_time (*measured)(const void *params, const dlab_pool *pool);
     /* Raise it whenever the same parameters and key give other results, so that stored rows are not reused.
-     * For a built-in model, 0 stands for its results in release 0.3.0, or in the release that added it. */
+     * It begins at 0. */
     uint32_t results_version;
     /* How its parameters and metrics relate to the shared words; ended by a NULL name. NULL: it uses those
      * that it has in their shared meaning. */

@@ -46,6 +46,9 @@ typedef struct dlab_model_swarm {
     dlab_sweep replayed; /* outputs[0] is the trace of the last replay */
 
     unsigned threads; /* in; 0: one for each core. The result is the same for any number */
+    /* in, for a replay: parameters that hold the default with which the schedule was made, with spaces
+     * between them. They do not count as chosen, although their default is now another. May be NULL. */
+    const char *inherited;
 } dlab_model_swarm;
 
 /* Search, and replay a failure for its trace. Any other model is an error. */

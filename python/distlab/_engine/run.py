@@ -1,30 +1,24 @@
-"""Run a model once: ``dl.run``, and the run that a recipe describes."""
+"""Run a model once: ``dl.run``."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Collection
 from contextlib import AbstractContextManager
-from typing import TYPE_CHECKING, Any
 
 from distlab import _core
 from distlab._base import notices
-from distlab._base.aliases import Traced
-from distlab._base.checks import SEED_MAX, boolean, check_seed, integer, short, unknown, warn
-from distlab._base.vocabulary import PARAMETERS
+from distlab._base.checks import boolean, check_seed, short, warn
 from distlab._diagnostics.collect import Diagnosis
 from distlab._diagnostics.unused import fixed_by_preset
 from distlab._inputs import design
 from distlab._inputs import params as _params
 from distlab._inputs.first_argument import find_with
 from distlab._inputs.mistakes.whole_call import names_all_unknown
-from distlab._inputs.model import Model, find
+from distlab._inputs.model import Model
 from distlab._inputs.table import plan_hint
 from distlab._outputs.block import run_block
 from distlab._outputs.job import job_of_row
-from distlab._outputs.run import Run, run_of_block, run_row
-
-if TYPE_CHECKING:
-    from distlab._core import Token
+from distlab._outputs.run import Run, run_of_block
 
 
 @names_all_unknown()
@@ -170,119 +164,3 @@ def _is_set(field, value):
     """Whether a list is a set of flags or names rows: a single value, not an axis."""
     names = isinstance(value, (list, tuple)) and all(isinstance(v, str) for v in value)
     return names and field.type in ("flags", "list")
-
-
-@notices.recording()
-def run_recipe(
-    recipe: str | Iterable[str],
-    *,
-    read: Callable[[Model, dict[str, str]], tuple[dict[str, str], dict[str, Any]]] | None = None,
-    load: Callable[[str, dict[str, str]], tuple[Model, dict[str, str]]] | None = None,
-    **more: Any,
-) -> Run:
-    """Repeat the run of a recipe (text, or a list of words); more: keep, trace, token.
-
-    ``read(model, texts)`` takes out the parameters that name files: it returns (other texts, their values).
-    ``load(name, texts)`` returns the model and the texts of its own settings. Without it no file is run.
-    """
-    from distlab._inputs.choices import Choices
-    from distlab._inputs.recipe import BUDGET_WORDS, WORDS, value_of, with_texts, words_of
-
-    name, given = words_of(recipe)
-    if "(" in name:  # a setup, with the key of one run of an experiment
-        if set(given) != {"key"}:
-            raise ValueError(f"recipe: expected key=KEY after a setup, got {short(list(given))}")
-        return run_setup(name, given["key"], **more)
-    parameters = {word: text for word, text in given.items() if word not in WORDS}
-    model, settings = load(name, parameters) if load else (find(name), {})
-    given = settings | given
-    how = {word: given.pop(word) for word in WORDS if word in given and word not in model.fields}
-    for word in given:
-        if word not in model._settable and "." not in word:
-            raise unknown(f"recipe: {model.name}: parameter", word, [*model.fields.names, *WORDS], PARAMETERS)
-    model = with_texts(model, given)
-    given, values = read(model, given) if read else (given, {})
-    values |= {word: value_of(model, word, text) for word, text in given.items()}
-    plan = design.plan(model, (), values)
-    model, row = plan.model, plan.rows.reshape(())
-    diagnosis = Diagnosis(plan)
-    place = (("seed", "1"), ("rep", "0"), ("point", "0"))
-    seed, rep, point = (_whole(word, how.get(word, default)) for word, default in place)
-    shared = how.get("crn", "true")
-    if shared not in ("true", "false"):
-        raise ValueError(f"recipe: crn must be true or false, not {short(shared)}")
-    key = int(_core.row_keys(seed, 1, 1, shared == "true", point, rep).flat[0])
-    key = _whole("key", how["key"], 16) if "key" in how else key
-    decide = {"choices": Choices(how["choices"]) if "choices" in how else None, "record": False}
-    budget = {limit: _whole(word, how[word]) for limit, word in BUDGET_WORDS.items() if word in how}
-    options = {"keep": None, "trace": False, "token": None} | more
-    result = run_row(
-        model,
-        row,
-        plan.pool,
-        key,
-        seed,
-        budget=budget,
-        mutant=plan.mutant,
-        at=(point, rep),
-        decide=decide,
-        **options,
-    )
-    diagnosis.finish(result)
-    return result
-
-
-def run_setup(
-    setup: str,
-    key: str | bytes,
-    /,
-    *,
-    keep: object = None,
-    trace: Traced = False,
-    budget: Mapping[str, object] | None = None,
-    token: Token | None = None,
-) -> Run:
-    """Repeat one run of an experiment by itself, for example with its trace.
-
-    Parameters
-    ----------
-    setup : str
-        The subject with the design and the fault applied: ``dl.setup(subject, design, fault)``.
-    key : str or bytes
-        The key of the run, from the table ``matrix`` or ``evidence`` of ``lab.fault_campaign``.
-    keep, trace, budget, token
-        As for ``dl.run``.
-
-    Returns
-    -------
-    Run
-    """
-    key = key.decode() if isinstance(key, bytes) else key
-    for name, text in (("setup", setup), ("key", key)):
-        if not isinstance(text, str):
-            raise TypeError(f"{name} must be text, not {short(text)}")
-    from distlab._inputs.setup import read as read_setup
-
-    model, row, pool = read_setup(setup)
-    return run_row(
-        model,
-        row,
-        pool,
-        _whole("key", key, 16),
-        1,
-        keep=keep,
-        trace=trace,
-        budget=budget,
-        token=token,
-        mutant=None,
-        at=(0, 0),
-    )
-
-
-def _whole(name: str, text: str, base: int = 10) -> int:
-    try:
-        number = int(text, base)
-    except ValueError:
-        kind = "an integer" if base == 10 else "a hexadecimal number"
-        raise ValueError(f"recipe: {name} must be {kind} from 0 to {SEED_MAX}, not {short(text)}") from None
-    return integer(f"recipe: {name}", number, 0, SEED_MAX)

@@ -17,7 +17,7 @@ from distlab._base.descriptors import Column
 from distlab._base.files import text_of, write_text
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import HasWarnings, format_warnings
-from distlab._engine.run import run_setup
+from distlab._engine.replay import run_setup
 from distlab._gate.lines import WEIGHTS
 from distlab._gate.system import column_in
 from distlab._inputs.setup import setup

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from distlab._base.checks import warn
 from distlab._base.notices import Notice
-from distlab._engine.run import run_setup
+from distlab._engine.replay import run_setup
 from distlab._inputs import params
 from distlab._inputs.setup import read, setup
 from distlab._inputs.setup_text import parameters_in

@@ -350,8 +350,8 @@ class ExploredStage(Stage):
     def _try_all_draws(self, event: int, k: int, local: NodeState, src: int, text: str) -> Iterator[Outcome]:
         """Yield the outcome of each combination of random draws, and of a crash during each disk write.
 
-        Stored schedules know an outcome by its place. So the crashes that only a write precedes, which
-        version 0.4.0 did not have, come last.
+        Stored schedules know an outcome by its place. Not all of them count the crashes that only a write
+        precedes, so these come last.
         """
         picks: list[int] = []
         silent_crashes: list[Outcome] = []

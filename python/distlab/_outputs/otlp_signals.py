@@ -18,9 +18,10 @@ from distlab import _core
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
-from distlab._inputs import provenance, released_text
+from distlab._inputs import provenance
 from distlab._outputs import span_names
 from distlab._outputs.block import quotients
+from distlab._stored import released_text
 
 if TYPE_CHECKING:
     from distlab._outputs.run import Run

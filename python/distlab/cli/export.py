@@ -21,7 +21,7 @@ from distlab._base.checks import need, unknown, warn
 from distlab._base.files import check_file, replace
 from distlab._base.notices import recording
 from distlab._engine.load import load
-from distlab._engine.run import run_recipe
+from distlab._engine.replay import run_recipe
 from distlab._inputs import recipe as _recipe
 from distlab._outputs import otlp, save
 from distlab._outputs.run import Run

@@ -21,7 +21,7 @@ from distlab._base import grid
 from distlab._base.checks import plural, warn
 from distlab._base.notices import recording
 from distlab._engine.load import UNFINISHED, load
-from distlab._engine.run import run_recipe
+from distlab._engine.replay import run_recipe
 from distlab._inputs import recipe
 from distlab._inputs.model import find
 from distlab._outputs import bits

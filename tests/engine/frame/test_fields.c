@@ -16,7 +16,7 @@ typedef struct backoff {
 
 static const dlab_field backoff_fields[] = {
     DLAB_FIELD(backoff, base, .unit = "s", .dflt = 0.1, .min = 1e-3, .max = 10, .doc = "First pause."),
-    DLAB_FIELD(backoff, attempts, .dflt = 3, .min = 1, .max = 100, .doc = "Tries.", .since = "0.4.0"),
+    DLAB_FIELD(backoff, attempts, .dflt = 3, .min = 1, .max = 100, .doc = "Tries."),
     DLAB_END,
 };
 
@@ -65,7 +65,7 @@ static const dlab_field fields[] = {
     DLAB_FIELD(params, hedge, .unit = "s", .min = 1e-6, .max = 10, .optional = true, .doc = "Hedge."),
     DLAB_FIELD(params, edges, .table = &edges_table, .doc = "Edges."),
     DLAB_GROUP(params, client, backoff_fields, .group = "Retry"),
-    DLAB_GROUP(params, server, backoff_fields, .prefix = "server_", .since = "0.3.0"),
+    DLAB_GROUP(params, server, backoff_fields, .prefix = "server_"),
     DLAB_END,
 };
 
@@ -160,17 +160,6 @@ static void components_are_spliced_in(void **state)
     assert_int_equal(set(f, "server_attempts", "7"), DLAB_OK);
     assert_int_equal(f->p.server.attempts, 7);
     assert_int_equal(f->p.client.attempts, 3);
-    close_fixture(f);
-}
-
-static void the_release_of_a_component_goes_to_its_unmarked_fields(void **state)
-{
-    (void)state;
-    fixture *f = open_fixture();
-    assert_null(f->layout.fields[9].since);                   /* base */
-    assert_string_equal(f->layout.fields[10].since, "0.4.0"); /* attempts */
-    assert_string_equal(f->layout.fields[11].since, "0.3.0"); /* server_base */
-    assert_string_equal(f->layout.fields[12].since, "0.4.0"); /* server_attempts */
     close_fixture(f);
 }
 
@@ -295,7 +284,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(components_are_spliced_in),
-        cmocka_unit_test(the_release_of_a_component_goes_to_its_unmarked_fields),
         cmocka_unit_test(text_reads_and_writes_every_type),
         cmocka_unit_test(wrong_text_has_one_clear_error),
         cmocka_unit_test(cross_field_rules_come_after_ranges),

@@ -10,7 +10,7 @@ import pytest
 import distlab as dl
 import probe
 from distlab import _core, cli
-from distlab._engine.run import run_recipe
+from distlab._engine.replay import run_recipe
 
 STATION, MESSAGES, PROBE = "queueing.station", "lab.messages", "lab.probe"
 

@@ -18,7 +18,7 @@ from typing import Any
 import pytest
 
 import distlab as dl
-from distlab._engine.run import run_recipe
+from distlab._engine.replay import run_recipe
 
 STORED = Path(__file__).resolve().parents[2] / "stored"
 sys.path.insert(0, str(STORED))

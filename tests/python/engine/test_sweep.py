@@ -367,6 +367,6 @@ def test_names_and_mistakes_of_mapped_axes():
     assert isinstance(caught.value.__cause__, ZeroDivisionError)
     with pytest.raises(ValueError, match="'latency_mean'.*column"):
         sweep(dl.axis("latency_mean", [1, 2], lambda v: {"arrival_rate": v}))
-    with pytest.raises(ValueError, match="parameter that it does not set"):
-        sweep(dl.axis("servers", [1, 2], lambda v: {"arrival_rate": v}))
+    namesake = sweep(dl.axis("servers", [3, 4], lambda v: {"arrival_rate": v}))
+    assert namesake.replay(1, 0).params["servers"] == 1
     assert sweep(dl.axis("servers", [1, 2], lambda v: {"servers": v, "arrival_rate": v})).shape == (2,)

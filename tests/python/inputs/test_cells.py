@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._engine.run import run_recipe
+from distlab._engine.replay import run_recipe
 from distlab.cli import main
 
 GRAPH, STATION = "services.graph", "queueing.station"

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._engine.run import run_recipe
+from distlab._engine.replay import run_recipe
 
 SHOP = {"topology": "name=web, calls=api; name=api, calls=db, replicas=3; name=db", "jobs": 600}
 RAFT = {"nodes": 5, "duration": 3, "heal_time": 0, "check_history": False}

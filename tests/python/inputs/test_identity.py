@@ -8,10 +8,11 @@ import pytest
 
 import distlab as dl
 from distlab._base.descriptors import Field, Fields
-from distlab._inputs import design, identity, params, provenance, released_text
+from distlab._inputs import design, identity, params, provenance
 from distlab._inputs.first_argument import find_with
 from distlab._inputs.model import find
 from distlab._outputs.otlp_signals import Source
+from distlab._stored import released_text
 
 pytestmark = pytest.mark.filterwarnings("ignore:empirical")  # of the few samples
 

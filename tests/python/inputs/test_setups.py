@@ -12,7 +12,7 @@ import pytest
 import distlab as dl
 import interrupts
 import probe
-from distlab._engine.run import run_recipe
+from distlab._engine.replay import run_recipe
 from distlab.cli import main
 
 CAMPAIGN, GRAPH = "lab.fault_campaign", "services.graph"

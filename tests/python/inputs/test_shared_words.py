@@ -204,7 +204,7 @@ def test_an_axis_of_an_older_program_can_still_be_called_duration():
     )
 
 
-def test_an_axis_of_an_older_program_can_have_the_name_of_a_newer_parameter():
+def test_an_axis_can_have_the_name_of_a_parameter():
     crowd = dl.axis("contention", [5, 60], lambda rate: {"arrival_rate": rate}, unit="1/s")
     by_hand = dl.sweep(GRAPH, crowd, jobs=200, reps=2)
     by_name = dl.sweep(GRAPH, arrival_rate=[5, 60], jobs=200, reps=2)
@@ -213,7 +213,7 @@ def test_an_axis_of_an_older_program_can_have_the_name_of_a_newer_parameter():
     assert by_hand.field("contention").unit == "1/s"
 
 
-def test_a_counter_of_an_older_program_can_have_the_name_of_a_newer_parameter():
+def test_a_counter_can_have_the_name_of_a_parameter():
     class AdmitsAll:
         counters = ("contention",)
 

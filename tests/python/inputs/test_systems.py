@@ -138,7 +138,7 @@ def test_faults_name_nodes_of_a_component():
 def test_recipes_pickles_and_the_command_line(capsys):
     run = dl.run(GRAPH, topology=system(RAFT), **SMALL, **{"db.nodes": 3})
     assert pickle.loads(pickle.dumps(run))["db.violations"] == 0
-    from distlab._engine.run import run_recipe
+    from distlab._engine.replay import run_recipe
 
     assert run_recipe(run.recipe).fingerprint == run.fingerprint
     topology = "topology=name=api, calls=db; name=db, model=consensus.raft"

@@ -146,7 +146,6 @@ def test_a_counter_is_a_stopping_rule_on_any_executor():
     [
         ("goodput", "a column of services.graph"),
         ("latency", "a column of services.graph"),
-        ("timeout", "a parameter"),
         ("utilisation", "a column in the table services"),
         ("goodput_low", "a column of frame"),
         ("skipped", "an attribute"),

@@ -13,7 +13,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._engine.run import run_recipe
+from distlab._engine.replay import run_recipe
 
 STATION, NETWORK, GRAPH = "queueing.station", "queueing.network", "services.graph"
 QUEUE: dict[str, Any] = {"arrival_rate": 50, "service": "exponential(10ms)", "precision": 0.5}

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._engine.run import run_recipe
+from distlab._engine.replay import run_recipe
 
 QUICK: dict[str, Any] = {"precision": 0.9, "reaches": 12}
 SLOW_CLASS = "share=1, service=exponential(10ms); share=1e-7, service=exponential(1s)"

@@ -5,7 +5,7 @@
 #include "engine/protocol/hosted/store_internal.h"
 #include "engine/sim/network_links.h"
 #include "engine/swarm/hooks.h"
-#include "engine/swarm/trials.h"
+#include "engine/swarm/formats.h"
 
 enum { SWEEP_BYTES_MIN = 1 << 15, SWEEP_BYTES_MAX = 1 << 20, SWEEP_BYTES_PER_ROOT = 128 };
 
@@ -407,8 +407,7 @@ static void report_to_swarm(const dlab_hosted *hosted, dlab_swarm_run *swarm)
     const int broken = hosted->outcome.broken;
     const dlab_network *network = &hosted->p.trial.network;
     if (broken >= 0) {
-        /* A script of 0.4.0 ends at a wrong final reply, and has no time to heal after it. */
-        const bool needs_time = hosted->verdict.needs_time && !dlab_swarm_is_of_0_4(swarm);
+        const bool needs_time = hosted->verdict.needs_time && dlab_swarm_heals_after_final_reply(swarm);
         const bool is_stuck = broken >= hosted->host_invariants && broken != hosted->agreement_invariant &&
                               (needs_time || dlab_hosted_is_about_progress(hosted->invariants[broken]));
         dlab_swarm_set_verdict(swarm, is_stuck ? DLAB_SWARM_STUCK : DLAB_SWARM_VIOLATED,

@@ -146,8 +146,8 @@ static bool is_certain(dlab_searched *searched, const world *current, unsigned k
     return list != NULL && (current->crashes > 0 ? list->count : list->calm) == 1;
 }
 
-/* Does a replay leave out the start of this server, although a crash could interrupt it? Version 0.4.0 had no
- * crash between two writes, so such a start was no step of its schedules. */
+/* Does a replay leave out the start of this server, although a crash could interrupt it? A schedule need not
+ * name a start that has only one outcome without a crash. */
 static bool replay_omits_start(dlab_searched *searched, const world *current, uint32_t node)
 {
     if (searched->replay == NULL || current->raised != 0) return false;

@@ -73,11 +73,9 @@ static const dlab_field param_fields[] = {
                .when = "ttl and policy = random|sampled_lru|sampled_lfu",
                .doc = "Time between searches for expired entries. As in Redis, a search examines 20 keys at "
                       "a time until at most 2 of them have expired. None: entries stay until they are "
-                      "requested or evicted.",
-               .since = "0.3.0"),
-    DLAB_DURATION_FIELD(params, "request_count", .group = "Requests", .low = 10, .high = 1000,
-                        .since = "0.4.0"),
-    DLAB_WARMUP_FIELD(params, .high = 5, .since = "0.4.0"),
+                      "requested or evicted."),
+    DLAB_DURATION_FIELD(params, "request_count", .group = "Requests", .low = 10, .high = 1000),
+    DLAB_WARMUP_FIELD(params, .high = 5),
     DLAB_END,
 };
 

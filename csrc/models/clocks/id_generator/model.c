@@ -42,7 +42,7 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, ids, dlab_id_fields),
     DLAB_BUG_FIELD,
-    DLAB_DURATION_FIELD(params, "ids", .group = "Ids", .low = 0.1, .high = 10, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "ids", .group = "Ids", .low = 0.1, .high = 10),
     DLAB_END,
 };
 static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, ids, dlab_id_metric_fields), DLAB_END };

@@ -114,8 +114,7 @@ const dlab_field dlab_coordination_service_fields[] = {
     DLAB_FIELD(dlab_coordination_service_params, sync_time, .unit = "s", .min = 0, .max = 1e6, .high = 5,
                .when = "system = zookeeper and failover = zab", .label = "Time to synchronize",
                .doc = "Time from finding a leader until a server accepts clients and, if it leads, times "
-                      "their sessions. ZooKeeper logs it: from FOLLOWING to the state broadcast.",
-               .since = "0.3.0"),
+                      "their sessions. ZooKeeper logs it: from FOLLOWING to the state broadcast."),
     DLAB_END,
 };
 

@@ -26,8 +26,7 @@ const dlab_field dlab_leader_election_fields[] = {
     DLAB_FIELD(dlab_leader_election_params, renew_deadline, DLAB_TIMER, DLAB_OFF(0), .low = 4, .high = 9,
                .when = "algorithm = polled_lease", .label = "Deadline of a renewal",
                .doc =
-                   "Time for which the leader tries to renew before it steps down. None: two thirds of ttl.",
-               .since = "0.4.0"),
+                   "Time for which the leader tries to renew before it steps down. None: two thirds of ttl."),
     DLAB_END,
 };
 

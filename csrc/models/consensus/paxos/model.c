@@ -77,45 +77,38 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, nodes, .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_PAXOS_PROPOSERS_MAX, .low = 1,
                .high = 9, .group = "Paxos", .when = "protocol = multi",
                .doc = "Number of machines that are each a proposer and an acceptor. Node 0 leads first. "
-                      "None: proposers and acceptors are separate nodes; in a graph, 5.",
-               .since = "0.4.0"),
+                      "None: proposers and acceptors are separate nodes; in a graph, 5."),
     DLAB_FIELD(params, quorum_system, .optional = true, .label = "Quorum system",
                .doc = "A system from dl.quorums, or its text, such as 'a*b + c*d', where a is the first "
                       "acceptor. Its read quorums are those of phase 1, and its write quorums those of phase "
-                      "2. None: quorums by size.",
-               .since = "0.4.0"),
+                      "2. None: quorums by size."),
     DLAB_FIELD(params, thrifty, .when = "protocol = multi", .label = "Phase 2 to one quorum",
                .doc = "The leader sends entries only to the quorum that answered first. When one of its "
-                      "members falls silent, it asks all acceptors and chooses again.",
-               .since = "0.4.0"),
-    DLAB_GROUP(params, costs, dlab_cost_fields, .since = "0.4.0"),
+                      "members falls silent, it asks all acceptors and chooses again."),
+    DLAB_GROUP(params, costs, dlab_cost_fields),
     DLAB_FIELD(params, fsync, DLAB_TIME, .optional = true, .low = 1e-5, .high = 0.1, .group = "Servers",
                .label = "Time per fsync",
                .doc =
                    "Time that a write to disk takes. With protocol=multi, votes that arrive meanwhile share "
-                   "the next one. A server whose write fails restarts after timeout. None: no time.",
-               .since = "0.4.0"),
+                   "the next one. A server whose write fails restarts after timeout. None: no time."),
     DLAB_FIELD(params, value_size, .unit = "byte", .dflt = 0, .min = 0, .max = 1e8, .low = 0, .high = 1e4,
                .when = "protocol != single",
-               .doc = "Bytes that each value adds to a message or to a write to disk.", .since = "0.4.0"),
+               .doc = "Bytes that each value adds to a message or to a write to disk."),
     DLAB_FIELD(params, fsync_spread, DLAB_FSYNC_SPREAD, .when = "fsync"),
     DLAB_FIELD(params, timeout_spread, .dflt = 1, .min = 0, .max = 10, .low = 0, .high = 2, .group = "Leader",
                .when = "protocol = multi and not backoff", .label = "Spread of timeouts",
                .doc = "Fraction of timeout by which a proposer randomly waits longer, at most, so that "
-                      "several do not campaign in step. A backoff takes its place.",
-               .since = "0.5.0"),
+                      "several do not campaign in step. A backoff takes its place."),
     DLAB_FIELD(params, storage, .choices = DLAB_NAMES(DLAB_PAXOS_STORAGES), .group = "Servers",
                .when = "protocol = multi and fsync", .label = "Storage mode",
                .doc = "async: a server writes its votes in the background; batched: it sends and handles "
-                      "nothing during an fsync, and then writes all votes that arrived meanwhile at once.",
-               .since = "0.5.0"),
+                      "nothing during an fsync, and then writes all votes that arrived meanwhile at once."),
     DLAB_FIELD(params, batch_while_busy, .group = "Leader", .when = "protocol = multi",
                .label = "Batches while busy",
                .doc = "The leader sends the commands that arrived while it was busy in one message to each "
-                      "acceptor, which answers once. A message holds at most 256 commands and 64 KiB.",
-               .since = "0.5.0"),
+                      "acceptor, which answers once. A message holds at most 256 commands and 64 KiB."),
     DLAB_FIELD(params, cold_start, .when = "protocol = multi and nodes",
-               .doc = "No machine leads at first, so the run begins with an election.", .since = "0.5.0"),
+               .doc = "No machine leads at first, so the run begins with an election."),
     DLAB_END,
 };
 

@@ -78,9 +78,8 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, ignore_stale_votes, .label = "Silence on stale vote requests",
                .doc = "A server does not reply to a request for a vote in an earlier term, as in etcd. In "
                       "the Raft paper it "
-                      "refuses, and so tells the candidate the current term.",
-               .since = "0.4.0"),
-    DLAB_FIELD(params, cold_start, .dflt = 1, .since = "0.5.0",
+                      "refuses, and so tells the candidate the current term."),
+    DLAB_FIELD(params, cold_start, .dflt = 1,
                .doc = "The run begins with an election. Otherwise server 0 leads from the start, as it does "
                       "in a graph without cold_start. An exhaustive search always begins without a leader."),
     DLAB_GROUP(params, clients, client_fields),

@@ -79,12 +79,12 @@ const dlab_field dlab_testbed_param_fields[] = {
           .doc =
               "A textbook mistake that the test bed makes on purpose. Those of a store are in `model.bug`."),
     PARAM(fsync_spread, DLAB_FSYNC_SPREAD, .dflt = 0.01, .when = "fsync", .group = "Machines"),
-    PARAM(
-        component_tables, .optional = true, .when = "keep = component_rows", .since = "0.5.0", .group = "Run",
-        .doc = "Output tables of the design that go into component_rows, such as model.trace|model.servers. "
-               "In Python, `keep` sets it."),
+    PARAM(component_tables, .optional = true, .when = "keep = component_rows", .group = "Run",
+          .doc =
+              "Output tables of the design that go into component_rows, such as model.trace|model.servers. "
+              "In Python, `keep` sets it."),
     PARAM(read_path, .choices = DLAB_NAMES(DLAB_READ_PATHS), DLAB_OFF(DLAB_READ_PATH_UNSTATED),
-          .since = "0.5.0", .group = "Design", .label = "Read path",
+          .group = "Design", .label = "Read path",
           .doc =
               "How every design answers a read; one that cannot is refused. The leader answers through its "
               "log, after a round of heartbeats (confirmed leader), under a lease, or unchecked (leader). "

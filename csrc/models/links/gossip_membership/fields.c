@@ -106,25 +106,21 @@ const dlab_field dlab_gossip_fields[] = {
           .doc = "basic: Lifeguard stretches every probe interval, and no member is forgotten. memberlist: a "
                  "node probes again in the next interval once it has an answer; its helpers are distinct, "
                  "unsuspected, and give up after `probe_timeout`; no suspicion revives a dead member; and "
-                 "the dead are forgotten after `gossip_to_dead`.",
-          .since = "0.4.0"),
+                 "the dead are forgotten after `gossip_to_dead`."),
     PARAM(tcp_probe,
           .when = MEMBERSHIP " and (loss or partition or faults or slow_nodes or churn or "
                              "probe_timeout < 2*rtt)",
           .label = "Second probe over TCP",
           .doc = "Whether a node that gets no answer within `probe_timeout` also probes over TCP, which "
-                 "sends lost packets again.",
-          .since = "0.4.0"),
+                 "sends lost packets again."),
     PARAM(gossip_to_dead, .unit = "s", .min = 0, .max = 1e6, .low = 0, .high = 120, .when = MEMBERSHIP,
           .label = "Time of gossip to the dead",
           .doc = "Time for which a node still gossips to a member that it holds dead, so that the member "
-                 "can refute its death.",
-          .since = "0.4.0"),
+                 "can refute its death."),
     PARAM(sync_timeout, .unit = "s", .dflt = 0, .min = 1e-3, .max = 1e6, .low = 1, .high = 30, DLAB_OFF(0),
           .when = MEMBERSHIP, .label = "Timeout of a full sync",
           .doc = "Time for which a node tries to connect over TCP to exchange lists, with a live or a dead "
-                 "member. None: an exchange succeeds or fails at once, and meets no loss.",
-          .since = "0.4.0"),
+                 "member. None: an exchange succeeds or fails at once, and meets no loss."),
     DLAB_END,
 };
 

@@ -35,8 +35,7 @@ const dlab_field dlab_rpc_fields[] = {
     FIELD(backoff_factor, .dflt = 2, .min = 1, .max = 10, .low = 1, .high = 4,
           .when = "retries > 1 and backoff", .doc = "Factor by which the backoff grows with each attempt."),
     DLAB_RETRY_FIELD(dlab_rpc_params,
-                     .doc = "Rule for whether and when to retry. backoff: by retries and backoff.",
-                     .since = "0.3.0"),
+                     .doc = "Rule for whether and when to retry. backoff: by retries and backoff."),
     FIELD(dedup, .choices = DLAB_NAMES(DLAB_RPC_DEDUPS), .group = "Deduplication", .label = "Deduplication",
           .doc =
               "key: an operation whose key is known gets a reply but is not carried out again; key_ttl: the "

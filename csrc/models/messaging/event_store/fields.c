@@ -27,8 +27,7 @@ const dlab_field dlab_event_store_fields[] = {
                .doc = "Number of times that a command loads its aggregate again after a conflict."),
     DLAB_RETRY_FIELD(
         fields_params,
-        .doc = "Rule for repeating a command after a conflict. backoff: by retries, without a wait.",
-        .since = "0.3.0"),
+        .doc = "Rule for repeating a command after a conflict. backoff: by retries, without a wait."),
     DLAB_FIELD(fields_params, reply_loss, .min = 0, .max = 0.9, .high = 0.2,
                .doc = "Probability that the reply to an append is lost."),
     DLAB_FIELD(fields_params, timeout, DLAB_TIMER, .dflt = 0.1, .low = 0.01, .high = 10,

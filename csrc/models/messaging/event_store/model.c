@@ -39,7 +39,7 @@ static const dlab_field param_fields[] = {
                .doc = "Number of aggregates whose total a read asks for, such as the accounts of one "
                       "customer. The last such group may be smaller. A projection has the total ready; "
                       "a read of the streams loads one after the other."),
-    DLAB_DURATION_FIELD(params, "commands", .group = "Commands", .low = 2, .high = 60, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "commands", .group = "Commands", .low = 2, .high = 60),
     DLAB_END,
 };
 

@@ -34,7 +34,7 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, consumer, dlab_idempotent_consumer_fields),
     DLAB_BUG_FIELD,
-    DLAB_DURATION_FIELD(params, "commands", .group = "Commands", .low = 1, .high = 30, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "commands", .group = "Commands", .low = 1, .high = 30),
     DLAB_END,
 };
 

@@ -44,8 +44,7 @@ const dlab_field dlab_outbox_fields[] = {
                .doc = "Wait before a publish or a request is repeated."),
     DLAB_RETRY_FIELD(
         fields_params,
-        .doc = "Rule by which writers repeat a failed publish. backoff: by retries and retry_delay.",
-        .since = "0.3.0"),
+        .doc = "Rule by which writers repeat a failed publish. backoff: by retries and retry_delay."),
     DLAB_FIELD(fields_params, client_retry,
                .doc = "The client repeats a request whose writer crashed or gave up. The database commits it "
                       "only once."),

@@ -37,7 +37,7 @@ typedef struct params {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, outbox, dlab_outbox_fields),
     DLAB_BUG_FIELD,
-    DLAB_DURATION_FIELD(params, "events", .group = "Run", .low = 1, .high = 100, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "events", .group = "Run", .low = 1, .high = 100),
     DLAB_END,
 };
 

@@ -187,8 +187,7 @@ const dlab_field dlab_queue_fields[] = {
                .group = "Heartbeats", .label = "Silence before a disconnect",
                .doc = "Time after which the broker closes the connection of a paused consumer and releases "
                       "its locks. The consumer loses its buffer, and connects again when it wakes. None: "
-                      "never.",
-               .since = "0.3.0"),
+                      "never."),
     DLAB_END,
 };
 

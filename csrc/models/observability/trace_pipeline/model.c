@@ -38,7 +38,7 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, system, dlab_traced_system_fields),
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 5, .low = 0.1, .high = 60, .group = "Measurement"),
     DLAB_BUG_FIELD,
-    DLAB_DURATION_FIELD(params, "jobs", .group = "Requests", .low = 2, .high = 500, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "jobs", .group = "Requests", .low = 2, .high = 500),
     DLAB_END,
 };
 

@@ -38,8 +38,8 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, flow, dlab_flow_control_fields),
     DLAB_BUG_FIELD,
-    DLAB_DURATION_FIELD(params, "jobs", .group = "Measurement", .low = 10, .high = 1000, .since = "0.4.0"),
-    DLAB_WARMUP_FIELD(params, .high = 5, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "jobs", .group = "Measurement", .low = 10, .high = 1000),
+    DLAB_WARMUP_FIELD(params, .high = 5),
     DLAB_END,
 };
 static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, flow, dlab_flow_control_metric_fields),

@@ -24,30 +24,26 @@ static const dlab_field station_fields[] = {
     DLAB_FIELD(dlab_queueing_network_station, lifo_threshold, .dflt = 10, .min = 0, .max = 1e8, .low = 0,
                .high = 100, .when = "method = simulation and discipline = adaptive_lifo",
                .label = "Queue length that triggers LIFO",
-               .doc = "Number of waiting jobs above which the newest is served first.", .since = "0.4.0"),
+               .doc = "Number of waiting jobs above which the newest is served first."),
     DLAB_FIELD(dlab_queueing_network_station, capacity, .dflt = -1, DLAB_OFF(-1), .min = 1, .max = 1e8,
                .low = 1, .high = 200, .log_scale = true, .label = "Limit on jobs at a station",
-               .doc = "Largest number of jobs at a station, including those in service. None: no limit.",
-               .since = "0.4.0"),
+               .doc = "Largest number of jobs at a station, including those in service. None: no limit."),
     DLAB_FIELD(dlab_queueing_network_station, queue, DLAB_QUEUE_PLACES, .max = 1e8, .low = 1, .high = 200,
                .log_scale = true, .when = "servers", .label = "Queue capacity",
                .doc =
                    "Largest number of jobs at a station beyond one for each server; `capacity` applies too. "
-                   "0: no waiting room. None: no limit.",
-               .since = "0.4.0"),
+                   "0: no waiting room. None: no limit."),
     DLAB_FIELD(dlab_queueing_network_station, when_full,
                .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_WHEN_FULL), .when = "capacity or queue",
                .label = "Requests at a full station",
                .doc = "What happens to a request that finds this station full. reject: it is lost; block: it "
                       "waits where it is, and keeps its server there. A new request of an open load is lost "
-                      "in both cases.",
-               .since = "0.4.0"),
+                      "in both cases."),
     DLAB_FIELD(dlab_queueing_network_station, patience, PATIENCE, .low = 0.01, .high = 10, .log_scale = true,
                .when = "servers",
                .doc =
                    "Time that a request waits for its service at a station to begin, before it gives up and "
-                   "fails. It needs a discipline other than ps. None: requests never give up.",
-               .since = "0.4.0"),
+                   "fails. It needs a discipline other than ps. None: requests never give up."),
     DLAB_END,
 };
 
@@ -66,8 +62,7 @@ static const dlab_field client_fields[] = {
                .min = 1e-9, .max = 1e9, .low = 0.1, .high = 10, .log_scale = true, .when = "load = open",
                .shape_only = true, .label = "Time between arrivals",
                .doc = "Distribution of the time between arrivals. Only its shape matters: it is scaled to "
-                      "1/arrival_rate. Other shapes than the exponential one need method=simulation.",
-               .since = "0.5.0"),
+                      "1/arrival_rate. Other shapes than the exponential one need method=simulation."),
     DLAB_END,
 };
 
@@ -96,11 +91,9 @@ static const dlab_field route_columns[] = {
                .doc = "Probability of this route. With the remaining probability the request is finished."),
     DLAB_FIELD(
         dlab_queueing_network_route_row, job_class, .table = &dlab_queueing_network_classes,
-        .doc = "Classes that take this route. Empty: all that have no route of their own from this origin.",
-        .since = "0.4.0"),
+        .doc = "Classes that take this route. Empty: all that have no route of their own from this origin."),
     DLAB_FIELD(dlab_queueing_network_route_row, becomes, .table = &dlab_queueing_network_classes,
-               .doc = "Class that the request has from then on. Empty: it keeps its class.",
-               .since = "0.4.0"),
+               .doc = "Class that the request has from then on. Empty: it keeps its class."),
     DLAB_END,
 };
 const dlab_table dlab_queueing_network_routes = {
@@ -117,8 +110,7 @@ static const dlab_field class_columns[] = {
     DLAB_FIELD(dlab_queueing_network_class_row, load,
                .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_CLASS_LOADS), .blank = true,
                .label = "Load generation",
-               .doc = "How this class sends requests. none: it sends none, but others become it on a route.",
-               .since = "0.4.0"),
+               .doc = "How this class sends requests. none: it sends none, but others become it on a route."),
     DLAB_END,
 };
 const dlab_table dlab_queueing_network_classes = {
@@ -143,10 +135,9 @@ static const dlab_field demand_columns[] = {
         dlab_queueing_network_demand_row, priority, .dflt = -1, DLAB_OFF(-1), .min = 0,
         .max = DLAB_CLASSES_MAX - 1, .when = "discipline = priority|priority_preemptive or discipline = own",
         .doc =
-            "Priority of this class there; 0 is the most urgent. Empty: the number of its row in `classes`.",
-        .since = "0.4.0"),
+            "Priority of this class there; 0 is the most urgent. Empty: the number of its row in `classes`."),
     DLAB_FIELD(dlab_queueing_network_demand_row, patience, PATIENCE,
-               .doc = "Patience of this class there. Empty: as in `stations`.", .since = "0.4.0"),
+               .doc = "Patience of this class there. Empty: as in `stations`."),
     DLAB_END,
 };
 const dlab_table dlab_queueing_network_demands = {

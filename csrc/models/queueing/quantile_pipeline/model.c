@@ -57,7 +57,7 @@ static const dlab_field param_fields[] = {
             "Faults of the kinds crash, pause and slow; node i is server i. A crash loses the sketch of the "
             "current window, and requests begin again after the restart. All faults end with the schedule."),
     DLAB_BUG_FIELD,
-    DLAB_DURATION_FIELD(params, "jobs", .group = "Requests", .low = 10, .high = 1000, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "jobs", .group = "Requests", .low = 10, .high = 1000),
     DLAB_END,
 };
 

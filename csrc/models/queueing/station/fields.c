@@ -79,8 +79,7 @@ const dlab_field dlab_station_fields[] = {
         dlab_station, shed, .choices = shed_names, DLAB_DECIDES(dlab_admission_decision),
         .label = "Load shedding",
         .doc =
-            "Your own policy for rejecting and dropping jobs, in addition to capacity, drop_late and CoDel.",
-        .since = "0.3.0"),
+            "Your own policy for rejecting and dropping jobs, in addition to capacity, drop_late and CoDel."),
     DLAB_FIELD(dlab_station, pause, SPAN, .optional = true, .group = "Pauses", .label = "Pause length",
                .doc =
                    "Length of a pause of all servers, such as garbage collection; work then continues. None: "

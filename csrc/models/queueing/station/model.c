@@ -60,8 +60,8 @@ static const dlab_field param_fields[] = {
                .doc = "Faults of the kinds crash, pause and slow; node i is server i. A crash loses the job "
                       "in service. While all servers are crashed, waiting and arriving jobs are lost too."),
     DLAB_BUG_FIELD,
-    DLAB_DURATION_FIELD(params, "jobs", .group = "Measurement", .low = 10, .high = 1000, .since = "0.4.0"),
-    DLAB_WARMUP_FIELD(params, .high = 5, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "jobs", .group = "Measurement", .low = 10, .high = 1000),
+    DLAB_WARMUP_FIELD(params, .high = 5),
     DLAB_END,
 };
 static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, serve, dlab_station_metric_fields),

@@ -26,7 +26,7 @@ static const dlab_field member_columns[] = {
     DLAB_FIELD(dlab_member_row, node_price, .blank = true, PRICE, .dflt = 1, .doc = "Price of the node."),
     DLAB_FIELD(dlab_member_row, reply_time, .blank = true, REPLY_TIME, .text = "exponential(10ms)",
                .doc = "Time until its reply arrives."),
-    DLAB_FIELD(dlab_member_row, lie_probability, .blank = true, DLAB_SHARE, .dflt = 0, .since = "0.5.0",
+    DLAB_FIELD(dlab_member_row, lie_probability, .blank = true, DLAB_SHARE, .dflt = 0,
                .doc = "Probability that the node lies."),
     DLAB_END,
 };

@@ -41,7 +41,7 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_FIELD(
         params, lie_probability, DLAB_SHARE, .dflt = 0, .low = 0, .high = 0.1, .group = "Liars",
-        .since = "0.5.0", .label = "Probability that a node lies",
+        .label = "Probability that a node lies",
         .doc = "Probability that a node is Byzantine. It may vote for both sides, which threatens safety, "
                "or stay silent, so availability and latency count it as down."),
     DLAB_END,

@@ -151,13 +151,11 @@ const dlab_field dlab_leader_follower_store_timing_fields[] = {
     DLAB_FIELD(dlab_leader_follower_store_timing, reconnect_interval, .unit = "s", DLAB_OFF(0), .min = 1e-3,
                .max = 1e6, .low = 0.1, .high = 60, .log_scale = true,
                .doc = "Time between a follower's attempts to connect, after a crash of the leader or a cut "
-                      "has closed its connection. None: it is back as soon as the fault ends.",
-               .since = "0.3.0"),
+                      "has closed its connection. None: it is back as soon as the fault ends."),
     DLAB_FIELD(dlab_leader_follower_store_timing, cuts_disconnect, .label = "Cuts close connections",
                .doc =
                    "A cut link closes a follower's connection and refuses new ones, as a proxy that is down "
-                   "does. Otherwise it only drops messages.",
-               .since = "0.3.0"),
+                   "does. Otherwise it only drops messages."),
     DLAB_END,
 };
 

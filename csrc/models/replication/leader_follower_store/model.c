@@ -86,18 +86,16 @@ static const dlab_field param_fields[] = {
         params, retry_timeout, DLAB_OFF(0), .unit = "s", .display = "ms", .log_scale = true, .min = 1e-3,
         .max = 1e6, .low = 0.05, .high = 10,
         .doc = "Time without a reply after which a session chooses a server again and resends its operation. "
-               "A leader recognises a write that its log holds already. None: it waits for op_timeout.",
-        .since = "0.4.0"),
+               "A leader recognises a write that its log holds already. None: it waits for op_timeout."),
     DLAB_GROUP(params, client_driver, dlab_driver_fields),
-    DLAB_GROUP(params, costs, dlab_cost_fields, .since = "0.4.0"),
-    DLAB_GROUP(params, network, dlab_leader_follower_store_link_fields, .since = "0.4.0"),
+    DLAB_GROUP(params, costs, dlab_cost_fields),
+    DLAB_GROUP(params, network, dlab_leader_follower_store_link_fields),
     DLAB_FIELD(params, fsync_spread, DLAB_FSYNC_SPREAD, .when = "fsync", .group = "Disks"),
     DLAB_FIELD(params, batch_while_busy, .when = "followers and processing", .group = "Timing of the log",
-               .label = "Batches while busy", .since = "0.5.0",
+               .label = "Batches while busy",
                .doc = "The leader ships together the writes that arrived while it was busy, and a follower "
                       "confirms them once. Otherwise each write has messages of its own."),
     DLAB_FIELD(params, own_connections, .group = "Network", .label = "A connection for each session",
-               .since = "0.5.0",
                .doc = "Each session has its own connections, with the delay of those between servers, and "
                       "its messages are as large as their values. Otherwise an application's sessions share "
                       "them, with client_delay."),

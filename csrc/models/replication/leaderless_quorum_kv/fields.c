@@ -116,51 +116,48 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, fsync_spread, DLAB_FSYNC_SPREAD),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, storage,
                .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_STORAGES), .label = "Storage mode",
-               .since = "0.5.0",
                .doc = "sync: a server waits for each fsync, and drops a client's operation when the next one "
                       "arrives; async: it goes on with all operations, and writes share the fsyncs of a "
                       "commit log."),
 
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, failure_timeout, DLAB_TIMER, .dflt = INFINITY,
                DLAB_OFF(INFINITY), .low = 1, .high = 60, .group = "Replicas that do not answer",
-               .since = "0.5.0",
                .doc = "Silence after which a server takes another for unavailable. Until then, it accepts "
                       "operations that need the other. None: one missed replica_timeout is enough."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, read_timeout, DLAB_TIMER, .dflt = INFINITY,
                DLAB_OFF(INFINITY), .low = 1e-3, .high = 5, .label = "Replica timeout of reads",
-               .since = "0.5.0",
                .doc = "Time that replaces replica_timeout while a coordinator waits for copies to read. "
                       "None: the same."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, heartbeat_interval, DLAB_TIMER, .dflt = 1,
-               DLAB_OFF(INFINITY), .low = 0.1, .high = 5, .when = "failure_timeout", .since = "0.5.0",
+               DLAB_OFF(INFINITY), .low = 0.1, .high = 5, .when = "failure_timeout",
                .doc = "Time between the heartbeats that each server sends to all others. None: a server "
                       "notices silence only when one of its requests times out."),
     DLAB_FIELD(
         dlab_leaderless_quorum_kv_params, handoff, .choices = DLAB_NAMES(DLAB_LEADERLESS_QUORUM_KV_HANDOFFS),
-        .label = "Schedule of hinted handoff", .since = "0.5.0",
+        .label = "Schedule of hinted handoff",
         .doc = "on_demand: handoff_interval counts from the first hint; rounds: each server makes a round "
                "in every handoff_interval, and sends a replica's hints from the second round in which "
                "it has any and the replica is available."),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, drop_late_writes, .since = "0.5.0",
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, drop_late_writes,
                .doc = "A replica ignores a write that was sent more than replica_timeout ago by the wall "
                       "clocks, as after a pause. It then needs a hint or a repair."),
-    DLAB_FIELD(dlab_leaderless_quorum_kv_params, drop_late_replies, .since = "0.5.0",
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, drop_late_replies,
                .when = "(replica_timeout or read_timeout) and coordinator != client",
                .doc =
                    "A coordinating server spends no time on a replica's reply to a read that has timed out. "
                    "Otherwise such replies can keep it overloaded after a surge."),
-    DLAB_FIELD(
-        dlab_leaderless_quorum_kv_params, latency_tolerance, .dflt = INFINITY, DLAB_OFF(INFINITY), .min = 0,
-        .max = 1000, .low = 0, .high = 4, .label = "Tolerance for slow replicas", .since = "0.5.0",
-        .doc = "A coordinator measures the recent median latency of its peers. It asks replicas in the "
-               "order of the ring, unless that is slower than the order of latency by more than this "
-               "fraction in any place; its own copy is always first. None: it asks the nearest."),
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, latency_tolerance, .dflt = INFINITY, DLAB_OFF(INFINITY),
+               .min = 0, .max = 1000, .low = 0, .high = 4, .label = "Tolerance for slow replicas",
+               .doc =
+                   "A coordinator measures the recent median latency of its peers. It asks replicas in the "
+                   "order of the ring, unless that is slower than the order of latency by more than this "
+                   "fraction in any place; its own copy is always first. None: it asks the nearest."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, hedge_quantile, .dflt = INFINITY, DLAB_OFF(INFINITY),
-               .min = 0.01, .max = 1, .low = 0.5, .high = 1, .label = "Hedging quantile", .since = "0.5.0",
+               .min = 0.01, .max = 1, .low = 0.5, .high = 1, .label = "Hedging quantile",
                .doc = "A read asks one more replica when it has waited for this quantile of its "
                       "coordinator's recent read latencies. None: never."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, retry_timeout, DLAB_TIMER, .dflt = INFINITY,
-               DLAB_OFF(INFINITY), .low = 0.05, .high = 10, .group = "Clients", .since = "0.5.0",
+               DLAB_OFF(INFINITY), .low = 0.05, .high = 10, .group = "Clients",
                .doc = "Time without a reply after which a client sends its operation again, also after a "
                       "refusal. A repeated write keeps its timestamp. None: it sends each operation once."),
     DLAB_END,

@@ -74,15 +74,14 @@ static const dlab_field param_fields[] = {
                .doc = "Time between looks at all replicas, for divergent_fraction and the output table "
                       "replicas. None: never."),
     DLAB_BUG_FIELD,
-    DLAB_GROUP(params, costs, dlab_cost_fields, .since = "0.4.0"),
+    DLAB_GROUP(params, costs, dlab_cost_fields),
     DLAB_FIELD(params, value_size, .unit = "byte", .min = 0, .max = 1e9, .low = 0, .high = 1e4,
                .label = "Size of a value",
-               .doc = "Bytes that each value adds to a message, and to a write to disk.", .since = "0.4.0"),
+               .doc = "Bytes that each value adds to a message, and to a write to disk."),
     DLAB_FIELD(params, quorum_system, .optional = true, .group = "Store", .label = "Quorum system",
                .doc = "Sets of the n replicas that are enough for a read and for a write, in place of r and "
                       "w: a system from dl.quorums, or text such as a*b + c*d / a*c + b*d. If n equals "
-                      "nodes, a is server 0; otherwise it is the first replica of each key.",
-               .since = "0.4.0"),
+                      "nodes, a is server 0; otherwise it is the first replica of each key."),
     DLAB_END,
 };
 

@@ -118,10 +118,9 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_FIELD(params, arrival_rate, .unit = "1/s", DLAB_OFF(-1), .dflt = -1, .min = 1e-6, .max = 1e7,
                .low = 10, .high = 3000, .log_scale = true, .group = "Clients",
-               .doc = "Reads and writes per second of all sites, in place of `read_rate` and `write_rate`.",
-               .since = "0.4.0"),
+               .doc = "Reads and writes per second of all sites, in place of `read_rate` and `write_rate`."),
     DLAB_FIELD(params, read_fraction, DLAB_SHARE, .dflt = 0.5, .when = "arrival_rate",
-               .label = "Share of reads", .doc = "Share of requests that are reads.", .since = "0.4.0"),
+               .label = "Share of reads", .doc = "Share of requests that are reads."),
     DLAB_END,
 };
 

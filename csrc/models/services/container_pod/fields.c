@@ -146,8 +146,7 @@ const dlab_field dlab_container_pod_proxy_fields[] = {
           .doc = "Attempts per request in each pod, including the first. A retry follows an error at once."),
     DLAB_RETRY_FIELD(dlab_container_pod_params, .when = "app_error_probability and pattern = sidecar|library",
                      .doc =
-                         "Rule by which each pod retries errors. backoff: by max_attempts, without a wait.",
-                     .since = "0.3.0"),
+                         "Rule by which each pod retries errors. backoff: by max_attempts, without a wait."),
     PARAM(move_interval, SECONDS, DLAB_OFF(INFINITY), .dflt = INFINITY, .low = 1, .high = 100,
           .when = AMBASSADOR, .label = "Mean time between a shard's moves",
           .doc = "Mean time for which a shard keeps its address; it moves at random times."),

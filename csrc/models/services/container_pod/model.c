@@ -31,7 +31,7 @@ static const dlab_field param_fields[] = {
     { .name = "pod", .type = DLAB_COMPONENT, .fields = dlab_container_pod_fields },
     DLAB_BUG_FIELD,
     { .name = "proxy", .type = DLAB_COMPONENT, .fields = dlab_container_pod_proxy_fields },
-    DLAB_DURATION_FIELD(params, "jobs", .group = "Load", .low = 2, .high = 100, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "jobs", .group = "Load", .low = 2, .high = 100),
     DLAB_END,
 };
 

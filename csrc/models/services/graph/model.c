@@ -78,8 +78,8 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, system, dlab_graph_system_fields, .when = "topology.model"),
     DLAB_BUG_FIELD,
     DLAB_GROUP(params, copies, dlab_fallback_copy_fields),
-    DLAB_DURATION_FIELD(params, "jobs", .group = "Measurement", .low = 10, .high = 1000, .since = "0.4.0"),
-    DLAB_WARMUP_FIELD(params, .high = 5, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "jobs", .group = "Measurement", .low = 10, .high = 1000),
+    DLAB_WARMUP_FIELD(params, .high = 5),
     DLAB_END,
 };
 

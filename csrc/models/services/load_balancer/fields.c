@@ -57,10 +57,8 @@ const dlab_field dlab_load_balancer_fields[] = {
                  "each change arrives after `info_delay`."),
     FIELD(timeout, DLAB_TIMER, .dflt = INFINITY, DLAB_OFF(INFINITY), .low = 0.05, .high = 10,
           .doc = "Time after which an attempt without a reply has failed. None: no limit."),
-    DLAB_RETRY_FIELD(dlab_load_balancer,
-                     .doc = "Whether and when a failure in `retry_on` is retried. "
-                            "backoff: by `max_attempts` and `retry_delay`.",
-                     .since = "0.3.0"),
+    DLAB_RETRY_FIELD(dlab_load_balancer, .doc = "Whether and when a failure in `retry_on` is retried. "
+                                                "backoff: by `max_attempts` and `retry_delay`."),
     FIELD(max_attempts, .dflt = 1, .min = 1, .max = DLAB_BALANCER_HOSTS_MAX, .low = 1, .high = 5,
           .when = "retry = backoff and (" MAY_FAIL ")", .label = "Attempt limit",
           .doc = "Attempts per request, including the first."),

@@ -52,7 +52,7 @@ static const dlab_field param_fields[] = {
     DLAB_BUG_FIELD,
     DLAB_FIELD(params, arrival_rate, .unit = "1/s", DLAB_OFF(-1), .dflt = -1, .min = 1e-6, .max = 1e7,
                .low = 100, .high = 1900, .group = "Load",
-               .doc = "Requests per second, in place of `offered_load`.", .since = "0.4.0"),
+               .doc = "Requests per second, in place of `offered_load`."),
     DLAB_END,
 };
 static const dlab_field metric_fields[] = { DLAB_GROUP(metrics, setup, dlab_load_balancer_metric_fields),

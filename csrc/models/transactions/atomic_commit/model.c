@@ -44,8 +44,7 @@ typedef struct metrics {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, commit, dlab_atomic_commit_fields),
     DLAB_BUG_FIELD,
-    DLAB_DURATION_FIELD(params, "transaction_count", .group = "Load", .low = 0.1, .high = 100,
-                        .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "transaction_count", .group = "Load", .low = 0.1, .high = 100),
     DLAB_END,
 };
 

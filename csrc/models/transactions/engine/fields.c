@@ -152,10 +152,8 @@ const dlab_field dlab_engine_workload_fields[] = {
             "Longest wait before the first retry. It doubles with each retry; the wait is uniform up to it."),
     LOAD(backoff_max, DLAB_TIMER, .dflt = 1, .low = 0.01, .high = 10, .label = "Maximum backoff",
          .doc = "Longest wait before any retry."),
-    DLAB_RETRY_FIELD(dlab_engine_workload,
-                     .doc = "Rule for repeating an aborted transaction, shared by all "
-                            "clients. backoff: by max_attempts and backoff.",
-                     .since = "0.3.0"),
+    DLAB_RETRY_FIELD(dlab_engine_workload, .doc = "Rule for repeating an aborted transaction, shared by all "
+                                                  "clients. backoff: by max_attempts and backoff."),
     DLAB_END,
 };
 

@@ -62,8 +62,7 @@ const dlab_field dlab_saga_fields[] = {
                "compensates. Also how often a watchdog repeats the first event before it parks the saga."),
     DLAB_RETRY_FIELD(fields_params, .when = "style = orchestration and timeout",
                      .doc = "Rule for repeating a step before the pivot after a timeout. backoff: by "
-                            "retries, without a wait.",
-                     .since = "0.3.0"),
+                            "retries, without a wait."),
     DLAB_FIELD(fields_params, retry_delay, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 100,
                .doc = "Wait before a failed step, compensation or callback is repeated."),
     DLAB_FIELD(fields_params, idempotent, .dflt = 1, .label = "Idempotent services",

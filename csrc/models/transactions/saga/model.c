@@ -35,7 +35,7 @@ typedef struct params {
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, saga, dlab_saga_fields),
     DLAB_BUG_FIELD,
-    DLAB_DURATION_FIELD(params, "sagas", .group = "Run", .low = 10, .high = 1000, .since = "0.4.0"),
+    DLAB_DURATION_FIELD(params, "sagas", .group = "Run", .low = 10, .high = 1000),
     DLAB_END,
 };
 

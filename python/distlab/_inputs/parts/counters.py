@@ -117,12 +117,13 @@ def declared(model: Model, pool: Sequence[np.ndarray], axes: Collection[str] = (
 
 @lru_cache(maxsize=1024)
 def _find_name_clash(model: Model, name: str, counters: tuple[str, ...]) -> str:
-    """Return what else this name means in the results of a model, or "" if it is unused."""
+    """Return what else this name means in the results of a model, or "" if it is unused.
+
+    The name of a parameter is free, so a model can gain any parameter without breaking a policy.
+    """
     for owner in (model, *(inner for models in model.components.values() for inner in models)):
         if name in owner.columns or name in owner.metrics or f"{name}_mean" in owner.columns:
             return f"a column of {owner.name}"
-    if name in model.fields and name not in model._added_names:
-        return f"a parameter of {model.name}"
     for output in filter(dotted.has_parts, model.outputs):
         if dotted.named_by(model, output) and {name, f"{name}_mean"} & dotted.results_of(output).keys():
             return f"a column in the table {output.name} of {model.name}"

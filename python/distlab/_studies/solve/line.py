@@ -14,7 +14,7 @@ from distlab._base.checks import integer
 from distlab._base.descriptors import Field
 from distlab._engine.sweep import REPS_MAX
 from distlab._inputs.parts import dotted
-from distlab._inputs.released_text import released_hash
+from distlab._stored.released_text import released_hash
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.runner import Sweeps

@@ -134,8 +134,7 @@ const dlab_field dlab_dag_fields[] = {
                .doc = "Attempts of a task that may fail before it is given up; crashes do not count."),
     DLAB_RETRY_FIELD(
         params, .when = "error_probability",
-        .doc = "Rule by which each stage repeats failed tasks. backoff: by max_attempts, without a wait.",
-        .since = "0.3.0"),
+        .doc = "Rule by which each stage repeats failed tasks. backoff: by max_attempts, without a wait."),
     DLAB_FIELD(params, crash_rate, DLAB_RATE, .high = 0.1, .label = "Crash rate per worker",
                .doc = "Crashes or pre-emptions of each worker per second of running time."),
     DLAB_FIELD(params, restart_time, SECONDS, .dflt = 10, .low = 1, .high = 300, .when = "crash_rate",

@@ -90,15 +90,13 @@ const dlab_field dlab_consumers_fields[] = {
           .doc = "Time that an empty classic group waits for further members after the first one joins."),
     PARAM(initial_delay_repeats, .label = "Repeated initial delay",
           .doc = "Whether that wait is repeated if a further member has joined during it, for at most "
-                 "poll_interval in all. Kafka does this.",
-          .since = "0.3.0"),
+                 "poll_interval in all. Kafka does this."),
     PARAM(assign_cost, SECONDS, .high = 10, .label = "Partition takeover time",
           .doc =
               "Time until a consumer can read a partition that it was assigned, for example to load state."),
     PARAM(fetch_wait, SECONDS, .high = 2,
           .doc = "Longest wait of a consumer's fetch for new records. A new partition is read only when the "
-                 "pending fetch at its broker has ended. Kafka's default is 0.5 s.",
-          .since = "0.3.0"),
+                 "pending fetch at its broker has ended. Kafka's default is 0.5 s."),
     PARAM(poll_interval, PERIOD, .dflt = 300, .low = 1, .high = 600, .group = "Polls and commits",
           .label = "Maximum poll interval",
           .doc = "Longest time between polls; a consumer that takes longer loses its membership."),
@@ -107,8 +105,7 @@ const dlab_field dlab_consumers_fields[] = {
     PARAM(fetch_bytes, .unit = "byte", .max = 1e12, .high = 1 << 20, .label = "Fetch size per partition",
           .doc = "Most data that a consumer fetches from a partition at once. Its polls stay with that "
                  "partition until the data is used up. 0: they take turns. It does not limit the size of a "
-                 "poll. Kafka's default is 1 MiB.",
-          .since = "0.3.0"),
+                 "poll. Kafka's default is 1 MiB."),
     PARAM(poll_cost, DLAB_TIME, .high = 0.1, .label = "Overhead per polled batch",
           .doc = "Time that a consumer spends on each batch, in addition to the time for its records."),
     PARAM(service, DLAB_TIME, .text = "0.1ms", .low = 1e-5, .high = 0.1, .label = "Service time",

@@ -45,8 +45,7 @@ const dlab_field dlab_log_fields[] = {
           .doc = "Longest wait of a follower's fetch for new records."),
     FIELD(replica_fetchers, .max = 64, .high = 8,
           .doc = "Number of fetches that a follower has under way at one leader. Partition n uses fetch n "
-                 "modulo this number. 0: each has its own. Kafka's default is 1.",
-          .since = "0.3.0"),
+                 "modulo this number. 0: each has its own. Kafka's default is 1."),
     FIELD(request_cost, DLAB_TIME, .high = 0.01, .label = "Broker time per request",
           .doc = "Time that a broker works on a produce request, one request at a time."),
     FIELD(flush, .choices = DLAB_NAMES(DLAB_LOG_FLUSHES), .group = "Disks", .label = "Flush policy",
@@ -101,8 +100,7 @@ const dlab_field dlab_log_fields[] = {
           .label = "Maximum producer backoff", .doc = "Longest wait before such a retry."),
     DLAB_RETRY_FIELD(dlab_log_params,
                      .doc = "Rule by which each producer sends a batch again, within delivery_timeout. "
-                            "backoff: by producer_retries and producer_backoff.",
-                     .since = "0.3.0"),
+                            "backoff: by producer_retries and producer_backoff."),
     FIELD(request_timeout, SECONDS, .dflt = 30, .low = 0.002, .high = 60,
           .doc = "Time without a reply after which a client closes the connection and asks for the leaders."),
     FIELD(delivery_timeout, SECONDS, .dflt = 120, .low = 0.005, .high = 300,

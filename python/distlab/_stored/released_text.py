@@ -17,6 +17,7 @@ from distlab._base import policy_text
 from distlab._base.descriptors import Field
 from distlab._inputs import params
 from distlab._inputs.model import Model
+from distlab._stored.releases import list_added
 
 
 def default_print_options() -> AbstractContextManager[object]:
@@ -53,11 +54,11 @@ def released_hash(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) ->
     """SHA-256 of the text of all parameters: one line per parameter, with a single value if it is
     the same at all points.
 
-    A parameter that a built-in model gained after its release (`Field.since`) is left out at its default, so
-    that checkpoints and exported traces keep their names.
+    A parameter that a built-in model gained after its release is left out at its default, so that
+    checkpoints and exported traces keep their names.
     """
     digest = hashlib.sha256(f"{model.name}\n".encode())
-    added = [field.name for field in model.fields if field.since and model.built_in]
+    added = [name for name in list_added(model.name) if name in model.fields and model.built_in]
     unset = [name for name in added if (rows[name] == model.defaults()[name]).all()]
     for field in model.fields:
         if field.name not in unset:
@@ -98,19 +99,24 @@ def _text(model: Model, field: Field, row: np.void, pool: Sequence[np.ndarray]) 
         return params.written(model, field, row, pool)
     if (cells := params.decode(model, field, row, pool)) is None:
         return "None"
-    added = [column.name for column in field.table.columns if column.since]
+    releases = list_added(model.name)
+    added = {
+        column.name: release
+        for column in field.table.columns
+        if (release := releases.get(f"{field.name}.{column.name}"))
+    }
     table, first, count = row[field.name].tolist()
     stored = pool[table][first : first + count]
     with default_print_options():
         text = repr(cells[[name for name in cells.dtype.names if name not in added]].tolist())
     for column in field.table.columns:
-        if column.name in added and not _is_unwritten(column, stored, field.table.empty):
+        if column.name in added and not _is_unwritten(column, added[column.name], stored, field.table.empty):
             text += f" {column.name}={cells[column.name].tolist()!r}"
     return text
 
 
-def _is_unwritten(column: Field, rows: np.ndarray, empty_row: np.ndarray) -> bool:
-    """Whether no row of a table gives a value in this added column.
+def _is_unwritten(column: Field, release: str, rows: np.ndarray, empty_row: np.ndarray) -> bool:
+    """Whether no row of a table gives a value in this column, which that release added.
 
     Some tables fill an empty cell with a default. Release 0.3.0 hashed such defaults in the columns that it
     added, so only in later columns do they count as unwritten.
@@ -118,4 +124,4 @@ def _is_unwritten(column: Field, rows: np.ndarray, empty_row: np.ndarray) -> boo
     cells = rows[column.name]
     if np.all(params.is_blank(column, cells)):
         return True
-    return column.since != "0.3.0" and bool(np.all(cells == empty_row[column.name]))
+    return release != "0.3.0" and bool(np.all(cells == empty_row[column.name]))
