@@ -22,7 +22,6 @@ from typing import Any
 sys.path[1:1] = [str(Path(__file__).resolve().parents[1] / name) for name in ("tools", "tools/lessons")]
 
 import contents
-import forwarding
 import front
 import lesson_pages
 import lite
@@ -60,9 +59,7 @@ def docs(source: Path, lessons: list[str]) -> None:
     shutil.copytree(ROOT / "docs", source, ignore=shutil.ignore_patterns("models"), dirs_exist_ok=True)
     for path in sorted(source.rglob("*.md")):
         text, name = path.read_text(encoding="utf-8"), path.relative_to(source).as_posix()
-        if text.startswith(addresses.MARK):
-            path.unlink()
-        elif (linked := rewrite_links(text, f"docs/{name}", lessons)) != text:
+        if (linked := rewrite_links(text, f"docs/{name}", lessons)) != text:
             path.write_text(linked, encoding="utf-8")
     text = rewrite_links((ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), "CHANGELOG.md", lessons)
     (source / "changelog.md").write_text(text, encoding="utf-8")
@@ -211,10 +208,8 @@ def main() -> int:
     if sphinx.returncode == 0:
         shelf.finish(folder)
         tutorial.finish(folder)
-        written = addresses.Manual()
-        forwarding.write(folder, written)
         front.finish(folder)
-        search.write(folder, written)
+        search.write(folder, addresses.Manual())
         print(f"{executed} lessons executed; open {folder / 'index.html'}")
     return sphinx.returncode
 

@@ -26,15 +26,6 @@ ATTACHED = re.compile(r"!\[([^\]]*)\]\(attachment:([^)]+)\)")
 HEADING = re.compile(r"^```(?s:.*?)^```|^#+ (.+)", re.MULTILINE)
 DOWNLOAD = re.compile(r'(<p class="dl-take">)(<a download.*?</a>).*?</p>')
 NEEDS_KERNEL = re.compile(r"open this lesson as a notebook|In a notebook(?= you play)")
-# The section ids that all lessons had in release 0.2.0, each with the HTML that starts its replacement.
-FORMER_SECTIONS = {
-    "how-it-works": '<div class="distlab-scene',
-    "story": '<div class="distlab-panel',
-    "summary": '<details class="dl-rest',
-    "break-it": '<section id="break-it',
-    "task": '<section id="task',
-    "in-production": '<section id="in-production',
-}
 
 
 def write(
@@ -105,12 +96,3 @@ def unsectioned(answer: re.Match[str]) -> str:
     return HEADING.sub(
         lambda match: f"<h3>{_page.inline(match[1])}</h3>\n" if match[1] else match[0], answer[0]
     )
-
-
-def with_former_anchors(page: str) -> str:
-    """Add the section ids of release 0.2.0 to a finished page, so that old links still work."""
-    for name, beginning in FORMER_SECTIONS.items():
-        place = beginning if beginning in page else '<section id="go-deeper'
-        if f' id="{name}"' not in page:
-            page = page.replace(place, f'<span id="{name}"></span>{place}', 1)
-    return page

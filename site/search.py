@@ -15,7 +15,6 @@ from typing import NamedTuple
 
 import contents
 from card import cards
-from forwarding import on_site
 
 from distlab._base import curriculum, syllabus
 from distlab._find import index
@@ -118,14 +117,16 @@ def _models(texts_by_entry: dict[index.Entry, list[tuple[float, str]]]) -> Itera
 def _manual(manual: addresses.Manual) -> Iterator[Page]:
     for address, title, about in OVERVIEWS:
         yield Page("Page", address, title, about, [(NAME, title)])
-    other_names = {manual.follow(address): names.split(", ") for address, names in OTHER_NAMES.items()}
+    if missing := [address for address in OTHER_NAMES if not manual.has(address)]:
+        raise LookupError(f"OTHER_NAMES lists addresses that are not in the manual: {', '.join(missing)}")
+    other_names = {address: names.split(", ") for address, names in OTHER_NAMES.items()}
     for page, headings in manual.pages.items():
         if page == "index" or page.startswith("reference/models/"):
             continue
         top = next(iter(headings.values()))
         kind = "Reference" if page.startswith("reference/") else "Guide"
         for slug, heading in headings.items():
-            address, title = on_site(manual, f"{page}#{slug}"), heading.title
+            address, title = manual.on_site(f"{page}#{slug}"), heading.title
             paragraphs = (addresses.plain(part).strip() for part in heading.text.split("\n\n"))
             about = next((part for part in paragraphs if part[:1].isalnum()), "")
             others = [

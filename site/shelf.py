@@ -134,7 +134,6 @@ def finish(folder: Path) -> None:
     Content that follows a prediction is collapsed, and figures are made interactive.
     """
     import shared_core
-    from lesson_pages import with_former_anchors
 
     import distlab
     from distlab._live import parts, playground
@@ -147,7 +146,7 @@ def finish(folder: Path) -> None:
         playground.write(folder / "playground", distlab.models(), f"../{shared_core.ADDRESS}", site="../")
     for page in (folder / "lessons").rglob("*.html"):
         up = "../" * (len(page.relative_to(folder).parts) - 1)
-        text = with_former_anchors(close_below(page.read_text(encoding="utf-8")))
+        text = close_below(page.read_text(encoding="utf-8"))
         page.write_text(make_interactive(PNG.sub(smaller, text), up + shared_core.ADDRESS), encoding="utf-8")
 
 

@@ -285,16 +285,15 @@ def test_the_python_page_has_every_public_name(book, pages):
 
 
 @pytest.mark.release
-def test_the_site_has_the_ids_that_are_computed_and_those_that_were_published(book, pages):
+def test_the_site_has_the_ids_that_are_computed(book, pages):
     from generate import addresses
 
-    published = addresses.published()
     for name, headings in addresses.Manual().pages.items():
-        published.setdefault(name, []).extend((slug, one.site_id) for slug, one in headings.items())
-    published["manual"] = [pair for pair in published.pop("index") if pair[0] != "distlab"]
-    for name, anchors in published.items():
-        if not name.startswith("reference/models/"):  # here each model has a page
-            assert {site_id for _, site_id in anchors} <= pages[book[0] / f"{name}.html"].ids, name
+        ids = {heading.site_id for heading in headings.values()}
+        if name == "index":
+            assert ids - {"distlab"} <= pages[book[0] / "manual.html"].ids
+        elif not name.startswith("reference/models/"):  # here each model has a page
+            assert ids <= pages[book[0] / f"{name}.html"].ids, name
     assert "changelog.html" in pages[book[0] / "manual.html"].links
 
 

@@ -88,7 +88,7 @@ def test_a_lesson_of_the_former_form_gets_only_its_download(tmp_path):
     assert [title, start] == cells and f'href="{NOTEBOOK.name}"' in added.outputs[0].data["text/html"]
 
 
-def test_the_book_keeps_links_folds_and_former_anchors():
+def test_the_book_keeps_links_and_folds():
     import lesson_pages
 
     text = "[a](../01/a.ipynb#Go-deeper) [b](b.ipynb) [c](https://example.org/c.ipynb)"
@@ -98,8 +98,6 @@ def test_the_book_keeps_links_folds_and_former_anchors():
     assert _course_page.ANSWER.sub(lesson_pages.unsectioned, answer) == answer.replace(
         "## Why", "<h3>Why</h3>\n"
     )
-    found = lesson_pages.with_former_anchors('<section id="break-it"><section id="task-a-rule">')
-    assert found == '<section id="break-it"><span id="task"></span><section id="task-a-rule">'
 
 
 def test_with_notebooks_a_page_links_to_its_own_wherever_it_asks_for_a_kernel(tmp_path):

@@ -2,7 +2,6 @@
 
 import json
 import re
-import tomllib
 from pathlib import Path
 
 import pytest
@@ -77,8 +76,6 @@ def test_both_pages_list_every_guide_once_in_the_same_groups():
     assert [(head, re.findall(r"\]\(docs/(\S+)\)", links)) for head, links in rows] == in_readme
     docs = ROOT / "docs"
     guides = [p.relative_to(docs).as_posix() for p in [*docs.glob("*.md"), *docs.glob("reference/*.md")]]
-    moved = tomllib.loads((docs / "moved.toml").read_text())
-    guides = [name for name in guides if name.removesuffix(".md") not in moved]
     assert sorted(["index.md", *(page for pages in groups.values() for page in pages)]) == sorted(guides)
 
 

@@ -21,14 +21,6 @@ def test_every_public_name_has_one_section_to_which_the_contents_link():
     assert not re.search(r":(func|meth|class):| at 0x", text)
 
 
-def test_the_python_page_keeps_the_published_anchors_of_its_topics():
-    published = "searching running results models-as-parameters values distributions networks-and-faults"
-    published += " histories-and-checks errors other core studies checkers extending types"
-    text = python_api.text()
-    found = [*re.findall(r'<div id="([^"]+)">', text), *addresses.headings(text)]
-    assert sorted(name for name in found if name in published.split()) == sorted(published.split())
-
-
 @pytest.mark.parametrize("name", ["Run", "Enumeration", "Sweep", "Comparison", "Catalogue"])
 def test_the_python_page_has_every_member_also_inherited_ones(name):
     text = "\n".join(python_api.section(name))

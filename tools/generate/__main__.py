@@ -9,7 +9,6 @@
     docs/real.md, real.svg                   the models beside the measurements of real programs
     docs/reference/presets.md                the settings that the presets of products take
     docs/reference/python.md, commands.md    the Python interface and the commands
-    docs/OLD.md                              a signpost for each removed page in docs/moved.toml
 
 Beside each folder stands the file that brings its parts together: models.h, __init__.pyi, models.md. Nothing
 here is written per model. Run by `make generate`; the tests run it with `--check`.
@@ -45,7 +44,6 @@ def targets() -> dict[str, str]:
     from distlab import _core
     from distlab._base.descriptors import describe
     from generate import (
-        addresses,
         c_api,
         commands,
         header,
@@ -75,7 +73,7 @@ def targets() -> dict[str, str]:
         texts[f"{headers}/{family}.h"] = header.text(family, models)
         texts[f"{signatures}/{family}.pyi"] = stubs.text(family, models)
         texts[f"{pages}/{family}.md"] = reference.text(family, models)
-    return texts | real.targets() | addresses.targets()
+    return texts | real.targets()
 
 
 def main() -> int:

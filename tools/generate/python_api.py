@@ -67,8 +67,6 @@ FOLLOWERS = {
 RESULTS = {name for names in FOLLOWERS.values() for name in names.split()}
 TYPES = {name for name in (*distlab.__all__, *RESULTS) if name[0].isupper()}
 CITED = re.compile(r":\w+:`(\w+)`|(?<=- )`([\w ]+)`|(?:(?<=Returns a )|(?<=Returns an ))(\w+)")
-# Anchors of former topics, which published links still use, by the name before which each is placed.
-ANCHORS = {"fault": "networks-and-faults", "Run": "results", "whatif": "other"}
 WIDTH = 96  # of a signature
 PROPERTIES = (property, functools.cached_property)
 
@@ -212,8 +210,6 @@ def _module(name: str) -> Iterator[str]:
 def section(name: str, level: str = "###") -> Iterator[str]:
     """The paragraphs on one name."""
     value = value_of(name)
-    if name in ANCHORS:
-        yield f'<div id="{ANCHORS[name]}"></div>'
     yield f"{level} {heading(name)}"
     if not inspect.isclass(value):
         yield signature(name, value) if callable(value) else ""
@@ -236,5 +232,5 @@ def text() -> str:
         for topic, names in topics.items():
             rows.append([f"[{topic}](#{markdown.slug(topic)})", ", ".join(map(link, names))])
             body += [f"## {topic}", *(part for name in names for part in section(name))]
-        contents += [f'<div id="{group.lower()}"></div>', markdown.table([group, "names"], rows)]
+        contents.append(markdown.table([group, "names"], rows))
     return "\n\n".join(filter(None, [HEAD, *contents, *body])) + "\n"
