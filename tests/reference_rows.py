@@ -24,7 +24,7 @@ import numpy as np
 
 import distlab as dl
 from distlab import _core
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 from distlab._outputs import theory
 
 Row = dict[str, Any]
@@ -236,7 +236,7 @@ def measure(
         return observe(answer, arguments, given)
     model = models()[answer["run"]]
     used = sorted(set(re.findall(r"\w+", wanted)) & set(model.columns.names))
-    plan = design.plan(model, (), arguments)
+    plan = resolve(model, arguments)
     if answer.get("theory"):  # as Run.theory, without the time for the simulation
         values = np.ravel(_core.theory(model.name, plan.rows.reshape(1), plan.pool))
         columns = Columns(zip(model.theory_columns, values.tolist(), strict=True))

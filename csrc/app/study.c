@@ -6,6 +6,7 @@
 
 #include "app/study.h"
 #include "engine/containers/rows.h"
+#include "engine/frame/call.h"
 
 dlab_study_plan *dlab_study_open(dlab_study *s)
 {
@@ -65,9 +66,12 @@ static dlab_study_plan *plan_to_set(dlab_study *s, const char *name)
     return NULL;
 }
 
-static const dlab_field *find_field(dlab_study *s, const dlab_study_plan *p, const char *name)
+/* Find the parameter that a setting or an axis names, and mark it as chosen; NULL with the error set. */
+static const dlab_field *choose_field(dlab_study *s, dlab_study_plan *p, const char *name)
 {
-    return p != NULL ? dlab_layout_find(&p->params, name, s->model->name, &s->err) : NULL;
+    if (p == NULL) return NULL;
+    dlab_mark_chosen(p->chosen, s->model, &p->params, name);
+    return dlab_layout_find(&p->params, name, s->model->name, &s->err);
 }
 
 /* Copy a field from the first base row to all others. */
@@ -93,7 +97,7 @@ int dlab_study_set(dlab_study *s, const char *name, const char *text)
         dotted->given.count = 0;
         return dlab_study_note_text(s, &dotted->given, text);
     }
-    const dlab_field *f = find_field(s, p, name);
+    const dlab_field *f = choose_field(s, p, name);
     if (f != NULL && dlab_set_field(f, p->base.rows, text, &s->tables, &s->err) == DLAB_OK)
         copy_to_base_rows(p, f);
     return s->err.code;
@@ -116,7 +120,7 @@ int dlab_study_set_all(dlab_study *s, const char *text)
 int dlab_study_set_rows(dlab_study *s, const char *name, dlab_rows rows)
 {
     dlab_study_plan *p = plan_to_set(s, name);
-    const dlab_field *f = find_field(s, p, name);
+    const dlab_field *f = choose_field(s, p, name);
     if (f != NULL && dlab_set_rows(s->model, p->base.rows, name, rows, &s->tables, &s->err) == DLAB_OK)
         copy_to_base_rows(p, f);
     return s->err.code;
@@ -134,7 +138,7 @@ static dlab_axis *open_axis(dlab_study *s, dlab_study_plan *p, const char *name)
     if (dlab_names_given_add(&p->names_given, s->model, name, &s->err)) return NULL;
     axis = &p->axes[p->axis_count];
     if (!is_indirect(s, name)) {
-        axis->field = find_field(s, p, name);
+        axis->field = choose_field(s, p, name);
     } else if ((axis->dotted = dlab_study_dotted(s, name)) != NULL) {
         axis->dotted->axis = axis;
         axis->dotted->given.count = 0;
@@ -307,6 +311,21 @@ static int write_points(dlab_study *s, dlab_study_plan *p, size_t count)
     return dlab_study_write_dotted(s, &p->points);
 }
 
+/* Check the points against the parameters that were chosen. */
+static int check_call(dlab_study *s, dlab_study_plan *p)
+{
+    for (const dlab_dotted *dotted = p->dotted; dotted != NULL; dotted = dotted->next)
+        dlab_mark_chosen(p->chosen, s->model, &p->params, dotted->path);
+    const dlab_call call = { .model = s->model,
+                             .params = &p->params,
+                             .rows = p->points.rows,
+                             .row_count = p->points.count,
+                             .pool = dlab_tables_pool(&s->tables),
+                             .chosen = p->chosen,
+                             .catalogue = dlab_catalogue_with(s->sweep.models) };
+    return dlab_call_check(&call, &s->err);
+}
+
 static int write_keys(dlab_study *s, dlab_study_plan *p, size_t points)
 {
     if (dlab_buffer_push(&p->keys, &p->memory, NULL, points * s->reps, &s->err)) return s->err.code;
@@ -337,7 +356,7 @@ int dlab_study_run(dlab_study *s)
     if (many || points * s->reps > DLAB_STUDY_ROWS_MAX)
         return dlab_fail(&s->err, DLAB_ELIMIT, "%s: points times %zu repetitions are more than %d rows",
                          s->model->name, s->reps, DLAB_STUDY_ROWS_MAX);
-    if (write_points(s, p, points) || write_keys(s, p, points) ||
+    if (write_points(s, p, points) || check_call(s, p) || write_keys(s, p, points) ||
         dlab_buffer_push(&p->metrics_rows, &p->memory, NULL, points * s->reps, &s->err))
         return s->err.code;
     p->ran = true;

@@ -43,6 +43,7 @@ struct dlab_study_plan {
     const dlab_layout *outputs[DLAB_TABLES_MAX]; /* of the tables from which columns have been read */
     dlab_arena arena;                            /* holds both, and the texts of values */
     dlab_names_given names_given;
+    bool chosen[DLAB_FIELDS_MAX]; /* the parameters that a setting or an axis changes */
     bool ran;
     const uint64_t *key; /* of every run, to repeat one that does not follow from the seed; or NULL */
     dlab_buffer points, keys, metrics_rows; /* filled by the run */

@@ -424,6 +424,9 @@ static PyObject *core_describe(PyObject *module, PyObject *args)
         put(dict, "course", text_or_none(model->course)) < 0 ||
         put(dict, "essentials", text_or_none(model->essentials)) < 0 ||
         put(dict, "main_results", text_or_none(model->main_results)) < 0 ||
+        put(dict, "hosts_design", PyBool_FromLong(model->fit_design != NULL)) < 0 ||
+        put(dict, "summary", split_names(model->summary)) < 0 ||
+        put(dict, "bottleneck", split_names(model->bottleneck)) < 0 ||
         put(dict, "shared_words", dlab_py_describe_shared_words(state, info)) < 0 ||
         put(dict, "roles", describe_roles(model)) < 0 ||
         put(dict, "adapter", describe_adapter(dlab_model_adapter(model))) < 0)

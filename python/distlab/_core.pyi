@@ -128,6 +128,9 @@ def setup_uses(text: str, /) -> list[str] | None:
 def setup(text: str, /) -> tuple[str, NDArray[Any], list[tuple[bytes, int]]]:
     """Read and check a model with parameters: (model, row, [(bytes, size of a row) per table])."""
 
+def check_call(model: str, params: NDArray[Any], pool: Pool, chosen: tuple[str, ...], /) -> None:
+    """Raise if a run would not keep the value of a parameter that `chosen` names."""
+
 def derive(model: str, params: NDArray[Any], pool: Pool = (), /) -> NDArray[Any]:
     """A copy in which the model's own parameters replace its stored words; bad rows stay."""
 

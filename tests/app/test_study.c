@@ -441,6 +441,27 @@ static void samples_become_a_distribution_if_they_are_numbers(void **state)
     }
 }
 
+static void a_chosen_warmup_is_not_shortened_although_it_is_the_default(void **state)
+{
+    (void)state;
+    const dlab_model *model = dlab_model_find("links.failure_detector", NULL);
+    char warmup[DLAB_NAME_BYTES];
+    (void)snprintf(warmup, sizeof warmup, "%g", dlab_member_find(model->params, "warmup").field->dflt);
+    for (int is_axis = 0; is_axis <= 1; is_axis++) {
+        dlab_study study = { .model = model };
+        dlab_study_set(&study, "duration", warmup);
+        if (is_axis) dlab_study_axis(&study, "warmup", warmup);
+        else dlab_study_set(&study, "warmup", warmup);
+        assert_int_equal(dlab_study_run(&study), DLAB_EINVAL);
+        says(&study, "must be below duration");
+    }
+    dlab_study unchosen = { .model = model };
+    dlab_study_set(&unchosen, "duration", warmup);
+    dlab_study_run(&unchosen);
+    good(&unchosen);
+    dlab_study_close(&unchosen);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -457,6 +478,7 @@ int main(void)
         cmocka_unit_test(each_wrong_part_of_a_range_is_refused),
         cmocka_unit_test(only_ranges_of_integers_are_sorted),
         cmocka_unit_test(samples_become_a_distribution_if_they_are_numbers),
+        cmocka_unit_test(a_chosen_warmup_is_not_shortened_although_it_is_the_default),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

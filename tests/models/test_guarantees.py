@@ -6,7 +6,7 @@ import pytest
 
 import distlab as dl
 from distlab import _core
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 
 RAFT = {"duration": 2, "heal_time": 0, "warmup": 0.5}
 SSI = {"isolation": "ssi", "shards": 4, "timestamps": "clock", "keys": 200, "transaction_count": 300}
@@ -106,5 +106,5 @@ def test_the_leaderless_store_promises_progress_only_if_it_pings_in_time(interva
     model = dl.models()["replication.leaderless_quorum_kv"]
     setting = {"faults": "kind=isolate, target=each, rate=1, lasts=1", "handoff_interval": interval}
     assert dl.sweep(model, **setting, reps=10, seed=1).array["stuck"].any() != promised
-    plan = design.plan(model, (), setting)
+    plan = resolve(model, setting)
     assert ("progress" in _core.guaranteed(model.name, plan.rows, plan.pool)) == promised

@@ -9,7 +9,7 @@ import pytest
 
 import distlab as dl
 from distlab import _core
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 
 pytestmark = pytest.mark.may_warn(
     "event: arrivals end at",
@@ -347,7 +347,7 @@ def test_the_estimate_of_steps_follows_the_number_of_arrivals() -> None:
     """Five times the load for half of the time makes three times the requests."""
 
     def steps(name: str, **setting: Any) -> float:
-        planned = design.plan(dl.Model(name), (), setting)
+        planned = resolve(dl.Model(name), setting)
         return float(_core.steps(name, planned.rows.reshape(-1), planned.pool)[0])
 
     limiter, surge = "services.rate_limiter", load(5, 5, 5)

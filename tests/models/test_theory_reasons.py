@@ -15,7 +15,7 @@ import pytest
 
 import distlab as dl
 from distlab import _core, cli
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 
 MODELS = [model for model in dl.models() if model.name != "lab.probe" and model.theory_columns]
 STEPS = 60  # changes of one parameter, for each model
@@ -52,7 +52,7 @@ def reasons_along_a_walk(model: dl.Model, seed: int, steps: int) -> Iterator[tup
         setting = setting if len(setting) < CHANGES_MAX else {}
         tried = setting | {field["name"]: usual_value(field, rng)} if step else {}
         try:
-            plan = design.plan(model, (), dict(tried))
+            plan = resolve(model, tried)
             (found,) = _core.theory_reasons(model.name, plan.rows.reshape(1), plan.pool)
         except ValueError:
             continue

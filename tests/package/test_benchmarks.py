@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
-from distlab._inputs import design as _design
+from distlab._inputs.call import resolve
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "benchmarks"))
 harness = pytest.importorskip("harness", reason="optional: benchmarks are not here")
@@ -86,7 +86,7 @@ def test_the_settings_of_growth_and_of_the_default_sweep_are_accepted(model):
     for step in steps:
         assert step.small != step.large
         assert not isinstance(step.work, str) or model.column(step.work)
-        _design.plan(model, (), step.large, None)
+        resolve(model, step.large)
 
 
 @pytest.mark.parametrize(

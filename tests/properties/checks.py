@@ -13,8 +13,7 @@ from draw import Setting
 import distlab as dl
 from distlab import _core
 from distlab._base.checks import notices_of
-from distlab._engine.run import check_one
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 
 Findings = dict[str, str]
 
@@ -28,7 +27,7 @@ NOT_BOUNDED = ("rank_error", "budget_spent", "overshoot", "capacity_lost")
 def guaranteed(model: dl.Model, setting: Setting) -> list[str]:
     """The invariants that the descriptor guarantees with this setting; none if the model refuses it."""
     try:
-        plan = design.plan(model, (), check_one(model, setting, "guaranteed"))
+        plan = resolve(model, setting, single_for="guaranteed")
         return _core.guaranteed(model.name, plan.rows, plan.pool)
     except (ValueError, dl.UnknownNameError):
         return []

@@ -38,7 +38,7 @@ from draw import FAULT_PLANS, Field, Setting, between, combination, draw, is_dra
 
 import distlab as dl
 from distlab import _core
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 from distlab._outputs.block import parse_keep
 
 MODELS = Path(__file__).resolve().parents[1] / "models"
@@ -102,7 +102,7 @@ class Walk:
         """Those of the parameters that do not apply; None if the setting is refused."""
         params = {name: value for name, value in setting.items() if name not in ("keep", "seed")}
         try:
-            plan = design.plan(self.model, (), params)
+            plan = resolve(self.model, params)
         except (ValueError, dl.UnknownNameError):
             return None
         kept = list(parse_keep(self.model, setting.get("keep")))
@@ -144,7 +144,7 @@ class Walk:
         moved = [{field["name"]: value} for value in self.moves(field) if value != field["default"]]
         accepted = [setting for setting in moved if self.run(setting) is not None]
         for setting in accepted:
-            plan = design.plan(self.model, (), setting)
+            plan = resolve(self.model, setting)
             records = _core.warnings(self.model.name, plan.rows.reshape(1), plan.pool)
             warned = any(code != "guarantee" for code, *_ in records)
             if warned or not self.applies(setting, field["name"]):

@@ -15,7 +15,8 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
-from distlab._inputs import design, provenance
+from distlab._inputs import provenance
+from distlab._inputs.call import resolve
 from distlab._stored import released_text
 
 TEXT = (Path(__file__).parent / "released_names.txt").read_text()
@@ -77,7 +78,7 @@ def test_a_new_parameter_keeps_the_hash_that_names_the_checkpoints_of_studies():
     """The file has the released hashes of the defaults."""
     for line in (Path(__file__).parents[1] / "stored/params_hashes.txt").read_text().splitlines():
         name, released = line.split()
-        plan = design.plan(name, (), {}, check=False)
+        plan = resolve(name, {}, check=False)
         found = released_text.released_hash(plan.model, plan.rows.reshape(-1), plan.pool)
         assert found.startswith(released), f"{name}: list a new parameter in ADDED of _stored/releases.py"
 
@@ -97,7 +98,7 @@ def test_a_new_column_keeps_that_hash():
     ],
 )
 def test_tables_with_new_columns_keep_the_hash_of_0_3_0(model, table, released):
-    plan = design.plan(model, (), table, check=False)
+    plan = resolve(model, table, check=False)
     assert released_text.released_hash(plan.model, plan.rows.reshape(-1), plan.pool).startswith(released)
 
 
@@ -110,7 +111,7 @@ def test_a_scene_that_was_pickled_before_its_model_gained_a_parameter():
 def test_a_new_parameter_counts_in_the_hash_when_it_is_set():
     settings = [{}, {"state_per": "caller"}, {"retry": dl.policies.retry.Retries}]
     settings += [{"topology": f"name=a{cell}"} for cell in ("", ", state_per=service", ", retry=backoff")]
-    plans = [design.plan("services.graph", (), given) for given in settings]
+    plans = [resolve("services.graph", given) for given in settings]
     for make_hash in (provenance.params_hash, released_text.released_hash):
         assert len({make_hash(p.model, p.rows.reshape(-1), p.pool) for p in plans}) == len(plans)
 

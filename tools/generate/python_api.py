@@ -11,6 +11,7 @@ from typing import Any
 
 import distlab
 from distlab._base.style import Picture
+from distlab._inputs.model_hooks import Hooks
 from generate import markdown
 
 HEAD = """\
@@ -145,6 +146,8 @@ def members(kind: type) -> dict[str, Any]:
     """The public methods and properties of a class, then those that it inherits within the package."""
     by_name: dict[str, Any] = {}
     for base in (base for base in kind.__mro__ if base.__module__.startswith("distlab")):
+        if base is Hooks:  # only the engine calls these
+            continue
         for name, member in vars(base).items():
             is_code = inspect.isroutine(member) or inspect.isgetsetdescriptor(member)
             if not name.startswith("_") and (is_code or isinstance(member, PROPERTIES)):

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/frame/call.h"
 #include "engine/frame/load_model.h"
 #include "engine/frame/setup_internal.h"
 #include "engine/frame/account.h"
@@ -58,7 +59,10 @@ dlab_setup *dlab_setup_finish(dlab_setup *s, const char *changes, const dlab_dem
         (demand == NULL || dlab_setup_adapt(s, demand, err) == DLAB_OK)) {
         const dlab_pool pool = dlab_tables_pool(&s->tables);
         const dlab_model *rules = s->unchecked.name != NULL ? &s->unchecked : s->model;
-        if (!dlab_ready_open(&s->ready, rules, &s->params, &pool, s->catalogue, &s->tables.memory, err) &&
+        const dlab_call call = { rules, &s->params, s->row, 1, pool, s->chosen, s->catalogue, s->watch };
+        /* A host sets the length of a run itself. */
+        if ((demand != NULL || !dlab_call_check(&call, err)) &&
+            !dlab_ready_open(&s->ready, rules, &s->params, &pool, s->catalogue, &s->tables.memory, err) &&
             !dlab_ready_row(&s->ready, s->row, s->watch, err))
             return s;
     }

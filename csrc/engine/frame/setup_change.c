@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "engine/containers/text.h"
+#include "engine/frame/call.h"
 #include "engine/frame/change.h"
 #include "engine/frame/policy.h"
 #include "engine/frame/setup_internal.h"
@@ -306,9 +307,7 @@ static int change(dlab_setup *s, char *piece, dlab_error *err)
         *last = '\0';
         name = dlab_trim(name);
     }
-    const char *own_name = dlab_own_parameter(s->model, name);
-    const dlab_listed_word parameter = { own_name, strcspn(own_name, ".") };
-    for (int k = 0; k < s->params.count; k++) s->chosen[k] |= dlab_word_is(parameter, s->params.names[k]);
+    dlab_mark_chosen(s->chosen, s->model, &s->params, name);
     const dlab_draft draft = dlab_draft_of_setup(s);
     return apply_change(&draft, name, how, dlab_unwrap(value), err);
 }

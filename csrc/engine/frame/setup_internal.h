@@ -17,9 +17,9 @@ struct dlab_setup {
     dlab_buffer buckets, outputs[DLAB_TABLES_MAX];
     struct dlab_packer packers[DLAB_TABLES_MAX];
     bool drew; /* a policy has drawn random numbers in one of its runs */
-    bool
-        chosen[DLAB_FIELDS_MAX]; /* the parameters that a change has named, even to give them their default */
-    dlab_model unchecked;        /* of a design: its model without check(); otherwise zero */
+    /* The parameters that a change has named, even to give them their default. */
+    bool chosen[DLAB_FIELDS_MAX];
+    dlab_model unchecked; /* of a design: its model without check(); otherwise zero */
 };
 
 /* The same as dlab_setup_open, for use while a row is prepared. The setup has the memory limits of `limits`,

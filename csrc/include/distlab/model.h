@@ -252,6 +252,12 @@ typedef struct dlab_model {
     /* The rules by which a real system most likely differs; two to four should apply to a call. They repeat
      * neither `doc` nor `leaves_out`. Ended by a NULL text; NULL: none. */
     const dlab_model_rule *rules;
+    /* Of a host of a design: the columns that every table of its results shows, so that designs are always
+     * compared by the same ones, with spaces between them. NULL: tables show those that change most. */
+    const char *summary;
+    /* Of such a host: the codes that name its bottleneck, with spaces between them. A point has the value
+     * that most of its runs have. NULL: none. */
+    const char *bottleneck;
 } dlab_model;
 
 /* The number of an output table, or -1 with the error set. Unless a table has that name, "series" is the

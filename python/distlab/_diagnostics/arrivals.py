@@ -17,7 +17,6 @@ from distlab._inputs.parts import cells
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Array
-    from distlab._diagnostics.unused import Fixed
     from distlab._inputs.design import Plan
 
 PULSE_PARAMETERS = frozenset({"profile", "period", "burst_share", "peak_factor"})
@@ -29,16 +28,16 @@ RECOVERY_PERIODS = 3
 RATE_TOLERANCE = 0.01  # relative difference up to which two arrival rates count as equal
 
 
-def warn_of_arrivals(plan: Plan, fixed: Fixed | None) -> None:
+def warn_of_arrivals(plan: Plan) -> None:
     """Warn if a plan's load pulse or recorded `arrival_times` will not behave as the user probably expects.
 
-    `fixed(model_name)` returns the parameters that a preset has set. They do not count as the user's choice.
+    The parameters that a preset has set do not count as the user's choice.
     """
     rows = plan.rows.reshape(-1)
-    notices = list(_check_pulse(plan, rows, plan.given))
-    if notices and fixed is not None:
-        notices = list(_check_pulse(plan, rows, set(plan.given).difference(fixed(plan.model.name))))
-    if "arrival_times" in plan.given and "arrival_times" in plan.model.fields:
+    notices = list(_check_pulse(plan, rows, plan.chosen))
+    if notices:
+        notices = list(_check_pulse(plan, rows, set(plan.chosen) - plan.from_preset))
+    if "arrival_times" in plan.chosen and "arrival_times" in plan.model.fields:
         notices.extend(_check_recording(plan, rows))
     warn(*notices)
 
@@ -94,8 +93,8 @@ def _check_recording(plan: Plan, rows: Array) -> Iterator[Notice]:
     The default arrival rate can speed the recording up or slow it down, and the default length of a run can
     make it repeat.
     """
-    is_rate_default = RATE_PARAMETERS.isdisjoint(plan.given)
-    is_length_default = LENGTH_PARAMETERS.isdisjoint(plan.given)
+    is_rate_default = RATE_PARAMETERS.isdisjoint(plan.chosen)
+    is_length_default = LENGTH_PARAMETERS.isdisjoint(plan.chosen)
     if not (is_rate_default or is_length_default):
         return
     seconds = _estimate_seconds(plan, rows)

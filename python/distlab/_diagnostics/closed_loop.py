@@ -20,7 +20,8 @@ from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.notices import Notice
-from distlab._inputs import design, params, recipe
+from distlab._inputs import params, recipe
+from distlab._inputs.call import resolve
 from distlab._inputs.literal import LENGTH_MAX, literal
 from distlab._inputs.model import Model, find
 
@@ -72,7 +73,7 @@ def _add_calls(result: Rows, findings: Sequence[Notice]) -> Iterator[Notice]:
     first_points = sorted(point for finding in findings for point in finding.points or (0,))[:CALLS_MAX]
     rows = result.data.rows.reshape(-1)
     advice = {
-        point: _write_advice(result.model, rows[point], result.data.pool, result.data.given)
+        point: _write_advice(result.model, rows[point], result.data.pool, result.data.chosen)
         for point in first_points
     }
     for finding in findings:
@@ -117,7 +118,7 @@ def write_call(store: Model, row: Array, pool: Sequence[Array], given: Collectio
     try:
         with notices.recording(silent=True):
             arguments = _translate(store, bed, row, pool, given)
-            plan = design.plan(bed, (), dict(arguments))
+            plan = resolve(bed, arguments)
     except (TypeError, ValueError):
         return None
     needed_names = {"model", *params.changed(bed, plan.rows.reshape(-1)[0], plan.pool)}

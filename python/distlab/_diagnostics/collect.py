@@ -9,12 +9,10 @@ from typing import TYPE_CHECKING, cast
 from distlab._base import notices
 from distlab._base.checks import warn
 from distlab._diagnostics.unused import Unused
-from distlab._inputs.of_preset import PresetUse
 from distlab._outputs.model_warnings import of_rows
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Array
-    from distlab._diagnostics.unused import Fixed
     from distlab._inputs.design import Plan
     from distlab._inputs.model import Model
     from distlab._outputs.data import ResultData
@@ -29,47 +27,35 @@ class Diagnosis:
     """Issues the warnings of one call: about its settings on construction, and about its result in `finish`.
 
     Use it within `notices.recording`. `kept` are the names of the output tables that the call keeps, or None
-    if they are not known. `fixed(model_name)` returns the parameters that a preset has set, which get no
-    warning if they have no effect. A point whose parameters are invalid is an error, unless `mask` is set.
+    if they are not known. A point whose parameters are invalid is an error, unless `mask` is set.
     """
 
-    def __init__(
-        self, plan: Plan, kept: Collection[str] | None = None, fixed: Fixed | None = None, mask: bool = False
-    ) -> None:
+    def __init__(self, plan: Plan, kept: Collection[str] | None = None, mask: bool = False) -> None:
         self._plan = plan
-        self._fixed = fixed
-        model = plan.model.for_rows(plan.rows)
+        model = plan.model
         without_effect = check_warnings(model, plan.rows.reshape(-1), plan.pool, plan.brought, mask)
-        if "burst_share" in model.fields and not LOAD_SHAPES.isdisjoint(plan.given):
+        if "burst_share" in model.fields and not LOAD_SHAPES.isdisjoint(plan.chosen):
             from distlab._diagnostics.arrivals import warn_of_arrivals
 
-            warn_of_arrivals(plan, fixed)
-        warn_of_zeros(plan, fixed)
-        self._unused = Unused(plan, kept, fixed)
+            warn_of_arrivals(plan)
+        warn_of_zeros(plan)
+        self._unused = Unused(plan, kept)
         self._unused.named.update(without_effect)
-
-    def _find_preset_use(self) -> PresetUse | None:
-        """Return the preset of the top-level model and the names of the parameters it has set, or None."""
-        model_name = self._plan.model.name
-        presets = [origin for origin in self._plan.presets if origin.product.model == model_name]
-        if not presets or self._fixed is None:
-            return None
-        return PresetUse(presets[0], frozenset(self._fixed(model_name)))
 
     def finish(self, result: Run | Sweep) -> None:
         """Issue the warnings that depend on the results of the runs.
 
-        Also store in `result` all warnings of the call, the names of the given parameters, and the preset.
+        Also store in `result` all warnings of the call, the chosen settings, and the preset.
         """
-        result.data.given = self._plan.given
-        result.data.preset = self._find_preset_use()
+        result.data.chosen = self._plan.chosen
+        result.data.preset = self._plan.preset_use
         if not result.unrecorded:  # an older checkpoint can lack the metric that a condition tests
             self._unused.after(result.data.metrics)
             if self._plan.presets:
                 from distlab._diagnostics.left_out import warn_about
 
                 warn_about(self._plan, result)
-            if self._plan.dims and self._plan.model._is_test_bed:
+            if self._plan.dims and self._plan.model._designs:
                 from distlab._diagnostics.designs import warn_of_unequal_clients
 
                 warn_of_unequal_clients(self._plan, result.data.metrics)
@@ -82,15 +68,15 @@ class Diagnosis:
             result.data.warnings = notices.recorded()
 
 
-def warn_of_zeros(plan: Plan, fixed: Fixed | None) -> None:
+def warn_of_zeros(plan: Plan) -> None:
     """Warn of counts that the user gave as 0 and that are read as None, which often means the opposite."""
-    for name, value in plan.given_values.items():
+    for name, value in plan.keywords.items():
         is_zero = isinstance(value, str | Real) and value in (0, "0")
         if not is_zero or name not in plan.model.fields:
             continue
         field = plan.model.field(name)
         is_none = field.type == "int" and field.optional and not field.is_queue and field.off == 0 < field.min
-        if is_none and (fixed is None or name not in fixed(plan.model.name)):
+        if is_none and name not in plan.from_preset:
             sentence = f"{field.name}=0 is read as None, since its least value is {field.min:g}. {field.doc}"
             warn(notices.Notice("input", sentence, (field.name,), source=plan.model.name))
 

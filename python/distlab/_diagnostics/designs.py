@@ -16,7 +16,7 @@ from distlab._inputs.parts import design_models, design_settings, dotted
 
 def warn_of_skipped(plan: Plan) -> None:
     """Warn if the call sets a parameter, such as ``model.election_timeout``, that some designs lack."""
-    for setting in plan.given:
+    for setting in plan.chosen:
         if not dotted.is_of_design(plan.model, setting):
             continue
         texts, positions = design_models.read_texts(plan.model, plan.rows, plan.pool)
@@ -55,7 +55,7 @@ def _name_design(text: str) -> str:
 
 def warn_of_unequal_clients(plan: Plan, metrics: Array) -> None:
     """Warn if there are faults or lost messages, and only the clients of some designs resend requests."""
-    if "model.retry_timeout" in plan.given:  # the user has chosen deliberately which clients resend
+    if "model.retry_timeout" in plan.chosen:  # the user has chosen deliberately which clients resend
         return
     rows = plan.rows.reshape(-1)
     runs = metrics.reshape(len(rows), -1)

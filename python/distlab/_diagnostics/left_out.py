@@ -316,7 +316,7 @@ def warn_about(plan: Plan, outcome: Any) -> None:
         notices = [
             notice
             for origin in plan.presets
-            for notice in _find_relevant_omissions(origin, all_points, plan.given)
+            for notice in _find_relevant_omissions(origin, all_points, plan.chosen)
         ]
     for notice in dict.fromkeys(notices):
         warn(notice)

@@ -18,7 +18,7 @@ def warn_about(plan: Plan, already_warned: Collection[str]) -> list[str]:
     """
     model = plan.model
     rows = plan.rows.reshape(-1)
-    arguments = {name: setting for name in plan.given if (setting := dotted.policy_argument(model, name))}
+    arguments = {name: setting for name in plan.chosen if (setting := dotted.policy_argument(model, name))}
     for name in (name for name in arguments if name not in already_warned):
         if other_policies := policy_arguments.unaffected(model, name, rows, plan.pool):
             sentence = (

@@ -36,7 +36,7 @@ def conditions(plan: Plan, kept: Collection[str] | None, metrics: Array) -> dict
 
     `kept` are the names of the output tables that the call keeps, or None if they are not known.
     """
-    given = {name.removesuffix(".mean") for name in plan.given}
+    given = {name.removesuffix(".mean") for name in plan.chosen}
     if given.isdisjoint(CONDITIONS):
         return {}
     points, defaults = plan.rows.reshape(-1), plan.model.defaults()

@@ -23,8 +23,7 @@ from distlab._drills.playbook_values import (
     Tier,
     Truth,
 )
-from distlab._engine.run import check_one
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 from distlab._inputs.model import find
 from distlab._inputs.table import table
 from distlab._outputs.run import Run, run_row
@@ -133,7 +132,7 @@ class Incident(NamedTuple):
     def play(self, policy: str, keep: Sequence[str] = (), **given: object) -> Play:
         """Run the incident with one of the model's built-in policies. `keep` names extra tables to keep."""
         model = find(MODEL)
-        plan = design.plan(model, (), self.params | {"policy": policy} | given)
+        plan = resolve(model, self.params | {"policy": policy} | given)
         key = int(_core.row_keys(self.seed, 1, 1, True, 0, self.rep).flat[0])
         run = run_row(
             model,
@@ -164,7 +163,7 @@ def checked(playbook: object, seed: int, rep: int, **given: object) -> Incident:
     model = find(MODEL)
     if not isinstance(playbook, str) or playbook not in (*playbooks(), UNKNOWN):
         raise unknown("playbook", playbook, [*playbooks(), UNKNOWN])
-    row = design.plan(model, (), check_one(model, {"playbook": playbook, **given}, "a drill")).rows
+    row = resolve(model, {"playbook": playbook, **given}, single_for="a drill").rows
     return Incident(playbook, seed, rep, *(row[name].item() for name in Incident._fields[3:]))
 
 

@@ -11,7 +11,7 @@ from distlab._base.aliases import Traced
 from distlab._base.checks import SEED_MAX, integer, short, unknown
 from distlab._base.vocabulary import PARAMETERS
 from distlab._diagnostics.collect import Diagnosis
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model, find
 from distlab._inputs.recipe import BUDGET_WORDS, WORDS, value_of, with_texts, words_of
@@ -50,7 +50,7 @@ def run_recipe(
     model = with_texts(model, given)
     given, values = read(model, given) if read else (given, {})
     values |= {word: value_of(model, word, text) for word, text in given.items()}
-    plan = design.plan(model, (), values)
+    plan = resolve(model, values)
     model, row = plan.model, plan.rows.reshape(())
     diagnosis = Diagnosis(plan)
     place = (("seed", "1"), ("rep", "0"), ("point", "0"))

@@ -9,13 +9,9 @@ from distlab import _core
 from distlab._base import notices
 from distlab._base.checks import boolean, check_seed, short, warn
 from distlab._diagnostics.collect import Diagnosis
-from distlab._diagnostics.unused import fixed_by_preset
-from distlab._inputs import design
-from distlab._inputs import params as _params
-from distlab._inputs.first_argument import find_with
+from distlab._inputs.call import resolve
 from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model
-from distlab._inputs.table import plan_hint
 from distlab._outputs.block import run_block
 from distlab._outputs.job import job_of_row
 from distlab._outputs.run import Run, run_of_block
@@ -81,14 +77,12 @@ def run(
         how = {"keep": keep, "trace": trace, "budget": budget, "token": token, "record": record}
         return model._run_cluster(seed=seed, choices=choices, ask=ask, **how, **params)
     with notices.recording(), _reading_policies_once():
-        fixed = fixed_by_preset(model, params)
-        model, params = find_with(model, params)
-        plan = design.plan(model, (), check_one(model, params, "dl.run"))
+        plan = resolve(model, params, single_for="dl.run")
         seed, decide = check_seed(seed), check_decide(choices, record, ask)
         row, key = plan.rows.reshape(()), int(_core.row_keys(seed, 1, 1, True).flat[0])
-        model = plan.model.for_rows(row, plan.pool)
+        model = plan.model
         job = job_of_row(model, row, plan.pool, key, keep, trace, budget, token, decide)
-        diagnosis = Diagnosis(plan, _readable(model, job.keep), fixed)
+        diagnosis = Diagnosis(plan, _readable(model, job.keep))
         result = run_of_block(Run, job, run_block(job, (0, 1, 0, 1)), row, seed, plan.mutant, (0, 0), decide)
         _check_series(result, keep)
         diagnosis.finish(result)
@@ -120,31 +114,6 @@ def _check_series(result: Run, keep: object) -> None:
         warn(notices.Notice("input", sentence, ("keep",), source=result.model.name))
 
 
-# What else a list may have been meant as, by the type of the parameter.
-_OTHER_USES = {
-    "distribution": ", or dl.empirical(...) for samples",
-    "table": ", or dl.table(...) for a table",
-}
-
-
-def check_one(model, params, call):
-    """Check the parameters of a call that takes a single value for each."""
-    checked = {}
-    for name, value in params.items():
-        field = model.field(name)
-        if isinstance(value, design.Axis) or (_params.is_axis(value) and not _is_set(field, value)):
-            hint = plan_hint(value) or f"; use dl.sweep for several values{_OTHER_USES.get(field.type, '')}"
-            raise TypeError(f"{name} must be a single value in {call}, not {short(value)}{hint}")
-        checked[name] = _as_one(field, value)
-    return checked
-
-
-def _as_one(field, value):
-    if not _is_set(field, value):
-        return value
-    return frozenset(value) if field.type == "flags" else "|".join(value) or None
-
-
 def check_decide(choices, record, ask):
     """Check the arguments choices, record and ask of a run."""
     if ask is not None and not callable(ask):
@@ -158,9 +127,3 @@ def check_decide(choices, record, ask):
         if choices.incomplete:
             warn("choices: the list is incomplete; after its end, no random events such as faults happen")
     return {"choices": choices, "record": boolean("record", record), "ask": ask}
-
-
-def _is_set(field, value):
-    """Whether a list is a set of flags or names rows: a single value, not an axis."""
-    names = isinstance(value, (list, tuple)) and all(isinstance(v, str) for v in value)
-    return names and field.type in ("flags", "list")

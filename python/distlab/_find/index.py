@@ -12,7 +12,7 @@ from typing import NamedTuple
 from distlab import _core, policies
 from distlab._base import curriculum, syllabus, units
 from distlab._base.words import Corpus, stems
-from distlab._inputs import presets
+from distlab._inputs import preset_table, presets
 from distlab._inputs.model import Model, find
 from distlab._policies import help_text, parameters
 from distlab._real.products import PRODUCTS
@@ -128,7 +128,7 @@ class Index:
             self._add(Entry("metric", field.name, owners, field.doc), texts)
 
     def _presets(self) -> Iterator[tuple[Entry, Texts]]:
-        for model, names in presets.BY_MODEL.items():
+        for model, names in preset_table.BY_MODEL.items():
             for name in names:
                 text = self.data["presets"].get(name) or PRODUCTS[name].text
                 settings = " ".join(presets.preset(name).settings)

@@ -15,7 +15,7 @@ from types import FunctionType, ModuleType
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._inputs import axis_values, presets, setup
+from distlab._inputs import axis_values, preset_table, presets, setup
 from distlab._inputs.family import Family
 from distlab._inputs.model import Model, find
 from distlab._inputs.parts import design_models, dotted
@@ -56,7 +56,7 @@ class Receiver:
                             yield from _with_mean(f"{row}.{qualifier}{parameter.name}", parameter)
         for parameter in self.model.fields:
             yield from _with_mean(parameter.name, parameter)
-        for store in design_models.list_models(self.model, find) if self.model._is_test_bed else ():
+        for store in design_models.list_models(self.model, find) if self.model._hosts_design else ():
             store_names = (name for name in store.fields.names if name not in self.model.fields)
             yield from (f"{dotted.DESIGN}.{name}" for name in store_names if dotted.is_settable(store, name))
 
@@ -173,7 +173,7 @@ class Reader:
         model_keywords = [keyword.value for keyword in call.keywords if keyword.arg == "model"]
         target = owner or next(map(self.value, [*call.args[:1], *model_keywords]), None)
         if isinstance(target, str) and function is presets.preset:
-            target = presets.preset(target) if target in presets.PRESETS else None
+            target = presets.preset(target) if target in preset_table.PRESETS else None
         elif isinstance(target, str) and target in _core.models() and takes_model(function):
             target = Receiver(find(target))
         keywords: dict[str, object] = {}
@@ -204,7 +204,7 @@ class Reader:
         function, owner = self.callee(call)
         if function is presets.preset:
             name = next(map(self.value, call.args), None)
-            return presets.preset(name) if isinstance(name, str) and name in presets.PRESETS else None
+            return presets.preset(name) if isinstance(name, str) and name in preset_table.PRESETS else None
         keywords = [(keyword.arg, keyword.value) for keyword in call.keywords if keyword.arg]
         if function is Sweep.sel and owner is not None:
             dropped_dims = [name for name, node in keywords if isinstance(node, ast.Constant)]

@@ -13,7 +13,7 @@ from types import FunctionType, ModuleType
 from distlab import _core
 from distlab._find import cursor
 from distlab._find.receiver import Reader, Receiver, takes_model
-from distlab._inputs import presets
+from distlab._inputs import preset_table, presets
 from distlab._inputs.model import Model
 from distlab._outputs.results import Sweep
 
@@ -53,7 +53,7 @@ def _offer_in_call(reader: Reader, call: ast.Call, position: cursor.Cursor) -> O
     parameter_names = list(inspect.signature(function).parameters)
     if [argument] == parameter_names[:1] and receiver is None:
         if function is presets.preset:
-            return dict.fromkeys(presets.PRESETS, "preset")
+            return dict.fromkeys(preset_table.PRESETS, "preset")
         return dict.fromkeys(sorted(_core.models()), "model") if takes_model(function) else {}
     if receiver is None:
         return {}

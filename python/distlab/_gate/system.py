@@ -18,7 +18,7 @@ from distlab._base.aliases import FilePath
 from distlab._base.checks import naming, one_of, short, unknown
 from distlab._base.descriptors import Column
 from distlab._gate.lines import REPLACED_BY, STANDARD, WEIGHTS, Line, fixed
-from distlab._inputs.first_argument import is_code
+from distlab._inputs.call import is_code
 from distlab._inputs.model import Model, find
 from distlab._inputs.parts.counters import Counter, with_counters
 from distlab._inputs.parts.system import of_call

@@ -26,15 +26,3 @@ def find_shortened(model: Model, rows: Array, pool: Sequence[Array]) -> Array | 
         return None
     used: Array = _core.derive(model.key, rows, pool)["warmup"]
     return used if (used != rows["warmup"]).any() else None
-
-
-def refuse_shortening(model: Model, rows: Array, pool: Sequence[Array]) -> None:
-    """Raise ValueError if the core would shorten a warm-up that the user gave, as it equals the default."""
-    used = find_shortened(model, rows, pool)
-    if used is None:
-        return
-    rows = rows.reshape(-1)
-    row = rows[np.argmax(used != rows["warmup"])]
-    raise ValueError(
-        f"{model.name}: warmup = {row['warmup']:g} s must be below duration = {row['duration']:g} s"
-    )

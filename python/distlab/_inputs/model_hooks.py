@@ -48,9 +48,13 @@ class Hooks:
         """Return the parameters of a call in the form from which a plan is made."""
         return given
 
-    def prepare_sweep(self, axes: Sequence[Any], design: Any, keep: Any) -> tuple[Sequence[Any], Any, Any]:
-        """Return these arguments of a sweep in the form that the engine takes."""
-        return axes, design, keep
+    def prepare_axes(self, axes: Sequence[Any], design: Any) -> tuple[Sequence[Any], Any]:
+        """Return the axes and the design of a call in the form from which a plan is made."""
+        return axes, design
+
+    def prepare_keep(self, keep: Any) -> Any:
+        """Return the outputs that a sweep is to keep in the form that the engine takes."""
+        return keep
 
     def present(self, values: dict[str, Any], row: Records, pool: Sequence[Array]) -> dict[str, Any]:
         """Return some parameters of a row as a result shows them."""

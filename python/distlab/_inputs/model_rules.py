@@ -24,7 +24,7 @@ def list_rules(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) -> li
     """
     rows = np.ascontiguousarray(rows.reshape(-1))
     sentences = _core.rules(model.key, rows, pool, False)
-    read_inner_models = _read_designs if model._is_test_bed else _read_components
+    read_inner_models = _read_designs if model._hosts_design else _read_components
     for name, inner, inner_row, inner_pool in read_inner_models(model, rows, pool):
         sentences += [f"{name}: {text}" for text in _core.rules(inner.key, inner_row, inner_pool, True)]
     return list(dict.fromkeys(sentences))

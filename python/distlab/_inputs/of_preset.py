@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from contextvars import ContextVar
 from functools import cache
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -13,6 +15,7 @@ if TYPE_CHECKING:
     from distlab._real.product import Product
 
 PRODUCTS = "distlab._real.products"
+_unpacked_by_study: ContextVar[Collection[str]] = ContextVar("unpacked_by_study", default=())
 
 
 class OfPreset(NamedTuple):
@@ -110,6 +113,40 @@ def marked(preset: Any) -> dict[str, Any]:
         marked_name = Brought(name)
         marked_name.origin, parameters[marked_name] = origin, value
     return parameters
+
+
+@contextmanager
+def treating_as_untouched(names: Collection[str]) -> Iterator[None]:
+    """Within this context, treat these parameters as set by a preset, which a study has unpacked."""
+    token = _unpacked_by_study.set(names)
+    try:
+        yield
+    finally:
+        _unpacked_by_study.reset(token)
+
+
+def list_unchanged(first_argument: Any, keywords: Collection[str]) -> set[str] | None:
+    """Return the parameters of a preset that the user has changed neither in it nor by these keywords.
+
+    Return None if the first argument of the call is no preset.
+    """
+    return first_argument._unchanged() - set(keywords) if hasattr(first_argument, "_unchanged") else None
+
+
+def list_untouched(
+    model: str, keywords: Mapping[str, object], unchanged: Collection[str] | None = None
+) -> frozenset[str]:
+    """Return the parameters of a call that a preset has set, and that the user has left alone.
+
+    `unchanged` comes from `list_unchanged`. Without it, the keywords are searched for a preset that was
+    unpacked with **. The parameter `system`, which selects a product's rules, is never included: if a change
+    has switched those rules off, the user must get a warning.
+    """
+    if unchanged is None:
+        from distlab._inputs.preset_table import unpacked
+
+        unchanged = unpacked(model, keywords)
+    return frozenset({*unchanged, *_unpacked_by_study.get()} - {"system"})
 
 
 @cache

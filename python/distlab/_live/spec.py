@@ -19,6 +19,7 @@ from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import naming, unknown, warn
 from distlab._base.descriptors import Field
 from distlab._inputs import design, params
+from distlab._inputs.call import resolve
 from distlab._inputs.model import Model, find
 from distlab._inputs.parts import dotted, policy_arguments
 from distlab._inputs.recipe import exact_text, settings_of
@@ -29,7 +30,7 @@ POSITIONS_MAX = 400
 
 def settings(model: Model, given: Mapping[str, Any]) -> dict[str, str]:
     """Return the parameters that differ from their defaults, as the texts that the core parses."""
-    plan = design.plan(model, (), dict(given), check=False)
+    plan = resolve(model, given, check=False)
     return settings_of(model, plan.rows.reshape(-1)[0], plan.pool)
 
 
@@ -50,7 +51,7 @@ class Figure:
         y: str | None,
         start: Mapping[str, object] | None,
     ) -> None:
-        self.plan = design.plan(model, axes, dict(given), check=False)
+        self.plan = resolve(model, given, axes, check=False)
         # Use the plan's model, which also knows the components of a graph.
         self.model = model = self.plan.model
         dims = self.plan.dims
@@ -90,7 +91,7 @@ class Figure:
         """Raise ValueError if a component lacks the column `name` at some position of a slider."""
         for slider in (candidate for candidate in self.sliders if "topology" in self._changed_by(candidate)):
             for shown, slider_settings in zip(self._value_labels(slider), self.sets(slider), strict=True):
-                model = design.plan(find(self.model.name), (), dict(slider_settings), check=False).model
+                model = resolve(find(self.model.name), slider_settings, check=False).model
                 try:
                     has_column = dotted.result(model, name).of is not None
                 except KeyError:

@@ -86,11 +86,11 @@ class Nodes(NodeCode):
 
     # Before the first row.
 
-    def prepare_sweep(self, axes: Sequence[Any], design: Any, keep: Any) -> tuple[Sequence[Any], Any, Any]:
-        """Split the compound arguments in the axes and the design. Leave out what a sweep cannot keep."""
+    def prepare_axes(self, axes: Sequence[Any], design: Any) -> tuple[Sequence[Any], Any]:
+        """Split the compound arguments in the axes and the design."""
         if isinstance(design, (list, tuple)) and all(isinstance(point, dict) for point in design):
             design = list(map(self._splitter.split, design))
-        return [self._split_axis(axis) for axis in axes], design, self._check_keep(keep)
+        return [self._split_axis(axis) for axis in axes], design
 
     def _split_axis(self, axis: object) -> object:
         if not isinstance(axis, Axis) or (axis.fn is None and not self._splitter.changes(axis.name)):
@@ -99,7 +99,8 @@ class Nodes(NodeCode):
         split = [self._splitter.split(point) if isinstance(point, dict) else point for point in points]
         return call_values.axis_of_points(axis, split)
 
-    def _check_keep(self, keep: object) -> object:
+    def prepare_keep(self, keep: object) -> object:
+        """Leave out what a sweep cannot keep."""
         if keep is True:
             series = (name for name, (_, kind) in self._declaration.results.items() if kind == "series")
             return [*(name for name in hosted().outputs.names if name not in OF_ONE_RUN), *series]

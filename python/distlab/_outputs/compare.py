@@ -108,7 +108,7 @@ class Comparison(Stored, Explainable):
         state = {name: value for name, value in super().__getstate__().items() if name != "_sweeps"}
         if self._sweeps and not self.model.exact:
             state["_kept"] = {name: self._estimates(name) for name in self.model.columns.names}
-        if self.model._is_test_bed:
+        if self.model._summary:
             state["_design_table"] = self._tabulate_designs(PICKLED_ROWS)
         return state | {"_differing": self._settings(), "_cache": {}}
 
@@ -206,7 +206,7 @@ class Comparison(Stored, Explainable):
 
     def _tabulate_designs(self, most: int) -> design_table.DesignTable | None:
         """Of a test bed, the speed and the price of all sides, in at most so many rows."""
-        if not (self._sweeps and self.model._is_test_bed):
+        if not (self._sweeps and self.model._summary):
             return self._design_table
         if self._is_of_two:
             names = [self.baseline, *self.labels.tolist()]

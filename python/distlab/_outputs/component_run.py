@@ -84,7 +84,7 @@ class _Component:
             pool=pool,
             keys=graph_run.data.keys,
             seed=graph_run.seed,
-            given=[name for name in model.fields.names if not dotted.is_settable(model, name)],
+            chosen=[name for name in model.fields.names if not dotted.is_settable(model, name)],
             metrics=metrics.reshape(1, 1),
             buckets=buckets,
             fingerprints=np.zeros((1, 1), np.uint64),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import InitVar, dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -40,7 +40,7 @@ class ResultData:
     seed: int
     mutant: str | None = None  # the planted bug
     budget: Mapping[str, int] | None = None  # None if it is not known
-    given: Collection[str] = ()  # the settings that the call named; files and pickles do not hold them
+    chosen: Collection[str] = ()  # the settings that the call named; files and pickles do not hold them
     preset: PresetUse | None = None  # the product preset that was used; files and pickles do not hold it
 
     # Where later replays and merges run. Files and pickles do not hold these two fields.
@@ -65,9 +65,13 @@ class ResultData:
     account: Account = NO_ACCOUNT  # what the runs have reported; files and pickles do not hold it
     origin: Origin | None = None  # set if another version stored the rows
 
-    def __post_init__(self) -> None:
+    # Whether `model` knows the components, designs and policies of these rows, as the model of a plan does.
+    knows_parts: InitVar[bool] = False
+
+    def __post_init__(self, knows_parts: bool) -> None:
         """Add the components and counters to the model, and allow aliases as keys of the tables."""
-        self.model = self.model.for_rows(self.rows, self.pool)
+        if not knows_parts:
+            self.model = self.model.for_rows(self.rows, self.pool)
         if self.counts:
             from distlab._outputs.counts import add_counter_columns
 
@@ -83,7 +87,7 @@ class ResultData:
     def without_runs(
         cls, model: Model, rows: Array, pool: Sequence[Array], seed: int, mutant: str | None = None
     ) -> ResultData:
-        """Return the record of these points before their first repetition."""
+        """Return the record of these points before their first repetition. `model` knows their parts."""
         shape = (len(rows), 0)
         return cls(
             model=model,
@@ -95,6 +99,7 @@ class ResultData:
             metrics=np.zeros(shape, model.metrics_dtype),
             buckets=np.zeros(0, np.uint64),
             fingerprints=np.zeros(shape, np.uint64),
+            knows_parts=True,
         )
 
     def select_run(self, point: int, rep: int) -> ResultData:

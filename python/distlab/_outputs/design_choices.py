@@ -156,7 +156,7 @@ def _varies_design(sweep: Sweep, dim: str) -> bool:
 
 def label_dimension(sweep: Sweep, dim: str, labels: Sequence[str]) -> list[str]:
     """Return the labels of a dimension's values, with the choices in which their designs differ."""
-    if not (labels and sweep.model._is_test_bed and _varies_design(sweep, dim)):
+    if not (labels and sweep.model._designs and _varies_design(sweep, dim)):
         return list(labels)
     choices: dict[str, Sequence[Array]] = {}
     for metric in _list_relevant_choices([sweep]):
@@ -172,7 +172,7 @@ def label_dimension(sweep: Sweep, dim: str, labels: Sequence[str]) -> list[str]:
 
 def label_results(results: Sequence[Run | Sweep], labels: Sequence[str]) -> list[str]:
     """Return the labels of several results with one design each, with the choices in which these differ."""
-    if len(results) < 2 or not all(result.model._is_test_bed for result in results):
+    if len(results) < 2 or not all(result.model._designs for result in results):
         return list(labels)
     if any(DESIGN in getattr(result, "varied", ()) for result in results):
         return list(labels)

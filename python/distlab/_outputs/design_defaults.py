@@ -77,7 +77,7 @@ def _write_lines(defaults: Mapping[str, list[str]]) -> list[str]:
 
 def describe(result: Rows) -> list[str]:
     """Return a line for each design for which the test bed has chosen a default."""
-    return _write_lines(_list_defaults(result)) if result.model._is_test_bed else []
+    return _write_lines(_list_defaults(result)) if result.model._designs else []
 
 
 def describe_sides(sweeps: Sequence[Sweep], names: Sequence[str]) -> list[str]:

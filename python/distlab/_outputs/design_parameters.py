@@ -34,7 +34,7 @@ class FittedDesign(NamedTuple):
 
 def fit_design(result: Rows, point: int) -> FittedDesign:
     """Return the design at a point of a test bed's result, as it has run."""
-    if not result.model._is_test_bed:
+    if not result.model._hosts_design:
         raise TypeError(f"only results of lab.testbed have a design, but this is one of {result.model.name}")
     if result.origin and result.origin.version != _core.VERSION:
         raise ValueError(

@@ -1,6 +1,6 @@
 """The results table of a test bed: each design's performance and cost, and the traits that differ.
 
-The groups "Summary" and "Traits" of the model's metrics say what it shows.
+It shows the `summary` of the model's descriptor, and the metrics of the group "Traits".
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import text_table
 from distlab._base.descriptors import Column
 from distlab._base.word_lists import wrap_listing
-from distlab._inputs.model import SUMMARY, Model
+from distlab._inputs.model import Model
 from distlab._inputs.parts.dotted import DESIGN
 from distlab._outputs import bottleneck, cells, design_choices, design_parameters, varied, warned
 
@@ -44,19 +44,9 @@ class DesignTable(NamedTuple):
     parameters: tuple[str, ...] = ()  # lines with the parameters in which designs of one store differ
 
 
-def list_columns(model: Model) -> list[str]:
-    """Return the columns that are always shown. A histogram has its median and its 99th percentile."""
-    names = []
-    for metric in model.metrics:
-        if metric.group == SUMMARY:
-            is_histogram = metric.type == "histogram"
-            names += [f"{metric.name}_p50", f"{metric.name}_p99"] if is_histogram else [metric.name]
-    return names
-
-
 def find_tail(model: Model) -> str:
     """Return the column by which designs are compared first: the 99th percentile of their latency."""
-    return next((name for name in list_columns(model) if name.endswith("_p99")), model.main_column)
+    return next((name for name in model._summary if name.endswith("_p99")), model.main_column)
 
 
 def list_traits(model: Model) -> list[str]:
@@ -130,7 +120,7 @@ def make(sweep: Sweep, points: Sequence[int]) -> DesignTable:
     shown = {label: design_parameters.add_units(label, design) for label, design in designs.items()}
     return DesignTable(
         {name: [shown.get(text, text) for text in texts] for name, texts in places.items()},
-        {name: format_column(part, name) for name in list_columns(sweep.model)},
+        {name: format_column(part, name) for name in sweep.model._summary},
         warned.make_table_columns(sweep.data, points),
         {name: format_column(part, name) for name in list_traits(sweep.model)},
         tuple(metric.name for metric in design_choices.list_choices(sweep.model)),

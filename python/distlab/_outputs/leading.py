@@ -18,7 +18,7 @@ from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Column
 from distlab._base.intervals import EXTREMES
-from distlab._outputs import bottleneck, design_table, failures, featured
+from distlab._outputs import bottleneck, failures, featured
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -126,8 +126,8 @@ def _main_names(comparison: Comparison) -> list[str]:
 
 def _other_names(comparison: Comparison) -> list[str]:
     """Return the names of the measured columns, without those that only restate an input such as the load."""
-    if comparison.model._is_test_bed:
-        return [name for name in design_table.list_columns(comparison.model) if name != bottleneck.RESOURCE]
+    if comparison.model._summary:
+        return [name for name in comparison.model._summary if name != bottleneck.RESOURCE]
     inputs = (*INPUTS, comparison.over, *(field.name for field, *_ in comparison._settings()))
     return [
         column.name
@@ -251,7 +251,7 @@ def changes(comparison: Comparison) -> list[Change]:
         and not any(_is_redundant(possibly_serious[0], other) for other in leaders)
     ):
         leaders = [*leaders[: SHOWN - 1], possibly_serious[0]]
-    if comparison.model._is_test_bed and all(change.column.name in counts_successes for change in leaders):
+    if comparison.model._summary and all(change.column.name in counts_successes for change in leaders):
         leaders = [*leaders[: SHOWN - 1], by_name[comparison.model.headline[1]]]  # show the latency too
     return leaders or [_make_untested_change(comparison, comparison.main_column)]
 

@@ -38,7 +38,7 @@ def list_differing_counts(result: OneRow | ManyRows) -> list[str]:
         if len(setting.parameters) != 1 or not isinstance(setting.default, int):
             continue
         name = setting.parameters[0]
-        if name not in data.given or name in untouched or name not in model.fields:
+        if name not in data.chosen or name in untouched or name not in model.fields:
             continue
         value = params.decode(model, model.field(name), data.rows[0], data.pool)
         if not isinstance(value, (int, float)) or not float(value).is_integer():

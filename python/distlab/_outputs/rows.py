@@ -155,7 +155,7 @@ class Rows(Stored):
         return violations(self)
 
     def __getstate__(self) -> dict[str, Any]:
-        left_out = ("account", "given", "preset", "threads", "workers", "omissions")
+        left_out = ("account", "chosen", "preset", "threads", "workers", "omissions")
         fields = {name: value for name, value in vars(self.data).items() if name not in left_out}
         return super().__getstate__() | {"data": fields}
 
@@ -274,7 +274,7 @@ class ManyRows(Rows):
 
     def _coordinate(self, dim, wanted):
         """Return one or several values of a dimension, with each policy or design replaced by its label."""
-        if self.model._is_test_bed and dim in self.dims and self.varied.get(dotted.DESIGN) == dim:
+        if self.model._designs and dim in self.dims and self.varied.get(dotted.DESIGN) == dim:
             from distlab._inputs.parts.designs import find_label
 
             return find_label(self.coords[dim].tolist(), wanted)

@@ -116,7 +116,7 @@ def _remark_on_nodes(model: Model) -> list[str]:
 
 def table(sweep: Sweep) -> str:
     """The columns that change most, at all points, or at some if there are many."""
-    if sweep.model._is_test_bed:
+    if sweep.model._summary:
         method = design_table.format_footer(sweep, len(design_table.choose_points(sweep)))
         remarks = sweep._remarks_on([design_table.find_tail(sweep.model)])
         return "\n".join([repr(sweep)[1:].removesuffix(">"), *describe_designs(sweep), method, *remarks])
@@ -187,7 +187,7 @@ def _inputs(sweep: Sweep, spots: list[int]) -> tuple[list[list[str]], list[str]]
 
 def summary(sweep: Sweep) -> str:
     """A short description, with the main column at the first, middle and last point."""
-    if sweep.model._is_test_bed:
+    if sweep.model._summary:
         return table(sweep)
     names = [sweep.main_column, *shown_counters(sweep)]
     lines = [repr(sweep)[1:-1]]
@@ -247,8 +247,8 @@ def table_of_run(run: Any) -> str:
     """The headline metric of a Run and a few others, and its failures."""
     main = [] if run._is_unchecked and not run.model._recorded_columns else [run.main_column]
     names = list(dict.fromkeys([*main, *list_run_columns(run, COLUMNS_MAX), *shown_counters(run)]))
-    if run.model._is_test_bed:
-        shown = design_table.list_columns(run.model) + design_table.list_traits(run.model)
+    if run.model._summary:
+        shown = run.model._summary + design_table.list_traits(run.model)
         rows = text_table((name, *design_table.format_column(run, name)) for name in shown)
         names = [design_table.find_tail(run.model)]
     else:

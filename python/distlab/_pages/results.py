@@ -147,8 +147,8 @@ def run_html(run: Run) -> str:
     failed = [one.column.name for one in failures.of_result(run)]
     main = list_run_columns(run, FIGURES_SHOWN, without=failed)
     first = {name: _value(run, name) for name in failed + main + shown_counters(run)}
-    if model._is_test_bed:
-        for name in design_table.list_columns(model) + design_table.list_traits(model):
+    if model._summary:
+        for name in model._summary + design_table.list_traits(model):
             first[name] = _value(run, name)
         first[bottleneck.RESOURCE] = escape(bottleneck.describe(run)[0])
     rest = {name: _value(run, name) for name in model.metrics.names if name in values and name not in first}
@@ -242,7 +242,7 @@ def sweep_bundle(sweep: Sweep) -> dict[str, str]:
 
 def _first_line(sweep: Sweep) -> str:
     failed = f"{plural(len(sweep.data.failures), 'run')} failed" if sweep.data.failures else ""
-    method = plural(sweep.reps, "repetition") if sweep.model._is_test_bed else limits.heading(sweep)
+    method = plural(sweep.reps, "repetition") if sweep.model._summary else limits.heading(sweep)
     facts = filter(None, (plural(sweep.points, "point"), method, failed, describe_reuse(sweep)))
     return f"<p><b>{escape(sweep.model.name)}</b> · {' · '.join(facts)}</p>"
 
@@ -250,7 +250,7 @@ def _first_line(sweep: Sweep) -> str:
 def _test_bed_html(sweep: Sweep) -> str:
     """The table of a test bed, below the most serious failure and those that it does not show."""
     worst = summary.worst(sweep)
-    remarks = run_length.remarks(sweep, design_table.list_columns(sweep.model))
+    remarks = run_length.remarks(sweep, sweep.model._summary)
     remarks += sweep._remarks_on([design_table.find_tail(sweep.model)])
     assumed = _assumptions_html(sweep)
 
@@ -275,7 +275,7 @@ def _test_bed_html(sweep: Sweep) -> str:
 
 def sweep_html(sweep: Sweep, picture: str = "") -> str:
     """A sweep: its failures, its dimensions, and the columns that change most at the first points."""
-    if sweep.model._is_test_bed:
+    if sweep.model._summary:
         return _test_bed_html(sweep).replace(PICTURE, picture)
     main, worst = shown_columns(sweep), summary.worst(sweep)
     harms = [one.column.name for one in worst[:FAILURES_SHOWN]]

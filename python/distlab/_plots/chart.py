@@ -112,7 +112,7 @@ def draw(data: object, request: Request) -> Picture | Axes:
 def _draw(data: object, request: Request) -> Picture | Axes:
     if isinstance(data, Sweep) and request.x != TIME and sample_panels.is_meant(data, request.x):
         return sample_panels.plot(data, request)
-    if isinstance(data, Sweep) and data.model._is_test_bed:
+    if isinstance(data, Sweep) and data.model._designs:
         request = designs.choose_x(data, request)
     if request.y is None and isinstance(data, Run | Sweep) and not getattr(data, "dims", ()):
         picture = course.overview(data, request)

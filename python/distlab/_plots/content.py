@@ -133,7 +133,7 @@ class Content:
 
     def _choose_default_column(self, source: Source) -> str:
         result = source.result
-        if result.model._is_test_bed and (self.has_designs or self.request.x == designs.THROUGHPUT):
+        if result.model._summary and (self.has_designs or self.request.x == designs.THROUGHPUT):
             self.choice = Choice(find_tail(result.model))
         if self.choice is None and source.plan.x and not isinstance(result, Run):
             self.choice = default_column(result, source.plan.x)

@@ -23,7 +23,7 @@ COURSES_MAX = 6  # a fault is shown over time if the sweep has at most this many
 
 def _find_dim(sweep: Sweep, *settings: str) -> str | None:
     """Return the dimension of a test bed along which the first of these settings has several values."""
-    if not sweep.model._is_test_bed or varied.of_design(sweep):
+    if not sweep.model._designs or varied.of_design(sweep):
         return None
     dims = (sweep.varied.get(name) for name in settings)
     return next((dim for dim in dims if dim in sweep.dims and len(sweep.coords[dim]) > 1), None)

@@ -8,9 +8,9 @@ from distlab._base import notices
 from distlab._base.aliases import Duration
 from distlab._base.checks import check_seed, short
 from distlab._diagnostics.studies import pass_on
-from distlab._diagnostics.unused import fixed_by_preset
-from distlab._engine.run import check_one, run
-from distlab._inputs.first_argument import find_with
+from distlab._engine.run import run
+from distlab._inputs import of_preset
+from distlab._inputs.call import check_one, find_with
 from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model
 from distlab._inputs.parts import dotted
@@ -23,7 +23,6 @@ from distlab._stage.scene import Scene
 from distlab._stage.source import model_run
 
 if TYPE_CHECKING:
-    from distlab._diagnostics.unused import Fixed
     from distlab._inputs.presets import Preset
     from distlab._stage.linked import LinkedView
 
@@ -113,19 +112,20 @@ def _of_results(result: object, other: object, window: Part, options: dict[str, 
     )
 
 
-def _concerns_user(notice: notices.Notice, model: Model, params: dict[str, Any], fixed: Fixed) -> bool:
+def _concerns_user(notice: notices.Notice, model: Model, params: dict[str, Any]) -> bool:
     """Whether a warning is about the user's own parameters, not only those of the example or a preset."""
     # This warning is unnecessary here, because the scene itself shows the clients waiting.
     if notice.code == "closed_loop":
         return False
     if notice.code not in (*notices.WITHOUT_EFFECT, "left_out"):
         return True
-    user_params = params.keys() - (fixed(model.name) if notice.code == "left_out" else ())
+    user_params = params.keys() - (
+        of_preset.list_untouched(model.name, params) if notice.code == "left_out" else ()
+    )
     return not user_params.isdisjoint([*notice.names, *dotted.parameters(model, notice.names)])
 
 
 def _example(model: str | Model | Preset, seed: int | None, window: Part, params: dict[str, Any]) -> Scene:
-    fixed = fixed_by_preset(model, params)
     requested, arguments = model, params
     model, params = find_with(model, params)
     design = design_of(model)
@@ -144,7 +144,7 @@ def _example(model: str | Model | Preset, seed: int | None, window: Part, params
     if params:
         with notices.recording(study=True):
             warnings = run(model, seed=seed, **settings).warnings
-            pass_on(notice for notice in warnings if _concerns_user(notice, model, params, fixed))
+            pass_on(notice for notice in warnings if _concerns_user(notice, model, params))
     overridden = {*params, *(word.own for word in model._words if word.name in params)}
     free_controls = [
         c for c in controls if not any(overridden & set(option) for option in c["options"].values())

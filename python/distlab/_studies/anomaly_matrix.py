@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 from distlab._base.checks import one_of, short
 from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_warnings, pass_on
 from distlab._engine.run import run
-from distlab._inputs import presets
+from distlab._inputs import preset_table, presets
 from distlab._inputs.model import models
 from distlab._markup.report import Report, Table
 from distlab._outputs.run import Run
@@ -143,7 +143,7 @@ def anomaly_matrix(
         return AnomalyMatrix(levels)
     if levels is not None and not isinstance(levels, Iterable):
         raise TypeError(f"levels must be a list of names or a dict of parameters, not {short(levels)}")
-    databases = presets.BY_MODEL[presets.ENGINE]
+    databases = preset_table.BY_MODEL[presets.ENGINE]
     known = (*databases, *models()[presets.ENGINE].field("isolation").choices)
     requested = databases if levels is None else [levels] if isinstance(levels, str) else levels
     names = [one_of("level", name, known) for name in requested]

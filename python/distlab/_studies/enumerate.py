@@ -16,10 +16,8 @@ from distlab._base.checks import check_budget, check_seed, integer, plural
 from distlab._diagnostics.collect import check_warnings
 from distlab._diagnostics.studies import format_warnings, keeps_warnings
 from distlab._diagnostics.unused import Unused
-from distlab._engine.run import check_one
-from distlab._inputs import design, first_argument
+from distlab._inputs.call import is_code, resolve
 from distlab._inputs.choices import Choices
-from distlab._inputs.first_argument import find_with
 from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model
 from distlab._markup import markup
@@ -266,13 +264,13 @@ def enumerate(
 
     Returns an Enumeration. A run has at most 64 coins.
     """
-    if first_argument.is_code(model):
+    if is_code(model):
         raise TypeError(
             "dl.enumerate cannot choose the random draws of a function or a cluster; use dl.sweep, or "
             "dl.search_schedules for a cluster"
         )
-    (model, params), seed = find_with(model, params), check_seed(seed)
-    plan = design.plan(model, (), check_one(model, params, "dl.enumerate"))
+    plan = resolve(model, params, single_for="dl.enumerate")
+    model, seed = plan.model, check_seed(seed)
     row, limits = plan.rows.reshape(()), check_budget(budget)
     check_warnings(model, row.reshape(1), plan.pool)
     unused = Unused(plan)
@@ -289,9 +287,7 @@ def enumerate(
         keep_max=limits["total"],
         token=check_token(token),
     )
-    result = Enumeration(
-        plan.model if plan.model._policies else model, row, plan.pool, key, seed, plan.mutant, out
-    )
+    result = Enumeration(model, row, plan.pool, key, seed, plan.mutant, out)
     result.data.account = Account.from_entries(out["account"], (0, 1, 0, 1))
     unused.of_account(result)
     return result

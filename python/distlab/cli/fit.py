@@ -14,7 +14,8 @@ import numpy as np
 
 from distlab._base.checks import pieces
 from distlab._diagnostics.studies import add_warnings
-from distlab._inputs import design, recipe
+from distlab._inputs import recipe
+from distlab._inputs.call import resolve
 from distlab._outputs.warned import make_records
 from distlab.cli import options, study
 from distlab.cli.own_model import Brought
@@ -199,7 +200,7 @@ def _words(result: Fit, call: study.Call) -> list[str]:
         elif "." in name:
             text = str(value.text)
         else:
-            plan = design.plan(result.model, (), {name: value}, None, check=False)
+            plan = resolve(result.model, {name: value}, check=False)
             text = recipe._value_text(plan.model, plan.model.field(name), plan.rows.reshape(-1)[0], plan.pool)
         if name not in typed_texts and len(text) < 200:
             text = LONG_DECIMAL.sub(lambda number: f"{float(number[0]):.6g}", text)

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar, cast
 
 from distlab._base import user_module
 from distlab._base.checks import pieces
-from distlab._inputs import design, first_argument, params, recipe
-from distlab._inputs.first_argument import find_with
+from distlab._inputs import params, recipe
+from distlab._inputs.call import find_with, is_code, resolve
 from distlab._inputs.model import Model
 from distlab._inputs.model import find as find_built_in
 from distlab.cli.terminal import Mistake, _near
@@ -61,7 +61,7 @@ class Loaded(NamedTuple):
                 params.convert(model, field, value)  # from now on, its name stands for it
             if field.name in texts:
                 self._name_values(cast("OwnModel", model), field.name, texts[field.name])
-        plan = design.plan(model, (), settings, check=False)
+        plan = resolve(model, settings, check=False)
         return model, recipe.list_texts(model, plan.rows.reshape(()), plan.pool)
 
     def _name_values(self, model: OwnModel, name: str, text: str) -> None:
@@ -127,7 +127,7 @@ def load(reference: str) -> Loaded:
         if place := user_module.located(error, path):
             raise Mistake(place.rstrip(". ")) from None
         raise
-    models = [key for key, value in vars(module).items() if first_argument.is_code(value)]
+    models = [key for key, value in vars(module).items() if is_code(value)]
     if name not in models:
         raise Mistake(f"{path} has no function or cluster {name}{_near(name, models)}")
     return Loaded(reference, vars(module)[name], module)

@@ -15,10 +15,11 @@ from distlab._base.checks import pieces, plural, warn
 from distlab._base.late import public
 from distlab._diagnostics.studies import add_warnings
 from distlab._inputs import design
+from distlab._inputs.call import resolve
 from distlab._inputs.parts import dotted
 from distlab._outputs import assumptions, bottleneck, named, omitted, run_length, warned
 from distlab._outputs.component_run import violations
-from distlab._outputs.design_table import list_columns, list_traits
+from distlab._outputs.design_table import list_traits
 from distlab.cli import from_file, options
 from distlab.cli.sweep_table import _print_sweep
 from distlab.cli.terminal import (
@@ -244,7 +245,7 @@ def _sweep_call(args: argparse.Namespace) -> dict[str, Any]:
 def _plan(model: Model, vary: dict[str, Any], values: dict[str, Any]) -> design.Plan:
     """Points of the call, in which to look for the rows that columns name."""
     if not vary:
-        return design.plan(model, (), values, check=False)
+        return resolve(model, values, check=False)
     from distlab._studies.space.space import Space
 
     return Space(model, vary, values, axes=True).plan
@@ -270,8 +271,8 @@ def _sweep(model: Model, given: dict[str, str], args: argparse.Namespace) -> int
     from distlab._outputs.main_columns import main_columns, shown_columns
 
     main = main_columns(model, COLUMNS_SHOWN)
-    if model._is_test_bed:
-        main = [*list_columns(model), bottleneck.NODE, bottleneck.UTILISATION, *list_traits(model)]
+    if model._summary:
+        main = [*model._summary, bottleneck.NODE, bottleneck.UTILISATION, *list_traits(model)]
     verdicts = [c.instead for c in map(model.column, main) if codes.is_repeated(c) and c.instead]
     names = _wanted(model, args, main + verdicts)
     y = [n.strip() for n in args.y.split(",")] if args.y else None

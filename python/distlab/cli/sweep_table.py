@@ -28,7 +28,7 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
     """
     from distlab._outputs import merged
 
-    if sweep.model._is_test_bed and form == "table" and not asked:
+    if sweep.model._summary and form == "table" and not asked:
         _print_designs(sweep)
         return
     dims, shape = list(sweep.dims), tuple(sweep.shape)

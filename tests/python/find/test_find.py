@@ -16,7 +16,8 @@ from distlab import cli
 from distlab._base import curriculum, syllabus, words
 from distlab._find import enabling_settings, index
 from distlab._find import hits as _hits
-from distlab._inputs import design, presets
+from distlab._inputs import preset_table
+from distlab._inputs.call import resolve
 from distlab.cli.find import line_of
 
 HOME = curriculum.folder()
@@ -115,7 +116,7 @@ def test_forms_of_a_word_have_one_stem(forms):
 
 def test_the_words_name_every_model_and_incident():
     data = index.current().data
-    assert set(data["models"]) <= set(dl.models().names) and set(data["presets"]) == set(presets.NAMES)
+    assert set(data["models"]) <= set(dl.models().names) and set(data["presets"]) == set(preset_table.NAMES)
     assert all(asked and all(meant) for asked, meant in index.current().synonyms.items())
 
 
@@ -172,7 +173,7 @@ def test_the_command_of_each_model_is_its_example(monkeypatch):
         pass
 
     def plan(model, reps=None, seed=1, crn=True, **params):
-        made = design.plan(dl.models()[getattr(model, "name", model)], (), params)
+        made = resolve(dl.models()[getattr(model, "name", model)], params)
         raise Planned(reps, made.dims, [repr(part.tolist()) for part in (made.rows, *made.pool)])
 
     monkeypatch.setattr(dl, "sweep", plan)

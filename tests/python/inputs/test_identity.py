@@ -8,8 +8,8 @@ import pytest
 
 import distlab as dl
 from distlab._base.descriptors import Field, Fields
-from distlab._inputs import design, identity, params, provenance
-from distlab._inputs.first_argument import find_with
+from distlab._inputs import identity, params, provenance
+from distlab._inputs.call import find_with, resolve
 from distlab._inputs.model import find
 from distlab._outputs.otlp_signals import Source
 from distlab._stored import released_text
@@ -22,7 +22,7 @@ SHOP = "name=web, calls=db; name=db"
 
 def plan(model, points=None, **settings):
     model, settings = find_with(model, settings)
-    made = design.plan(model, (), settings, points, check=False)
+    made = resolve(model, settings, design=points, check=False)
     return made.model, made.rows.reshape(-1), made.pool
 
 

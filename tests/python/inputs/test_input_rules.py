@@ -7,7 +7,8 @@ import numpy as np
 import distlab as dl
 import transcripts
 from distlab import _core
-from distlab._inputs import design, literal, mutant, phrase, recipe
+from distlab._inputs import literal, mutant, phrase, recipe
+from distlab._inputs.call import resolve
 from distlab._inputs.model import find
 from distlab._inputs.parts import policy_arguments
 from distlab._legacy.clusters.model import FormerModel  # noqa: F401
@@ -23,7 +24,7 @@ def copied(value):
 
 def planned(*axes, model=STATION, points=None, **given):
     """The coordinates of a sweep, and what differs from the defaults at each point, without range checks."""
-    plan = design.plan(find(model), axes, given, points, check=False)
+    plan = resolve(find(model), given, axes, points, check=False)
     rows = plan.rows.reshape(-1)
     settings = [recipe.settings_of(plan.model, rows[k, ...], plan.pool) for k in range(plan.points)]
     return (plan.coords, *settings) if plan.dims else settings[0]
@@ -35,7 +36,7 @@ def service(**cells):
 
 def recipe_of(key=None, crn=True, **given):
     """The recipe of repetition 3 at point 2."""
-    plan = design.plan(find(STATION), (), given)
+    plan = resolve(find(STATION), given)
     key = key or _core.row_keys(7, 1, 1, crn, 2, 3).flat[0]
     return recipe.recipe(plan.model, plan.rows, plan.pool, key, 7, (2, 3))
 
@@ -46,7 +47,7 @@ def argument(name, text, model=STATION):
 
 def policies_at(names, given):
     """For each name, the policy to which it belongs at each point, without the digest of its code."""
-    plan = design.plan(find(GRAPH), (), given)
+    plan = resolve(find(GRAPH), given)
     found = {}
     for name in names:
         texts = policy_arguments.texts_at(plan.model, name, plan.rows.reshape(-1), plan.pool)

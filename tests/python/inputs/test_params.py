@@ -9,9 +9,9 @@ import pytest
 
 import distlab as dl
 import probe
-from distlab._inputs import design
 from distlab._inputs import model as _model
 from distlab._inputs import params as _params
+from distlab._inputs.call import resolve
 
 STATION = "queueing.station"
 
@@ -23,7 +23,7 @@ def registered():
 
 def one(**params):
     """The row of parameters that dl.run would pass to C, and its pool."""
-    plan = design.plan(_model.find(probe.NAME), (), params)
+    plan = resolve(_model.find(probe.NAME), params)
     return plan.rows.reshape(()), plan.pool
 
 

@@ -12,7 +12,7 @@ import pytest
 import distlab as dl
 from distlab._base import units
 from distlab._diagnostics.unused import never_applying
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 from distlab._live import catalogue, parts, playground, spec
 from distlab._live.spec import settings
 from distlab._studies.explore.live import Live
@@ -398,7 +398,7 @@ def test_a_control_is_hidden_until_it_applies(page):
     wait(browser, 'return document.getElementById("playground").dataset.ready')
     controls = 'const page = document.getElementById("playground").playground, controls = page.controls;'
     hidden = controls + "return [...controls].filter(([, one]) => one.row.hidden).map(([name]) => name);"
-    plan = design.plan(dl.services.graph, (), {"jobs": 200})
+    plan = resolve(dl.services.graph, {"jobs": 200})
     native = never_applying(plan.model, plan.rows.reshape(1), plan.pool)
     assert sorted(browser.execute_script(hidden)) == native
     assert "breaker_window" in browser.execute_script(hidden)

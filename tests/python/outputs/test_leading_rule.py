@@ -55,7 +55,7 @@ def ordinary_columns(model, counts):
 KINDS_OF_FAILURE = {
     (failure.column.kind, failure.good, units.is_share(failure.column)): (model, failure)
     for model in MODELS.values()
-    if ordinary_columns(model, False) and not model._is_test_bed  # only its summary can lead
+    if ordinary_columns(model, False) and not model._summary  # only its summary can lead
     for failure in failures.of_model(model)
 }
 

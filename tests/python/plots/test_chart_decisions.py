@@ -46,7 +46,7 @@ def grid(**coords):
     """All that a plan reads of a sweep."""
     shape = tuple(map(len, coords.values()))
     return SimpleNamespace(
-        model=SimpleNamespace(_is_test_bed=False), dims=tuple(coords), coords=coords, shape=shape
+        model=SimpleNamespace(_designs=(), _summary=[]), dims=tuple(coords), coords=coords, shape=shape
     )
 
 

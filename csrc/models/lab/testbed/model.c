@@ -116,6 +116,9 @@ const dlab_model dlab_lab_testbed = {
     .fit_design = dlab_testbed_fit_design,
     .headline = "x=arrival_rate:100:900 y=latency_mean by=nodes:3|5 processing=0.4ms duration=4 reps=5",
     .essentials = "model nodes arrival_rate read_fraction links faults",
+    .summary = "throughput success_ratio latency_p50 latency_p99 lost stale_fraction is_linearizable "
+               "bottleneck",
+    .bottleneck = "bottleneck bottleneck_node",
     .failures = "violations lost 1-is_linearizable stale_fraction 1-success_ratio unavailability",
     .course = "series.offered|throughput series.latency_p99 series.success_ratio",
     .omissions = DLAB_OMISSIONS({ .times = "latency read_latency write_latency" },

@@ -15,7 +15,7 @@ from distlab._base.descriptors import Field
 from distlab._base.joined_errors import RENAMES, join_messages
 from distlab._base.parameter_hints import find_hint
 from distlab._inputs import design, params
-from distlab._inputs.first_argument import find_with
+from distlab._inputs.call import find_parts, find_with
 from distlab._inputs.mistakes.corrected_call import CORRECTED, list_varied, offer_call
 from distlab._inputs.model import OF_OTHERS, Model, find
 
@@ -139,7 +139,7 @@ def _read_call(
     values_by_name = {name: values for group in groups for name, values in group.items()}
     try:
         model, with_preset = find_with(model_argument, parameters)
-        model = design.with_parts(model, [with_preset, *groups[1:]])[0]
+        model = find_parts(model, [with_preset, *groups[1:]]).model
     # The components and policies could not be resolved, so dotted names cannot be checked. Leave them out.
     except MISTAKES:
         values_by_name = {name: values for name, values in values_by_name.items() if "." not in str(name)}

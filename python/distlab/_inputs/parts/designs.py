@@ -207,11 +207,8 @@ def of_call(bed: Model, arguments: Iterable[Mapping[str, object]]) -> Model:
     return with_texts(bed, texts, find) if texts else bed
 
 
-def prepare(bed: Model, given: dict[str, Any]) -> tuple[Model, dict[str, Any]]:
-    """Return the test bed for a call, and the call's parameters.
-
-    A single design that is given as a dict is converted to text, so that it is not taken for an axis.
-    """
+def convert_dict(given: dict[str, Any]) -> dict[str, Any]:
+    """Return the keywords of a call with a single design as text, if its dict would be taken for an axis."""
     if isinstance(given.get(DESIGN), Mapping) and is_model(given[DESIGN]):
-        given = given | {DESIGN: make_text(given[DESIGN])}
-    return of_call(bed, [given]), given
+        return given | {DESIGN: make_text(given[DESIGN])}
+    return given

@@ -404,7 +404,7 @@ def setting(model: Model, name: str) -> Setting:
 
 def is_of_design(model: Model, name: str) -> bool:
     """Return whether a name sets a parameter of a test bed's design."""
-    return model._is_test_bed and name.startswith(f"{DESIGN}.")
+    return model._hosts_design and name.startswith(f"{DESIGN}.")
 
 
 def _whole_setting(model: Model, name: str) -> Setting:
@@ -505,7 +505,7 @@ def named_by(model: Model, output: TableSchema) -> Field | None:
 
 def names_its_rows(model: Model, output: TableSchema) -> bool:
     """Return whether the rows of an output table carry their own names, as the sites of a test bed do."""
-    return model._is_test_bed and any(column.type == "name" for column in output.columns)
+    return model._hosts_design and any(column.type == "name" for column in output.columns)
 
 
 def results_of(output: TableSchema) -> dict[str, Column]:

@@ -57,7 +57,7 @@ def apply(
             inner_settings[name] = np.broadcast_to(column, rows.shape).reshape(-1)
     if cell_settings:
         cells.apply(model, rows, cell_settings, pool)
-    if inner_settings and model._is_test_bed:
+    if inner_settings and model._hosts_design:
         from distlab._inputs.parts import design_settings
 
         design_settings.apply(model, rows.reshape(-1), inner_settings, pool)

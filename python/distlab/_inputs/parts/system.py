@@ -79,15 +79,19 @@ def _expand_shorthands(value: Any) -> Any:
 
 
 def prepared(model: Model, given: Mapping[str, Any]) -> tuple[Model, dict[str, Any]]:
-    """Return the model with a call's components, and the call's parameters.
+    """Return the model with the components that these keywords name, and the converted keywords."""
+    if model._topology is None:
+        return model, dict(given)
+    converted = convert_dicts(model._topology, given)
+    return of_call(model, [converted])[0], converted
 
-    In the parameters, a dict that describes a topology or a model is converted to a table or a text, so that
-    it is not mistaken for an axis.
+
+def convert_dicts(topology: Field, given: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the keywords of a call with each dict that describes a topology or a model as a table or a text.
+
+    Such a dict would be mistaken for an axis.
     """
-    topology = model._topology
     given = dict(given)
-    if topology is None:
-        return model, given
     if is_system(rows := _expand_shorthands(given.get(topology.name))):
         given[topology.name] = table(rows)
     callers = None
@@ -102,7 +106,7 @@ def prepared(model: Model, given: Mapping[str, Any]) -> tuple[Model, dict[str, A
                 }
             with naming(name):
                 given[name] = model_text(value, row in callers)
-    return of_call(model, [given])[0], given
+    return given
 
 
 def of_call(model: Model, given: Sequence[Mapping[str, object]]) -> tuple[Model, set[str]]:

@@ -207,9 +207,13 @@ class OwnModel(ModelWithValues):
         rows, keys = rows_and_keys
         return self._need_code().run_rows(self, rows, keys, **options)
 
-    def prepare_sweep(self, axes: Sequence[Any], design: Any, keep: Any) -> tuple[Sequence[Any], Any, Any]:
-        """Return these arguments of a sweep in the form that the engine takes."""
-        return self._need_code().prepare_sweep(axes, design, keep)
+    def prepare_axes(self, axes: Sequence[Any], design: Any) -> tuple[Sequence[Any], Any]:
+        """Return the axes and the design of a call in the form from which a plan is made."""
+        return self._code.prepare_axes(axes, design) if self._code else (axes, design)
+
+    def prepare_keep(self, keep: Any) -> Any:
+        """Return the outputs that a sweep is to keep in the form that the engine takes."""
+        return self._need_code().prepare_keep(keep)
 
     def check_job(self, job: Job, dims: Sequence[str]) -> None:
         """Refuse a sweep before its first row."""

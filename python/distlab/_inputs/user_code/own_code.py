@@ -50,9 +50,13 @@ class Code(abc.ABC):
         """Return the error to raise for an exception in a row, and the code of that row's failure."""
         return own_rows.explain(title, error), "FUNCTION"
 
-    def prepare_sweep(self, axes: Sequence[Any], design: Any, keep: Any) -> tuple[Sequence[Any], Any, Any]:
-        """Return these arguments of a sweep in the form that the engine takes."""
-        return axes, design, keep
+    def prepare_axes(self, axes: Sequence[Any], design: Any) -> tuple[Sequence[Any], Any]:
+        """Return the axes and the design of a call in the form from which a plan is made."""
+        return axes, design
+
+    def prepare_keep(self, keep: Any) -> Any:
+        """Return the outputs that a sweep is to keep in the form that the engine takes."""
+        return keep
 
     def list_changed_by_runs(self) -> frozenset[str]:
         """Return the global values that the code itself changes. Their change is no edit."""

@@ -88,8 +88,9 @@ def _remember(memory: dict[str, Any], key: str, value: object) -> None:
 
 def _run_first(model: OwnModel, code: Function, values: Mapping[str, Any]) -> Findings:
     labels = {name: model.label(name, value) for name, value in values.items() if name in model.labelled}
-    plan = design.plan(model, (), {**values, **labels})
-    point = code.at(model, plan.rows.reshape(()), plan.pool)
+    _, row, pool = design.write_rows(model, design.read_settings(model, model.prepare({**values, **labels})))
+    design.check_rows(model, row, pool)
+    point = code.at(model, row, pool.arrays)
     try:
         with code.session():
             found = _observe(code, point, model.code())

@@ -12,8 +12,7 @@ from distlab._base import notices
 from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.digest import agree
-from distlab._inputs import design
-from distlab._inputs.first_argument import find_with
+from distlab._inputs.call import find_with, resolve
 from distlab._legacy import node_digests
 from distlab._legacy.clusters import digests
 from distlab._legacy.clusters.matching import Match, Today, find_clusters, list_keywords
@@ -50,7 +49,7 @@ def replay_row(
             match.values[name].setdefault(next(iter(labels)), keywords[name])
     with notices.recording(silent=True):
         today, settings = find_with(match.rebuild_cluster(row, sweep.data.pool), {})
-        plan = design.plan(today, (), settings)
+        plan = resolve(today, settings)
     fingerprints = sweep.data.fingerprints
     if pickled is None and (edited := match.list_edited(row, sweep.data.pool)):
         names = _list_edited_code(model.written, [*keywords.values()]) or edited

@@ -14,8 +14,9 @@ from distlab._base.aliases import Axes
 from distlab._base.checks import boolean, one_of, real, short, warn
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_warnings, pass_on
-from distlab._engine.run import check_one, run
+from distlab._engine.run import run
 from distlab._inputs import params as parameters
+from distlab._inputs.call import check_one
 from distlab._inputs.model import find
 from distlab._inputs.table import Table
 from distlab._markup import report

@@ -46,7 +46,7 @@ def list_length_parameters(model: Model) -> set[str]:
 
 def list_chosen(result: Run | Sweep) -> set[str]:
     """Return the settings that the user has given or varied. Those of a product's preset are not included."""
-    chosen = {*result.changed, *result.data.given}
+    chosen = {*result.changed, *result.data.chosen}
     if result.data.preset is not None:
         chosen -= result.data.preset.untouched
     if isinstance(result, ManyRows):
@@ -125,7 +125,7 @@ def find_defaults(result: Run | Sweep, points: Sequence[int]) -> list[Default]:
     defaults = list(_read_defaults(model, rows, pool, ()))
     if model.components:
         defaults += _read_components(model, rows, pool)
-    if model._is_test_bed:
+    if model._designs:
         defaults += _read_design(result, points)
     chosen = list_chosen(result)
     of_preset = result.data.preset.untouched if result.data.preset else ()

@@ -16,7 +16,7 @@ from distlab._base.aliases import Array, Axes
 from distlab._base.notices import Code
 from distlab._base.word_lists import join_words
 from distlab._diagnostics.studies import format_warnings
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 from distlab._markup.report import Report, Table
 from distlab._outputs import limits
 from distlab._studies import wording
@@ -175,7 +175,7 @@ def caution_short_runs(model: Model, check: Check) -> str:
     """The caution for a latency from fewer jobs than the model takes by default; otherwise empty."""
     jobs = check.settings.get("jobs")
     if check.settings.get("duration") and "duration" in model._stored_words and "jobs" in model.fields:
-        plan = design.plan(model, (), check.settings, check=False)
+        plan = resolve(model, check.settings, check=False)
         jobs = model._derive(plan.rows, plan.pool)["jobs"].item()
     has_time_column = any(model.column(name).unit == "s" for name in check.results)
     if model.exact or not has_time_column or not isinstance(jobs, numbers.Real):

@@ -17,12 +17,11 @@ from distlab._base.aliases import Array, Axes, Quantity
 from distlab._base.checks import naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice, select_for_columns
-from distlab._diagnostics import unused
 from distlab._diagnostics.studies import HasWarnings, keeps_warnings, pass_on
 from distlab._engine.run import run
-from distlab._inputs import design
+from distlab._inputs import design, of_preset
 from distlab._inputs import params as _params
-from distlab._inputs.first_argument import find_with
+from distlab._inputs.call import find_with, resolve
 from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model
 from distlab._inputs.parts import dotted
@@ -212,7 +211,8 @@ def _solve(
     call: dict[str, Any],
 ) -> Solution:
     """Check the question, search, and examine the answer. call: the options of the sweeps."""
-    find_preset_settings = unused.fixed_by_preset(model, {str(vary): "varied"} | params)
+    own_keywords = {str(vary): "varied"} | params
+    unchanged = of_preset.list_unchanged(model, own_keywords)
     model, params = _fixed(model, vary, between, params)
     model, plan, vary, name = _resolved(model, vary, column, params)
     field, wanted = model.field(vary), _goals.parse(model, goals)
@@ -225,7 +225,7 @@ def _solve(
     with line.sweeps:
         value, answer = _search(line, name, sign, level, wanted, (low, high))
         interval = span.around(line, answer) if answer else (value, value)
-    with unused.of_preset(find_preset_settings(model.name)):
+    with of_preset.treating_as_untouched(of_preset.list_untouched(model.name, own_keywords, unchanged)):
         one = run(model, seed=1 if model.exact else line.sweeps.seed, **params, **{vary: value})
     pass_on(select_for_columns(one.warnings, [name, *(goal.column for goal in wanted)]))
     found = Solution(model, vary, name, level, value, one, answer.pair if answer else None)
@@ -266,8 +266,8 @@ def _fixed(
     """The model and its parameters. Of a preset's value for `vary`, only a distribution's shape is kept."""
     # An end with a fraction tells a function that its parameter is no integer.
     found, params = find_with(model, own, {vary: between} if isinstance(vary, str) else {})
-    of_preset = isinstance(vary, str) and vary in params and vary not in own
-    if of_preset and found.field(vary).type != "distribution":
+    is_from_preset = isinstance(vary, str) and vary in params and vary not in own
+    if is_from_preset and found.field(vary).type != "distribution":
         del params[vary]
     return found, params
 
@@ -333,8 +333,8 @@ def _resolved(
 ) -> tuple[Model, design.Plan, str, str]:
     """The model with the parts that `params` gives it, their plan, the full names of `vary` and `column`."""
     fixed = {name: value for name, value in params.items() if not _params.is_axis(value)}
-    plan = design.plan(model, (), fixed, check=False)
-    model = plan.model.for_rows(plan.rows)
+    plan = resolve(model, fixed, check=False)
+    model = plan.model
     if model.field(vary).type == "distribution":
         vary += dotted.MEAN
     field, name = model.field(vary), model.column(column).name

@@ -10,6 +10,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import naming, short
 from distlab._base.descriptors import Field
 from distlab._inputs import design
+from distlab._inputs.call import resolve
 from distlab._inputs.model import Model
 from distlab._inputs.parts import dotted, policy_arguments, policy_places
 from distlab._policies import arguments, class_lookup
@@ -57,7 +58,7 @@ def absent_arguments(model: Model, fixed: Mapping[str, object], points: Array) -
     if not names or not choices:
         return set()
     rest = {name: value for name, value in fixed.items() if name not in names}
-    plan = design.plan(model, (), rest, points[choices], check=False)
+    plan = resolve(model, rest, design=points[choices], check=False)
 
     def is_there(name: str) -> bool:
         texts = set(policy_arguments.texts_at(model, name, plan.rows.reshape(-1), plan.pool))

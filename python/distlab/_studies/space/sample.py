@@ -12,11 +12,11 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import GIB, check_seed, integer, need, one_of, warn
 from distlab._base.notices import Notice
-from distlab._diagnostics import unused
 from distlab._diagnostics.studies import FAILED_RUNS, keeps_warnings, pass_on
 from distlab._engine.sweep import REPS_MOST, fast_limited, sweep
 from distlab._inputs.design import POINTS_MAX, Axis
 from distlab._inputs.mistakes.whole_call import names_all_unknown
+from distlab._inputs.of_preset import treating_as_untouched
 from distlab._outputs.results import Sweep
 from distlab._outputs.varied import POINT, SAMPLERS
 from distlab._studies.space import cautions
@@ -119,7 +119,7 @@ def _run_sample(
     seed = sweep_options["seed"]
     errors = sweep_options["errors"]
     drawn = space.numbers(positions(sampler, count, len(space), np.random.default_rng([seed, 0, 1])))
-    with unused.of_preset(space.of_preset):
+    with treating_as_untouched(space.of_preset):
         result: Sweep = sweep(
             space.runnable, *axes, design=space.design(drawn), **sweep_options, **space.fixed
         )

@@ -38,12 +38,13 @@ from distlab._base.descriptors import Field
 from distlab._base.files import text_of
 from distlab._base.notices import Notice
 from distlab._base.vocabulary import PARAMETERS
-from distlab._inputs import design, first_argument, milliseconds, params
+from distlab._inputs import design, milliseconds, params
+from distlab._inputs.call import find_with, is_code, resolve
 from distlab._inputs.distribution import Distribution
-from distlab._inputs.first_argument import find_with
 from distlab._inputs.model import Model, find
 from distlab._inputs.parts import dotted
-from distlab._inputs.presets import NAMES, preset
+from distlab._inputs.preset_table import NAMES
+from distlab._inputs.presets import preset
 from distlab._inputs.table import BLANK, FileTable, Table, fault_as_plan, table, table_of_text
 from distlab._policies.value import Policy
 from distlab._readers.header import EmptyError
@@ -181,7 +182,7 @@ class Base:
     def _read_sections(self, raw: JsonObject) -> None:
         raw = self._keep_known(raw, KEYS, "key", "")
         for key, value in raw.items():
-            if key == "model" and first_argument.is_code(value):
+            if key == "model" and is_code(value):
                 continue
             if not isinstance(value, KEYS[key]) or isinstance(value, bool):
                 raise self.mistake(
@@ -294,7 +295,7 @@ class Base:
             settings = self.model._without_replaced(policies.applied(self, changes), changes)
         except service_graph.Misplaced as error:
             raise self._misplaced(error, label if changes else None) from None
-        if self.model._is_test_bed:
+        if self.model._hosts_design:
             try:
                 return designs.fold(self.model, self.parameters, changes)
             except (TypeError, ValueError, KeyError) as error:
@@ -310,7 +311,7 @@ class Base:
                 warn(Notice("input", sentence, (key,)))
         try:
             found = self.graph.parameters(settings)
-            design.plan(self.model, (), found)
+            resolve(self.model, found)
         except (TypeError, ValueError, KeyError) as error:
             placed = (
                 error if isinstance(error, service_graph.Misplaced) else self.graph.placed(error, settings)
@@ -379,7 +380,7 @@ class Base:
     def values(self, given: Mapping[str, Any], section: str, prefix: str = "") -> dict[str, Any]:
         """Parameters as the library takes them, each one checked; prefix: that of a service, "db."."""
         pairs = list(policies.flat(self, service_graph.flat(given, prefix) if self.graph else given.items()))
-        if self.model._is_test_bed:
+        if self.model._hosts_design:
             pairs = list(designs.flatten(pairs))
         out, every = {}, self.parameters | dict(pairs)
         try:

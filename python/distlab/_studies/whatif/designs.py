@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from distlab._inputs import design, of_preset, setup_text
+from distlab._inputs import of_preset, setup_text
+from distlab._inputs.call import resolve
 from distlab._inputs.model import Model
 from distlab._inputs.model_cells import is_model
 from distlab._inputs.parts import design_models, designs, dotted
@@ -30,7 +31,7 @@ def fold(bed: Model, base: Mapping[str, Any], changes: Mapping[str, Any]) -> dic
     settings = {name: base[name] for name in inherited} | dict(changes)
     design_text = designs.make_text(settings.pop(DESIGN, bed.field(DESIGN).default))
     design_settings = {name: settings.pop(name) for name in list(settings) if dotted.is_of_design(bed, name)}
-    plan = design.plan(bed, (), {DESIGN: design_text} | design_settings, check=False)
+    plan = resolve(bed, {DESIGN: design_text} | design_settings, check=False)
     (text,), _ = design_models.read_texts(bed, plan.rows, plan.pool)
     return settings | {DESIGN: of_preset.with_presets(text, of_preset.of_setup(design_text))}
 

@@ -16,7 +16,8 @@ from typing import TYPE_CHECKING, Any
 
 from distlab._base.checks import naming
 from distlab._base.node_classes import is_node_class
-from distlab._inputs import axis_values, design, params, phrase
+from distlab._inputs import axis_values, params, phrase
+from distlab._inputs.call import resolve
 from distlab._inputs.model import Model
 from distlab._inputs.parts import policy_places
 from distlab._inputs.table import is_fault
@@ -114,5 +115,5 @@ def label(name: str, value: object) -> object:
 def counting(model: Model, points: Iterable[Settings]) -> Model:
     """Return the model extended by a column for each counter of any variant's policies."""
     with_policies = [point for point in points if axis_values.with_policies(model, [point])._policies]
-    pools = [design.plan(model, (), point, check=False).pool for point in with_policies]
+    pools = [resolve(model, point, check=False).pool for point in with_policies]
     return model._counting([table for pool in pools for table in pool]) if pools else model

@@ -21,15 +21,15 @@ from distlab._base.files import check_ending, write_text
 from distlab._base.intervals import EXTREMES
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import keeps_warnings, pass_on
-from distlab._diagnostics.unused import of_preset, standing
+from distlab._diagnostics.unused import standing
 from distlab._engine.sweep import sweep
 from distlab._inputs.design import axis
 from distlab._inputs.model_cells import is_model
+from distlab._inputs.of_preset import treating_as_untouched
 from distlab._inputs.parts import designs, dotted, system
 from distlab._inputs.table import is_fault
 from distlab._outputs import bottleneck
 from distlab._outputs.compare import compare
-from distlab._outputs.design_table import list_columns
 from distlab._outputs.export import make_frame
 from distlab._studies import wording
 from distlab._studies.space import cautions
@@ -108,7 +108,7 @@ class WhatIf(Judged):
         self.comparison = compare(swept, over="variant") if changes else None
         self.metrics = metrics
         self.idle: list[str] = []
-        if not (chosen or self.model._is_test_bed):
+        if not (chosen or self.model._summary):
             self.idle = [n for n in metrics if _idle(swept.array[n])]
             self.metrics = [n for n in metrics if n not in self.idle] or metrics[:1]
         self._check_asserts(asserts)
@@ -421,10 +421,8 @@ def _columns(
 
 def default_metrics(model: Model) -> list[str]:
     """Mean, p50, p99 and p99.9 of histograms, and the other metrics that are not codes."""
-    if model._is_test_bed:
-        return [
-            bottleneck.UTILISATION if name == bottleneck.RESOURCE else name for name in list_columns(model)
-        ]
+    if model._summary:
+        return [bottleneck.UTILISATION if name == bottleneck.RESOURCE else name for name in model._summary]
     names = []
     for metric in (metric for metric in model.metrics if not metric.choices):
         parts = PARTS if metric.type == "histogram" else ()
@@ -436,7 +434,7 @@ def _variants(base: Base, given: object) -> Points:
     """{label: parameters}, each checked."""
     if given is None:
         return named_variants(base.variants)
-    if base.model._is_test_bed and isinstance(given, dict) and is_model(given.get(dotted.DESIGN)):
+    if base.model._hosts_design and isinstance(given, dict) and is_model(given.get(dotted.DESIGN)):
         given = [given]  # a preset is a dict, but here it is not the changes of a variant called "model"
     with base.naming_all_unknown():
         return {label: base.values(one, f"variant {label}") for label, one in named_variants(given).items()}
@@ -490,7 +488,7 @@ def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> S
     fixed = {k: v for k, v in points[BASE].items() if k not in names}
     points = {label: {n: p.get(n, model.field(n).default) for n in names} for label, p in points.items()}
     call = {k: v for k, v in call.items() if v is not None}
-    with standing(fixed), of_preset(base.preset_cells.difference(*changes.values())):
+    with standing(fixed), treating_as_untouched(base.preset_cells.difference(*changes.values())):
         try:
             axes = [axis("variant", list(points), points.__getitem__)] if changes else []
             swept: Sweep = sweep(model, *axes, **fixed, **call)

@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 from distlab import _core
-from distlab._inputs import design
+from distlab._inputs.call import resolve
 from distlab._inputs.model import find
 
 MODEL = "links.reliable_channel"
@@ -132,6 +132,6 @@ def test_a_transfer_that_would_take_minutes_is_refused():
 @pytest.mark.parametrize(("protocol", "loss"), [("go_back_n", 0.5), ("go_back_n", 0.99), ("aimd", 0.9)])
 def test_the_estimate_before_a_run_knows_the_protocol(protocol, loss):
     params = {"protocol": protocol, "loss": loss, "payload": 500 * 1460}
-    rows = design.plan(find(MODEL), (), params, None).rows.reshape(-1)
+    rows = resolve(find(MODEL), params).rows.reshape(-1)
     expected = float(_core.steps(MODEL, rows)[0]) / 1000
     assert dl.run(MODEL, **params).transmissions == pytest.approx(expected, rel=0.3)

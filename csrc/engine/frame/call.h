@@ -1,0 +1,27 @@
+/* A call: rows of parameters, and the parameters that the user chose.
+ *
+ * A row does not record who set a value, and a chosen value can equal the default. So Python, studies, pages
+ * and setups each pass their rows here once, with that set, before anything runs. All that depends on the set
+ * is decided here. A run, its identity and its replay then depend on the row alone. */
+#ifndef DISTLAB_FRAME_CALL_H
+#define DISTLAB_FRAME_CALL_H
+#include "engine/frame/frame.h"
+
+typedef struct dlab_call {
+    const dlab_model *model;
+    const dlab_layout *params;
+    const void *rows; /* they need not be valid */
+    size_t row_count;
+    dlab_pool pool;
+    const bool *chosen; /* for each parameter, whether the call or its preset names it */
+    dlab_catalogue catalogue;
+    struct dlab_watch *watch; /* may be NULL */
+} dlab_call;
+
+/* Mark the parameter that a setting changes. The name can be an alias, or a path such as "service.mean". */
+void dlab_mark_chosen(bool *chosen, const dlab_model *model, const dlab_layout *params, const char *name);
+
+/* Fail if a run would not keep a chosen value. A row that is invalid for another reason is no error here. */
+int dlab_call_check(const dlab_call *call, dlab_error *err);
+
+#endif

@@ -1,0 +1,204 @@
+"""Resolve a call: turn its arguments into its model, its rows and the settings that the user chose.
+
+Runs, sweeps, studies and commands take this step once, and pass its `Plan` on:
+
+1. The first argument gives the model: a name, a preset, or a function or cluster (the package `user_code`).
+2. The settings name its parts: components, designs and policies (the package `parts`).
+3. The module `design` writes the settings into rows.
+4. The core gets the rows with the chosen parameters; see csrc/engine/frame/call.h.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from distlab import _core
+from distlab._base.checks import short
+from distlab._base.descriptors import Field
+from distlab._inputs import axis_values, of_preset
+from distlab._inputs import design as _design
+from distlab._inputs import params as _params
+from distlab._inputs.design import Axis, Plan
+from distlab._inputs.model import Model, find
+from distlab._inputs.parts import dotted
+from distlab._inputs.table import fault_as_plan, plan_hint
+
+# What else a list may have been meant as, by the type of the parameter.
+_OTHER_USES = {
+    "distribution": ", or dl.empirical(...) for samples",
+    "table": ", or dl.table(...) for a table",
+}
+
+
+class Parts(NamedTuple):
+    """What the settings of a call put into its model."""
+
+    model: Model  # a copy that knows the components, designs and policies
+    presets: list[of_preset.OfPreset]  # the presets of products among them
+    brought: set[str]  # the settings of components that these presets have set
+
+
+def resolve(
+    model: Any,
+    params: Mapping[str, Any],
+    axes: Iterable[Any] = (),
+    design: object = None,
+    *,
+    check: bool = True,
+    single_for: str = "",
+) -> Plan:
+    """Return the plan of a call with the arguments of ``dl.sweep``.
+
+    With `check`, the core checks every row. `single_for` is the name of a call that takes one value for each
+    parameter, such as "dl.run".
+    """
+    first_argument = model
+    axes = list(axes)
+    varied = _design.list_varied(axes, design) if is_code(model) else {}
+    model, given = _read_first_argument(model, dict(params), varied)
+    if axes or design is not None:
+        axes, design = model.prepare_axes(axes, design)
+    settings = _design.read_settings(model, given, axes, design)
+    presets = [origin for group in settings.groups for origin in of_preset.found_in(model.name, group)]
+
+    parts = find_parts(model, settings.groups)
+    given = _with_single_tuples(parts.model, given)
+    if single_for:
+        given = check_one(parts.model, given, single_for)
+    given = {str(name): value for name, value in given.items()}  # results keep plain names
+
+    plan = _make_plan(parts.model, settings._replace(given=given), check)
+    plan.presets = presets + parts.presets
+    chosen_places = {name.replace(".model.", ".").removesuffix(dotted.MEAN) for name in plan.chosen}
+    plan.brought = parts.brought - chosen_places
+    plan.unchanged_in_preset = of_preset.list_unchanged(first_argument, params)
+    return plan
+
+
+def _make_plan(model: Model, settings: _design.Settings, check: bool) -> Plan:
+    """Write the settings into rows, and hand these to the core with the chosen parameters."""
+    dims, rows, pool = _design.write_rows(model, settings)
+    chosen = [name for name, value in settings.given.items() if not isinstance(value, Axis)]
+    chosen += [name for dim in dims for name in dim.columns]
+    bug = None
+    if asked := os.environ.get("DISTLAB_MUTANT"):
+        from distlab._inputs.mutant import plant
+
+        bug = plant(model, rows, asked, "bug" in chosen)
+    if model._policies:
+        from distlab._inputs.parts.policy_calls import of_plan
+
+        model = of_plan(model, rows, pool.arrays, dims, chosen, check)
+    if check:
+        _design.check_rows(model, rows, pool)
+    _core.check_call(model.key, rows.reshape(-1), pool.arrays, tuple(dotted.parameters(model, chosen)))
+    plan = Plan(model, dims, rows, pool.arrays, bug, settings.given)
+    plan.maps = pool.tables_of("links")
+    if check:
+        plan.check_maps()
+    return plan
+
+
+# The model
+
+
+def is_code(value: object) -> bool:
+    """Whether a value in the place of a model is a function or a cluster."""
+    return not isinstance(value, (Model, type)) and (callable(value) or hasattr(value, "_as_model"))
+
+
+def find_with(
+    model: Any, given: dict[str, Any], varied: Mapping[str, Any] | None = None
+) -> tuple[Model, dict[str, Any]]:
+    """Return the model with its parts, and the keywords of a call, without writing any rows.
+
+    A study needs them to decide on its points. Parameters of user code take types from `given` and `varied`.
+    """
+    found, given = _read_first_argument(model, given, varied or {})
+    found = find_parts(found, [given]).model
+    return found, _with_single_tuples(found, given)
+
+
+def _read_first_argument(
+    model: Any, given: dict[str, Any], varied: Mapping[str, Any]
+) -> tuple[Model, dict[str, Any]]:
+    """Return the model, and the keywords with those of a preset or a cluster.
+
+    In these keywords, a dict is always an axis: one that describes a table or a model has been converted.
+    """
+    if isinstance(model, dict) and hasattr(model, "model"):
+        found = find(model.model)
+        given = found._without_replaced(of_preset.marked(model), given) | given
+    elif hasattr(model, "_as_model"):
+        found, given = model._as_model(given, varied)
+    elif is_code(model):
+        from distlab._base import user_module
+        from distlab._inputs.user_code.own_function import model_of
+
+        found = model_of(model, {**varied, **given})
+        found.reference = user_module.find_reference(model)
+    else:
+        found = find(model)
+    given = found.prepare(given)
+    if found._topology is not None:
+        from distlab._inputs.parts import system
+
+        given = system.convert_dicts(found._topology, given)
+    elif found._hosts_design:
+        from distlab._inputs.parts import designs
+
+        given = designs.convert_dict(given)
+    return found, {name: fault_as_plan(value) for name, value in given.items()}
+
+
+def find_parts(model: Model, groups: Sequence[Mapping[str, object]]) -> Parts:
+    """Find the components, designs and policies that these groups of values or axes name."""
+    host = model
+    presets: list[of_preset.OfPreset] = []
+    brought: set[str] = set()
+    if model._topology is not None:
+        from distlab._inputs.parts import system
+
+        host, brought = system.of_call(model, groups)
+        presets = system.presets_of(host, groups)
+    elif model._hosts_design:
+        from distlab._inputs.parts import designs
+
+        host = designs.of_call(model, groups)
+        presets = designs.list_presets(groups)
+    return Parts(axis_values.with_policies(host, groups, model), presets, brought)
+
+
+# Single values
+
+
+def _with_single_tuples(model: Model, given: dict[str, Any]) -> dict[str, Any]:
+    """Return the keywords with each tuple that is one argument of a policy converted to text."""
+    if not model._policies:
+        return given
+    from distlab._inputs.parts.policy_calls import with_single_tuples
+
+    return with_single_tuples(model, given)
+
+
+def check_one(model: Model, params: Mapping[str, Any], call: str) -> dict[str, Any]:
+    """Check the parameters of a call that takes a single value for each, and convert its lists of names."""
+    checked = {}
+    for name, value in params.items():
+        field = model.field(name)
+        if _is_list_of_names(field, value):
+            checked[name] = frozenset(value) if field.type == "flags" else "|".join(value) or None
+        elif isinstance(value, Axis) or _params.is_axis(value):
+            hint = plan_hint(value) or f"; use dl.sweep for several values{_OTHER_USES.get(field.type, '')}"
+            raise TypeError(f"{name} must be a single value in {call}, not {short(value)}{hint}")
+        else:
+            checked[name] = value
+    return checked
+
+
+def _is_list_of_names(field: Field, value: object) -> bool:
+    """Whether a list is a set of flags or names rows. It is then a single value, not an axis."""
+    has_names = isinstance(value, (list, tuple)) and all(isinstance(item, str) for item in value)
+    return has_names and field.type in ("flags", "list")
