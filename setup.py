@@ -312,9 +312,6 @@ class BuildPython(build_py):
         super().run()
         if getattr(self, "editable_mode", False):
             return  # they are in the tree already
-        # A wheel takes all of build_lib, where a build of an earlier release may have left partial cores.
-        for path in Path(self.build_lib, "distlab", "_live").glob("core-*.wasm.gz"):
-            path.unlink()
         if wants_page_core():
             build_page_core(Path(self.build_lib, "distlab"))
         scenes = Path(self.build_lib, "distlab", "_stage", "scenes")

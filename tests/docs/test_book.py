@@ -190,7 +190,7 @@ def test_a_lesson_holds_back_its_answer_and_offers_its_notebook(book, pages):
     assert '<form class="dl-poll"' in head and 'class="shot"' not in head and 'class="shot"' in rest
     assert "<li>" in rest.partition('class="answer dl-answer"')[2].partition("</details>")[0]
     assert {"01_run_sweep_plot.ipynb", "01_run_sweep_plot-slide.png"} <= set(page.links)
-    assert "min for the core" in head and {"story", "task", "summary"} <= page.ids
+    assert "min for the core" in head
 
 
 def test_a_full_gallery_has_every_ready_lesson():

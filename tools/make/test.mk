@@ -6,9 +6,6 @@
 SINCE = HEAD
 PART  = $(strip $(shell cat tests/part.txt))
 TESTS =
-ifeq ($(origin SAMPLE),command line)
-$(warning SAMPLE has no effect: use `make test-slow PART=N`, or `make test-whole` for all cases)
-endif
 # A file stays with one worker, so that what its tests share (a wheel, the book, a browser) is made once.
 PYTEST = $(BIN)/python -m pytest -q -n $(JOBS) --dist loadfile
 # Slow tests get a worker to spare, since kernels, browsers and real programs often wait.

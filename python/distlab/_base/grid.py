@@ -68,7 +68,7 @@ def locate(name: str, values: np.ndarray, wanted: object) -> int:
 
 
 def _among_numbers(values: np.ndarray, wanted: str | None) -> np.ndarray:
-    """Where None is on an axis that has it. There, text finds a value, too: such axes used to be text."""
+    """Where a value is on an axis that has None. Its name finds it too: "off", or a number as text."""
     off = np.isnan(values)
     if wanted in (None, "off"):
         return np.flatnonzero(off)

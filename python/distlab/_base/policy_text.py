@@ -17,7 +17,6 @@ import numpy as np
 from distlab import _core
 from distlab._base.checks import short
 from distlab._base.descriptors import OWN as OWN  # noqa: PLC0414
-from distlab._base.descriptors import Field
 from distlab._base.units import without_digests as without_digests  # noqa: PLC0414
 
 UNITS = {"s": "s", "1/s": "/s", "byte": "B", "byte/s": "B/s"}  # each as it is written after a number
@@ -211,9 +210,3 @@ def in_pool(pool: Iterable[np.ndarray]) -> list[str]:
 def stored(code: SupportsInt, pool: Sequence[np.ndarray]) -> str | None:
     """Return the policy text that a field's `code` refers to; None for a built-in policy or a blank cell."""
     return _text_of(pool[int(code) - OWN]) if int(code) >= OWN else None
-
-
-def choice_name(field: Field, code: SupportsInt, pool: Sequence[np.ndarray]) -> str:
-    """Return the display name for the `code` of a choice field, whether built in or a user's policy."""
-    text = stored(code, pool) if field.decision else None
-    return field.choices[int(code)] if text is None else show(text)

@@ -73,7 +73,7 @@ import { labelParts } from "./numbers.js";
  */
 
 /**
- * A curve with sliders, as spec.py describes it. Figures saved by release 0.2.0 lack the optional members.
+ * A curve with sliders, as spec.py describes it.
  * @typedef {{model: string, exact: boolean, set: Record<string, string>, scene?: boolean, call?: string,
  *   x: {param: string, label: string, log: boolean, points: {at: number, text: string}[]}, y: EntryColumn,
  *   sliders: {name?: string, label: string, start: number, positions: Position[]}[]}} FigureSpec
