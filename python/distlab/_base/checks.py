@@ -78,7 +78,7 @@ def warn(*statements: str | Notice, code: notices.Code = "input") -> None:
     is_mixed = len({notice.code for notice in left}) > 1
     category = DistlabWarning if is_mixed else CATEGORIES.get(left[0].code, DistlabWarning)
     warning = category(notices.text(left))
-    warning.notices = tuple(map(notices.with_points_as_rows, left))
+    warning.notices = left
     # Where `recording` decorates a function, a frame of contextlib lies between it and its caller.
     depth, frame = 2, sys._getframe(1)
     while frame.f_back is not None and frame.f_code.co_filename.startswith((HERE, contextlib.__file__)):

@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterable
 from types import ModuleType
 from typing import Any
 
-from distlab._base import digest, extras, global_generators, unsent_globals
+from distlab._base import extras, global_generators, unsent_globals
 from distlab._base.reachable_code import Reach, is_global_generator
 
 ADVICE = "move it to a module that you import, or install cloudpickle"
@@ -169,12 +169,8 @@ def unpack(data: bytes, code: dict[str, str] | None) -> Any:
     value = pickle.loads(data)
     if not code:
         return value
-    # Sweeps pickled by an earlier release have a digest under the empty name.
-    is_of_earlier_release = "" in code
-    in_worker = (
-        digest.former("parts")(value, values=False) if is_of_earlier_release else _list_definitions(value)
-    )
-    changed = [name for name in code if name and in_worker.get(name) != code[name]]
+    in_worker = _list_definitions(value)
+    changed = [name for name in code if in_worker.get(name) != code[name]]
     if changed:
         raise RuntimeError(
             f"the workers import other code for {changed[0]} than this process has; reload its module, or "

@@ -10,7 +10,6 @@ import ast
 import dis
 import functools
 import linecache
-import re
 import sys
 import warnings
 from collections.abc import Iterator
@@ -40,7 +39,6 @@ class Source(NamedTuple):
     globals: list[str]
     read: set[str]
     written: set[str]  # added to or assigned, as in `log.append(x)` and `calls[k] += 1`
-    samples_without_seed: bool  # whether it may call a distribution's `sample` without a seed
 
 
 def codes(code: CodeType) -> Iterator[CodeType]:
@@ -168,23 +166,6 @@ def _uses_in_bytecode(steps: list[Step]) -> Iterator[tuple[str, bool]]:
             yield step.argument, after.operation == "LOAD_ATTR" and after.argument in ("append", "extend")
 
 
-def _calls_sample_without_seed(tree: ast.AST) -> bool:
-    """Whether a method `sample` is called with at most one argument. That of `random` takes two."""
-    calls = (node for node in ast.walk(tree) if isinstance(node, ast.Call))
-    return any(
-        getattr(call.func, "attr", None) == "sample" and len(call.args) + len(call.keywords) <= 1
-        for call in calls
-    )
-
-
-def _names_sample(steps: list[Step]) -> bool:
-    """Whether bytecode reads the attribute `sample` of something that is not called `random` or `rng`."""
-    return any(
-        after[:2] == ("LOAD_ATTR", "sample") and not re.search(r"\b(random|rng)\b", step.argument)
-        for step, after in pairwise(steps)
-    )
-
-
 @functools.lru_cache(maxsize=4096)
 def _source(code: CodeType, _file: str) -> Source:
     steps, bytecode = list(_steps(code)), _bytecode(code)
@@ -196,7 +177,6 @@ def _source(code: CodeType, _file: str) -> Source:
         sorted({step.argument for step in steps if step.operation in GLOBALS}),
         {name for name, writes in uses if not writes},
         {name for name, writes in uses if writes},
-        _names_sample(steps) if tree is None else _calls_sample_without_seed(tree),
     )
 
 

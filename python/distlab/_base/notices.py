@@ -133,16 +133,6 @@ def summarise(notices: Iterable[Notice]) -> list[Notice]:
     return summaries
 
 
-def with_points_as_rows(notice: Notice) -> Notice:
-    """Return the notice for a raised warning, with its `points` copied to `rows` where needed.
-
-    For some kinds, programs written for 0.3.0 expect the points in `rows`.
-    """
-    if notice.rows or notice.kind not in ("model", "unsettled", "guarantee", "copies"):
-        return notice
-    return notice._replace(rows=notice.points)
-
-
 def sentences_of(notices: Sequence[Notice]) -> str:
     """The text of a warning without its source."""
     return "; ".join(notice.sentence for notice in notices)

@@ -36,25 +36,9 @@ Global = tuple[int, str]  # the id of a module's namespace, and a name in it
 
 DEPTH_MAX = 100
 PLAIN = (type(None), bool, int, float, complex, str, bytes, range, type(...), np.generic)
-STORED_AS = {  # maps moved modules to their former names, which keeps stored digests valid
-    "distlab._inputs.named_distributions": "distlab._inputs.laws",
-    "distlab._studies.avro.compatibility": "distlab._studies.schemas",
-    "distlab._studies.caches.miss_ratios": "distlab._studies.miss_ratios",
-    "distlab._studies.explore.call": "distlab._studies.explore",
-    "distlab._studies.explore.explorer": "distlab._studies.explore",
-    "distlab._studies.kafka.study": "distlab._studies.kafka",
-    "distlab._studies.search.result": "distlab._studies.schedule_search",
-    "distlab._studies.search.schedules": "distlab._studies.schedules",
-    "distlab._studies.solve.solution": "distlab._studies.solve",
-    "distlab._studies.whatif.study": "distlab._studies.whatif",
-    "distlab._studies.quorums.systems": "distlab._studies.quorums",
-    "distlab._studies.quorums.search": "distlab._studies.quorum_search",
-}
 LONG = 100  # a longer list or dict of plain values is hashed in one piece
 _SCALARS = {bool, int, float, str, type(None), np.int64, np.float64}
 _TABLES = {list, tuple, dict}
-# Up to 0.4.0, `sample` without a seed gave the same draws at each call. This mark outdates such rows.
-_DRAWS_ANEW = " sample draws anew"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -275,7 +259,7 @@ class Reach:
 
     def _describe_definition(self, value: Any, depth: int) -> str:
         if self._is_library(value.__module__):
-            name = f"{STORED_AS.get(value.__module__, value.__module__)}.{value.__qualname__}"
+            name = f"{value.__module__}.{value.__qualname__}"
             is_from_factory = isinstance(value, types.FunctionType) and "<locals>" in name
             return name + self.text(value.__closure__, depth + 1) if is_from_factory else name
         if id(value) not in self._names:
@@ -347,7 +331,6 @@ class Reach:
             last = name.rpartition(".")[2]
             if isinstance(value, types.ModuleType) and not function_source.is_passed_on(source, last):
                 used[name] = _ModuleName(value.__name__)
-        text = source.text + _DRAWS_ANEW if source.samples_without_seed else source.text
         reversed_arguments = code.co_varnames[: code.co_argcount][::-1]
         bound_values = {name: used[name] for name in code.co_freevars if name in used}
         bound_values |= dict(zip(reversed_arguments, (function.__defaults__ or ())[::-1], strict=False))
@@ -357,10 +340,10 @@ class Reach:
         }
         if self._is_policy:
             helpers = self._code_among(self._select_options(used | bound_values, source))
-            return text + self.text(helpers, depth)
+            return source.text + self.text(helpers, depth)
         shared = {name: value for name, value in used.items() if name not in code.co_freevars}
         helpers = self._code_among(self._select_options(shared, source))
-        return text + self.text([helpers, self._select_options(bound_values, source)], depth)
+        return source.text + self.text([helpers, self._select_options(bound_values, source)], depth)
 
     def _select_options(self, values: dict[str, object], source: function_source.Source) -> dict[str, object]:
         """Replace each namespace of argparse by the options that a function reads, such as "args.wait".

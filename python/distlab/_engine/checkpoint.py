@@ -22,9 +22,10 @@ from distlab._base.aliases import Array
 from distlab._base.checks import plural, warn
 from distlab._base.notices import CHECKPOINT
 from distlab._base.word_lists import join_words
-from distlab._engine import differences, migration, tasks
+from distlab._engine import differences, tasks
 from distlab._engine.calls import describe_job
 from distlab._engine.checkpoint_file import FORMAT, check_path
+from distlab._engine.checkpoint_folder import CheckpointFolder
 from distlab._engine.held_files import hold_file
 from distlab._engine.reuse import Reuse
 from distlab._engine.row_store import RowStore, combine_identities, name_plan, pack_plan
@@ -44,8 +45,6 @@ class Checkpoint(RowStore):
     """
 
     def __init__(self, path: object, job: Job, plan: Sweep) -> None:
-        super().__init__(check_path(path))
-        self.origin = Origin(job.model, _core.VERSION, f"checkpoint {self.path}")
         self.outdated = 0  # the number of stored rows that run again
         self._job = job
         self._plan = plan
@@ -59,6 +58,10 @@ class Checkpoint(RowStore):
         self._layout_mark, self._layout = tasks.layout_today(job.model)
         self._call = describe_job(job)
         self._call.plan = name_plan(self._packed_plan, self._identities)
+        if isinstance(path, CheckpointFolder):
+            path = path.choose_file(job.model.name, self._identities, self._call)
+        super().__init__(check_path(path))
+        self.origin = Origin(job.model, _core.VERSION, f"checkpoint {self.path}")
         self._entries: dict[str, str | None] = {}  # to be written with the call
         self._reasons: set[str] = set()  # for outdated rows, of which the user has been told
         self._has_warned_of_unrecorded = False
@@ -110,22 +113,24 @@ class Checkpoint(RowStore):
         if self.form is None:
             self.create_tables()
             return
+        if self.form != FORMAT:
+            from distlab._engine.conversion import convert_file
+
+            convert_file(self, (self._plan, self._call))
         there = {"model": self.read_entry("model")}
         here = {"model": self._job.model.name}
         if there != here and self.has_rows():
             difference = differences.list_differences(there, here)
             raise ValueError(f"checkpoint {self.path} belongs to another sweep: {difference}")
-        if self.form == FORMAT:
-            migration.translate_digests(self, self._plan, self._identities)
-        else:
-            migration.convert_file(self, self._plan, self._call)
-        migration.translate_clusters(self, self._plan, self._identities)
         if not self._plan.crn and (number := self.read_entry(f"grid {self._plan.seed}")):
-            packed, stored = self.read_packed_plan(self.read_call(json.loads(number)))
-            if stored["point"].tobytes() != self._identities["point"].tobytes():
+            packed, identities = self.read_packed_plan(self.read_call(json.loads(number)))
+            if identities["point"].tobytes() == self._identities["point"].tobytes():
+                return
+            stored = self.unpack_plan(packed)
+            if not stored.model._why_outdated:
                 raise ValueError(
                     f"checkpoint {self.path} belongs to another sweep: "
-                    f"{differences.compare_plans(self.unpack_plan(packed), self._plan)}. With crn=False the "
+                    f"{differences.compare_plans(stored, self._plan)}. With crn=False the "
                     "random numbers of a row depend on its place in the grid; use the same grid or a new file"
                 )
 
@@ -149,8 +154,6 @@ class Checkpoint(RowStore):
                 self._entries |= dict.fromkeys(f"outdated {number}" for number in writers)
             elif r0 == 0:
                 self._explain_no_reuse()
-        if migration.CONVERTED_CALL in writers and not self._reasons:
-            self._entries[migration.FORMER_DIGESTS] = None
         self._call.reps = r1
         self._call.generations = sorted({*self._call.generations, *(pick.offer.generation for pick in picks)})
         if any(generation.endswith(f" {self._call.build}") for generation in self._reuse.distrusted):
@@ -252,6 +255,8 @@ class Checkpoint(RowStore):
             reason = differences.list_differences(*map(differences.describe_limits, (earlier, self._call)))
         elif (stored := self._read_plan(number)) is None:
             reason = "it has parameters of a later version"
+        elif stored.model._why_outdated:
+            reason = f"{stored.model._why_outdated}; dl.load({self.path!r}, call={number}) reads its rows"
         elif self._stock.of_other_code:
             reason = differences.name_changed_code(stored, self._plan)
         else:

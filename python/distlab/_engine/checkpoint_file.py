@@ -1,7 +1,6 @@
 """The SQLite file of a checkpoint: recognise it, open it, read it, and explain errors."""
 
 import contextlib
-import hashlib
 import json
 import os
 import sqlite3
@@ -11,6 +10,7 @@ from pathlib import Path
 from urllib.parse import quote
 
 from distlab._base.checks import plural, short
+from distlab._base.digest import WrongChecksum
 from distlab._core import UnknownNameError
 from distlab._engine.held_files import open_keeping_locks
 
@@ -37,13 +37,6 @@ def check_path(path):
     if not os.path.isdir(folder):
         raise FileNotFoundError(f"checkpoint {path}: there is no directory {folder}")
     return path
-
-
-def sum_of(*columns):
-    """A checksum of all columns of a row, because SQLite has none."""
-    digest = hashlib.sha256(repr(columns[:-1]).encode("utf-8", "surrogateescape"))
-    digest.update(columns[-1] if isinstance(columns[-1], bytes) else b"")
-    return digest.hexdigest()[:32]
 
 
 class File:
@@ -76,6 +69,8 @@ class File:
             yield
         except UnknownNameError:
             raise
+        except WrongChecksum:
+            raise self.damaged("wrong checksum") from None
         except (sqlite3.Error, UnicodeDecodeError) as error:
             raise self._told(error) from None
         except (KeyError, IndexError, AttributeError, json.JSONDecodeError, zlib.error) as error:
@@ -91,12 +86,7 @@ class File:
 
     def has_rows(self) -> bool:
         """Whether any row is stored."""
-        table = "batches" if self.form == FORMAT else "tasks"
-        return self.form is not None and bool(self.db.execute(f"SELECT 1 FROM {table} LIMIT 1").fetchone())
-
-    def entries(self):
-        """The entries of the table `sweep` by name."""
-        return dict(self.db.execute("SELECT name, value FROM sweep"))
+        return self.form is not None and bool(self.db.execute("SELECT 1 FROM batches LIMIT 1").fetchone())
 
     def back(self):
         """Undo an incomplete transaction."""

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import tempfile
+from collections.abc import Callable
+from typing import TypeVar
 
 import numpy as np
 
@@ -11,7 +14,6 @@ from distlab import _core
 from distlab._base.checks import integer, plural
 from distlab._base.files import check_file, check_path
 from distlab._base.notices import CHECKPOINT, Notice, restore_notices
-from distlab._engine import format1, migration
 from distlab._engine.calls import Call
 from distlab._engine.checkpoint_copy import copy_checkpoint
 from distlab._engine.checkpoint_file import FORMAT, MAGIC, UnfinishedWrite
@@ -27,6 +29,7 @@ from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
 
 UNFINISHED = "UNFINISHED"  # the code among the failures for a row that a checkpoint does not have yet
+Content = TypeVar("Content")
 
 
 def load(path: str | os.PathLike[str], *, call: int | None = None) -> Run | Sweep:
@@ -64,41 +67,40 @@ def load(path: str | os.PathLike[str], *, call: int | None = None) -> Run | Swee
                 raise ValueError(f"call applies only to a checkpoint, and {path} is not one")
             file.seek(0)
             return read(file, path)
-    try:
-        with RowStore(path, read_only=True) as store:
-            return _read_checkpoint(store, call)
-    except (UnfinishedWrite, BlockingIOError):
-        with tempfile.TemporaryDirectory() as folder:
-            copy = os.path.join(folder, "checkpoint")
-            copy_checkpoint(path, copy)
-            with RowStore(copy) as store:
-                store.path = path  # for messages
-                return _read_checkpoint(store, call)
+    return read_unchanged(path, lambda store: _read_checkpoint(store, call))
+
+
+def read_unchanged(path: str, read_store: Callable[[RowStore], Content]) -> Content:
+    """Return what a function reads from a checkpoint, within one transaction.
+
+    If the file is locked, was left in the middle of a write, or must be converted, the function gets a copy.
+    """
+    needs_copy = contextlib.suppress(UnfinishedWrite, BlockingIOError)
+    with needs_copy, RowStore(path, read_only=True) as store, store.in_words():
+        store.db.execute("BEGIN")
+        store.examine()
+        if store.form in (FORMAT, None):
+            return read_store(store)
+    with tempfile.TemporaryDirectory() as folder:
+        copy = os.path.join(folder, "checkpoint")
+        copy_checkpoint(path, copy)
+        with RowStore(copy) as store, store.in_words():
+            store.path = path  # for messages
+            store.db.execute("BEGIN")
+            store.examine()
+            if store.form not in (FORMAT, None):
+                from distlab._engine.conversion import convert_file
+
+                convert_file(store)
+            return read_store(store)
 
 
 def _read_checkpoint(store: RowStore, number: int | None) -> Sweep:
     """Return the sweep of a call, by default of the latest."""
-    where = f"checkpoint {store.path}"
-    with store.in_words():
-        store.db.execute("BEGIN")
-        store.examine()
-        if store.form == format1.FORMAT:
-            raise ValueError(
-                f"{where} has format 1, which does not contain the parameters; repeat the call of dl.sweep "
-                f"that made it to convert it to format {FORMAT}"
-            )
-        if not store.has_rows():
-            raise ValueError(f"{where} has no finished rows yet")
-        latest = store.count_calls() if store.form == FORMAT else 1
-        number = latest if number is None else integer("call", number, 1, latest)
-        if store.form == FORMAT:
-            return _read_call(store, number)
-        entries = store.entries()
-        call = migration.read_call(store, entries)
-        plan = store.unpack_plan(entries["plan"])
-        reader = store.make_reader(Origin(plan.model, call.version, where))
-        blocks = [reader.read(*task) for task in migration.read_tasks(store)]
-    return _assemble_sweep(plan, call, blocks, reader.origin)
+    if not store.has_rows():
+        raise ValueError(f"checkpoint {store.path} has no finished rows yet")
+    latest = store.count_calls()
+    return _read_call(store, latest if number is None else integer("call", number, 1, latest))
 
 
 def _read_call(store: RowStore, number: int) -> Sweep:
@@ -145,6 +147,6 @@ def _assemble_sweep(plan: Sweep, call: Call, blocks: list[Block], origin: Origin
         reported = model_warnings.of_runs(data, keys.shape)
         data.warnings += tuple(notice for notice in reported if notice.code != "unreached")
         data.warnings += tuple(unsettled.make_notices(data))
-    if "params_sha256" in plan.provenance:  # as in formats 2 and 3
+    if "params_sha256" in plan.provenance:  # only the plan of a converted file has it
         result._cache["provenance"] = plan.provenance | {"reps": reps} | result._made_by
     return result

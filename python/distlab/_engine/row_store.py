@@ -6,7 +6,7 @@
 - `calls` has a `Call` as JSON for each call that has run rows, or that differs from the one before.
 - `plans` has the points of those calls: a Sweep without repetitions as a saved result, and their identities.
 - `sweep` has named entries: `model`; `layout HASH`, the positions of fields in the stored structs; and those
-  that the modules `checkpoint`, `migration` and `reuse` describe.
+  that the modules `checkpoint`, `conversion` and `reuse` describe.
 
 SQLite has no checksums, so everything that determines a result has its own.
 """
@@ -22,9 +22,10 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
+from distlab._base.digest import sum_of
 from distlab._engine import tasks
 from distlab._engine.calls import Call
-from distlab._engine.checkpoint_file import FORMAT, MARK, File, sum_of
+from distlab._engine.checkpoint_file import FORMAT, MARK, File
 from distlab._outputs import save
 from distlab._outputs.account import Rectangle
 from distlab._outputs.block import Block
@@ -79,7 +80,7 @@ def pack_plan(plan: Sweep) -> bytes:
 
 def name_plan(packed: bytes, identities: Array) -> str:
     """Return the key of a plan, which is also its checksum."""
-    return str(sum_of(sum_of(identities.tobytes()), packed))
+    return sum_of(sum_of(identities.tobytes()), packed)
 
 
 def _hash_points(identities: Array) -> list[int]:
@@ -97,6 +98,7 @@ class RowStore(File):
         self.db.execute(f"PRAGMA user_version = {FORMAT}")
         for table in TABLES:
             self.db.execute(f"CREATE TABLE {table}")
+        self.form = FORMAT
 
     def _fetch(self, query: str, *values: object) -> Any:
         """Return the first record of a query, which must exist."""
@@ -200,15 +202,5 @@ class RowStore(File):
         label = json.dumps([call, where, failed]), identities.tobytes()
         record = (*label, sum_of(*label), sum_of(head, body), head, body)
         cursor = self.db.execute("INSERT INTO batches VALUES (NULL, ?, ?, ?, ?, ?, ?)", record)
-        self._index_batch(cursor.lastrowid, identities)
-
-    def relabel_batch(self, batch: Batch, identities: Array) -> None:
-        """Give the points of a batch other identities."""
-        label = json.dumps([batch.call, batch.where, batch.failed]), identities.tobytes()
-        statement = "UPDATE batches SET about = ?, identities = ?, sum = ? WHERE number = ?"
-        self.db.execute(statement, (*label, sum_of(*label), batch.number))
-        self._index_batch(batch.number, identities)
-
-    def _index_batch(self, number: int | None, identities: Array) -> None:
-        records = [(point, number) for point in _hash_points(identities)]
-        self.db.executemany("INSERT OR IGNORE INTO points VALUES (?, ?)", records)
+        index = [(point, cursor.lastrowid) for point in _hash_points(identities)]
+        self.db.executemany("INSERT OR IGNORE INTO points VALUES (?, ?)", index)

@@ -13,6 +13,7 @@ import numpy as np
 
 from distlab._base.checks import check_budget, warn
 from distlab._base.notices import Notice, group_by_subject, recorded, recording
+from distlab._base.structs import fitted
 from distlab._diagnostics.collect import Diagnosis, warn_of_unsettled
 from distlab._engine import evidence
 from distlab._engine.calls import runs_own_code
@@ -21,7 +22,6 @@ from distlab._outputs import account
 from distlab._outputs.block import Block, take_rows
 from distlab._outputs.data import ResultData
 from distlab._outputs.job import Job
-from distlab._outputs.layout import fitted
 from distlab._outputs.results import Sweep
 
 SAVED = ("saved",)  # the subject of the warning that the saved rows are outdated

@@ -1,9 +1,9 @@
 """Convert finished tasks to bytes for a checkpoint, and back.
 
 The head of a task is JSON: the names and shapes of its arrays, the failed rows, the account of the runs and
-the names of their trends (neither from version 0.2.0 or older), the layout of its structs, and `plain` if the
-body is not compressed. The body contains the bytes of the arrays. A layout describes the position of each
-field and the names behind the numbers of choices, so that a later version can read them.
+the names of their trends, the layout of its structs, and `plain` if the body is not compressed. The body
+contains the bytes of the arrays. A layout describes the position of each field and the names behind the
+numbers of choices, so that a later version can read them.
 """
 
 from __future__ import annotations

@@ -14,6 +14,8 @@ import os
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
+import numpy as np
+
 from distlab import _core
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
@@ -150,7 +152,18 @@ def _read_first_argument(
         from distlab._inputs.parts import designs
 
         given = designs.convert_dict(given)
-    return found, {name: fault_as_plan(value) for name, value in given.items()}
+    return found, {name: _as_table(found, name, value) for name, value in given.items()}
+
+
+def _as_table(model: Model, name: str, value: object) -> object:
+    """Return one fault, or a table from the `params` of a result, as a Table; any other value as it is."""
+    if not isinstance(value, np.ndarray):
+        return fault_as_plan(value)
+    if value.ndim == 1 and value.dtype.names and name in model.fields and model.field(name).type == "table":
+        from distlab._inputs.decoded_table import make_table
+
+        return make_table(model.field(name), value)
+    return value
 
 
 def find_parts(model: Model, groups: Sequence[Mapping[str, object]]) -> Parts:

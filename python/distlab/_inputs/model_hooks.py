@@ -19,6 +19,7 @@ class Hooks:
 
     key: str
     name: str
+    _why_outdated = ""  # why stored rows of this model can only be read: not repeated, joined or reused
 
     def code(self) -> dict[str, str]:
         """Digests of the user's code that the model runs, by name."""
@@ -114,11 +115,3 @@ class Hooks:
     def header(self) -> JsonObject:
         """What a file must store to find this model again, besides its name."""
         return {}
-
-    def translate_stored(self, rows: Array, pool: Sequence[Array], varied: dict[str, str]) -> Array:
-        """Return the rows of a file or a pickle under today's names, and add these names to `varied`."""
-        return rows
-
-    def align_parts(self, parts: Sequence[Sweep]) -> tuple[Sweep, ...]:
-        """Return sweeps that are to be joined with one of this model, in a layout that suits all."""
-        return tuple(parts)

@@ -86,7 +86,7 @@ class Preset(dict[str, Any]):
 
     def _settings(self) -> list[tuple[str, ...]]:
         return [
-            (s.name, "not set" if self.settings[s.name] is None else str(self.settings[s.name]))
+            (s.name, "not set" if self.settings.get(s.name) is None else str(self.settings[s.name]))
             + (", ".join(s.parameters), s.note)
             for s in PRESETS[self.name].settings
         ]

@@ -53,7 +53,7 @@ HOMES = {
     "_plot_trace": ["_traces.plot"],
     "_plot_whatif": ["_studies.whatif.plot"],
     "_progress": ["_engine.progress"],
-    "_provenance": ["_inputs.provenance", "_stored.released_text"],
+    "_provenance": ["_inputs.provenance"],
     "_read_hdr": ["_samples.hdr"],
     "_read_prometheus": ["_samples.prometheus"],
     "_recipe": ["_inputs.recipe", "_engine.replay"],
@@ -142,12 +142,10 @@ HOMES = {
     "_samples.amounts": ["_readers.amounts"],
     "_samples.sheet": ["_readers.sheet"],
     "_samples.logs": ["_readers.logs", "_samples.log_table"],
-    "_base.digest": [
-        "_legacy.node_digests", "_legacy.clusters.model", "_legacy.stored_code",
-        "_legacy.clusters.operations", "_legacy.clusters.checkpoints",
-    ],
-    "_inputs.written": ["_legacy.clusters.model"],
-    "_nodes.runner": ["_legacy.clusters.model"],
+    "_inputs.written": [],
+    "_nodes.runner": [],
+    "_legacy.clusters": [],
+    "_legacy.clusters.model": ["_stored.clusters"],
     "_base.dotted": ["_inputs.parts.dotted"],
     "_base.editions": ["_legacy.held_cells"],
     "_base.held_cells": ["_legacy.held_cells"],
@@ -157,6 +155,8 @@ HOMES = {
     "lesson._prose": ["_legacy.lesson._magic"],
     "_studies.space.shapes": ["_inputs.parts.shapes"],
 }
+
+OWN_MODULES = ("own", "own_function", "own_labels", "own_signature", "own_transfer")
 
 # Modules that have moved as a whole.
 WHOLE = {
@@ -173,6 +173,7 @@ WHOLE = {
     )
 } | {
     "_inputs.components": "_inputs.parts.components",
+    **{f"_inputs.{name}": f"_inputs.user_code.{name}" for name in OWN_MODULES},
     "_inputs.counters": "_inputs.parts.counters",
     "_inputs.policy_places": "_inputs.parts.policy_places",
     "_base.shipping": "_base.code_transfer",
@@ -214,8 +215,9 @@ WHOLE = {
 }  # fmt: skip
 
 RENAMED = {
-    "_inputs.written.WrittenModel": "_legacy.clusters.model.FormerModel",
-    "_nodes.runner.Runner": "_legacy.clusters.model.PickledCode",
+    "_inputs.written.WrittenModel": "_stored.clusters.LabelledCluster",
+    "_legacy.clusters.model.FormerModel": "_stored.clusters.LabelledCluster",
+    "_nodes.runner.Runner": "_stored.clusters.PickledCode",
     "_checkpoint._dtype": "_engine.tasks._dtype",
     "_checkpoint._pack": "_engine.tasks.pack",
     "_checkpoint._path": "_engine.checkpoint_file.check_path",
@@ -269,7 +271,7 @@ RENAMED = {
 def spec(name):
     """The import specification of a module's earlier name, or None if no module had that name."""
     old = name.removeprefix("distlab.")
-    return ModuleSpec(name, Earlier(old)) if old in HOMES or old in WHOLE else None
+    return ModuleSpec(name, Earlier(old), is_package=True) if old in HOMES or old in WHOLE else None
 
 
 class Earlier:

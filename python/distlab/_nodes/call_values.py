@@ -158,7 +158,7 @@ class Splitter:
     def __init__(self, cluster: Cluster, values: Mapping[str, Sequence[object]]) -> None:
         """`values` has all values that the call gives to each argument."""
         self._cluster = cluster
-        # The tables as they were given, by whose digests released files know them.
+        # The tables as they were given, from which their labels are made.
         self.tables = {name: values.get(name, ()) for name in ("faults", "links", "network")}
         self.has_classes = any(isinstance(nodes, (list, tuple)) for nodes in values.get("nodes", ()))
         networks = map(parse_network, values.get("network", ()))

@@ -70,7 +70,6 @@ class Nodes(NodeCode):
         self._classes = list(dict.fromkeys(node for node in nodes if isinstance(node, type)))
         self._declaration = declaration
         self._splitter = splitter
-        self.tables = splitter.tables
 
     def cluster_at(self, model: OwnModel, row: Array, pool: Sequence[Array]) -> Cluster:
         """The cluster of one point."""

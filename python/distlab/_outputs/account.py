@@ -99,10 +99,10 @@ class Account(NamedTuple):
 
     @staticmethod
     def from_entries(entries: Iterable[Iterable[object]] | None, where: Rectangle) -> Account:
-        """Convert the entries of a whole block, as in an enumeration or a checkpoint of format 3.
+        """Convert the entries of a whole block, as in an enumeration or a converted checkpoint.
 
         An entry names only the first row that reported it. A request that took effect is therefore credited
-        to all rows, so that no subset of the rows gives a false warning. `entries` is None for a still older
+        to all rows, so that no subset of the rows gives a false warning. `entries` is None for a
         checkpoint that stored no reports; then every request is assumed to have taken effect.
         """
         if entries is None:
@@ -367,7 +367,7 @@ class Trends(NamedTuple):
 
     @staticmethod
     def from_block(words: Array, names: Iterable[tuple[int, str]], where: Rectangle) -> Trends:
-        """Convert records without repetitions, as in a checkpoint of format 3.
+        """Convert records without repetitions, as in a converted checkpoint.
 
         Each record is assigned to the block's last repetition, so it is used only by sweeps that include all
         the block's repetitions.

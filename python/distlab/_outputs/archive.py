@@ -10,7 +10,7 @@ from typing import IO
 
 import numpy as np
 
-from distlab._outputs.layout import packed, pieces
+from distlab._base.structs import packed, pieces
 
 LEVEL = 1  # zlib compression level; higher levels take several times as long and save a few per cent
 LARGE = 1 << 21  # bytes; a larger array is compressed only on request

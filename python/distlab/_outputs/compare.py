@@ -17,6 +17,7 @@ from distlab._base import codes, grid, intervals
 from distlab._base.checks import boolean, real, short, unknown
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
+from distlab._base.structs import fitted
 from distlab._inputs.model import COMPARE_STORES, Model
 from distlab._outputs import (
     compared_warnings,
@@ -30,7 +31,7 @@ from distlab._outputs import (
     omitted,
     run_length,
 )
-from distlab._outputs.layout import Origin, fitted
+from distlab._outputs.layout import Origin
 from distlab._outputs.one_run import OneRun
 from distlab._outputs.results import STATS, Sweep
 from distlab._outputs.run import Run
@@ -115,7 +116,11 @@ class Comparison(Stored, Explainable):
     def __setstate__(self, state):
         """What a pickle holds; columns that the model has gained since are NaN."""
         state = dict(state)
-        version = state.pop("stored", {"version": "0.1.0"})["version"]
+        if "stored" not in state:
+            from distlab._stored.results import add_version
+
+            add_version(state)
+        version = state.pop("stored")["version"]
         self.__dict__.update(state, _cache={})
         columns, there = self.model.columns, self._a.dtype.names
         origin = Origin(self.model, version, "a pickled comparison").after(self.origin)

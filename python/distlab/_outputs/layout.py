@@ -12,7 +12,7 @@ A parameter that this version does not know, and that was not at its default val
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
 
@@ -20,64 +20,12 @@ from distlab import _core
 from distlab._base import codes
 from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import OWN, Field
+from distlab._base.structs import fitted, packed
 from distlab._base.word_lists import join_words
 from distlab._inputs.model import Model
 from distlab._outputs import block
 
-if TYPE_CHECKING:
-    from numpy.typing import ArrayLike
-
 ROW = ("row", "point", "rep")  # first columns of the kept tables of a sweep
-PIECE = 1 << 20  # bytes that stay in the processor's cache while one field after the other is copied
-
-
-def pieces(flat: np.ndarray) -> list[slice]:
-    """Slices that divide an array of one dimension."""
-    step = max(1, PIECE // max(1, flat.itemsize))
-    return [slice(k, k + step) for k in range(0, flat.size, step)]
-
-
-def packed(array: np.ndarray, without: Iterable[str] = ()) -> np.ndarray:
-    """The array without gaps between its fields, as stored in files, and without some of the fields."""
-    if array.dtype.names is None:
-        return array
-    names = [name for name in array.dtype.names if name not in without]
-    dtype = np.dtype([(name, _packed_dtype(array.dtype[name])) for name in names])
-    if dtype == array.dtype:  # there are no gaps, and the fields lie in the order of their names
-        return array.view(dtype)
-    out = np.empty(array.shape, dtype)
-    for name in names:
-        out[name] = array[name]
-    return out
-
-
-def _packed_dtype(dtype: np.dtype) -> np.dtype[Any]:
-    if dtype.subdtype is not None:
-        return np.dtype((_packed_dtype(dtype.subdtype[0]), dtype.shape))
-    if dtype.names is None:
-        return dtype
-    return np.dtype([(name, _packed_dtype(dtype[name])) for name in dtype.names])
-
-
-def fitted(array: np.ndarray, dtype: np.dtype, base: ArrayLike | None = None) -> np.ndarray:
-    """The array in another layout, with fields matched by name; new fields are taken from base, or zero."""
-    if array.dtype == dtype:
-        return array
-    out = np.zeros(array.shape, dtype)
-    names = set(dtype.names or ()) & set(array.dtype.names or ())
-    if base is not None and (dtype.names is None or len(names) < len(dtype.names)):
-        out[...] = base
-    source, goal = array.reshape(-1), out.reshape(-1)
-    for piece in pieces(goal):
-        _copy_fields(source[piece], goal[piece])
-    return out
-
-
-def _copy_fields(source: np.ndarray, goal: np.ndarray) -> None:
-    """Copy the fields that both have; members that only the goal has in such a field become zero."""
-    for name in set(goal.dtype.names or ()) & set(source.dtype.names or ()):
-        inner = goal.dtype[name]
-        goal[name] = fitted(source[name], inner) if inner.names else source[name]
 
 
 def numbers(model: Model) -> dict[str, Any]:
@@ -91,18 +39,13 @@ def numbers(model: Model) -> dict[str, Any]:
     }
 
 
-def blank(model: Model, field: Field) -> np.ndarray:
-    """A blank row of the table of a parameter."""
-    return np.array(field.table.empty)
-
-
 def filled(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) -> list[str]:
     """The columns of input tables that are not completely blank: "classes.weight"."""
     out = []
     for field in model.fields:
         if field.type == "table":
             refs = rows[field.name]
-            nothing, used = packed(blank(model, field)), set()
+            nothing, used = packed(np.array(field.table.empty)), set()
             for k in np.unique(refs["table"][refs["count"] > 0]).tolist():
                 table = packed(_select_varied_rows(pool[k]))
                 same = {name: nothing[name].tobytes() * len(table) for name in nothing.dtype.names or ()}
@@ -210,7 +153,25 @@ class Origin:
         self._names = names
         return self
 
-    def rows(self, array: np.ndarray) -> np.ndarray:
+    def settings(
+        self, rows: np.ndarray, pool: Sequence[np.ndarray], writer: str | None
+    ) -> tuple[np.ndarray, list[np.ndarray]]:
+        """Rows of parameters and their pool, which the version `writer` has stored.
+
+        From here on, the model knows the components in them.
+        """
+        lacking = _list_lacking(self.model, rows, pool) if writer != _core.VERSION else []
+        rows = self._rows(rows)
+        tables = self._pool(pool, rows)
+        if writer != _core.VERSION:
+            from distlab._stored.results import restore_defaults
+
+            rows, tables = restore_defaults(self.model, rows, tables, writer, lacking)
+        if self.model._can_host:
+            self.model = self.model.for_rows(rows, tables)
+        return rows, tables
+
+    def _rows(self, array: np.ndarray) -> np.ndarray:
         """Rows of parameters."""
         known, there = self.model.fields.names, list(array.dtype.names or ())
         for name in there:
@@ -219,7 +180,7 @@ class Origin:
             if self._changed is None or name in self._changed:
                 raise self._unknown(f"the parameter {name}")
             self._leave(f"parameter {name} (at its default)")
-        self.parameters += [name for name in known if name not in there]
+        self.parameters += [name for name in known if name not in (*there, *self.parameters)]
         out = fitted(array, self.model.params_dtype, self.model.defaults())
         return self._with_names(out, self.model.fields, self._names.get("params", {}))
 
@@ -232,20 +193,15 @@ class Origin:
                     raise self._unknown(f"{field.name} = {strange[0]}")
         return rows
 
-    def pool(self, arrays: Sequence[np.ndarray], rows: np.ndarray) -> list[np.ndarray]:
-        """The tables that the converted rows refer to: samples, parts of mixtures, rows of input tables.
-
-        From here on, the model knows the components in them.
-        """
+    def _pool(self, arrays: Sequence[np.ndarray], rows: np.ndarray) -> list[np.ndarray]:
+        """The tables that the converted rows refer to: samples, parts of mixtures, rows of input tables."""
         out: list[Any] = [None] * len(arrays)
         for field in self.model.fields:
             if field.type == "table":
                 refs = rows[field.name]
                 for k in np.unique(refs["table"][refs["count"] > 0]).tolist():
                     out[k] = self._input(field, arrays[k])
-        out = [self._other(array) if made is None else made for array, made in zip(arrays, out, strict=True)]
-        self.model = self.model.for_rows(rows, out) if self.model._can_host else self.model
-        return out
+        return [self._other(array) if made is None else made for array, made in zip(arrays, out, strict=True)]
 
     def _input(self, field: Field, array: np.ndarray) -> np.ndarray:
         """The rows of an input table; new columns are blank."""
@@ -255,7 +211,7 @@ class Origin:
                 if self._changed is None or f"{field.name}.{name}" in self._changed:
                     raise self._unknown(f"the column {name} of {field.name}")
                 self._leave(f"column {name} of {field.name} (blank)")
-        base = blank(self.model, field)
+        base = np.array(field.table.empty)
         old = self._names.get("inputs", {}).get(field.name, {})
         return self._with_names(fitted(array, about.dtype, base), about.columns, old)
 
@@ -396,13 +352,26 @@ class Origin:
         return said
 
 
+def _list_lacking(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) -> list[str]:
+    """The parameters, and the columns of used tables ("classes.weight"), that stored rows do not have."""
+    lacking = []
+    for field in model.fields:
+        if field.name not in (rows.dtype.names or ()):
+            lacking.append(field.name)
+        elif field.type == "table":
+            refs = rows[field.name]
+            for k in refs["table"][refs["count"] > 0][:1].tolist():  # all its tables have the same columns
+                columns = [name for name in field.table.dtype.names if name not in pool[k].dtype.names]
+                lacking += [f"{field.name}.{name}" for name in columns]
+    return lacking
+
+
 def unpickled(
-    model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]
+    model: Model, rows: np.ndarray, pool: Sequence[np.ndarray], writer: str | None
 ) -> tuple[np.ndarray, list[np.ndarray]]:
-    """The parameters of a pickled study or scene, whose model can have gained some since."""
-    origin = Origin(model, "(unknown)", "a pickled result")
-    rows = origin.rows(np.asarray(rows))
-    return rows, origin.pool(pool, rows)
+    """The parameters of a study or scene that the version `writer` has pickled; None if it is not known."""
+    origin = Origin(model, writer or "(unknown)", "a pickled result")
+    return origin.settings(np.asarray(rows), pool, writer)
 
 
 def _many(word: str, names: Sequence[str]) -> str:

@@ -18,10 +18,8 @@ from distlab import _core
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import warn
 from distlab._base.descriptors import Field
-from distlab._inputs import provenance
 from distlab._outputs import span_names
 from distlab._outputs.block import quotients
-from distlab._stored import released_text
 
 if TYPE_CHECKING:
     from distlab._outputs.run import Run
@@ -61,21 +59,6 @@ def attributes(values: Mapping[str, object]) -> list[dict[str, Any]]:
     ]
 
 
-def _name_parameters(run: Run) -> str:
-    """Return the parameter hash from which ids are derived.
-
-    If possible, use the hash that earlier releases computed, so that the ids stay stable.
-    """
-    model = run.model
-    rows = run.data.rows
-    pool = run.data.pool
-    recorded: str = run.provenance["params_sha256"]
-    is_from_earlier_release = recorded != provenance.params_hash(model, rows, pool)
-    if is_from_earlier_release or released_text.omits_values(model, rows.reshape(()), pool):
-        return recorded
-    return released_text.released_hash(model, rows, pool)
-
-
 class Source:
     """A run with a start date, from which timestamps, ids and resources are made."""
 
@@ -84,7 +67,8 @@ class Source:
         self.zero = zero
         self.end = length(run)
         self.names = [*span_names.service_names(run), span_names.CLIENT]
-        self.name = hashlib.sha256(f"{_name_parameters(run)} {run.data.key}".encode()).hexdigest()[:16]
+        parameters = run.provenance["params_sha256"]
+        self.name = hashlib.sha256(f"{parameters} {run.data.key}".encode()).hexdigest()[:16]
 
     def time(self, seconds: float) -> str:
         """Convert a simulated time to ns since 1970, as text.

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 import numpy as np
 
+from distlab import _core
 from distlab._base import codes, units
 from distlab._base.checks import is_nan, text_table, unknown
 from distlab._base.descriptors import Field
@@ -161,17 +162,17 @@ class Rows(Stored):
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         """Restore a pickle, whose structs can have the layout of another version."""
-        from distlab._outputs import older
-
-        state = dict(state)
-        stored = state.pop("stored", {"version": "0.1.0"})  # 0.1.0 did not store its version
-        fields = dict(state.pop("data")) if "data" in state else older.take_fields(state)
         from distlab._outputs.layout import Origin
 
+        state = dict(state)
+        if state.get("stored", {}).get("version") != _core.VERSION:
+            from distlab._stored.results import upgrade_pickle
+
+            upgrade_pickle(state)
+        stored = state.pop("stored")
+        fields = dict(state.pop("data"))
         origin = Origin(fields["model"], where="a pickled result", **stored).after(fields.get("origin"))
-        rows = origin.model.translate_stored(fields["rows"], fields["pool"], state.get("varied", {}))
-        fields["rows"] = origin.rows(rows)
-        fields["pool"] = origin.pool(fields["pool"], fields["rows"])
+        fields["rows"], fields["pool"] = origin.settings(fields["rows"], fields["pool"], stored["version"])
         fields["metrics"] = origin.recorded(fields["metrics"])
         for part, read in (("tables", origin.table), ("series", origin.series)):
             stored_outputs = fields.get(part, {})
@@ -179,8 +180,10 @@ class Rows(Stored):
                 name: read(name, stored_outputs[name]) for name in stored_outputs if origin.knows(name)
             }
         self.data = ResultData(**fields | {"origin": origin or None})
-        if "warnings" not in fields:
-            older.recover_warnings(self.data, state.pop("_warned", ()))
+        if state.pop("lacks_model_warnings", False):
+            from distlab._outputs import model_warnings
+
+            model_warnings.add_to(self.data)
         vars(self).update(state)
 
     def _every_column(self) -> np.ndarray:

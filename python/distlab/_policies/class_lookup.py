@@ -15,7 +15,6 @@ from collections.abc import Collection, Iterator
 
 from distlab._base import notices
 from distlab._base.checks import suggestion, warn
-from distlab._base.digest import former
 from distlab._base.libraries import in_library
 from distlab._base.node_classes import is_node_class
 from distlab._base.notices import about_own_code
@@ -118,14 +117,7 @@ def candidates(
 
 def had_source(policy: PolicyClass, digest: str | None) -> bool:
     """Return whether the class had the source digest `digest` at the time when it was read."""
-    return source_digest(policy.digest) == source_digest(digest) or _is_former_digest(policy, digest)
-
-
-def _is_former_digest(policy: PolicyClass, digest: str | None) -> bool:
-    """Return whether release 0.3.0, which recognised libraries by folder, would give the class `digest`."""
-    if policy.compiled or digest != source_digest(digest) or not digest:
-        return False
-    return bool(former("find_former_digest")(policy.code, once(Reach, policy.code)) == digest)
+    return source_digest(policy.digest) == source_digest(digest)
 
 
 def find_present_digest(policy: PolicyClass) -> str:
@@ -134,9 +126,9 @@ def find_present_digest(policy: PolicyClass) -> str:
 
 
 def is_unchanged(policy: PolicyClass, digest: str) -> bool:
-    """Return whether `digest` matches the class as it is now. Digests of 0.3.0 omit library versions."""
+    """Return whether `digest` matches the class as it is now. It may omit the library versions."""
     present = find_present_digest(policy)
-    return digest in (present, source_digest(present)) or _is_former_digest(policy, digest)
+    return digest in (present, source_digest(present))
 
 
 def _describe_change(policy: PolicyClass, digest: str) -> str:

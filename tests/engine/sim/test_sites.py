@@ -2,13 +2,11 @@
 
 import pickle
 import re
-from types import SimpleNamespace
 
 import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._legacy.clusters import checkpoints
 
 EAST, BRAZIL, TOKYO = "us-east-1", "São Paulo", "tokyo"
 RTT = {EAST: {EAST: 2, BRAZIL: 120, TOKYO: 160}, BRAZIL: {TOKYO: 260}}
@@ -97,14 +95,6 @@ def test_servers_and_services_pay_for_processing_but_clients_do_not():
     links = dl.topology(RTT, nodes=[EAST, TOKYO], clients=[BRAZIL])
     nodes = dl.Cluster([AsksService] * 2).run(processing="10ms", links=links, **SHORT).nodes
     assert [node["answered"] for node in nodes.values()] == pytest.approx([0.022, 0.180])
-
-
-def test_only_stored_rows_of_a_cluster_with_processing_are_outdated():
-    cluster = dl.Cluster([Echo], workload="echo", duration=0.1)
-    paying = cluster.replace(processing="1ms")
-    of_0_3_0 = SimpleNamespace(written={})
-    assert [checkpoints._was_corrected(of_0_3_0, one) for one in (cluster, paying)] == [False, True]
-    assert not checkpoints._was_corrected(SimpleNamespace(written={"label_code": {}}), paying)
 
 
 def test_a_map_without_clients_has_pairs_for_a_store_and_sites_for_the_test_bed():

@@ -15,9 +15,9 @@ import pytest
 
 import distlab as dl
 from distlab._base import codes
+from distlab._base.structs import packed
 from distlab._inputs.model import hosted
 from distlab._live import catalogue
-from distlab._outputs.layout import packed
 from distlab._studies.explore import views
 from distlab.cli import main
 

@@ -14,7 +14,7 @@ import pytest
 import distlab as dl
 from distlab import cli
 from distlab._base import notices
-from distlab._engine.checkpoint_file import sum_of
+from distlab._base.digest import sum_of
 from distlab._outputs import account
 
 WITH_PLANS = [model.name for model in dl.models() if "faults" in model.fields]

@@ -91,19 +91,6 @@ def test_a_row_of_each_point_is_repeated_up_to_a_limit():
     assert len(evidence.cover_points(np.arange(1000), [])) == evidence.POINTS_MAX
 
 
-@pytest.mark.parametrize(
-    ("draw", "is_outdated"),
-    [
-        (lambda gap: gap.sample(1)[0], True),
-        (lambda gap: gap.sample(1, seed=3)[0], False),
-        (lambda random: random.sample([1, 2], k=1), False),
-    ],
-)
-def test_only_code_that_samples_without_a_seed_has_another_digest_than_in_0_4_0(draw, is_outdated):
-    released = {"2aeab1d6", "7ab4d634", "5b9392c1"}
-    assert (Reach(draw).digest not in released) == is_outdated
-
-
 def test_rows_of_a_registered_model_run_again_with_another_library(tmp_path):
     def sweep(library):
         model = dl.register(ctypes.addressof(ctypes.c_char.in_dll(ctypes.CDLL(library), "probe_ishigami")))

@@ -15,7 +15,8 @@ import pytest
 
 import distlab as dl
 from distlab import cli
-from distlab._engine import calls, checkpoint, executor, format1
+from distlab._engine import calls, checkpoint, executor
+from distlab._stored import format1
 from growing import NAME, become
 
 STORED = Path(__file__).resolve().parents[2] / "stored"

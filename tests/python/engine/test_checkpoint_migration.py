@@ -14,8 +14,10 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
-from distlab._engine import checkpoint_file, migration
+from distlab._base.digest import sum_of
+from distlab._engine import checkpoint_file
 from distlab._engine.row_store import RowStore
+from distlab._stored import checkpoints
 
 STORED = Path(__file__).resolve().parents[2] / "stored"
 sys.path.insert(0, str(STORED))
@@ -36,7 +38,7 @@ def read_folder(folder):
     return {path.name: path.read_bytes() for path in folder.iterdir()}
 
 
-@pytest.mark.parametrize("file", ["3/station", "3/policy", "3/cluster", "4/station"])
+@pytest.mark.parametrize("file", ["3/station", "3/policy", "4/station"])
 def test_a_stored_file_is_read_as_it_is_and_serves_a_larger_sweep(file, tmp_path):
     path = shutil.copy(STORED / f"checkpoints_{file}.sqlite", tmp_path)
     sweep = getattr(checkpoint_calls, file[2:])
@@ -49,25 +51,32 @@ def test_a_stored_file_is_read_as_it_is_and_serves_a_larger_sweep(file, tmp_path
     assert dl.load(path, call=1).array.tobytes() == stored.array.tobytes()
 
 
-@pytest.mark.parametrize("name", ["policy", "cluster"])
-def test_an_edit_before_the_conversion_can_be_undone(name, tmp_path):
-    path = shutil.copy(STORED / f"checkpoints_3/{name}.sqlite", tmp_path)
-    sweep = getattr(checkpoint_calls, name)
+def test_an_edit_before_the_conversion_can_be_undone(tmp_path):
+    path = shutil.copy(STORED / "checkpoints_3/policy.sqlite", tmp_path)
     with pytest.warns(dl.DistlabWarning, match="^checkpoint"):
-        assert sweep(limit=2, checkpoint=path).reused == 0
-    assert sweep(checkpoint=path).reused == 6
+        assert checkpoint_calls.policy(limit=2, checkpoint=path).reused == 0
+    assert checkpoint_calls.policy(checkpoint=path).reused == 6
+
+
+def test_the_rows_of_a_cluster_are_read_and_kept_but_not_reused(tmp_path):
+    path = shutil.copy(STORED / "checkpoints_3/cluster.sqlite", tmp_path)
+    stored = dl.load(path)
+    with pytest.warns(dl.DistlabWarning, match=r"with only labels for its values; dl.load\(.*call=1\) reads"):
+        today = checkpoint_calls.cluster(checkpoint=path)
+    assert today.reused == 0 and today.array["latency_mean"].tolist() == stored.array["latency_mean"].tolist()
+    assert dl.load(path, call=1).array.tobytes() == stored.array.tobytes()
 
 
 @pytest.mark.parametrize("foreign", [0, -1])
 def test_a_file_that_mixes_two_experiments_is_outdated(foreign, tmp_path):
     path = shutil.copy(STORED / "checkpoints_3/station.sqlite", tmp_path)
     with RowStore(path) as store:
-        (p0, p1, r0, r1), head, body = list(migration.read_tasks(store))[foreign]
+        (p0, p1, r0, r1), head, body = list(checkpoints.read_tasks(store.db))[foreign]
         metrics = dl.load(path).data.metrics.reshape(-1)
         utilisation = metrics["utilisation"][foreign].tobytes()
         changed = zlib.decompress(body).replace(utilisation, bytes(len(utilisation)))
         record = (p0, r0, p1 - p0, r1 - r0, head, zlib.compress(changed))
-        checksum = checkpoint_file.sum_of(*record)
+        checksum = sum_of(*record)
         store.db.execute("REPLACE INTO tasks VALUES (?, ?, ?, ?, ?, ?, ?)", (*record, checksum))
     with pytest.warns(dl.DistlabWarning, match="6 outdated rows"):
         assert checkpoint_calls.station(checkpoint=path, reps=3).reused == 0

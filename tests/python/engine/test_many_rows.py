@@ -19,8 +19,9 @@ import pytest
 
 import distlab as dl
 from distlab import _core
+from distlab._base import structs
 from distlab._engine import executor
-from distlab._outputs import archive, cells, layout, merged
+from distlab._outputs import archive, cells, merged
 
 STATION = "queueing.station"
 ROWS = 20_000
@@ -88,7 +89,7 @@ def test_saving_does_not_copy_the_rows(many: dl.Sweep, tmp_path: Path) -> None:
     loads(3).save(tmp_path / "few.npz")
     assert peak_of(lambda: many.save(tmp_path / "many.npz")) < many.data.rows.nbytes / 2
     again = dl.load(tmp_path / "many.npz")
-    assert layout.packed(again.data.rows).tobytes() == layout.packed(many.data.rows).tobytes()
+    assert structs.packed(again.data.rows).tobytes() == structs.packed(many.data.rows).tobytes()
     assert again.array.tobytes() == many.array.tobytes()
 
 
@@ -100,7 +101,7 @@ def test_an_array_written_in_pieces_is_what_numpy_writes(many: dl.Sweep, compres
     with zipfile.ZipFile(file) as written:
         for name, array in arrays.items():
             whole = io.BytesIO()
-            np.save(whole, layout.packed(array))
+            np.save(whole, structs.packed(array))
             assert len(whole.getvalue()) > archive.LARGE
             assert written.read(f"{name}.npy") == whole.getvalue()
 
@@ -241,6 +242,7 @@ FIRST_RESULT = """
 import sys, numpy
 before = set(sys.modules)
 import distlab as dl
+from distlab._base import structs
 from distlab import _core
 from distlab._inputs import model
 {call}

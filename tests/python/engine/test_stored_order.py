@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._outputs.layout import packed
+from distlab._base.structs import packed
 
 STORED = Path(__file__).resolve().parents[2] / "stored"
 SWEEPS = {

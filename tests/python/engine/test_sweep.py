@@ -370,3 +370,9 @@ def test_names_and_mistakes_of_mapped_axes():
     namesake = sweep(dl.axis("servers", [3, 4], lambda v: {"arrival_rate": v}))
     assert namesake.replay(1, 0).params["servers"] == 1
     assert sweep(dl.axis("servers", [1, 2], lambda v: {"servers": v, "arrival_rate": v})).shape == (2,)
+
+
+def test_an_axis_with_the_name_of_a_policy_parameter_keeps_its_numbers():
+    attempts = dl.axis("retry", [1, 2, 8], lambda n: {"max_attempts": n})
+    sweep = dl.sweep("services.graph", attempts, error_probability=0.1, jobs=200, reps=1)
+    assert not sweep.field("retry").choices

@@ -12,7 +12,6 @@ from distlab._inputs import identity, params, provenance
 from distlab._inputs.call import find_with, resolve
 from distlab._inputs.model import find
 from distlab._outputs.otlp_signals import Source
-from distlab._stored import released_text
 
 pytestmark = pytest.mark.filterwarnings("ignore:empirical")  # of the few samples
 
@@ -202,14 +201,19 @@ def test_a_planted_bug_is_another_point(monkeypatch):
     assert identify("consensus.raft") == given != correct
 
 
-@pytest.mark.parametrize("make_hash", [provenance.params_hash, released_text.released_hash])
-def test_print_options_change_no_hash(make_hash):
+def test_a_new_parameter_counts_in_the_hash_when_it_is_set():
+    settings = [{}, {"state_per": "caller"}, {"retry": dl.policies.retry.Retries}]
+    settings += [{"topology": f"name=a{cell}"} for cell in ("", ", state_per=service", ", retry=backoff")]
+    assert len({provenance.params_hash(*plan(GRAPH, **given)) for given in settings}) == len(settings)
+
+
+def test_print_options_change_no_hash():
     plans = [plan(GRAPH, topology=f"{SHOP}, service=exponential({mean})") for mean in ("1ms", "4ms")]
-    expected = [make_hash(*made) for made in plans]
+    expected = [provenance.params_hash(*made) for made in plans]
     with np.printoptions(
         precision=2, suppress=True, threshold=1, edgeitems=1, formatter={"all": lambda _: ""}
     ):
-        assert [make_hash(*made) for made in plans] == expected
+        assert [provenance.params_hash(*made) for made in plans] == expected
     assert expected[0] != expected[1]
 
 
@@ -223,10 +227,10 @@ def test_parts_with_other_samples_in_a_cell_are_not_joined():
         dl.join(sweep(1, 0.002), sweep(2, 0.003))
 
 
-def test_exported_traces_keep_the_ids_of_the_release_unless_those_ignored_samples():
+def test_the_ids_of_exported_traces_follow_the_values_of_the_parameters():
     def name_run(service):
         run = dl.run(GRAPH, topology={"a": {"service": service}}, jobs=100, keep="load")
         return Source(run, 0).name
 
-    assert name_run("lognormal(mean=1ms, scv=2)") == "82c7ab0fb7590671"
+    assert name_run("lognormal(mean=1ms, scv=2)") == name_run(dl.lognormal(mean="1ms", scv=2))
     assert name_run(dl.empirical([0.001, 0.002])) != name_run(dl.empirical([0.001, 0.003]))

@@ -11,8 +11,6 @@ from distlab._inputs import literal, mutant, phrase, recipe
 from distlab._inputs.call import resolve
 from distlab._inputs.model import find
 from distlab._inputs.parts import policy_arguments
-from distlab._legacy.clusters.model import FormerModel  # noqa: F401
-from distlab._legacy.clusters.operations import join_entries  # noqa: F401
 
 STATION, GRAPH = "queueing.station", "services.graph"
 as_code, as_text, words_of = literal.literal, phrase.written, recipe.words_of
@@ -58,11 +56,6 @@ def policies_at(names, given):
 def planted(asked, model=STATION, is_given=False):
     row = np.array(find(model).defaults())
     return mutant.plant(find(model), row, asked, is_given), row["bug"]
-
-
-def written(label="a", digest="1", **changes):
-    facts = {"own": {"nodes": "phrase"}, "given": ["nodes"], "labels": {"nodes": {label: [digest, None]}}}
-    return facts | {"code": {"Node": "1"}} | changes
 
 
 @transcripts.each_case(__file__)

@@ -15,10 +15,8 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._base import digest
-from distlab._base.reachable_code import Reach
-from distlab._legacy import node_digests
-from distlab._legacy.clusters import digests as keywords
+from distlab._inputs.user_code.own_code import list_code
+from distlab._inputs.user_code.own_labels import identify
 
 SOURCE = """
 import distlab as dl
@@ -228,29 +226,9 @@ def test_hash_seeds_change_nothing_even_if_the_nodes_iterate_over_sets(tmp_path)
     assert (tmp_path / "1.npz").read_bytes() == (tmp_path / "2.npz").read_bytes()
 
 
-def test_the_digests_of_public_names_are_those_in_files_of_the_release():
-    """A digest contains the module of each library function, so moving one would invalidate checkpoints."""
-    released = {
-        "exponential": "6c794204a946",
-        "quorums": "198f33b96757",
-        "search_quorums": "76191ec1d4cd",
-        "check_schemas": "1afac5f93b80",
-        "miss_ratios": "fefd366e3984",
-        "explore": "e68083d43bff",
-        "whatif_kafka": "bbecc481b323",
-        "ScheduleSearch": "2f7489c89cb4",
-        "search_schedules": "e2f046eaa751",
-        "solve": "db56172ffc8f",
-        "whatif": "975389614d0d",
-        "Node": "d8499e5f681a",
-    }
-    assert {name: node_digests.parts(getattr(dl, name))[""] for name in released} == released
-    assert {name: Reach(getattr(dl, name), is_policy=False).value_digest for name in released} == released
-
-
 def test_digests_follow_the_code_and_not_its_layout():
     def parts(old="", new=""):
-        return keywords.list_code(cell(SOURCE.replace(old, new))["Counter"])
+        return list_code(cell(SOURCE.replace(old, new))["Counter"])
 
     plain = parts()
     assert (
@@ -315,11 +293,8 @@ def test_plans_of_the_same_length_are_each_run_at_their_point(cluster):
     ids=["table", "distribution", "fraction", "deque", "generator"],
 )
 def test_hidden_content_tells_values_apart(make):
-    first, again, other = (keywords.identify_value("own", make(x)) for x in (1, 1, 2))
+    first, again, other = (identify(make(x)) for x in (1, 1, 2))
     assert first == again != other
-    one, again, other = (node_digests.mark_of("own", make(x)) for x in (1, 1, 2))
-    assert one == again and not digest.agree(one, other)
-    assert digest.agree(node_digests.parts(make(1))[""], one), "as in files that were written before"
 
 
 def test_a_checkpoint_notices_another_plan(cluster, tmp_path):

@@ -2,12 +2,10 @@
 
 import collections
 import math
-from types import SimpleNamespace
 
 import pytest
 
 import distlab as dl
-from distlab._legacy.clusters import checkpoints
 
 
 class Register(dl.Node):
@@ -166,16 +164,3 @@ def test_an_own_parameter_of_that_name_leaves_the_mix_alone():
 def test_a_wrong_mix_is_refused(mix, message):
     with pytest.raises(ValueError, match=message):
         dl.Cluster([Store], workload="lin-kv", **mix).run()
-
-
-def test_only_stored_rows_with_a_cas_are_outdated_by_the_corrected_success_ratio():
-    workloads = [None, "echo", "lin-kv", [{"type": "cas"}]]
-    clusters = [dl.Cluster([Counts], workload=workload) for workload in workloads]
-
-    def list_outdated(written):
-        stored = SimpleNamespace(written=written)
-        return [checkpoints._was_corrected(stored, cluster) for cluster in clusters]
-
-    assert list_outdated({}) == [False, False, True, True]  # as 0.3.0 wrote it
-    # In 0.4.0 the ratio was right, but the replies to a list of requests were checked wrongly.
-    assert list_outdated({"label_code": {}}) == [False, False, False, True]

@@ -1,7 +1,4 @@
-"""A sweep of a cluster shows its tables and its lists of nodes by the labels that release 0.4.0 gave them."""
-
-import math
-from pathlib import Path
+"""A sweep of a cluster shows its tables and its lists of nodes by labels."""
 
 import pytest
 
@@ -12,7 +9,6 @@ pytestmark = pytest.mark.may_warn("flat_axis")
 HERE = {"reps": 1, "executor": "threads", "progress": False}
 CRASH_TEXT = "kind=crash, node=0, at=0"
 CRASH_TABLE = dl.faults(dl.fault("crash", node=0, at=0.001))
-STORED = Path(__file__).parents[2] / "stored" / "clusters_0_4_0"
 
 
 class Plain(dl.Node):
@@ -48,13 +44,3 @@ def test_a_design_has_the_labels_of_its_nodes_and_faults():
     assert frame["nodes"].tolist() == ["2 × Plain", "Plain, 2 × Other", "Other"]
     assert frame["faults"].tolist() == [CRASH_TEXT, "off", "table of 1 row"]
     assert "Plain, 2 × Other" in str(sweep) and len(sweep.replay(1, 0).nodes) == 3
-
-
-@pytest.mark.parametrize("is_saved", [False, True], ids=["with code", "from a file"])
-def test_a_released_file_joins_along_an_axis_with_infinity(is_saved, tmp_path):
-    """The file is this sweep with loss=[0], as release 0.4.0 saved it."""
-    new = CLUSTER.sweep(limit=[1, math.inf], loss=[0.1], **HERE)
-    if is_saved:
-        new = dl.load(new.save(tmp_path / "new.npz"))
-    joined = dl.join(dl.load(STORED / "infinity.npz"), new)
-    assert joined.shape == (2, 2) and joined.coords["limit"].tolist() == ["1", "float"]

@@ -104,7 +104,7 @@ class OwnModel(ModelWithValues):
         return edits
 
     def header(self) -> JsonObject:
-        """What a file must store to make this model again. Releases up to 0.4.0 refuse its format."""
+        """What a file must store to make this model again."""
         return {"format": FORMAT, "own": {"definition": self.definition, "digests": self.collect_digests()}}
 
     def identify_code(self) -> str:

@@ -39,7 +39,6 @@ def identify(value: object) -> Mark:
     if any(hasattr(part, "node_class") for part in parts):  # the files of a program are code, not a value
         return [counted_names(parts), short_hash(repr(code))]
     value_digest = code.pop(VALUES)
-    # Release 0.4.0 hashed the same text, so that its files join with today's.
     return [value_digest, short_hash(repr(sorted(code.items()))) if code else ""]
 
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from distlab import _core
 from distlab._base.aliases import Array, Axes, Duration
 from distlab._base.checks import seconds, short, unknown
 from distlab._diagnostics.studies import HasWarnings
@@ -61,6 +62,8 @@ class RareEvent(HasWarnings):
         The records of its warnings, as in a Sweep.
     """
 
+    _version: str | None = None  # of the distlab that made the rows of parameters, if it is known
+
     def __init__(
         self,
         model: Model,
@@ -76,6 +79,7 @@ class RareEvent(HasWarnings):
         self.seed = seed
         self.confidence = confidence
         self._pool = pool
+        self._version = _core.VERSION
         self._dimensions = dimensions
         self._points = points
         self.dims = tuple(dimension.name for dimension in dimensions)
@@ -113,6 +117,7 @@ class RareEvent(HasWarnings):
         remaining = [dimension for dimension in self._dimensions if dimension.name not in coords]
         points = [self._points[number] for number in numbers]
         part = RareEvent(self.model, self._pool, self.level, remaining, points, self.seed, self.confidence)
+        part._version = self._version
         part.warnings = tuple(
             notice._replace(
                 points=tuple(numbers.index(p) for p in notice.points if p in numbers and remaining)
@@ -160,7 +165,7 @@ class RareEvent(HasWarnings):
         point = self._single_point("example")
         if not point.has_estimate:
             raise ValueError(f"there is no example, because the study has not reached {point.reaches}")
-        row, stored_pool = unpickled(self.model, point.row, self._pool)
+        row, stored_pool = unpickled(self.model, point.row, self._pool, self._version)
         row = np.array(row).copy()
         pool = params.Pool(stored_pool)
         for name, value in _example_settings(self.model, point).items():

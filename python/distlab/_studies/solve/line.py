@@ -14,7 +14,6 @@ from distlab._base.checks import integer
 from distlab._base.descriptors import Field
 from distlab._engine.sweep import REPS_MAX
 from distlab._inputs.parts import dotted
-from distlab._stored.released_text import released_hash
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.runner import Sweeps
@@ -64,8 +63,6 @@ class Line:
         self.seen: dict[float, dict[str, tuple[float, ...]]] = {}
         # (value, column) where the column's true mean is infinite.
         self._endless: set[tuple[float, str]] = set()
-        self._plan = plan
-        self._given_seed = options["seed"]
 
     def sweep(self, values: Sequence[float] | Array) -> Sweep:
         """Run the model at these values, and record the results in `seen`."""
@@ -73,7 +70,6 @@ class Line:
         result = self.sweeps.sweep(
             self.model,
             len(values) * self.reps,
-            lambda: self._key(values),
             reps=self.reps,
             seed=self.sweeps.seed,
             keep=dotted.outputs(self.model, self.columns),
@@ -94,13 +90,6 @@ class Line:
             self._endless.update((value, name) for value in values[result.endless(name)].tolist())
         for k, value in enumerate(values.tolist()):
             self.seen[value] = {name: tuple(rows[k].tolist()) for name, rows in estimates.items()}
-
-    def _key(self, values: Array) -> bytes:
-        plan = self._plan
-        outputs = dotted.outputs(self.model, self.columns)
-        fixed = released_hash(plan.model, plan.rows.reshape(-1), plan.pool)
-        identity = (self.model.name, fixed, self.field.name, self.reps, self._given_seed, outputs)
-        return repr((identity, values.tolist())).encode("utf-8", "surrogateescape")
 
     def grid(self, start: float, end: float) -> list[float]:
         """Values from start to end, in this order, on the scale of the parameter."""

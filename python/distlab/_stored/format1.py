@@ -9,19 +9,25 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
+from distlab._base.structs import fitted, packed
+from distlab._inputs import params
 from distlab._inputs.model import Model
-from distlab._outputs import layout
-from distlab._outputs.results import Sweep
-from distlab._stored import released_text
+
+if TYPE_CHECKING:
+    from distlab._outputs.data import ResultData
 
 FORMAT = 1
+NEEDS_CALL = (
+    "has format 1, which does not contain the parameters; repeat the call of dl.sweep that made it to "
+    "convert it"
+)
 TEXT_SHOWN = 60
 ABOUT_THE_BUILD = ("version", "build", "layout")  # entries of a file that do not describe the sweep
 HISTOGRAM = np.dtype(
@@ -147,12 +153,11 @@ def layout_of(model: Model, told: str) -> dict[str, Any] | None:
     return None
 
 
-def identity(plan: Sweep, call: dict[str, Any], there: dict[str, str]) -> dict[str, str]:
-    """Everything that determines a sweep, as {name: text} like in a file. plan: the Sweep before its first
-    row."""
-    model, rows, pool = plan.model, plan.data.rows, plan.data.pool
+def identity(plan: ResultData, crn: bool, call: dict[str, Any], there: dict[str, str]) -> dict[str, str]:
+    """Everything that determines a sweep, as {name: text} like in a file."""
+    model, rows, pool = plan.model, plan.rows, plan.pool
     out = {
-        "model": model.name, "seed": str(plan.seed), "crn": str(plan.crn), "points": str(len(rows)),
+        "model": model.name, "seed": str(plan.seed), "crn": str(crn), "points": str(len(rows)),
         "keep": short(repr(call["keep"])),
         "budget steps": str(call["steps"]), "budget memory": str(call["memory"]),
     }  # fmt: skip
@@ -169,25 +174,34 @@ def identity(plan: Sweep, call: dict[str, Any], there: dict[str, str]) -> dict[s
 
 def _text(model: Model, field: Field, rows: np.ndarray, pool: Sequence[Array], inputs: dict[str, Any]) -> str:
     """One parameter at all points as version 0.1.0 wrote it; tables have the columns of that version."""
-    if field.type != "table" or field.name not in inputs:
-        return released_text.field_text(model, field, rows, pool)
-    dtype, texts = inputs[field.name], {}
+    if field.type != "table":
+        return _values_text(model, field, rows, pool)
+    dtype, texts = inputs.get(field.name, field.table.dtype), {}
     refs = [tuple(ref) for ref in rows[field.name].tolist()]
     for table, first, count in set(refs):
         cells = pool[table][first : first + count] if count else None
-        texts[table, first, count] = "None" if cells is None else _cells(model, field, cells, dtype)
+        texts[table, first, count] = "None" if cells is None else _cells(field, cells, dtype)
     every = [texts[ref] for ref in refs]
     return every[0] if len(texts) == 1 else repr(every)
 
 
-def _cells(model: Model, field: Field, rows: np.ndarray, dtype: np.dtype) -> str:
+def _values_text(model: Model, field: Field, rows: np.ndarray, pool: Sequence[Array]) -> str:
+    """One parameter that is no table: a single value if it is the same at all points, or else a list."""
+    column = rows[field.name]
+    if field.type not in ("distribution", "phrase", "model"):
+        return repr(column[0].item() if np.all(column == column[0]) else column.tolist())
+    texts = [params.written(model, field, row, pool) for row in rows]
+    return texts[0] if len({cell.tobytes() for cell in column}) == 1 else repr(texts)
+
+
+def _cells(field: Field, rows: np.ndarray, dtype: np.dtype) -> str:
     """The rows of a table as text of version 0.1.0, followed by new columns that are not blank."""
-    old = layout.fitted(rows, dtype)
+    old = fitted(rows, dtype)
     known: tuple[str, ...] = dtype.names or ()
     for name in known:
         if "kind" in (dtype[name].names or ()):
             old[name]["kind"] = np.maximum(old[name]["kind"], -1)  # blank and off were the same then
-    blank = layout.packed(layout.blank(model, field))
+    blank = packed(np.array(field.table.empty))
     new = [name for name in rows.dtype.names or () if name not in known]
-    said = [name for name in new if (layout.packed(rows)[name] != blank[name]).any()]
+    said = [name for name in new if (packed(rows)[name] != blank[name]).any()]
     return repr(old.tolist()) + "".join(f" {name}={rows[name].tolist()!r}" for name in said)

@@ -1,37 +1,27 @@
-"""Load a released sweep of a cluster as the result of an ordinary own model.
+"""Sweeps of clusters that releases up to 0.4.0 stored, as results of a model of the user's code.
 
-Its rows held a keyword as a number, or else as a text label. They did so even for the built-in parameters
+Their rows hold a keyword as a number, or else as a text label. They do so even for the built-in parameters
 `nodes`, `faults` and `links`. A table cannot be recovered from its label, so these labels move to parameters
-such as `faults_label`.
+such as `faults_label`. For the same reason, such a sweep can only be read.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NotRequired, Self, TypedDict
+from collections.abc import Mapping, Sequence
+from typing import Any, NoReturn, NotRequired, TypedDict
 
 import numpy as np
 
 from distlab import _core
-from distlab._base import code_transfer
 from distlab._base.aliases import Array, JsonObject
-from distlab._base.digest import former
 from distlab._inputs import phrase
-from distlab._inputs.model import Model, hosted
+from distlab._inputs.model import hosted
 from distlab._inputs.user_code.own import OwnModel
+from distlab._inputs.user_code.own_code import Code
 from distlab._inputs.user_code.own_definition import Definition, Parameter
 
-if TYPE_CHECKING:
-    from distlab._inputs.user_code.own_code import Code
-    from distlab._nodes.cluster import Cluster
-    from distlab._nodes.run import ClusterRun
-    from distlab._outputs.results import Sweep
-
-NO_CODE = "a file does not contain the code of the nodes; use cluster.replay(sweep, point, rep)"
 UNSET = -(2.0**53)  # the default of a number, from which any real value differs
-
-Values = dict[str, dict[str, Any]]  # {keyword: {label: value}}
 
 
 class Written(TypedDict):
@@ -46,45 +36,44 @@ class Written(TypedDict):
     node: NotRequired[list[str] | None]  # [name, digest] of the class or program, if `nodes` is a count
 
 
-def name_field(keyword: str) -> str:
+def _name_field(keyword: str) -> str:
     """Return the name of the parameter that holds the numbers or labels of a stored keyword."""
     return f"{keyword}_label" if keyword in hosted().fields else keyword
 
 
-class FormerModel(OwnModel):
-    """The model of such a sweep. `find_code` gives a cluster, and the values behind some labels."""
+class LabelledCluster(OwnModel):
+    """The model of such a sweep. A pickle also passes the code of the cluster, which is not used."""
 
-    def __init__(
-        self, written: Written, find_code: Callable[[], tuple[Cluster, Values]] | None = None
-    ) -> None:
+    _why_outdated = "distlab 0.4.0 or earlier stored this sweep of a cluster, with only labels for its values"
+
+    def __init__(self, written: Written, _pickled_code: object = None) -> None:
         label_code = written.get("label_code", {})
         marks = {
-            name_field(name): {"": ["None", ""]}
+            _name_field(name): {"": ["None", ""]}
             | {label: [text, label_code.get(name, {}).get(label, "")] for label, (text, _) in labels.items()}
             for name, labels in written["labels"].items()
         }
         super().__init__(_define(written), {"code": written["code"], "labels": marks})
         self.written = written
-        self._find_code = find_code
 
     def header(self) -> JsonObject:
-        """What a file must store to make this model again."""
-        return super().header() | {"written": self.written}
+        """What a file must store to make this model again. Without a version, it is upgraded when read."""
+        return super().header() | {"written": self.written, "version": None}
 
     def code(self) -> dict[str, str]:
         """Digests of the user's code, by name. Those of 0.3.0 cannot be compared with today's."""
         return super().code() if "label_code" in self.written else {}
 
     def __reduce__(self) -> tuple[object, ...]:
-        code = self._find_code if isinstance(self._find_code, PickledCode) else None
-        return FormerModel, (self.written, code)
+        return LabelledCluster, (self.written,)
 
     def present(self, values: dict[str, Any], row: Array, pool: Sequence[Array]) -> dict[str, Any]:
         """Show each label under the keyword for which it stands, as the release did."""
         shown = super().present(values, row, pool)
         for keyword in self.written["own"]:
-            if name_field(keyword) in shown:
-                shown[keyword] = shown.pop(name_field(keyword))
+            if _name_field(keyword) in shown:
+                value = shown.pop(_name_field(keyword))
+                shown[keyword] = None if value == "" else value
         return shown
 
     def _list_replaced(self, rows: Array) -> set[str]:
@@ -92,16 +81,13 @@ class FormerModel(OwnModel):
         tables = {name for name in self.written["own"] if name in hosted().fields and name != "nodes"}
         return tables | super()._list_replaced(rows)
 
-    def read_cell(self, keyword: str, row: Array, pool: Sequence[Array]) -> str | float | None:
-        """Return the label or the number that a row has for a stored keyword."""
-        cell = row[name_field(keyword)]
-        return phrase.read(cell, pool) if keyword in self.written["labels"] else cell.item()
-
-    def translate_stored(self, rows: Array, pool: Sequence[Array], varied: dict[str, str]) -> Array:
+    def rename_columns(self, rows: Array, pool: Sequence[Array], varied: dict[str, str]) -> Array:
         """Return stored rows under today's names, and add these names to `varied`."""
-        renamed = {name: name_field(name) for name in self.written["own"] if name != name_field(name)}
+        renamed = {name: _name_field(name) for name in self.written["own"] if name != _name_field(name)}
         tables = [field.name for field in hosted().fields if field.type == "table"]
-        if {*tables, *renamed.values()} <= set(rows.dtype.names or ()):  # this version has saved them again
+        if {*tables, *renamed.values()} <= set(
+            rows.dtype.names or ()
+        ):  # a later release has saved them again
             return rows
         columns = {renamed.get(name, name): rows[name] for name in rows.dtype.names or ()}
         columns |= dict.fromkeys(tables, np.zeros(rows.shape, _core.REF_DTYPE))
@@ -114,36 +100,18 @@ class FormerModel(OwnModel):
         varied |= {field: varied[name] for name, field in renamed.items() if name in varied}
         return translated
 
-    def with_code(self, code: Code, values: Mapping[str, object]) -> OwnModel:
-        """The model with the code of a cluster, for a replay."""
-        from distlab._nodes.rows import Nodes
+    def with_code(self, code: Code, values: Mapping[str, object]) -> NoReturn:
+        """Refuse a replay by a cluster."""
+        self._need_code()
 
-        assert isinstance(code, Nodes)
-        return FormerModel(self.written, lambda: (code.cluster, {}))
-
-    def replay(self, sweep: Sweep, point: int, rep: int, **options: Any) -> ClusterRun:
-        """Repeat a row with the code of a pickle, or that of `with_code`."""
-        if self._find_code is None:
-            raise ValueError(NO_CODE)
-        cluster, values = self._find_code()
-        pickled = values if isinstance(self._find_code, PickledCode) else None
-        run: ClusterRun = former("replay_row")(self, sweep, cluster, point, rep, options, pickled)
-        return run
-
-    def joined(self, other: Model) -> Self:
-        """Return the model itself, which `align_parts` has given to all parts."""
-        assert other is self
-        return self
-
-    def align_parts(self, parts: Sequence[Sweep]) -> tuple[Sweep, ...]:
-        """Return sweeps that are to be joined with one of this model, all with the same model."""
-        return tuple(former("align_parts")(self, parts))
+    def _need_code(self) -> NoReturn:
+        raise ValueError(f"{self._why_outdated}; run it again")
 
 
 def _define(written: Written) -> Definition:
     parameters: list[Parameter] = []
     for keyword, kind in written["own"].items():
-        entry: Parameter = {"name": name_field(keyword), "type": kind}
+        entry: Parameter = {"name": _name_field(keyword), "type": kind}
         if kind == "phrase":
             entry["text"] = ""
         elif kind != "bool":
@@ -170,15 +138,7 @@ def _count_nodes(label: str | None) -> int:
 
 
 class PickledCode:
-    """What `_nodes.runner.Runner` was in a pickle: the packed cluster, and the values behind the labels."""
-
-    _packed: tuple[bytes, tuple[tuple[str, str], ...] | None]
+    """Takes the place of the packed cluster in a pickle."""
 
     def __init__(self, *unused: object) -> None:
         """A pickle sets the attributes."""
-
-    def __call__(self) -> tuple[Cluster, Values]:
-        """Return the cluster and the values."""
-        data, modules = self._packed
-        cluster, values = code_transfer.unpack(data, dict(modules) if modules else None)
-        return cluster, values
