@@ -176,7 +176,7 @@ def _command(name: str, argv: list[str]) -> Callable[[list[str]], int]:
         case "doctor":
             command = _doctor
         case "notebooks":
-            command = _notebooks
+            from distlab.cli.lessons import notebooks as command
         case "playground":
             command = _playground
         case "guesses":
@@ -326,12 +326,6 @@ def _doctor(argv: list[str]) -> int:
     lines, healthy = doctor.report()
     print("\n".join(lines))
     return EXIT_DONE if healthy else EXIT_BROKEN
-
-
-def _notebooks(argv: list[str]) -> int:
-    from distlab.cli import lessons
-
-    return lessons.notebooks(argv)
 
 
 def _playground(argv: list[str]) -> int:
