@@ -445,8 +445,10 @@ static void a_chosen_warmup_is_not_shortened_although_it_is_the_default(void **s
 {
     (void)state;
     const dlab_model *model = dlab_model_find("links.failure_detector", NULL);
+    dlab_layout layout;
+    assert_int_equal(dlab_layout_init(&layout, model->params, NULL), DLAB_OK);
     char warmup[DLAB_NAME_BYTES];
-    (void)snprintf(warmup, sizeof warmup, "%g", dlab_member_find(model->params, "warmup").field->dflt);
+    (void)snprintf(warmup, sizeof warmup, "%g", dlab_layout_find(&layout, "warmup", "", NULL)->dflt);
     for (int is_axis = 0; is_axis <= 1; is_axis++) {
         dlab_study study = { .model = model };
         dlab_study_set(&study, "duration", warmup);

@@ -45,10 +45,8 @@ class Diagnosis:
     def finish(self, result: Run | Sweep) -> None:
         """Issue the warnings that depend on the results of the runs.
 
-        Also store in `result` all warnings of the call, the chosen settings, and the preset.
+        Also store in `result` all warnings of the call.
         """
-        result.data.chosen = self._plan.chosen
-        result.data.preset = self._plan.preset_use
         if not result.unrecorded:  # an older checkpoint can lack the metric that a condition tests
             self._unused.after(result.data.metrics)
             if self._plan.presets:

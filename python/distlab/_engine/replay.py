@@ -75,6 +75,7 @@ def run_recipe(
         decide=decide,
         **options,
     )
+    result.data.take_choices(plan)
     diagnosis.finish(result)
     return result
 

@@ -84,6 +84,7 @@ def run(
         job = job_of_row(model, row, plan.pool, key, keep, trace, budget, token, decide)
         diagnosis = Diagnosis(plan, _readable(model, job.keep))
         result = run_of_block(Run, job, run_block(job, (0, 1, 0, 1)), row, seed, plan.mutant, (0, 0), decide)
+        result.data.take_choices(plan)
         _check_series(result, keep)
         diagnosis.finish(result)
     return result

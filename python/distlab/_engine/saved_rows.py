@@ -41,6 +41,7 @@ class SavedRows:
 
     def __init__(self, saved: Sweep, job: Job, grown: Collection[str]) -> None:
         self._grown = grown
+        self.data = saved.data
         self.origin = saved.origin
         self.outdated = 0  # the number of saved rows that run again
         self._saved = saved

@@ -95,8 +95,8 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool) -> Plan:
         model = of_plan(model, rows, pool.arrays, dims, chosen, check)
     if check:
         _design.check_rows(model, rows, pool)
-    _core.check_call(model.key, rows.reshape(-1), pool.arrays, tuple(dotted.parameters(model, chosen)))
     plan = Plan(model, dims, rows, pool.arrays, bug, settings.given)
+    _core.check_call(model.key, rows.reshape(-1), pool.arrays, plan.chosen_parameters)
     plan.maps = pool.tables_of("links")
     if check:
         plan.check_maps()

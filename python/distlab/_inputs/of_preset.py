@@ -47,10 +47,11 @@ class OfPreset(NamedTuple):
 
 
 class PresetUse(NamedTuple):
-    """The preset of a call's own model, and those of its parameters that the user has left alone."""
+    """The preset of a product from which a call's own model has its parameters. Results store it as JSON."""
 
-    origin: OfPreset
-    untouched: frozenset[str]
+    name: str
+    untouched: list[str]  # the parameters that the user has left alone, in alphabetical order
+    counts: dict[str, int]  # the product's settings that are whole numbers
 
 
 class Brought(str):

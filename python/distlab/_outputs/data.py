@@ -16,6 +16,7 @@ from distlab._outputs.block import has_own_policy
 
 if TYPE_CHECKING:
     from distlab._base.notices import Code, Notice
+    from distlab._inputs.design import Plan
     from distlab._inputs.model import Model
     from distlab._inputs.of_preset import PresetUse
     from distlab._outputs.extra_runs import Workers
@@ -40,8 +41,8 @@ class ResultData:
     seed: int
     mutant: str | None = None  # the planted bug
     budget: Mapping[str, int] | None = None  # None if it is not known
-    chosen: Collection[str] = ()  # the settings that the call named; files and pickles do not hold them
-    preset: PresetUse | None = None  # the product preset that was used; files and pickles do not hold it
+    chosen: Collection[str] = ()  # the settings that the call or its preset named
+    preset: PresetUse | None = None  # the preset of a product, if the call used one
 
     # Where later replays and merges run. Files and pickles do not hold these two fields.
     threads: int = 0  # 0: one for each CPU core
@@ -101,6 +102,11 @@ class ResultData:
             fingerprints=np.zeros(shape, np.uint64),
             knows_parts=True,
         )
+
+    def take_choices(self, source: Plan | ResultData) -> None:
+        """Record the chosen settings and the preset of the call that has made these rows."""
+        self.chosen = source.chosen
+        self.preset = source.preset
 
     def select_run(self, point: int, rep: int) -> ResultData:
         """Return the parameters and metrics of one row, without kept outputs, counters and warnings."""

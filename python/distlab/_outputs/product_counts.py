@@ -32,21 +32,25 @@ def list_differing_counts(result: OneRow | ManyRows) -> list[str]:
     data = result.data
     if data.preset is None:
         return []
-    origin, untouched = data.preset
+    from distlab._real.products import PRODUCTS
+
+    product = PRODUCTS.get(data.preset.name)
+    if product is None:  # the result is from a later version
+        return []
     sentences = []
-    for setting in origin.product.settings:
+    for setting in product.settings:
         if len(setting.parameters) != 1 or not isinstance(setting.default, int):
             continue
         name = setting.parameters[0]
-        if name not in data.chosen or name in untouched or name not in model.fields:
+        if name not in data.chosen or name in data.preset.untouched or name not in model.fields:
             continue
         value = params.decode(model, model.field(name), data.rows[0], data.pool)
         if not isinstance(value, (int, float)) or not float(value).is_integer():
             continue
         count = int(value)
-        if (origin.settings or {}).get(setting.name) == count - 1:  # the user has given the setting itself
+        if data.preset.counts.get(setting.name) == count - 1:  # the user has given the setting itself
             continue
-        if _translate(origin.product, setting, count) == count + 1:
-            title = origin.product.title
+        if _translate(product, setting, count) == count + 1:
+            title = product.title
             sentences.append(f"{name}={count} here is {setting.name}={count - 1} in {title}, not {count}.")
     return sentences

@@ -156,7 +156,7 @@ class Rows(Stored):
         return violations(self)
 
     def __getstate__(self) -> dict[str, Any]:
-        left_out = ("account", "chosen", "preset", "threads", "workers", "omissions")
+        left_out = ("account", "threads", "workers", "omissions")
         fields = {name: value for name, value in vars(self.data).items() if name not in left_out}
         return super().__getstate__() | {"data": fields}
 

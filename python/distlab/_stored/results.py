@@ -9,6 +9,7 @@
   an attribute for each field of `ResultData`.
 - Up to 0.4.0, the sweep of a cluster has the key `written` instead of `own`; see the module `clusters`.
 - Up to 0.5.0, a file does not say which version wrote it, and neither does a pickled study or scene.
+  A result lacks `chosen` and `preset`, so only the values that differ from the defaults count as chosen.
 """
 
 from __future__ import annotations
@@ -46,6 +47,8 @@ def upgrade_file(header: JsonObject, arrays: dict[str, Array]) -> None:
         header["model"] = model = clusters.LabelledCluster(header["written"])
         pool = [arrays[f"pool_{k}"] for k in range(header["pool"])]
         arrays["rows"] = model.rename_columns(arrays["rows"], pool, header["varied"])
+    header.setdefault("chosen", ())
+    header.setdefault("preset", None)
     if "warnings" not in header:
         header["warnings"] = _make_notices(header.get("warned", ()))
         header["lacks_model_warnings"] = True

@@ -1,6 +1,7 @@
 """One step resolves a call into its model, its rows and the settings that the user chose."""
 
 import collections
+import pickle
 import sys
 
 import pytest
@@ -84,3 +85,35 @@ def test_the_model_of_an_exact_result_can_be_simulated():
     assert exact.model.exact
     simulated = resolve(exact.model, {"method": "simulation"})
     assert not simulated.model.exact
+
+
+def test_a_file_a_pickle_and_a_checkpoint_keep_the_chosen_settings(tmp_path):
+    params = {"servers": 1, "service.mean": "5ms", "jobs": 100}
+    checkpoint = tmp_path / "rows.sqlite"
+    dl.sweep(STATION, reps=2, checkpoint=checkpoint, **{"service.mean": "5ms", "jobs": 100})
+    sweep = dl.sweep(STATION, reps=2, checkpoint=checkpoint, **params)
+    assert sweep.reused == 2
+    results = [sweep, sweep.replay(0, 1), dl.load(checkpoint), dl.run(STATION, **params)]
+    results += [dl.load(result.save(tmp_path / "result.npz")) for result in results]
+    results += [pickle.loads(pickle.dumps(result)) for result in results]
+    assert [set(result.data.chosen) for result in results] == [set(params)] * len(results)
+
+
+@pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
+def test_a_loaded_result_tells_the_values_of_a_preset_from_the_users(tmp_path):
+    run = dl.run(dl.preset("nginx_limit_req", rate_limit=30, rate_burst=5, duration=20))
+    loaded = dl.load(run.save(tmp_path / "run.npz"))
+    assert loaded.data.preset == run.data.preset
+    assert loaded.data.preset.name == "nginx_limit_req"
+    assert "rate_burst" not in loaded.data.preset.untouched
+    assert str(loaded) == str(run)
+    assert "rate_burst=5 here is burst=4 in nginx" in str(loaded)
+
+
+def test_a_join_and_a_grown_sweep_have_what_any_part_has_chosen(tmp_path):
+    low = dl.sweep(STATION, arrival_rate=[50], jobs=100, reps=2)
+    high = dl.sweep(STATION, arrival_rate=[60], jobs=100, reps=2, servers=1)
+    assert set(dl.join(low, high).data.chosen) == {"arrival_rate", "jobs", "servers"}
+    grown = dl.grow(high, arrival_rate=[70], checkpoint=tmp_path / "rows.sqlite")
+    assert grown.data.chosen == high.data.chosen
+    assert set(dl.load(tmp_path / "rows.sqlite").data.chosen) == set(high.data.chosen)

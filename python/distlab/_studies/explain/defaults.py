@@ -48,7 +48,7 @@ def list_chosen(result: Run | Sweep) -> set[str]:
     """Return the settings that the user has given or varied. Those of a product's preset are not included."""
     chosen = {*result.changed, *result.data.chosen}
     if result.data.preset is not None:
-        chosen -= result.data.preset.untouched
+        chosen -= set(result.data.preset.untouched)
     if isinstance(result, ManyRows):
         chosen.update(result.varied)
     # "service.mean" and "retry.credit" also settle `service` and `retry`.

@@ -77,7 +77,7 @@ def describe_system(result: Run | Sweep, points: Sequence[int]) -> System:
     if len(fixed) > SETTINGS_MAX:
         settings.append(f"{len(fixed) - SETTINGS_MAX} more")
     if result.data.preset is not None:
-        settings.insert(0, f"the preset {result.data.preset.origin.product.name}")
+        settings.insert(0, f"the preset {result.data.preset.name}")
     return System(
         model=model.name,
         title=model.title,

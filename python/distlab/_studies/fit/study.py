@@ -165,7 +165,7 @@ def _read(
     observations = dataclasses.replace(observations, notes=notes, assumed=tuple(assumed.fixed))
     if assumed.fixed or assumed.vary:
         space = Space(model, _by_name(vary) | assumed.vary, params | implied | assumed.fixed)
-        space.of_preset = {*space.of_preset, *assumed.fixed}  # so no warning if an assumed value is unused
+        space.of_preset = space.of_preset.union(assumed.fixed)  # an unused assumption gets no warning
     space.fixed = {name: value for name, value in space.fixed.items() if name not in observations.conditions}
     return space, observations
 
