@@ -130,7 +130,7 @@ def test_links_resolve(book, pages):
             name, fragment = urldefrag(url)
             target = file_of(path.parent, name) if name else path
             assert target, f"{path.relative_to(book[0])}: {url}"
-            if target == book[0].resolve() / "playground/index.html" and fragment.startswith("v=2&"):
+            if target == book[0].resolve() / "playground/index.html" and fragment.startswith("v="):
                 assert parse_qs(fragment)["model"][0] in distlab._core.models(), url
             elif fragment and target.suffix == ".html" and target in pages:
                 assert unquote(fragment) in pages[target].ids, f"{path.relative_to(book[0])}: {url}"

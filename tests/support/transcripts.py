@@ -68,7 +68,7 @@ def read(name):
 def without_machine(text):
     """Return the text without the folders and the version of this installation."""
     text = text.replace(os.getcwd(), ".").replace(str(ROOT), "ROOT")
-    return text.replace(dl.__version__, "VERSION")
+    return re.sub(r"(?<=made-by[=:])[\d.]*\d", "RELEASE", text).replace(dl.__version__, "VERSION")
 
 
 def page(source):

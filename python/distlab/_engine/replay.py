@@ -8,25 +8,31 @@ from typing import TYPE_CHECKING, Any
 from distlab import _core
 from distlab._base import notices
 from distlab._base.aliases import Traced
-from distlab._base.checks import SEED_MAX, integer, short, unknown
+from distlab._base.checks import SEED_MAX, integer, short, unknown, warn
+from distlab._base.release import STAMP
 from distlab._base.vocabulary import PARAMETERS
 from distlab._diagnostics.collect import Diagnosis
 from distlab._inputs.call import resolve
 from distlab._inputs.choices import Choices
+from distlab._inputs.design import Plan
 from distlab._inputs.model import Model, find
 from distlab._inputs.recipe import BUDGET_WORDS, WORDS, value_of, with_texts, words_of
 from distlab._inputs.setup import read as read_setup
 from distlab._outputs.run import Run, run_row
+from distlab._stored.old_defaults import Settings, restore_settings, restore_setup, write_row
+from distlab._stored.releases import read_stamp
 
 if TYPE_CHECKING:
     from distlab._core import Token
+
+FileReader = Callable[[Model, dict[str, str]], tuple[dict[str, str], dict[str, Any]]]
 
 
 @notices.recording()
 def run_recipe(
     recipe: str | Iterable[str],
     *,
-    read: Callable[[Model, dict[str, str]], tuple[dict[str, str], dict[str, Any]]] | None = None,
+    read: FileReader | None = None,
     load: Callable[[str, dict[str, str]], tuple[Model, dict[str, str]]] | None = None,
     **more: Any,
 ) -> Run:
@@ -36,10 +42,11 @@ def run_recipe(
     ``load(name, texts)`` returns the model and the texts of its own settings. Without it no file is run.
     """
     name, given = words_of(recipe)
+    release = read_stamp(given.pop(STAMP, None), "this line")
     if "(" in name:  # a setup, with the key of one run of an experiment
         if set(given) != {"key"}:
             raise ValueError(f"recipe: expected key=KEY after a setup, got {short(list(given))}")
-        return run_setup(name, given["key"], **more)
+        return run_setup(restore_setup(name, release), given["key"], **more)
     parameters = {word: text for word, text in given.items() if word not in WORDS}
     model, settings = load(name, parameters) if load else (find(name), {})
     given = settings | given
@@ -47,10 +54,7 @@ def run_recipe(
     for word in given:
         if word not in model._settable and "." not in word:
             raise unknown(f"recipe: {model.name}: parameter", word, [*model.fields.names, *WORDS], PARAMETERS)
-    model = with_texts(model, given)
-    given, values = read(model, given) if read else (given, {})
-    values |= {word: value_of(model, word, text) for word, text in given.items()}
-    plan = resolve(model, values)
+    plan = _plan_line(model, given, release, read)
     model, row = plan.model, plan.rows.reshape(())
     diagnosis = Diagnosis(plan)
     place = (("seed", "1"), ("rep", "0"), ("point", "0"))
@@ -78,6 +82,24 @@ def run_recipe(
     result.data.take_choices(plan)
     diagnosis.finish(result)
     return result
+
+
+def _plan_line(model: Model, given: dict[str, str], release: str, read: FileReader | None) -> Plan:
+    """Return the plan of a line's parameters, with the defaults of the release that wrote it."""
+    _, from_files = read(with_texts(model, given), given) if read else (given, {})
+
+    def read_values(settings: Settings) -> tuple[Model, dict[str, Any]]:
+        whole = with_texts(model, dict(settings))
+        values = {name: value_of(whole, name, text) for name, text in settings if name not in from_files}
+        return whole, {name: from_files[name] for name, _ in settings if name in from_files} | values
+
+    restored = restore_settings(
+        model, list(given.items()), release, lambda settings: write_row(*read_values(settings))
+    )
+    if left_out := tuple(name for name in given if name not in dict(restored)):
+        sentence = f"left out, because it had no effect in distlab {release}: {', '.join(left_out)}"
+        warn(notices.Notice("unused", sentence, left_out, source=model.name))
+    return resolve(*read_values(restored))
 
 
 def run_setup(

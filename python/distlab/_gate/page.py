@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import shlex
 from typing import TYPE_CHECKING
 
+from distlab._base.release import RELEASE, STAMP
 from distlab._diagnostics.studies import format_warnings
+from distlab._inputs.recipe import HEAD
 from distlab._markup import markup
 from distlab._markup.markup import escape
 from distlab._markup.report import Report, Table
@@ -103,7 +106,7 @@ def _evidence_html(result: GateResult, name: str) -> str:
     ]
     advice = f" Look at {escape(result.settings)}." if result.settings and result.verdict != "pass" else ""
     if len(result.worst.system) <= SETUP_SHOWN:
-        call = f'dl.run_setup({result.worst.setup!r}, "{result.worst.key}")'
+        call = shlex.join([*HEAD, result.worst.setup, f"key={result.worst.key}", f"{STAMP}={RELEASE}"])
     else:
         call = (
             "# The setup is too long for this page. Run the gate with --evidence gate.json, then:\n"

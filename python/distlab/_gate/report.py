@@ -24,6 +24,8 @@ from distlab._inputs.setup import setup
 from distlab._markup.report import Report, Table
 from distlab._outputs.export import make_frame
 from distlab._outputs.warned import make_records
+from distlab._stored.evidence import convert_evidence
+from distlab._stored.releases import NewerReleaseError
 from distlab._studies.whatif.assertion import interval_text
 from distlab._studies.whatif.rule import Reason
 
@@ -313,12 +315,14 @@ class ReadinessGate(HasWarnings):
             stored = json.loads(text)
             if stored["format"] != FORMAT:
                 raise ValueError(stored["format"])
+            stored = convert_evidence(stored)
             arguments = [stored[key] for key in ("designs", "reps", "seed", "confidence", "fail_on", "title")]
             gate = cls([_read_result(record, stored["designs"]) for record in stored["results"]], *arguments)
-            advice = [*stored.get("advice", ()), *stored.get("longer", ())]  # older files have two lists
-            gate.reasons = {(design, line): _read_advice(*rest) for design, line, *rest in advice}
+            gate.reasons = {(design, line): _read_advice(*rest) for design, line, *rest in stored["advice"]}
             gate.warnings = tuple(map(_read_warning, stored.get("warnings", ())))
             gate.summary()  # raises if a field of the file is missing or malformed
+        except NewerReleaseError as error:
+            raise ValueError(f"{name}: {error}") from None
         except (
             ValueError,
             TypeError,

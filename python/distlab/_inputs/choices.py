@@ -6,7 +6,7 @@ in the list do not happen, and an entry that is not possible at its turn is skip
 
 As text, an entry is its kind and a hexadecimal number: ``deliver:3f2a``. A coin is a random yes-or-no
 decision. Its text also contains what it decides, ``coin.1:3f``, and ends in ``-`` if the event did not
-happen.
+happen. The text of a search's schedule ends with a stamp such as ``made-by:1.2.0``, which is no choice.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import integer, nearest, short
+from distlab._base.release import STAMP
 
 KINDS = {name: number for number, name in enumerate(_core.CHOICE_KINDS)}
 COIN = KINDS["coin"]
@@ -77,10 +78,11 @@ class Choices:
         Whether the run made more choices than were recorded.
     """
 
-    __slots__ = ("array", "incomplete")
+    __slots__ = ("_release", "array", "incomplete")
 
     def __init__(self, choices: object = (), *, incomplete: bool = False) -> None:
-        self.array = _array(choices)
+        # The release in the stamp. "": read from a text without one. None: made by this program.
+        self.array, self._release = _read(choices)
         self.array.setflags(write=False)
         self.incomplete = bool(incomplete or getattr(choices, "incomplete", False))
 
@@ -96,7 +98,7 @@ class Choices:
     def __getitem__(self, index: slice) -> Choices: ...
     def __getitem__(self, index: int | slice) -> str | Choices:
         if isinstance(index, slice):
-            return Choices(self.array[index])
+            return stamp_choices(self.array[index], self._release)
         return entry_text(self.array[integer("index", index, -len(self), len(self) - 1)])
 
     def without(self, index: Any) -> Choices:
@@ -104,10 +106,10 @@ class Choices:
         if not isinstance(index, slice):
             several = [index] if np.ndim(index) == 0 else list(index)
             index = [integer("index", k, -len(self), len(self) - 1) for k in several]
-        return Choices(np.delete(self.array, index))
+        return stamp_choices(np.delete(self.array, index), self._release)
 
     def __add__(self, other: object) -> Choices:
-        return Choices(np.concatenate([self.array, Choices(other).array]))
+        return stamp_choices(np.concatenate([self.array, Choices(other).array]), self._release)
 
     def __eq__(self, other: object) -> bool:
         return np.array_equal(self.array, other.array) if isinstance(other, Choices) else NotImplemented
@@ -116,37 +118,54 @@ class Choices:
         return hash(self.array.tobytes())
 
     def __reduce__(self) -> tuple[object, ...]:
-        return _again, (np.array(self.array), self.incomplete)
+        return _again, (np.array(self.array), self.incomplete, self._release)
 
     @property
     def text(self) -> str:
         """The entries as text, one on each line."""
-        return "\n".join(self)
+        return str(self).replace(",", "\n")
 
     def __str__(self) -> str:
-        return ",".join(self)
+        stamp = [f"{STAMP}:{self._release}"] if self._release and len(self) else []
+        return ",".join([*self, *stamp])
 
     def __repr__(self) -> str:
         text = f"<distlab choices, {len(self)}: {', '.join(self[:SHOWN])}"
         return f"{text}>" if len(self) <= SHOWN and len(text) < 100 else f"{text[:96]}...>"
 
 
-def _again(array: np.ndarray, incomplete: bool) -> Choices:
-    return Choices(array, incomplete=incomplete)
+def stamp_choices(choices: object, release: str | None) -> Choices:
+    """Return the choices with the release under whose defaults they were made."""
+    stamped = Choices(choices)
+    stamped._release = release
+    return stamped
 
 
-def _array(choices: object) -> np.ndarray:
+def _again(array: np.ndarray, incomplete: bool, release: str | None = "") -> Choices:
+    return stamp_choices(Choices(array, incomplete=incomplete), release)
+
+
+def _read(choices: object) -> tuple[np.ndarray, str | None]:
+    """Return the entries, and the release in their stamp."""
     if isinstance(choices, Choices):
-        return choices.array
+        return choices.array, choices._release
+    if isinstance(choices, np.ndarray) and choices.dtype == np.uint64 and choices.ndim == 1:
+        return choices.copy(), None
+    release = None
     if isinstance(choices, str):
         choices = [c for c in choices.replace("\n", ",").split(",") if c.strip()]
-    if isinstance(choices, np.ndarray) and choices.dtype == np.uint64 and choices.ndim == 1:
-        return choices.copy()
+        release = "" if choices else None
     if not isinstance(choices, (list, tuple)):
         raise TypeError(
             f"choices must be text, a list of strings, a uint64 array or dl.Choices, not {short(choices)}"
         )
-    for c in choices:
-        if not isinstance(c, str):
-            raise TypeError(f"choices: an entry must be text such as deliver:3f2a, not {short(c)}")
-    return np.array([entry_of(c) for c in choices], np.uint64)
+    entries = []
+    for text in choices:
+        if not isinstance(text, str):
+            raise TypeError(f"choices: an entry must be text such as deliver:3f2a, not {short(text)}")
+        kind, _, what = text.strip().partition(":")
+        if kind == STAMP:
+            release = what
+        else:
+            entries.append(entry_of(text))
+    return np.array(entries, np.uint64), release

@@ -1,19 +1,13 @@
-/* A setting as the part of an address behind the #, and back. The version says how to read it: version 1 is
- * kept for good, because people have such links. */
+/* A setting as the part of an address behind the #, and back. It leaves out defaults, so `v` names the
+ * release that wrote it. */
 
-const VERSION = "2";
-/* In version 1, a queue of 0 had no limit. Now it has no waiting room. */
-const QUEUE_OF_ZERO = /((?:^|[\s,;(.])queue\s*=\s*)0+(?:\.0*)?(?=\s*(?:$|[,;)]))/g;
+import { convertLinkText, LINK_STAMP, releaseOfLink } from "../_stored/links.js";
+
 const OWN = ["v", "model", "x", "xs", "y", "seed", "reps", "run", "at", "view", "task"];
-
-/** The text that means today what the text of this parameter meant in version 1. */
-function upgradeText(name, text) {
-  return `${name}=${text}`.replace(QUEUE_OF_ZERO, "$1none").slice(name.length + 1);
-}
 
 /** {model, x, xs: [numbers], y, seed, reps, run, at, view, set: {name: text}, task} as text. */
 function toLink(state) {
-  const out = new URLSearchParams({ v: VERSION, model: state.model });
+  const out = new URLSearchParams({ v: LINK_STAMP, model: state.model });
   for (const name of OWN.slice(2)) {
     const value = name === "task" && state.task ? JSON.stringify(state.task) : state[name];
     if (value !== undefined && value !== null && value !== "") out.set(name, String(value));
@@ -27,11 +21,9 @@ function fromLink(hash) {
   const given = new URLSearchParams(hash.replace(/^#/, ""));
   if (!given.has("model")) return null;
   const version = given.get("v");
-  const isKnown = version === "1" || version === VERSION;
-  if (!isKnown) throw new Error("This link was made by a newer version of this page.");
-  const state = { set: {} };
+  const state = { set: {}, release: releaseOfLink(version) };
   for (const [name, text] of given) {
-    if (name.startsWith(".")) state.set[name.slice(1)] = version === "1" ? upgradeText(name, text) : text;
+    if (name.startsWith(".")) state.set[name.slice(1)] = convertLinkText(version, name, text);
     else if (OWN.includes(name)) state[name] = text;
   }
   for (const name of ["reps", "run", "at"]) if (name in state) state[name] = Number(state[name]);

@@ -4,9 +4,9 @@
 const SCENE_NOTE = "This example has its own setting, chosen to be easy to follow. “Watch” plays yours.";
 
 class Playground extends PagePanel {
-  constructor(root, { entries, vocabulary, diagram }, core) {
+  constructor(root, { entries, vocabulary, diagram, releases }, core) {
     super(root, core, core?.second(), root.querySelector(".pg-panel"));
-    Object.assign(this, { entries, diagram });
+    Object.assign(this, { entries, diagram, releases });
     root.playground = this; // for whoever wants to look inside
     this.page = this.find(".pg-model");
     this.find(".pg-head").append(this.find(".pg-views"));
@@ -30,7 +30,7 @@ class Playground extends PagePanel {
       wrong = error.message;
     }
     this.notes = this.gallery ? [] : [wrong];
-    if (linked && !wrong) return this.open(linked);
+    if (linked && !wrong) return this.openLink(linked);
     if (!this.gallery) return this.open(this.usual(this.entries[0]));
     const from = this.page.hidden ? undefined : this.entry.name;
     this.leave();
@@ -38,6 +38,22 @@ class Playground extends PagePanel {
     this.hash = undefined;
     this.gallery.show(from);
     if (wrong) this.gallery.say(wrong, true);
+  }
+
+  /** Show a link's state, with the defaults of the release that made it. */
+  async openLink(state) {
+    const findIdle = async (model, settings) => {
+      const request = sweepRequest({ model, set: Object.fromEntries(settings), reps: 1, seed: 1 }, []);
+      const answer = await this.core?.ask({}, "unused", request).catch(() => null);
+      return answer?.names ?? null;
+    };
+    const old = new OldDefaults(this.releases, state.release, findIdle);
+    if (old.changes.length === 0) return this.open(state);
+    const { hash } = location;
+    const { x, xs } = state.x && state.xs ? state : this.entryOf(state.model);
+    const points = x ? xs.map((value) => [[x, String(value)]]) : [];
+    const settings = await old.restoreSettings(state.model, Object.entries(state.set), "alone", points);
+    if (location.hash === hash) this.open({ ...state, set: Object.fromEntries(settings) });
   }
 
   entryOf(name) {

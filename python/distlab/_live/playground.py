@@ -9,10 +9,12 @@ from urllib.parse import urlencode
 
 from distlab import _core
 from distlab._base.aliases import JsonObject
+from distlab._base.release import RELEASE
 from distlab._inputs.model import Model
 from distlab._live import catalogue, listing, parts, scenes
 from distlab._markup import look
 from distlab._pages import cores
+from distlab._stored.old_defaults import describe_for_pages
 
 PLAYGROUND = ("page_panel", "link", "trace", "run", "goals", "task", "playground")
 GALLERY = ("search", "gallery")  # scripts for the list of models, which a page with one model omits
@@ -23,7 +25,7 @@ MISSING = f"this installation has no core for pages: {cores.REMEDY}"
 
 def link(model: str, settings: Mapping[str, str], **state: object) -> str:
     """Return the URL fragment that opens the playground at a model and settings; `link.js` reads it."""
-    query = {"v": 2, "model": model} | {k: v for k, v in state.items() if v is not None}
+    query = {"v": RELEASE, "model": model} | {k: v for k, v in state.items() if v is not None}
     return "#" + urlencode(query | {f".{name}": text for name, text in settings.items()})
 
 
@@ -52,6 +54,7 @@ def page(
     page_data: JsonObject = {
         "entries": entries,
         "vocabulary": listing.vocabulary() if len(models) > 1 else None,
+        "releases": describe_for_pages(),
     }
     page_data["diagram"] = frame("/*data*/") if any(entry["trace"] for entry in entries) else ""
     data = json.dumps(page_data, separators=(",", ":"), ensure_ascii=False)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from distlab._base import browser, extras
 from distlab._base.aliases import JsonObject
+from distlab._base.release import RELEASE
 from distlab._markup.look import compact
 from distlab._stage.recording import Recording
 
@@ -39,11 +40,12 @@ def bundle(entries: str | tuple[str, ...], folder: Path = FOLDER) -> str:
     """Concatenate modules and all that they import into one script, with dependencies first.
 
     Import statements, `export` keywords, comments and indentation are removed. The modules then share one
-    scope, so their top-level names must differ.
+    scope, so their top-level names must differ. @RELEASE@ becomes the release.
     """
     names = (entries,) if isinstance(entries, str) else entries
     paths = dict.fromkeys(path for name in names for path in _with_imports(folder.resolve() / f"{name}.js"))
     code = COMMENT.sub("", "".join(IMPORT.sub("", _source(path)) for path in paths))
+    code = code.replace("@RELEASE@", RELEASE)
     return re.sub(r"^\s*(export )?", "", code, flags=re.MULTILINE)
 
 

@@ -22,10 +22,9 @@ import numpy as np
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.notices import Notice
 from distlab._inputs.model import Model
-from distlab._stored import clusters, format2
+from distlab._stored import clusters, format2, releases
 
 FIRST_RELEASE = "0.1.0"  # its pickles have no version
-LAST_UNSTAMPED = "0.5.0"  # the latest release whose pickled studies and scenes have no version
 
 # The attributes of a pickle, and the fields of ResultData that they have become.
 _FIELDS = {
@@ -79,7 +78,12 @@ def restore_defaults(
     `lacking` names the parameters and the columns ("faults.disk") that were not stored. So far they have
     today's defaults.
     """
-    return rows, pool
+    release = release or releases.UNSTAMPED
+    if not releases.list_changes(release):
+        return rows, pool
+    from distlab._stored.old_rows import restore_rows  # a file whose defaults all hold does not need it
+
+    return restore_rows(model, rows, pool, release, lacking)
 
 
 def _make_notices(sentences: Iterable[str]) -> tuple[Notice, ...]:

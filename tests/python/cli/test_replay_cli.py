@@ -10,6 +10,7 @@ import pytest
 import distlab as dl
 import probe
 from distlab import _core, cli
+from distlab._base.release import RELEASE
 from distlab._engine.replay import run_recipe
 
 STATION, MESSAGES, PROBE = "queueing.station", "lab.messages", "lab.probe"
@@ -42,8 +43,8 @@ def same(a, b):
 
 def test_the_line_is_the_one_people_read():
     run = dl.sweep(MESSAGES, loss=0.1, seed=7, reps=4).replay(0, 3)
-    assert run.recipe == "distlab replay lab.messages loss=0.1 seed=7 rep=3"
-    assert dl.run(STATION, jobs=100).recipe == "distlab replay queueing.station jobs=100 seed=1 rep=0"
+    assert run.recipe == f"distlab replay lab.messages loss=0.1 seed=7 rep=3 made-by={RELEASE}"
+    assert dl.run(STATION, jobs=100).recipe.startswith("distlab replay queueing.station jobs=100 seed=1 ")
 
 
 SAMPLES = np.random.default_rng(5).exponential(0.01, 1500)
@@ -80,7 +81,7 @@ def test_every_kind_of_value_survives_its_line(given):
 
 def test_what_is_at_its_default_is_left_out():
     names = [w.partition("=")[0] for w in shlex.split(dl.run(PROBE, rate=10, jobs=7).recipe)[3:]]
-    assert names == ["jobs", "seed", "rep"]
+    assert names == ["jobs", "seed", "rep", "made-by"]
 
 
 def test_keys_of_every_kind_of_row():

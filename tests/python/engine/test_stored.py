@@ -18,6 +18,7 @@ from typing import Any
 import pytest
 
 import distlab as dl
+from distlab._base.release import RELEASE
 from distlab._engine.replay import run_recipe
 
 STORED = Path(__file__).resolve().parents[2] / "stored"
@@ -65,8 +66,8 @@ def same_formula(old: Any, new: Any) -> bool:
 
 def lost(old: Any, new: Any, place: str = "") -> list[str]:
     """Where new does not say what old said; a dict may have more keys."""
-    if place.endswith("/recipe"):  # a model may put its parameters in another order
-        old, new = sorted(shlex.split(old)), sorted(shlex.split(new))
+    if place.endswith("/recipe"):  # a model may put its parameters in another order, and a line has a stamp
+        old, new = (sorted(set(shlex.split(line)) - {f"made-by={RELEASE}"}) for line in (old, new))
     if isinstance(old, dict) and isinstance(new, dict):
         return [line for key in old for line in lost(old[key], new.get(key, "nothing"), f"{place}/{key}")]
     if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):

@@ -11,10 +11,12 @@ import pytest
 
 import distlab as dl
 from distlab._base import units
+from distlab._base.release import RELEASE
 from distlab._diagnostics.unused import never_applying
 from distlab._inputs.call import resolve
 from distlab._live import catalogue, parts, playground, spec
 from distlab._live.spec import settings
+from distlab._stored import releases
 from distlab._studies.explore.live import Live
 from distlab.lesson import _offline
 
@@ -149,11 +151,26 @@ def test_every_kind_of_control(page):
     np.testing.assert_array_equal(seen, sweep.mean("latency_mean"))
 
 
+def test_an_old_link_gets_the_defaults_that_have_changed(driver, tmp_path, monkeypatch):
+    old = {"timeout": "0.02", "breaker_wait": "7"}  # the second does not apply
+    changes = [releases.Change(RELEASE, "services.graph", name, text) for name, text in old.items()]
+    monkeypatch.setattr(releases, "CHANGES", changes)
+    path = tmp_path / "graph.html"
+    path.write_text(playground.page([dl.services.graph], "graph"))
+    for version, inherited in (("2", {"timeout": "0.02"}), (RELEASE, {})):
+        driver.get("about:blank")
+        driver.get(f"{path.as_uri()}#v={version}&model=services.graph&view=numbers&.jobs=100")
+        wait(driver, 'return document.getElementById("playground").dataset.ready')
+        values = driver.execute_script('return document.getElementById("playground").playground.values()')
+        assert values == {"jobs": "100"} | inherited
+        assert f"#v={RELEASE}&" in driver.current_url
+
+
 @pytest.mark.parametrize(("version", "queue"), [(1, "none"), (2, "0")])
 def test_a_queue_of_zero_has_no_limit_in_an_old_link(page, version, queue):
     settings = {"queue": "0", "topology": "name=db, queue=0, workers=10", "jobs": "100"}
     link = playground.link("services.graph", settings, view="numbers", reps=1)
-    browser = page(link=link.replace("#v=2&", f"#v={version}&"))
+    browser = page(link=link.replace(f"#v={RELEASE}&", f"#v={version}&"))
     wait(browser, 'return document.getElementById("playground").dataset.ready')
     values = browser.execute_script('return document.getElementById("playground").playground.values()')
     assert (values["queue"], values["topology"]) == (queue, f"name=db, queue={queue}, workers=10")

@@ -5,6 +5,7 @@ import json
 import pytest
 
 import distlab as dl
+from distlab._base.release import RELEASE
 from distlab._live import catalogue, listing, parts, playground, spec, wording
 from distlab._pages import cores
 from distlab._stage import embedded_runs, page
@@ -38,7 +39,7 @@ def station(**changes):
 
 
 def test_a_link_leaves_out_only_what_is_none():
-    assert playground.link("a.b", {"jobs": "5"}, seed=0, y=None) == "#v=2&model=a.b&seed=0&.jobs=5"
+    assert playground.link("a.b", {"jobs": "5"}, seed=0, y=None) == f"#v={RELEASE}&model=a.b&seed=0&.jobs=5"
 
 
 def test_a_page_has_only_the_parts_that_it_needs(core):

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
+from distlab._base.release import RELEASE
 from distlab._stage import design as designs
 from distlab._stage.page import block
 from distlab._stage.walk import Walk
@@ -260,7 +261,7 @@ def test_a_link_of_version_1_opens_and_a_wrong_one_is_named(driver, raft, tmp_pa
     faults = page("return session.scene.faults.map(({kind, time}) => [kind, time])")
     assert faults == [["isolate", 0.8], ["crash", 1.2], ["partial", 1.3]]
     for link, words in [
-        ("#v=2", "newer version"),
+        ("#v=99.0.0", "newer version"),
         ("#v=1&clicks=<b>+0+1", "“<b> 0 1” is no click"),
         ("#v=1&clicks=crash+99+1", "could not be simulated"),
         ("#v=1&window=3,1", "no “window”"),
@@ -303,7 +304,7 @@ def test_a_recorded_page_opens_a_component_at_the_same_instant_and_goes_back(dri
     page.click('.openers [value="db"]')
     settle(page)
     assert page.has_recording(inside) and page("return transport.time") == moment.time
-    assert page.one(".words").text == moment.caption and driver.current_url.endswith("#v=1&open=db")
+    assert page.one(".words").text == moment.caption and driver.current_url.endswith(f"#v={RELEASE}&open=db")
     assert page.one(".code code").get_attribute("textContent").endswith('.component("db")')
     page.press("ESCAPE")
     settle(page)

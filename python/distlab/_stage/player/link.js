@@ -1,14 +1,13 @@
-/* The reader's changes to a scene, encoded in the URL fragment. Version 1 must stay readable, because people
- * have saved such links. */
+/* The reader's changes to a scene, encoded in the URL fragment. The setting itself is in the page, so a link
+ * does not depend on the defaults of a model. */
 
+import { LINK_STAMP, releaseOfLink } from "../../_stored/links.js";
 import { partOf } from "./session.js";
 
 /** @import {Changes, Click, Payload} from "./session.js" */
 
-const LINK_VERSION = "1";
-
 /**
- * Encode changes as in #v=1&clicks=crash+2+1.2,cut+0+1+1.5&window=0,2&.Protection=none; empty without
+ * Encode changes as in #v=1.2.0&clicks=crash+2+1.2,cut+0+1+1.5&window=0,2&.Protection=none; empty without
  * changes. In a system, open=db shows a component, and crash+db:2+1.2 crashes one of its nodes.
  * @param {Changes} changes
  * @param {Payload} payload
@@ -24,7 +23,7 @@ export function toLink({ chosen, clicks, window, open }, payload) {
     ...(open === payload.open ? [] : [["open", open]]),
     ...Object.entries(chosen).map(([name, label]) => [`.${name}`, label]),
   ];
-  const link = String(new URLSearchParams([["v", LINK_VERSION], ...parts]));
+  const link = String(new URLSearchParams([["v", LINK_STAMP], ...parts]));
   return parts.length > 0 ? `#${link.replaceAll("%2C", ",").replaceAll("%3A", ":")}` : "";
 }
 
@@ -59,7 +58,7 @@ function clickOf(text, payload) {
 export function fromLink(hash, payload) {
   const query = new URLSearchParams(hash.slice(1));
   if (!query.has("v")) return undefined;
-  if (query.get("v") !== LINK_VERSION) throw new Error("It was made by a newer version of this page.");
+  releaseOfLink(query.get("v")); // throws if the link is newer than this page
   /** @type {Changes} */
   const changes = { chosen: {}, clicks: [], window: payload.window, open: payload.open };
   for (const [name, text] of query) {

@@ -10,8 +10,9 @@ import numpy as np
 from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Axes
+from distlab._base.release import RELEASE
 from distlab._diagnostics.studies import HasWarnings, format_warnings
-from distlab._inputs.choices import COIN, Choices
+from distlab._inputs.choices import COIN, Choices, stamp_choices
 from distlab._markup.report import Report, Table
 from distlab._stage.opening import of_schedule
 from distlab._stage.source import Traced
@@ -113,7 +114,7 @@ class ScheduleSearch(HasWarnings):
         self._near = outcome["near"]
         self._next = outcome["next"]
         self._scene = outcome.get("scene")
-        self.schedule = Choices(np.array([choice for choice, _, _ in self._steps], np.uint64))
+        self.schedule = stamp_choices(np.array([choice for choice, _, _ in self._steps], np.uint64), RELEASE)
 
     states: int
     generated: int
@@ -151,8 +152,7 @@ class ScheduleSearch(HasWarnings):
 
         ``dl.search_schedules(..., schedule=found.possible[words])`` takes that step.
         """
-        taken = self.schedule.array
-        return {words: Choices(np.append(taken, np.uint64(choice))) for choice, words in self._next}
+        return {words: self.schedule + np.array([choice], np.uint64) for choice, words in self._next}
 
     @property
     def script(self) -> str:
