@@ -21,11 +21,11 @@ PICTURE = re.compile(r'src="data:image/png;base64,([^"]+)"')
 
 
 def package_hash(package: Path) -> str:
-    """Return a hash of all code that lessons use: the package and its core, except cli and _archive."""
+    """Return a hash of all code that lessons use: the package and its core, except cli."""
     digest = hashlib.sha256()
     for path in sorted([*package.rglob("*.py"), *package.glob("_core.*so"), *package.rglob("*.[jc]s*")]):
         relative_path = path.relative_to(package)
-        if relative_path.parts[0] not in ("cli", "_archive"):
+        if relative_path.parts[0] != "cli":
             digest.update(relative_path.as_posix().encode() + b"\0" + path.read_bytes())
     return digest.hexdigest()
 
@@ -112,7 +112,7 @@ def picture(path: Path, words: str = "") -> bytes:
             match = PICTURE.search("".join(output.get("data", {}).get("text/html", "")))
             if match:
                 return base64.b64decode(match[1])
-    hint = f" after {words!r}" if words else ": does it call lesson.predict?"
+    hint = f" after {words!r}" if words else ""
     raise ValueError(f"{path.name} has no picture{hint}")
 
 

@@ -80,8 +80,8 @@ def test_the_answer_of_an_edited_notebook_still_waits():
     assert soup.select("body > img + .dl-rest + .dl-answer")
 
 
-def test_a_lesson_of_the_former_form_gets_only_its_download(tmp_path):
-    cells = [nbformat.v4.new_markdown_cell("# Title"), nbformat.v4.new_code_cell('lesson = start("L06.03")')]
+def test_a_notebook_that_starts_no_lesson_gets_only_its_download(tmp_path):
+    cells = [nbformat.v4.new_markdown_cell("# Title"), nbformat.v4.new_code_cell("import distlab")]
     notebook = nbformat.v4.new_notebook(cells=list(cells))
     _course_page.CoursePage(ENTRY, {}).complete(notebook, tmp_path)
     title, added, start = notebook.cells

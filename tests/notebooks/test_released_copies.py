@@ -1,19 +1,20 @@
-"""Copies of the open lessons of each release, from 0.3.0 on, still run and can be graded.
+"""Learners' copies of the lessons of 0.5.0 still run.
 
-The code of such a copy is exactly its edition in the archive, so no copies are stored. While a lesson is
-unchanged, its own tests run this code. An edition becomes a case here once its lesson changes or is removed.
+While a lesson's code is unchanged, its own tests run it. It becomes a case here once it changes.
 """
+
+import json
 
 import nbformat
 import pytest
 from nbclient import NotebookClient
 
-import archives
-import lesson_archive
-from distlab._base import curriculum, editions
-from distlab._grading import edition_tasks, trusted_notebook
+import stored_lessons
+from distlab._base import editions
+from distlab._grading import edition_tasks
 from kernels import environment
 
+RELEASED = json.loads(stored_lessons.read("hand_ins")["0.5.0/code.json"])
 ALWAYS_TESTED = "L01.06"
 WITHOUT_LESSONS = "from distlab._base import curriculum as _curriculum\n_curriculum.places = list"
 CHECK_WALKS_AND_KEYS = """
@@ -36,26 +37,16 @@ print(sorted(lesson.tasks))
 """
 
 
-def find_replaced_editions():
-    """Return the archive's paths of the editions that a release shipped and that are no longer installed."""
-    paths = archives.paths()
-    released = set()
-    for release in archives.RELEASES.values():
-        newest_by_lesson = {archives.lesson_in(path): path for path in paths[: release.file_count]}
-        released.update(newest_by_lesson.values())
-    current_digests = {
-        edition.digest
-        for edition in lesson_archive.current(curriculum.folder())
-        if edition.entry["id"] != ALWAYS_TESTED
-    }
-    return sorted(path for path in released if archives.digest_in(path) not in current_digests)
+def is_installed(name):
+    return [list(edition.code) for edition in editions.installed(name)[:1]] == [RELEASED[name]]
 
 
 @pytest.mark.long_walk(every=10)
-@pytest.mark.parametrize("path", find_replaced_editions())
-def test_a_released_copy_runs_and_the_grader_has_its_tasks(nursery, path, tmp_path):
-    name = archives.lesson_in(path)
-    (code,) = (old.code for old in editions.archived(name) if old.digest == archives.digest_in(path))
+@pytest.mark.parametrize(
+    "name", [name for name in RELEASED if name == ALWAYS_TESTED or not is_installed(name)]
+)
+def test_a_released_copy_runs_and_can_grade_its_tasks(nursery, name, tmp_path):
+    code = RELEASED[name]
     cells = [nbformat.v4.new_code_cell(source) for source in (WITHOUT_LESSONS, *code, CHECK_WALKS_AND_KEYS)]
     notebook = nbformat.v4.new_notebook(cells=cells)
     client = NotebookClient(
@@ -68,6 +59,5 @@ def test_a_released_copy_runs_and_the_grader_has_its_tasks(nursery, path, tmp_pa
     client.execute(env=environment(DISTLAB_FAST="0"), cleanup_kc=True)
     printed = "".join(output.text for output in notebook.cells[-1].outputs if output.get("name") == "stdout")
 
-    match = trusted_notebook.match(name, code, own=[])
-    assert not match.why_not and match.has_guess
-    assert str(sorted(edition_tasks.load(match.edition).tasks)) == printed.splitlines()[-1]
+    handed_out = editions.Edition({"id": name}, tuple(code))
+    assert str(sorted(edition_tasks.TrustedLesson(handed_out).tasks)) == printed.splitlines()[-1]

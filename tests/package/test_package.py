@@ -78,7 +78,6 @@ def test_the_wheel_holds_what_users_need(built):
         "distlab/lib/libdistlab.a",
         "distlab/lib/cmake/distlab/distlabConfig.cmake",
         "distlab/lib/pkgconfig/distlab.pc",
-        "distlab/_archive/editions.zip",
         "distlab/_notebooks/curriculum.toml",
         "distlab/_notebooks/glossary.toml",
     ):

@@ -4,6 +4,7 @@ Run this with release 0.5.0 (commit 2d7fdc8a), in a clone with its history. The 
 
     VERSION/LEARNER/...          the learner's folder: their notebooks, and .distlab/ with guesses and answers
     0.5.0/unused/...             a folder as `distlab notebooks` writes it
+    0.5.0/code.json              the code cells of every lesson and laboratory, by its id
     grades.csv                   what `distlab grade --seed 7` wrote for all learners together
 
 The notebooks of 0.2.0, 0.3.0 and 0.4.0 are those releases' own, but 0.5.0 ran them: it was the last release
@@ -25,7 +26,7 @@ from nbclient import NotebookClient
 
 import distlab
 from distlab import cli
-from distlab._base import curriculum
+from distlab._base import curriculum, editions
 from distlab.cli import copies
 
 HERE = Path(__file__).resolve().parent
@@ -34,7 +35,8 @@ LAB = "lab-slack-2022"
 
 RIGHT_GUESS = """
 right = guess.key["right"]
-guess.commit(*([right] if isinstance(right, str) else right), **(dict(low=1, high=50) if guess.number else {}))
+ends = dict(low=1, high=50) if guess.number else {}
+guess.commit(*([right] if isinstance(right, str) else right), **ends)
 """
 WRONG_GUESS = 'guess.commit(min(set(guess.options) - {guess.key["right"]}))'
 RIGHT_FORM = '(task,) = lesson.tasks.values()\ntask.answer(task.key["answer"])'
@@ -122,6 +124,12 @@ def code_of_key(client: NotebookClient, notebook: nbformat.NotebookNode) -> str:
     return f"{code}\n{call}"
 
 
+def read_code() -> str:
+    """Return the code cells of all lessons as JSON."""
+    names = curriculum.lessons() | curriculum.assignments()
+    return json.dumps({name: editions.installed(name)[0].code for name in names}, indent=0)
+
+
 def pack(home: Path) -> None:
     """Write the archive, without owners and times."""
     with tarfile.open(HERE / "hand_ins.tar.xz", "w:xz") as archive:
@@ -144,6 +152,7 @@ def main() -> None:
                 answer(file, version, learner, added_cells)
                 shutil.copy(file, handed_in / learner)
         copies.copy_notebooks(str(home / "0.5.0/unused"), only=["L01.06", "L08.03"])
+        (home / "0.5.0/code.json").write_text(read_code(), encoding="utf-8")
         cli.main(["grade", str(handed_in), "--seed", "7", "--output", f"{scratch}/grades"])
         shutil.copy(f"{scratch}/grades.csv", home)
         pack(home)

@@ -7,7 +7,6 @@ from collections.abc import Mapping
 import numpy as np
 
 import distlab as dl
-from distlab._base import editions
 from policies import assert_same
 
 GRAPH = "services.graph"
@@ -68,11 +67,3 @@ def spans(**settings: object) -> np.ndarray:
     """The attempts of a run of the busy service, in the order in which they began."""
     rows = named(dl.run(GRAPH, keep="spans", **BUSY | settings), "spans")
     return np.sort(rows[rows["attempt"] > 0], order=["start", "span"])
-
-
-def answer(lesson: str, name: str) -> object:
-    """A class or function from the answer to the task of a lesson's first edition."""
-    (task,) = editions.archived(lesson)[-1].key["tasks"].values()
-    names: dict[str, object] = {"__name__": __name__}
-    exec(task["answer"], names)  # noqa: S102
-    return names[name]

@@ -4,12 +4,12 @@ import csv
 import json
 from pathlib import Path
 
-import sealed_lessons
 from distlab import _core, cli
-from distlab._base import curriculum
+from distlab._base import curriculum, editions
 from distlab._base.editions import source_of
+from distlab._grading.edition_tasks import TrustedLesson
 from distlab.cli import copies
-from distlab.lesson import _record, _sources
+from distlab.lesson import _record
 
 
 def code_cell(source, outputs=()):
@@ -23,20 +23,17 @@ def code_cell(source, outputs=()):
 
 
 def is_answer(cell):
-    return "answer" in cell["metadata"].get("tags", ()) or "\ntask.answer(" in source_of(cell)
+    return "\ntask.answer(" in source_of(cell)
 
 
 class Copy:
-    """A student copy. Its methods return the copy. A `sealed` one was made by version 0.2.0."""
+    """A student copy. Its methods return the copy."""
 
-    def __init__(self, lesson, sealed=False):
-        self.entry = curriculum.assignments().get(lesson) or _sources.lesson(lesson)
+    def __init__(self, lesson):
+        self.entry = (curriculum.lessons() | curriculum.assignments())[lesson]
         self.file = Path(self.entry["path"]).name
-        if sealed:
-            self.notebook = sealed_lessons.student_copy(lesson)
-        else:
-            written = json.loads((_sources.folder() / self.entry["path"]).read_bytes())
-            self.notebook = copies.for_students(Path(self.entry["path"]), written)
+        written = json.loads((curriculum.folder() / self.entry["path"]).read_bytes())
+        self.notebook = copies.for_students(Path(self.entry["path"]), written)
         self.cells = self.notebook["cells"]
 
     def write(self, code, above=(), below=()):
@@ -65,6 +62,13 @@ class Copy:
         folder.mkdir(parents=True, exist_ok=True)
         (folder / (name or self.file)).write_text(self.text(), encoding=encoding)
         return self
+
+
+def key_of(lesson):
+    """The key of a lesson's only task, with the `wrong` answers of its solution."""
+    trusted = TrustedLesson(editions.installed(lesson)[0])
+    (task,) = trusted.tasks.values()
+    return task.key | curriculum.answer_key(trusted.entry["path"])["tasks"][task.name]
 
 
 def rows_of(path):

@@ -16,7 +16,7 @@ import pytest
 from pyodide.ffi import to_js
 
 import distlab as dl
-from distlab._base import browser, editions, libraries
+from distlab._base import browser, libraries
 from distlab._pages import cores
 from distlab._studies.explore.latest import Latest
 from distlab.cli import doctor, grade
@@ -188,7 +188,6 @@ def test_time_zones_load_on_demand():
     assert datetime(2020, 1, 1, tzinfo=ZoneInfo("Asia/Tokyo")).isoformat().endswith("+09:00")
 
 
-def test_old_editions_and_the_core_for_pages_load_on_demand():
-    assert cores.available() and not cores.CORE.exists() and not editions.ARCHIVE.exists()
+def test_the_core_for_pages_loads_on_demand():
+    assert cores.available() and not cores.CORE.exists()
     assert cores.core_script() and list(cores.HERE.glob("*.wasm.gz")) == [cores.CORE]
-    assert editions.archived("L16.04")

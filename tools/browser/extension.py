@@ -18,9 +18,9 @@ from browser.common import ROOT, run
 from browser.distribution import Distribution
 from browser.toolchain import Emscripten
 
-# Files that only old copies of lessons and saved pages need. They go into separate wheels, which `load_part`
+# Files that only saved pages need. They go into separate wheels, which `load_part`
 # in _base/browser.py downloads on demand.
-PARTS = {"distlab_archive": "distlab/_archive/*.zip", "distlab_page_cores": "distlab/_live/*.wasm.gz"}
+PARTS = {"distlab_page_cores": "distlab/_live/*.wasm.gz"}
 
 
 def files_in(folder: Path) -> dict[str, bytes]:

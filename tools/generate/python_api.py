@@ -183,15 +183,10 @@ def _returned(function: Any) -> str:
 
 
 def _module(name: str) -> Iterator[str]:
-    """Yield Markdown for the public names of a module, except those that only old notebooks use."""
+    """Yield Markdown for the public names of a module."""
     module = value_of(name)
     values = {
         f"{name}.{member}": getattr(module, member) for member in vars(module).get("__all__") or dir(module)
-    }
-    values = {
-        member: value
-        for member, value in values.items()
-        if "._legacy." not in getattr(value, "__module__", "")
     }
     modules = {member: value for member, value in values.items() if inspect.ismodule(value)}
     if name == "policies":

@@ -5,7 +5,6 @@
     python tools/lessons numbers [PATH]                     rewrites the measured numbers of lessons
     python tools/lessons outputs [PATH...]                  executes notebooks, and stores their results
     python tools/lessons count [PATH]                       prints the sizes of lessons, stores their minutes
-    python tools/lessons archive                            adds the lessons of a release to the archive
 
 PATH is a notebook or a folder, by default notebooks/. The text is jupytext's percent format: `# %%` begins a
 cell, and `# %% [markdown]` one of prose. A cell's id, and whether it is folded, follow from its text.
@@ -20,11 +19,10 @@ from lesson_text import attach, keep_outputs, to_notebook, to_text  # isort: spl
 
 import nbformat
 
-from distlab._base import curriculum, editions
+from distlab._base import curriculum
 from lesson_minutes import core_of, minutes_of, sizes_of, store
 
 HOME = Path(__file__).resolve().parents[2] / "notebooks"
-ARCHIVE_IN_CHECKOUT = HOME.parent / "python" / "distlab" / "_archive" / editions.ARCHIVE.name
 
 
 def notebooks_in(source: Path) -> list[Path]:
@@ -67,7 +65,7 @@ def outputs(sources: list[Path]) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("what", choices=["text", "notebook", "numbers", "outputs", "count", "archive"])
+    parser.add_argument("what", choices=["text", "notebook", "numbers", "outputs", "count"])
     parser.add_argument("source", type=Path, nargs="?", default=HOME)
     parser.add_argument("more", type=Path, nargs="*")
     args = parser.parse_args()
@@ -100,12 +98,6 @@ def main() -> None:
             outputs(sources)
         case "count":
             count(args.source)
-        case "archive":
-            from lesson_archive import add_release
-
-            editions.ARCHIVE = ARCHIVE_IN_CHECKOUT  # the imported package may be an installed copy
-            added = [f"added {path}" for path in add_release(args.source)]
-            print("\n".join(added) or "the archive has every lesson")
 
 
 if __name__ == "__main__":

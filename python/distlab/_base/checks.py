@@ -11,7 +11,6 @@ import importlib
 import math
 import numbers
 import os
-import re
 import sys
 import warnings
 from collections.abc import Collection, Iterable
@@ -58,11 +57,6 @@ CATEGORIES: dict[notices.Code, type[DistlabWarning]] = {
     "guarantee": GuaranteeWarning,
     "unsettled": SettlingWarning,
 }
-# The entries of `warnings.filters` with which a lesson without an edition silences these classes.
-ANY_TEXT = "."  # tells these filters from one that the learner has set
-LESSON_FILTERS = [
-    ("ignore", re.compile(ANY_TEXT, re.IGNORECASE), category, None, 0) for category in CATEGORIES.values()
-]
 
 
 def warn(*statements: str | Notice, code: notices.Code = "input") -> None:

@@ -202,19 +202,3 @@ def all_settings(home: Path) -> list[JsonObject]:
         *shared,
         *(contents["settings"] for contents in _read_notebook_facts(home).values() if "settings" in contents),
     ]
-
-
-def settings(home: Path) -> dict[str, list[JsonObject]]:
-    """Return the rows of all dictionaries of settings, by parameter (`queueing.station.servers`)."""
-    rows_by_parameter: dict[str, list[JsonObject]] = {}
-
-    def add(table: JsonObject, prefix: str) -> None:
-        for name, value in table.items():
-            if isinstance(value, dict):
-                add(value, f"{prefix}{name}.")
-            elif isinstance(value, list):
-                rows_by_parameter.setdefault(prefix + name, []).extend(value)
-
-    for table in all_settings(home):
-        add(table, "")
-    return rows_by_parameter

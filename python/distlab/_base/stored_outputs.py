@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 
-# The metadata key of an output that the repository stores. Copies made by distlab 0.4.0 have such outputs.
+# The metadata key of an output that the repository stores.
 STORED = "distlab_stored"
 
 

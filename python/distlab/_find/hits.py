@@ -29,10 +29,10 @@ OWN_MODEL_LINE = (
 )
 
 
-def _write_start_call(name: str, path: str) -> str:
-    """Return the call that starts a lesson. Without its `edition=`, the 0.2.0 edition would start."""
-    edition = editions.number_in(path)
-    return f'dl.lesson.start("{name}", edition={edition})' if edition else f'dl.lesson.start("{name}")'
+def _write_start_call(name: str) -> str:
+    """Return the call that starts a lesson, with the edition that is installed."""
+    numbers = (editions.number_in(edition.code) for edition in editions.installed(name))
+    return f'dl.lesson.start("{name}", edition={next(numbers, None) or 1})'
 
 
 class Hit:
@@ -71,11 +71,7 @@ class Hit:
             return f'dl.find({_literal(self.name)}, kind="lesson")'
         if self.kind == "lesson":
             can_be_started = curriculum.kind(self._place) != "extra"
-            return (
-                _write_start_call(self.name, self._place)
-                if can_be_started
-                else f"dl.find({_literal(self.text)})"
-            )
+            return _write_start_call(self.name) if can_be_started else f"dl.find({_literal(self.text)})"
         if self.kind == "policy":
             return f"help(dl.policies.{self.name})"
         if self.kind == "preset":

@@ -14,8 +14,6 @@ from typing import Any
 from distlab._base import editions
 from distlab._grading import cells
 from distlab._grading.rules import Rule
-from distlab._legacy.lesson._exercise import Exercise
-from distlab._legacy.lesson._lesson import Lesson
 from distlab.lesson import _activities, _drill, _prose, _tasks
 from distlab.lesson._open import OpenLesson
 from distlab.lesson._open_guess import OpenGuess
@@ -23,16 +21,23 @@ from distlab.lesson._open_guess import OpenGuess
 FILLED = re.compile(r"\{(\w+)")  # matches a placeholder such as {name} in the text of a walk's step
 
 
-class Quiet(_activities.Activities):
-    """A lesson that defines its tasks without displaying anything. `drills` holds only graded drills."""
+class TrustedLesson(OpenLesson):
+    """A lesson that defines its tasks without displaying anything. `drills` holds only graded drills.
 
-    exercises: dict[str, Exercise]
+    Creating it runs the notebook's calls of `methods`.
+    """
 
-    def _load(self, edition: editions.Edition, is_goal: Callable[[ast.stmt], object]) -> None:
+    def __init__(self, edition: editions.Edition, methods: Sequence[str] = (*cells.TASKS, "guess")) -> None:
+        super().__init__(edition.entry["id"], editions.number_in(edition.code) or 1)
+        self.entry = edition.entry
+        self._trusted = edition
+        self._load(lambda node: cells.setting(node, methods))
+
+    def _load(self, is_goal: Callable[[ast.stmt], object]) -> None:
         """Silently execute the edition's statements that `is_goal` selects, and those they need."""
-        self.entry, self.is_old, self._cells = edition.entry, edition.is_old, edition.code
+        edition = self._trusted
         self.names = cells.scope(lesson=self)
-        self._statements, _ = cells.statements(self._cells, self.id)
+        self._statements, _ = cells.statements(edition.code, self.id)
         goals = [k for k, statement in enumerate(self._statements) if is_goal(statement.node)]
         for k, statement in enumerate(self._statements):
             if k not in goals:
@@ -53,11 +58,9 @@ class Quiet(_activities.Activities):
     @property
     def has_guess(self) -> bool:
         """Does its notebook ask for a guess?"""
-        return any(
-            cells.calls(statement.node, "lesson", ("guess", "predict")) for statement in self._statements
-        )
+        return any(cells.setting(statement.node, ["guess"]) for statement in self._statements)
 
-    def text(self, markdown: str, names: object = None) -> str:
+    def text(self, markdown: str) -> str:
         """Return "" without rendering, because a text may name results that have not been computed."""
         return ""
 
@@ -68,7 +71,7 @@ class Quiet(_activities.Activities):
     def drill(self, playbook: str, *, graded: bool | None = None, **how: Any) -> _drill.LessonDrill:
         """The drill, without showing it."""
         lesson_drill = _drill.LessonDrill(playbook, **how)
-        self.drills += [lesson_drill] if graded or _drill.is_task(self) else []
+        self.drills += [lesson_drill] if graded else []
         return lesson_drill
 
     def _set(self, task: Any) -> Any:
@@ -80,8 +83,8 @@ class Quiet(_activities.Activities):
         aliases = [name for name, value in self.names.items() if value is task]
         owner = cells.spellings_of_task(self._statements, task.name, aliases)
         for k, call in cells.answers(self._statements, owner, task.name):
-            above = self._cells[: self._statements[k].cell + 1]
-            return Rule(task.grader, owner, ast.unparse(call), above, task.name, self.edition is not None)
+            above = self._trusted.code[: self._statements[k].cell + 1]
+            return Rule(task.grader, owner, ast.unparse(call), above, task.name)
         raise ValueError(f"{self.id} has no cell that calls `answer` of its task {task.name!r}")
 
     def as_cell(self, task: _tasks.RuleTask, code: str) -> str:
@@ -90,33 +93,13 @@ class Quiet(_activities.Activities):
         call = f"lesson.tasks[{task.name!r}].answer({name})" if name else self.rule(task).usual
         return f"{code}\n{call}\n"
 
-
-class Installed(Quiet, Lesson):
-    """A lesson whose answer key is in the package. By default it is the newest edition that has one there."""
-
-    def __init__(self, name: str, edition: editions.Edition | None = None) -> None:
-        super().__init__(name)
-        edition = edition or next(known for known in editions.known(name) if not known.is_open)
-        self.key = edition.key
-        kinds = (*cells.KINDS, "exercise", *(["drill"] if _drill.is_task(self) else []))
-        self._load(edition, lambda node: cells.calls(node, "lesson", kinds))
-
-
-class Opened(Quiet, OpenLesson):
-    """A lesson whose notebook holds its own key. Creating it runs the notebook's calls of `methods`."""
-
-    def __init__(self, edition: editions.Edition, methods: Sequence[str] = (*cells.TASKS, "guess")) -> None:
-        super().__init__(edition.entry["id"], 1)
-        self.exercises, self._trusted = {}, edition
-        self._load(edition, lambda node: cells.setting(node, methods))
-
     def measured(self) -> float | None:
         """Run the experiment of the guess, and return the number that it asks for."""
 
         def takes_guess(node: ast.stmt) -> bool:
             return any(isinstance(part, ast.keyword) and part.arg == "guess" for part in ast.walk(node))
 
-        self._load(self._trusted, takes_guess)
+        self._load(takes_guess)
         value = self.prediction.measured if self.prediction else math.nan
         return value if math.isfinite(value) else None
 
@@ -127,11 +110,6 @@ class Opened(Quiet, OpenLesson):
         """
         how.pop("story", None)
         return super().guess(question, **how)
-
-
-def load(edition: editions.Edition) -> Quiet:
-    """Load the tasks and the answer key of an edition, whether the key is in its notebook or the package."""
-    return Opened(edition) if edition.is_open else Installed(edition.entry["id"], edition)
 
 
 def failure(edition: editions.Edition, error: Exception) -> str:

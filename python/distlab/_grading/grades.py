@@ -1,7 +1,8 @@
 """Grade a folder. A notebook gives only answers: its tasks and their key are those of a trusted edition.
 
-The answer to a form (a choice or a number) is judged on the run that the question is about. Code and answers
-to exercises are judged in separate processes, on hidden seeds that learners do not know.
+The answer to a form (a choice or a number) is judged on the run that the question is about. Code is judged in
+separate processes, on hidden seeds that learners do not know. Every recorded answer is listed, also if no
+trusted key applies to it.
 """
 
 from __future__ import annotations
@@ -18,23 +19,23 @@ from typing import Any, NamedTuple
 from distlab import _core
 from distlab._base.aliases import JsonObject
 from distlab._drills.drill import Drill
-from distlab._grading import edition_tasks, handed_in, labs, limits, rules
+from distlab._grading import edition_tasks, handed_in, labs, limits, recorded_answers, rules
 from distlab._grading.class_list import ClassList
+from distlab._grading.edition_tasks import TrustedLesson
 from distlab._grading.handed_in import LeftOut, Submission
 from distlab._grading.limits import ERROR, HUNGRY, SLOW, Limits
 from distlab._grading.rules import RIGHT, UNANSWERED, WRONG
-from distlab._legacy.lesson._exercise import Exercise
 from distlab.lesson import _drill, _grade, _lab_tasks, _prose, _record, _tasks
 
-UNGRADED, MISSING = "not graded", "no notebook"
+UNGRADED, MISSING, NOT_ASKED = "not graded", "no notebook", "not asked"
 CANDIDATES = 8  # candidate hidden seeds, on which the key's answer is tried
 KEY_SECONDS = 3600
 MARGIN = 3  # the time limit is at least this multiple of what the key's answer takes
 NOT_BEGUN = "nobody has a recorded answer or code of their own in this lesson"
 INTERRUPTED = "Grading was interrupted"
-NOT_ASKED = "Their version of the lesson has no such task"
-OTHER_TASK = "Their notebook has another task, key or grader"
-BY_THE_KEY = "the answer of its key, which the corrected simulator refuses"
+NO_SUCH_TASK = "The lesson sets no task of this name"
+KEY_FAILS = "Even the key's answer fails here"
+CORRECTED = "The lesson has been corrected since their copy was made"
 OWN_NUMBERS = "each learner's own numbers"
 FIXED = "the fixed cases of the notebook"
 TOGETHER = (
@@ -56,6 +57,8 @@ class Grade(NamedTuple):
     unaided: bool = False  # right at the first attempt; for code: right without the solution
     mistake: str = ""  # why the earliest known answer was wrong
     is_first: bool = False  # the first answer was right, and later ones do not count
+    answer: str = ""  # the last answer, in the words of its notebook
+    recorded: str = ""  # the code or the values of an answer that is not graded
 
 
 @dataclass
@@ -105,8 +108,6 @@ class Grades:
     guesses: dict[str, dict[str, tuple[str, bool | None]]] = field(default_factory=dict)
     notes: list[tuple[str, str]] = field(default_factory=list)  # a learner, and what is odd about their work
     is_complete: bool = False
-    # Hand-ins that are not graded because their tasks match no trusted edition.
-    unmatched: list[Submission] = field(default_factory=list)
     ids: dict[str, str] = field(default_factory=dict)  # the id of each student in the class list, by name
     sections: dict[str, str] = field(default_factory=dict)  # as the class list gives them
 
@@ -190,9 +191,31 @@ def _grade_form_answer(task: _tasks.Task, recorded: object) -> Grade:
     grade = _grade_from_report(rules.outcome(finding))
     if grade.result != WRONG:
         return grade
-    if task.is_old_answer(answer):
-        return Grade(RIGHT, detail=BY_THE_KEY)
     return Grade(WRONG, task.recorded(answer, finding)[1], "; ".join(filter(None, (grade.why, grade.detail))))
+
+
+def _withhold_failures(column: Column, submissions: Sequence[Submission], why: str) -> None:
+    """Mark answers that fail as not graded, because they may have been right when they were given."""
+    for submission in submissions:
+        grade = column.grade(submission.learner)
+        if grade.result not in (RIGHT, UNANSWERED, UNGRADED):
+            column.grades[submission.learner] = Grade(UNGRADED, why, f"now: {grade.result}")
+
+
+def _grade_form(column: Column, task: _tasks.Task, submissions: Sequence[Submission]) -> None:
+    column.cases, column.answers = FIXED, sum(1 for _ in task.answers())
+    _grade_recorded(column, submissions, partial(_grade_form_answer, task))
+    has_failures = any(column.grade(submission.learner).result == WRONG for submission in submissions)
+    if has_failures and "answer" in task.key and not task._finding(task.key["answer"]).ok:
+        _withhold_failures(column, submissions, KEY_FAILS)
+
+
+def _grade_drill(column: Column, lesson: TrustedLesson, submissions: Sequence[Submission]) -> None:
+    column.cases = "the incident of the notebook"
+    _grade_recorded(column, submissions, partial(_replay_drill, lesson.drills[0]))
+    # A drill's key is its incident, which the simulator draws. Only the edition tells of a change.
+    outdated = [submission for submission in submissions if submission.copied_edition < lesson.edition]
+    _withhold_failures(column, outdated, CORRECTED)
 
 
 def _replay_drill(lesson_drill: _drill.LessonDrill, recorded: JsonObject) -> Grade:
@@ -232,7 +255,7 @@ def _grade_code(
 
 
 def _grade_rule(
-    grades: Grades, column: Column, submissions: Sequence[Submission], lesson: edition_tasks.Quiet
+    grades: Grades, column: Column, lesson: TrustedLesson, submissions: Sequence[Submission]
 ) -> None:
     task = lesson.tasks[column.name]
     assert isinstance(task, _tasks.RuleTask)
@@ -243,7 +266,7 @@ def _grade_rule(
         job = partial(rules.calibrate, rule, answer, _candidate_seeds(grades, column))
         ((_, key),) = limits.results([job], answer_limits._replace(seconds=KEY_SECONDS))
         if key["result"] != RIGHT:
-            why = f"Even the key's answer fails here. {key['why']}"
+            why = f"{KEY_FAILS}. {key['why']}"
             column.grades |= {
                 submission.learner: Grade(UNGRADED, why, key.get("detail", "")) for submission in submissions
             }
@@ -270,7 +293,7 @@ def _grade_threshold(task: _lab_tasks.ThresholdTask, recorded: object) -> Grade:
 
 
 def _grade_lab(
-    grades: Grades, column: Column, submissions: Sequence[Submission], lesson: edition_tasks.Quiet
+    grades: Grades, column: Column, lesson: TrustedLesson, submissions: Sequence[Submission]
 ) -> None:
     task = lesson.tasks[column.name]
     assert isinstance(task, labs.LabTask)
@@ -288,6 +311,12 @@ def _grade_lab(
     else:
         column.cases = OWN_NUMBERS
         _grade_recorded(column, counted, partial(_grade_threshold, task))
+    outdated = [
+        submission
+        for submission in submissions
+        if labs.is_corrected(task, submission.copied_edition, lesson.edition)
+    ]
+    _withhold_failures(column, outdated, CORRECTED)
     for learner in (
         submission.learner
         for submission in submissions
@@ -300,130 +329,110 @@ def _grade_lab(
             grades.notes.append((learner, f"{lesson.id}: {note}"))
 
 
-def _grade_exercise(
-    grades: Grades, column: Column, submissions: Sequence[Submission], exercise: Exercise
-) -> None:
-    seed = _grade.secret(str(grades.seed), column.title)
-    for submission in submissions:
-        if (entry := submission.records.get(column.name)) is None:
-            column.grades[submission.learner] = Grade(UNANSWERED)
-            continue
-        grade = exercise.grader(entry["learner"])
-        answers = [entry["first"], *([entry["last"]] if entry["last"] != entry["first"] else [])]
-        jobs = [partial(rules.grade_exercise, grade, answer, seed) for answer in answers]
-        answer_grades = [
-            _grade_from_report(result) for _, result in sorted(limits.results(jobs, grades.limits))
-        ]
-        column.grades[submission.learner] = _combined(entry, answer_grades[-1], answer_grades[0])
-
-
-def _first_guess(entry: JsonObject, right: object) -> tuple[str, bool | None]:
-    """Return a learner's first guess as text, and whether it is right (None if no option is right)."""
-    first = entry["first"] if isinstance(entry["first"], dict) else {}
-    fields = {name: list(map(str, values)) for name, values in first.items() if isinstance(values, list)}
-    chosen = fields.get("choice", fields.get("order", []))
-    ends = " to ".join([*fields.get("low", []), *fields.get("high", [])])
-    is_right = chosen == (right if isinstance(right, list) else [right]) if right else None
-    return ", ".join(filter(None, [*chosen, ends])), is_right
-
-
-def _find_or_add_column(
-    grades: Grades, lesson: edition_tasks.Quiet, name: str, kind: str, cases: str = ""
-) -> Column:
+def _find_or_add_column(grades: Grades, entry: JsonObject, name: str, kind: str) -> Column:
     """The column of a task, which the editions of its lesson share."""
-    same_name = [column for column in grades.columns if (column.lesson, column.name) == (lesson.id, name)]
+    same_name = [column for column in grades.columns if (column.lesson, column.name) == (entry["id"], name)]
     if same_kind := [column for column in same_name if column.kind == kind]:
         return same_kind[0]
     mark = f" ({kind.lower()})" if same_name else ""
-    grades.columns.append(Column(lesson.id, name, kind, lesson.entry["title"], cases, mark=mark))
+    grades.columns.append(Column(entry["id"], name, kind, entry["title"], mark=mark))
     return grades.columns[-1]
 
 
 def _grading_steps(
-    grades: Grades, lesson: edition_tasks.Quiet, submissions: Sequence[Submission]
-) -> list[tuple[Column, Callable[[], None]]]:
-    """Return, for each task, its column and a function that fills the column with grades."""
-    steps: list[tuple[Column, Callable[[], None]]] = []
+    grades: Grades, lesson: TrustedLesson
+) -> list[tuple[Column, Callable[[Sequence[Submission]], None]]]:
+    """Return, for each task, its column and a function that fills in the grades of some hand-ins."""
+    steps: list[tuple[Column, Callable[[Sequence[Submission]], None]]] = []
     for name, task in lesson.tasks.items():
-        column = _find_or_add_column(grades, lesson, name, task.kind)
+        column = _find_or_add_column(grades, lesson.entry, name, task.kind)
         if isinstance(task, labs.LabTask):
-            steps.append((column, partial(_grade_lab, grades, column, submissions, lesson)))
+            steps.append((column, partial(_grade_lab, grades, column, lesson)))
         elif isinstance(task, _tasks.RuleTask):
-            steps.append((column, partial(_grade_rule, grades, column, submissions, lesson)))
+            steps.append((column, partial(_grade_rule, grades, column, lesson)))
         else:
-            column.cases, column.answers = FIXED, sum(1 for _ in task.answers())
-            steps.append(
-                (column, partial(_grade_recorded, column, submissions, partial(_grade_form_answer, task)))
-            )
-    for name, exercise in lesson.exercises.items():
-        column = _find_or_add_column(
-            grades, lesson, name, "Exercise", "the learner's own numbers, with a hidden seed"
-        )
-        steps.append((column, partial(_grade_exercise, grades, column, submissions, exercise)))
-    for lesson_drill in lesson.drills[:1]:
-        column = _find_or_add_column(grades, lesson, _drill.NAME, "Drill", "the incident of the notebook")
-        steps.append(
-            (column, partial(_grade_recorded, column, submissions, partial(_replay_drill, lesson_drill)))
-        )
+            steps.append((column, partial(_grade_form, column, task)))
+    if lesson.drills:
+        column = _find_or_add_column(grades, lesson.entry, _drill.NAME, "Drill")
+        steps.append((column, partial(_grade_drill, column, lesson)))
     return steps
 
 
-def _grade_edition(grades: Grades, name: str, submissions: Sequence[Submission], begun: set[str]) -> None:
-    """Grade notebooks of one edition. Their files are added to `begun` once they have their columns."""
-    lesson = edition_tasks.load(submissions[0].edition)
-    steps = _grading_steps(grades, lesson, submissions)
-    for column, _ in steps:
-        column.grades |= {submission.learner: Grade(UNGRADED, INTERRUPTED) for submission in submissions}
-    begun.update(submission.file for submission in submissions)
-    right = lesson.key.get("guess", {}).get("right")
-    guessed = [submission for submission in submissions if _record.GUESS in submission.records]
-    guesses = {
-        submission.learner: _first_guess(
-            submission.records[_record.GUESS], submission.match.has_guess and right
-        )
-        for submission in guessed
-    }
-    if guesses or lesson.has_guess:
-        grades.guesses.setdefault(name, {}).update(guesses)
+def _list_guesses(grades: Grades, submissions: Sequence[Submission], right: object = None) -> None:
+    """Enter each first guess. It is judged by the option `right`, if the trusted key applies to it."""
     for submission in submissions:
-        versions = {submission.version, *(entry["version"] for entry in submission.records.values())} - {
-            "",
-            _core.VERSION,
-        }
-        unknown = set(submission.records) - {_record.GUESS, *(column.name for column, _ in steps)}
-        identical_hand_ins = [
-            other.learner
-            for other in submissions
-            if other.digest == submission.digest and other is not submission
-        ]
-        remarks = [f"made with distlab {version}" for version in sorted(versions)]
-        remarks += submission.match.notes
-        if lesson.is_old:
-            remarks.append("an older version of the lesson, graded by its own tasks and key")
-        remarks += [
-            f"{submission.edition.file or 'the installed lesson'} has no task {task}"
-            for task in sorted(unknown)
-        ]
-        remarks += (
-            [f"the same file as that of {', '.join(identical_hand_ins)}"]
-            if identical_hand_ins and submission.records
-            else []
-        )
-        remarks += [] if submission.records else ["no recorded answers: not run, or saved without outputs"]
-        grades.notes += [(submission.learner, f"{name}: {words}") for words in remarks]
+        if entry := submission.records.get(_record.GUESS):
+            guess = recorded_answers.read_first_guess(entry, submission.match.has_guess and right)
+            grades.guesses.setdefault(submission.lesson, {})[submission.learner] = guess
+
+
+def _grade_edition(grades: Grades, submissions: Sequence[Submission], begun: set[str]) -> None:
+    """Grade notebooks of one edition. Their files are added to `begun` once they have their columns."""
+    lesson = TrustedLesson(submissions[0].edition)
+    steps = _grading_steps(grades, lesson)
+    for column, _ in steps:
+        for submission in submissions:
+            why = submission.match.refusal(column.name) or INTERRUPTED
+            column.grades[submission.learner] = Grade(UNGRADED, why)
+    begun.update(submission.file for submission in submissions)
+    if lesson.has_guess:
+        grades.guesses.setdefault(lesson.id, {})
+    _list_guesses(grades, submissions, lesson.key.get("guess", {}).get("right"))
     with _prose.using_variables(lesson.names):  # a grader's walk can name them
-        for _, fill in steps:
-            fill()
+        for column, fill in steps:
+            if accepted := [hand_in for hand_in in submissions if not hand_in.match.refusal(column.name)]:
+                fill(accepted)
 
 
-def _reason_not_gradable(submission: Submission) -> str:
-    """Return why a notebook cannot be graded with the most similar edition, or "" if it can."""
-    for call in ("lesson.predict(", "lesson.exercise("):
-        if any(call in cell for cell in submission.cells) and not any(
-            call in cell for cell in submission.edition.code
-        ):
-            return f"another version of {submission.lesson}, with other tasks"
-    return submission.match.why_not
+def _note_oddities(grades: Grades, submission: Submission) -> None:
+    versions = {submission.version, *(entry["version"] for entry in submission.records.values())}
+    remarks = [f"made with distlab {version}" for version in sorted(versions - {"", _core.VERSION})]
+    remarks += submission.match.notes
+    if _record.GUESS in submission.records and not (submission.match.has_guess or submission.match.notes):
+        remarks.append("its guess is not judged")
+    same_file = [
+        other.learner
+        for other in grades.submissions
+        if other.digest == submission.digest and other is not submission
+    ]
+    if not submission.records:
+        remarks.append("no recorded answers: not run, or saved without outputs")
+    elif same_file:
+        remarks.append(f"the same file as that of {', '.join(same_file)}")
+    grades.notes += [(submission.learner, f"{submission.lesson}: {words}") for words in remarks]
+
+
+def _add_unknown_tasks(grades: Grades, submission: Submission) -> None:
+    """Add a column for each recorded answer whose task no trusted notebook has defined."""
+    known = {column.name for column in grades.columns if column.lesson == submission.lesson}
+    for name in sorted(submission.records.keys() - known - {_record.GUESS}):
+        _find_or_add_column(grades, submission.edition.entry, name, "")
+
+
+def _complete_row(grades: Grades, submission: Submission, failure: str, is_begun: bool) -> None:
+    """Give a hand-in a result in each column of its lesson, and list its answers there.
+
+    `failure` says why grading has stopped, if it has. `is_begun` says whether the tasks of its trusted
+    notebook have their columns.
+    """
+    columns = [column for column in grades.columns if column.lesson == submission.lesson]
+    own_tasks = {column.name for column in columns if submission.learner in column.grades}
+    for column in columns:
+        entry = submission.records.get(column.name)
+        grade = column.grades.get(submission.learner)
+        if grade is None and is_begun and (entry is None or column.name in own_tasks):
+            column.grades[submission.learner] = Grade(NOT_ASKED)
+            continue
+        if grade is None:
+            why = submission.match.refusal(column.name) or NO_SUCH_TASK
+            grade = Grade(UNGRADED, why if is_begun else failure)
+        elif grade.why == INTERRUPTED:
+            grade = Grade(UNGRADED, failure)
+        if entry:
+            grade = grade._replace(answer=recorded_answers.describe(entry), attempts=entry["attempts"])
+        if entry and grade.result == UNGRADED:
+            grade = _combined(entry, grade)._replace(recorded=recorded_answers.quote(entry), mistake="")
+        column.grades[submission.learner] = grade
 
 
 def _is_begun(submission: Submission) -> bool:
@@ -440,57 +449,44 @@ def prepared(
     A lesson that nobody has begun is left out.
     """
     submissions, left_out, people = handed_in.collect(folder, own, listed)
-    reasons = [_reason_not_gradable(submission) for submission in submissions]
-    begun = {
-        submission.lesson
-        for submission, why in zip(submissions, reasons, strict=True)
-        if not why and _is_begun(submission)
-    }
+    begun = {submission.lesson for submission in submissions if _is_begun(submission)}
     grades = Grades(seed, allowed, [], left_out)
     grades.ids = {person.name: person.student.id for person in people if person.student}
     grades.sections = {person.name: person.student.section for person in people if person.student}
     grades.notes = [(person.name, note) for person in people for note in person.notes]
-    for submission, why in zip(submissions, reasons, strict=True):
-        if why or submission.lesson not in begun:
-            left_out.append(LeftOut(submission.file, why or NOT_BEGUN, submission.learner))
-            grades.unmatched += [submission] if submission.match.why_not else []
-        else:
+    for submission in submissions:
+        if submission.lesson in begun:
             grades.submissions.append(submission)
+        else:
+            left_out.append(LeftOut(submission.file, NOT_BEGUN, submission.learner))
     return grades
 
 
 def grade(grades: Grades, tell: Callable[[str], object] = lambda _: None) -> None:
     """Fill in the grades, lesson by lesson. After an interruption, the grades filled in so far are valid."""
-    groups: dict[tuple[str, bool, str], list[Submission]] = {}
-    for submission in grades.submissions:
-        groups.setdefault(
-            (submission.lesson, submission.edition.is_old, submission.edition.digest), []
-        ).append(submission)
+    groups: dict[tuple[str, str], list[Submission]] = {}
+    for submission in sorted(grades.submissions, key=lambda hand_in: hand_in.lesson):
+        groups.setdefault((submission.lesson, submission.edition.digest), []).append(submission)
+        _note_oddities(grades, submission)
+        _list_guesses(grades, [submission])
     failures: dict[str, str] = {}  # by file
     begun: set[str] = set()
     try:
-        for (name, is_old, _), submissions in sorted(groups.items()):
-            which = " of an older version" if is_old else ""
-            which += f", by {submissions[0].edition.file}" if submissions[0].edition.file else ""
+        for (name, _), submissions in sorted(groups.items()):
+            which = f", by {submissions[0].edition.file}" if submissions[0].edition.file else ""
             tell(f"grading {name}: {len(submissions)} notebook{'s' if len(submissions) != 1 else ''}{which}")
             try:
-                _grade_edition(grades, name, submissions, begun)
+                _grade_edition(grades, submissions, begun)
             except Exception as error:  # noqa: BLE001 - such as a missing library; other lessons may work
                 why = edition_tasks.failure(submissions[0].edition, error)
                 failures |= {submission.file: why for submission in submissions}
         grades.is_complete = True
     finally:
-        for submission in grades.unmatched:
-            for column in (column for column in grades.columns if column.lesson == submission.lesson):
-                column.grades[submission.learner] = Grade(UNGRADED, OTHER_TASK)
+        for submission in grades.submissions:
+            _add_unknown_tasks(grades, submission)
+        grades.columns.sort(key=lambda column: column.lesson)
         for submission in grades.submissions:
             why = failures.get(submission.file, INTERRUPTED)
-            for column in (column for column in grades.columns if column.lesson == submission.lesson):
-                if submission.learner not in column.grades:
-                    column.grades[submission.learner] = Grade(
-                        UNGRADED, NOT_ASKED if submission.file in begun else why
-                    )
-                elif column.grade(submission.learner).why == INTERRUPTED:
-                    column.grades[submission.learner] = Grade(UNGRADED, why)
+            _complete_row(grades, submission, why, submission.file in begun)
             if submission.file not in begun:
                 grades.left_out.append(LeftOut(submission.file, why, submission.learner))

@@ -5,16 +5,12 @@ A guess that was read from a notebook has None as its `question`, and has an `ed
 
 from __future__ import annotations
 
-import contextlib
-import io
 import math
 from collections.abc import Sequence
 
-from distlab._base import editions
 from distlab._base.aliases import JsonObject
 from distlab._base.editions import Edition
-from distlab._grading import cells, edition_tasks, trusted_notebook
-from distlab._legacy.lesson import _held
+from distlab._grading import edition_tasks, trusted_notebook
 from distlab.lesson._guess import Poll
 
 ALIKE = 0.05  # measured answers may differ by this share
@@ -32,15 +28,15 @@ def _answer(poll: object, guess: JsonObject) -> JsonObject | None:
     return answer
 
 
-def open_answer(guess: JsonObject, measure: bool, own: Sequence[Edition]) -> JsonObject | None:
-    """Return the answer to a guess of an open lesson (one whose notebook holds its key), or None.
+def find_answer(guess: JsonObject, measure: bool, own: Sequence[Edition]) -> JsonObject | None:
+    """Return the answer to a guess, or None if no trusted notebook asks it.
 
     The answer has the `right` option, and with `measure` also the measured number, `truth`.
     """
-    for edition in trusted_notebook.open_editions(guess["lesson"], own):
+    for edition in trusted_notebook.find(guess["lesson"], own):
         if guess.get("edition") in (None, edition.digest):
             try:
-                lesson = edition_tasks.Opened(edition, ["guess"])
+                lesson = edition_tasks.TrustedLesson(edition, ["guess"])
                 if answer := _answer(lesson.prediction, guess):
                     return answer | {"truth": lesson.measured() if measure else None}
             except Exception as error:
@@ -58,37 +54,3 @@ def contradicts(guess: JsonObject, answer: JsonObject) -> bool:
     ):
         return True
     return guess.get("right", "") not in ("", answer["right"])
-
-
-def answer_to(guess: JsonObject, measure: bool) -> JsonObject | None:
-    """Return the answer to a guess, or None if no edition of its lesson asks it.
-
-    Open editions, whose notebooks hold their own key, are skipped: see `open_answer`.
-    The lesson runs up to its guess, or with `measure` until it has measured the number.
-    """
-    known = [
-        edition
-        for edition in editions.known(guess["lesson"])
-        if guess.get("edition") in (None, edition.digest)
-    ]
-    return next(
-        filter(None, (_answer_in(edition, guess, measure) for edition in known if not edition.is_open)), None
-    )
-
-
-def _answer_in(edition: Edition, guess: JsonObject, measure: bool) -> JsonObject | None:
-    names = cells.scope()
-    for k, source in enumerate(text for text in edition.code if not text.startswith("%%markdown")):
-        with contextlib.redirect_stdout(io.StringIO()):
-            _held.evaluated(source, f"<cell {k} of {guess['lesson']}>", names)
-        if "lesson" in names:
-            names["lesson"]._adopt(edition)
-        poll = getattr(names.get("lesson"), "prediction", None)
-        if poll is None:
-            continue
-        answer = _answer(poll, guess)
-        if answer is None or not (measure and poll.number):
-            return answer
-        if math.isfinite(poll.measured):
-            return answer | {"truth": poll.measured}
-    return None

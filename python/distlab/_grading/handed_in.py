@@ -25,11 +25,11 @@ from distlab._grading import labels, people, trusted_notebook
 from distlab._grading.class_list import ClassList
 from distlab._grading.folders import Work, by_lesson
 from distlab._grading.trusted_notebook import BYTES_MAX
+from distlab._stored import copies
 from distlab.lesson import _record
 
 SIGNED_MAX = 200  # characters of a cell that are searched for the name
 ARCHIVES_MAX = 2  # deepest nesting of archives: a learner's archive inside that of the class
-START = re.compile(r"""^lesson\s*=\s*(?:\w+\.lesson\.)?start\(\s*["']([^"']*)["']""", re.MULTILINE)
 SIGNED = re.compile(r"\*\*Name:?\*\*:?\s*\**([^\n]*?)\**\s*$", re.MULTILINE)
 # Matches what SIGNED captures if the learner has written no name: the placeholder, a line to write on, or the
 # text that comes after the empty name field.
@@ -61,8 +61,13 @@ class Submission(NamedTuple):
 
     @property
     def edition(self) -> editions.Edition:
-        """The trusted edition of the lesson that the learner copied."""
+        """The trusted notebook that is most like it. That of an unknown lesson has no code."""
         return self.match.edition
+
+    @property
+    def copied_edition(self) -> int:
+        """The number of the edition that its own first cell gives."""
+        return editions.number_in(self.cells) or 1
 
     @property
     def file(self) -> str:
@@ -117,7 +122,7 @@ def _parse_notebook(parts: Parts, data: bytes, teacher_lessons: Own) -> Submissi
         raise ValueError("JSON, but not a notebook") from None
     if not all(map(_record.is_entry, entries)):
         raise ValueError("its recorded answers are damaged")
-    lesson_ids = editions.opened(sources) or START.findall("\n".join(sources))
+    lesson_ids = copies.find_lessons(sources)
     lesson_ids += [entry["lesson"] for entry in entries]
     if not lesson_ids and notebook.get("metadata", {}).get("distlab") == {"copy": "start"}:
         return _Refused(parts, "the start page")
@@ -217,7 +222,9 @@ def _select_hand_in(hand_ins: dict[Work, Submission], learner: str) -> tuple[Sub
 
 def _assign_to_learners(files: Sequence[Submission | _Refused], roster: ClassList) -> Collected:
     submissions = [hand_in for hand_in in files if isinstance(hand_in, Submission)]
-    entries = [*curriculum.lessons().values(), *(hand_in.edition.entry for hand_in in submissions)]
+    # The name of an unknown lesson is the learner's text, and must not decide how other paths are read.
+    entries = [*curriculum.lessons().values()]
+    entries += [hand_in.edition.entry for hand_in in submissions if hand_in.edition.code]
     reader = labels.Reader(
         entries, ((hand_in.lesson, part) for hand_in in submissions for part in hand_in.parts)
     )

@@ -62,6 +62,11 @@ def name_in(task: LabTask, submission: Submission) -> str:
     return written[-1] if written else ""
 
 
+def is_corrected(task: LabTask, copied_edition: int, trusted_edition: int) -> bool:
+    """Return whether the trials, which are in the package, have changed since a copy was made."""
+    return any(copied_edition < edition <= trusted_edition for edition in task.lab.corrections)
+
+
 def grade_design(rule: rules.Rule, sources: Sequence[str], name: str, hidden: Sequence[int]) -> JsonObject:
     """Grade a design with `rules.grade_code`, using the numbers for `name` whatever name the code gives.
 

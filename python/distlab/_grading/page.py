@@ -8,7 +8,7 @@ from pathlib import Path
 
 from distlab import _core
 from distlab._grading import limits, table
-from distlab._grading.grades import Grade, Grades
+from distlab._grading.grades import UNGRADED, Grade, Grades
 from distlab._grading.table import GROUPS, UNAIDED, Difficulty
 from distlab._markup import look, markup
 from distlab._markup.markup import Number
@@ -56,8 +56,14 @@ def _small(*lines: str) -> str:
 
 
 def _cell(grade: Grade) -> str:
-    small = _small(table.aside(grade), table.reason(grade))
-    return f'<i class="{STYLES.get(table.group_of(grade), "")}"></i>{grade.result}{small}'
+    is_new = grade.answer not in ("", grade.why)  # the reason for a wrong choice is that choice
+    answer = f"<small><q>{_escape_text(grade.answer)}</q></small>" if is_new else ""
+    details = answer + _small(table.aside(grade), table.reason(grade))
+    if grade.recorded:
+        lines = "\n".join(map(_escape_text, grade.recorded.splitlines()))
+        details += f"<details><summary>As recorded</summary><pre>{lines}</pre></details>"
+    style = "ungraded" if grade.result == UNGRADED else STYLES.get(table.group_of(grade), "")
+    return f'<i class="{style}"></i>{grade.result}{details}'
 
 
 def _scrolling_table(label: str, head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
@@ -66,13 +72,16 @@ def _scrolling_table(label: str, head: Sequence[str], rows: Sequence[Sequence[st
 
 
 def _learners_table(grades: Grades) -> str:
-    head = ["Learner", Number("Right"), Number("Unaided"), *(markup.escape(c.title) for c in grades.columns)]
+    guesses = {title: words for title, words in table.guess_columns(grades).items() if words}
+    counts = (Number(title.capitalize()) for title in table.totals(grades, ""))
+    head = ["Learner", *counts, *map(_escape_text, [*(column.title for column in grades.columns), *guesses])]
     origins = table.origins(grades)
     rows = [
         [
             f"<b>{_escape_text(name)}</b>" + _small(grades.ids.get(name, ""), origins.get(name, "")),
-            *map(Number, table.totals(grades, name)),
+            *map(Number, table.totals(grades, name).values()),
             *(_cell(column.grade(name)) for column in grades.columns),
+            *(_escape_text(words.get(name, "")) for words in guesses.values()),
         ]
         for name in grades.learners
     ]
@@ -102,6 +111,16 @@ def _skipped_files_section(grades: Grades) -> str:
     return f"<h2>Files that are not graded</h2>{folds}" if folds else ""
 
 
+def _ungraded_notice(grades: Grades) -> str:
+    results = [grade.result for column in grades.columns for grade in column.grades.values()]
+    if not (count := results.count(UNGRADED)):
+        return ""
+    return (
+        f'<p class="lead"><b>Not graded: {count} of the results.</b> They count as neither right nor wrong. '
+        "The table of learners has each answer, and the reason.</p>"
+    )
+
+
 def page(grades: Grades) -> str:
     """The whole page. It needs no network."""
     tasks = table.hardest_first(grades)
@@ -118,8 +137,9 @@ def page(grades: Grades) -> str:
         ""
         if grades.is_complete
         else "<p><b>Grading was interrupted, so some answers are not graded.</b></p>",
-        f'<p class="soft lead">{table.MEANING}</p><h2>Tasks, the hardest first</h2>',
-        f'<ul class="legend">{legend}</ul>',
+        _ungraded_notice(grades),
+        f'<p class="soft lead">{table.MEANING}</p>',
+        f'<h2>Tasks, the hardest first</h2><ul class="legend">{legend}</ul>'
         f'<ol class="dl-paper tasks">{"".join(_task_item(grades, task) for task in tasks)}</ol>'
         if tasks
         else "",

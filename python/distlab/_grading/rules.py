@@ -25,7 +25,7 @@ from distlab._grading.limits import ERROR, HUNGRY, learner
 from distlab._grading.link import Broken
 from distlab.lesson import _record, _tasks
 from distlab.lesson._finding import Finding, Goal
-from distlab.lesson._grade import Verdict, secret
+from distlab.lesson._grade import secret
 from distlab.lesson.graders import seeds
 from distlab.lesson.labs._lab import Design
 
@@ -44,13 +44,8 @@ class Rule(NamedTuple):
     grader: _tasks.Grader
     owner: str  # a regular expression that matches `task` in the call `task.answer(rule)`
     usual: str  # the lesson's own `answer` call, used if the learner has deleted it
-    # The lesson's cells up to the `answer` call. The learner's code may use their names, even where the
-    # learner's copy hides those cells.
-    lesson: Sequence[str]
+    lesson: Sequence[str]  # the lesson's cells up to the `answer` call
     name: str = ""
-    # The learner's copy has all cells. None are then taken from the teacher's notebook, which may contain a
-    # solution.
-    is_open: bool = False
 
 
 def _make_report(result: str, why: str = "", detail: str = "") -> JsonObject:
@@ -76,7 +71,7 @@ def _exception_report(name: str, line: object, message: object) -> JsonObject:
     return _make_report(ERROR, f"It raises {name}", f"line {line}: {message}" if line else str(message))
 
 
-def _program(rule: Rule, notebook: Program, position: int, call: ast.Call) -> Program:
+def _program(notebook: Program, position: int, call: ast.Call) -> Program:
     """Return the statements that the argument of the `answer` call at `position` needs.
 
     A final statement assigns that argument to the name ANSWER.
@@ -93,7 +88,7 @@ def _program(rule: Rule, notebook: Program, position: int, call: ast.Call) -> Pr
         else position
     )
     combined = [
-        *cells.statements(rule.lesson, "lesson")[0],
+        *cells.statements(["import distlab as dl"], "lesson")[0],
         *notebook[:start],
         *later_definitions,
         *notebook[start:position],
@@ -117,7 +112,7 @@ def _programs(rule: Rule, sources: Sequence[str]) -> tuple[list[Program | Syntax
     default_call: Any = ast.parse(rule.usual, mode="eval").body
     answered = calls(rule.owner)
     submitted: list[tuple[int, Program | SyntaxError]] = [
-        (notebook[k].cell, _program(rule, notebook, k, call)) for k, call in answered
+        (notebook[k].cell, _program(notebook, k, call)) for k, call in answered
     ]
     answer_pattern = re.compile(rf"(?:{rule.owner})\.answer\(")
     submitted += [
@@ -126,7 +121,7 @@ def _programs(rule: Rule, sources: Sequence[str]) -> tuple[list[Program | Syntax
         if answer_pattern.search(sources[k].replace('"', "'"))
     ]
     at_the_end = [default_call, *(call for _, call in (answered or calls(r"\w+"))[-1:])]
-    final_programs = [_program(rule, notebook, len(notebook), call) for call in at_the_end]
+    final_programs = [_program(notebook, len(notebook), call) for call in at_the_end]
     return [program for _, program in sorted(submitted, key=lambda pair: pair[0])][::-1] or [
         final_programs[0]
     ], final_programs
@@ -211,10 +206,7 @@ def grade_together(rule: Rule, sources: Sequence[str], hidden: Sequence[int]) ->
 def _grade_best_answer(
     rule: Rule, sources: Sequence[str], hidden: Sequence[int], is_apart: bool
 ) -> JsonObject:
-    starter = None
-    if rule.is_open:
-        written, rule = rule.lesson, rule._replace(lesson=["import distlab as dl"])
-        starter = _program_text(_programs(rule, written)[0][0])
+    starter = _program_text(_programs(rule, rule.lesson)[0][0])
     submitted, final_programs = _programs(rule, sources)
     results, tried = [], set()
     for k, program in enumerate([*submitted, *final_programs]):
@@ -272,15 +264,3 @@ def calibrate(rule: Rule, key: str, candidates: Sequence[int]) -> JsonObject:
         if len(hidden) < HIDDEN and _grade_on_seed(rule, program, seed, is_apart=False)["result"] == RIGHT:
             hidden.append(seed)
     return report | {"hidden": hidden}
-
-
-def grade_exercise(grade: Callable[[Any, int], Verdict], answer: object, seed: int) -> JsonObject:
-    """The result of an answer to `lesson.exercise`, whose simulation may take any time."""
-
-    def grade_answer() -> JsonObject:
-        missed = [text for ok, text in grade(answer, seed).sentences if not ok]
-        return (
-            _make_report(WRONG, f"Missed: {_record.words_of(missed[0])}") if missed else _make_report(RIGHT)
-        )
-
-    return _report_exceptions(grade_answer)

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from distlab._base.spreadsheets import escaped
-from distlab._grading.grades import MISSING, UNGRADED, Column, Grade, Grades
+from distlab._grading.grades import MISSING, NOT_ASKED, UNGRADED, Column, Grade, Grades
 from distlab._grading.rules import RIGHT, UNANSWERED, WRONG
 
 UNAIDED, AIDED, BROKEN = "right, unaided", "right, with help", "does not run"
@@ -40,12 +40,31 @@ def aside(grade: Grade) -> str:
     return ", ".join(facts + ([f"solution {grade.solution}"] if grade.solution else []))
 
 
-def totals(grades: Grades, learner: str) -> tuple[int, int]:
-    """The number of tasks that are right, and of those that are right unaided."""
+def totals(grades: Grades, learner: str) -> dict[str, int | str]:
+    """Count a learner's tasks that are right, that are right unaided, and that are not graded.
+
+    The first two counts are empty if none of their tasks is graded, because 0 would read as a mark. The third
+    is left out if the whole class is graded.
+    """
     learner_grades = [column.grade(learner) for column in grades.columns]
-    return sum(grade.result == RIGHT for grade in learner_grades), sum(
-        grade.unaided for grade in learner_grades
-    )
+    ungraded = sum(grade.result == UNGRADED for grade in learner_grades)
+    counts: dict[str, int | str] = {
+        "right": sum(grade.result == RIGHT for grade in learner_grades),
+        "unaided": sum(grade.unaided for grade in learner_grades),
+    }
+    if ungraded and not any(map(group_of, learner_grades)):
+        counts = dict.fromkeys(counts, "")
+    if any(grade.result == UNGRADED for column in grades.columns for grade in column.grades.values()):
+        counts[UNGRADED] = ungraded
+    return counts
+
+
+def guess_columns(grades: Grades) -> dict[str, dict[str, str]]:
+    """Return, under a title for each lesson, the first guess of each learner."""
+    return {
+        f"{lesson} guess": {learner: words for learner, (words, _) in guesses.items()}
+        for lesson, guesses in sorted(grades.guesses.items())
+    }
 
 
 def origins(grades: Grades) -> dict[str, str]:
@@ -66,18 +85,17 @@ def origins(grades: Grades) -> dict[str, str]:
 
 def rows(grades: Grades) -> list[list[object]]:
     """The head, and a row for each learner."""
-    extra_columns = {"id": grades.ids, "from": origins(grades)}
+    extra_columns = guess_columns(grades) | {"id": grades.ids, "from": origins(grades)}
     extra_columns = {title: cells for title, cells in extra_columns.items() if any(cells.values())}
-    table_rows: list[list[object]] = [
-        ["learner", "right", "unaided", *(column.title for column in grades.columns), *extra_columns]
-    ]
+    titles = [*totals(grades, ""), *(column.title for column in grades.columns), *extra_columns]
+    table_rows: list[list[object]] = [["learner", *map(legible, titles)]]
     for learner in grades.learners:
         learner_grades = (column.grade(learner) for column in grades.columns)
         cells = [
             f"{grade.result} ({aside(grade)})" if aside(grade) else grade.result for grade in learner_grades
         ]
         cells += [legible(texts.get(learner, "")) for texts in extra_columns.values()]
-        table_rows.append([legible(learner), *totals(grades, learner), *cells])
+        table_rows.append([legible(learner), *totals(grades, learner).values(), *cells])
     return table_rows
 
 
@@ -98,15 +116,19 @@ def _csv_row(grades: Grades, learner: str) -> Iterator[tuple[str, object]]:
     if any(grades.sections.values()):
         yield "section", grades.sections.get(learner, "")
     yield "name in the notebook", "; ".join(signed)
-    yield from zip(("right", "unaided"), totals(grades, learner), strict=True)
+    yield from totals(grades, learner).items()
     for column in grades.columns:
         grade = column.grade(learner)
         yield column.title, grade.result
         facts = {"unaided": int(grade.unaided), "attempts": grade.attempts, "solution": grade.solution}
         yield from ((f"{column.title}: {name}", value) for name, value in facts.items())
         yield f"{column.title}: why", reason(grade)
-    for lesson, guesses in grades.guesses.items():
-        yield f"{lesson} guess", guesses.get(learner, ("", None))[0]
+        yield (
+            f"{column.title}: answer",
+            f"{grade.answer} ({grade.recorded})" if grade.recorded else grade.answer,
+        )
+    for title, guesses in guess_columns(grades).items():
+        yield title, guesses.get(learner, "")
     yield from (("notes", "; ".join(grades.notes_on(learner))), ("seed", str(grades.seed)))
     by_lesson = {
         submission.lesson: submission for submission in grades.submissions if submission.learner == learner
@@ -125,7 +147,7 @@ def as_csv(grades: Grades) -> str:
     """
     file = io.StringIO()
     writer = csv.writer(file, quoting=csv.QUOTE_NONNUMERIC, lineterminator="\n")
-    writer.writerow(name for name, _ in _csv_row(grades, ""))
+    writer.writerow(escaped(legible(name)) for name, _ in _csv_row(grades, ""))
     for learner in grades.learners:
         values = (value for _, value in _csv_row(grades, learner))
         writer.writerow(escaped(legible(value)) if isinstance(value, str) else value for value in values)
@@ -136,7 +158,9 @@ def group_of(grade: Grade) -> str:
     """Return the entry of GROUPS that a grade belongs to, or "" if the work is missing or ungraded."""
     if grade.result == RIGHT:
         return UNAIDED if grade.unaided else AIDED
-    return {WRONG: WRONG, UNANSWERED: UNANSWERED, UNGRADED: "", MISSING: ""}.get(grade.result, BROKEN)
+    return {WRONG: WRONG, UNANSWERED: UNANSWERED, UNGRADED: "", MISSING: "", NOT_ASKED: ""}.get(
+        grade.result, BROKEN
+    )
 
 
 class Difficulty(NamedTuple):

@@ -1,7 +1,9 @@
-"""The notebook whose key grades a hand-in: the teacher's, or else an edition that the package has.
+"""The notebook whose key grades a hand-in: the teacher's, or else the installed lesson.
 
-An open lesson holds its key, its grader and its `edition`, and a learner can edit all three. So a hand-in is
-only compared with trusted notebooks, statement by statement. Comments and layout do not count.
+A lesson holds its key, its graders and its `edition`, and a learner can edit all three. So a hand-in is only
+compared with trusted notebooks, task by task and statement by statement. Comments, layout, hints and the
+texts of the key do not count. A task that differs is not graded, whether the learner or the author has
+changed it, unless the teacher's own notebook asks the same question.
 """
 
 from __future__ import annotations
@@ -11,7 +13,7 @@ import functools
 import json
 import re
 import warnings
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -19,134 +21,217 @@ from distlab._base import editions
 from distlab._base.editions import Edition
 from distlab._base.files import text_of
 from distlab._grading import cells
-from distlab._legacy import held_cells
+from distlab._stored import copies
+from distlab.lesson import _drill
 
 BYTES_MAX = 200 * 2**20  # of a notebook or an archive
-# Keyword arguments of a task that belong to its answer key, not to its question.
-KEYS = ("grader", "answer_key", "hints", "right", "replies", "story")
-HAS_KEY = re.compile(r"\banswer_key\s*=|^# Your guess\b", re.MULTILINE)
+# Keyword arguments of a task or a guess that belong to its key, not to its question.
+KEYS = ("grader", "answer_key", "right")
+# Keyword arguments, and entries of an `answer_key`, on which no grade depends.
+TEXTS_OF_GUESS = ("replies", "story")
+TEXTS_OF_TASK = ("hints",)
+TEXTS_OF_KEY = ("solution", "replies")
+ANY_TASK = ""  # stands for the tasks whose names a notebook does not spell out
 ADVICE = "name the notebook that you handed out with --lessons"
+NO_QUESTIONS = "Their copy does not hold its questions and key. Only the distlab that made it can grade it"
 
 
 class Match(NamedTuple):
     """The trusted notebook that is most like a hand-in."""
 
     edition: Edition
-    why_not: str = ""  # why it cannot grade the hand-in's tasks; empty if it can
+    refusals: Mapping[str, str]  # by task: why the notebook cannot grade it; "" if it can
     has_guess: bool = True  # whether its key applies to the hand-in's guess
     notes: tuple[str, ...] = ()
 
+    def refusal(self, task: str) -> str:
+        """Return why the trusted notebook cannot grade this task of the hand-in, or "" if it can."""
+        absent = f"There is no such task in {describe(self.edition)}; {ADVICE}"
+        return self.refusals.get(task, self.refusals.get(ANY_TASK, absent))
+
 
 class _Part(NamedTuple):
-    """The statements of a notebook that define its tasks, or those that define its guess."""
+    """The statements of a notebook that define one task, or its guess."""
 
-    asked: frozenset[str]  # the calls that define them, without the arguments in KEYS
-    near: frozenset[str]  # the calls, and the statements of their own cells that they need
-    needed: frozenset[str]  # the calls, and the statements of any cell that they need
-    notebook: frozenset[str]  # all its statements
-
-    def is_in(self, other: _Part) -> bool:
-        """Return whether another notebook has this part unchanged. Its unrelated statements are ignored."""
-        return self.needed <= other.notebook and other.near <= self.needed
+    asked: frozenset[str] = frozenset()  # the calls that define it, without the arguments in KEYS
+    near: frozenset[str] = frozenset()  # the calls, and the statements of their own cells that they need
+    needed: frozenset[str] = frozenset()  # the calls, and the statements of any cell that they need
 
 
-def _part(
-    program: Sequence[cells.Statement], meanings: dict[ast.stmt, str], methods: Collection[str]
+class _Outline(NamedTuple):
+    """What is compared of a notebook."""
+
+    tasks: Mapping[str, _Part]  # by name
+    guess: _Part
+    statements: frozenset[str]
+
+    def task(self, name: str) -> _Part:
+        """Return the part of a task, which is empty if the notebook has no such task."""
+        return self.tasks.get(name, _Part())
+
+    def has_task(self, name: str, trusted: _Outline) -> bool:
+        """Return whether this notebook has a trusted notebook's task unchanged."""
+        return self._has(self.task(name), trusted.task(name))
+
+    def has_guess(self, trusted: _Outline) -> bool:
+        """Return whether this notebook has a trusted notebook's guess unchanged."""
+        return self._has(self.guess, trusted.guess)
+
+    def _has(self, own: _Part, trusted: _Part) -> bool:
+        return trusted.needed <= self.statements and own.near <= trusted.needed
+
+
+def describe(edition: Edition) -> str:
+    """Return the words for a trusted notebook in a message."""
+    return str(edition.file or "the installed lesson")
+
+
+def _drop_keywords(call: ast.Call, names: Collection[str]) -> None:
+    call.keywords = [keyword for keyword in call.keywords if keyword.arg not in names]
+
+
+def _drop_texts_of_key(key: ast.expr) -> None:
+    if isinstance(key, ast.Call):
+        _drop_keywords(key, TEXTS_OF_KEY)
+    elif isinstance(key, ast.Dict):
+        kept = [k for k, name in enumerate(key.keys) if getattr(name, "value", None) not in TEXTS_OF_KEY]
+        key.keys = [key.keys[k] for k in kept]
+        key.values = [key.values[k] for k in kept]
+
+
+def _without_texts(statement: cells.Statement, withheld: bool) -> cells.Statement:
+    """Return a statement without the arguments on which no grade depends. `withheld` drops whole keys."""
+    guesses = cells.setting(statement.node, ["guess"])
+    tasks = cells.setting(statement.node, cells.TASKS)
+    if not guesses and not tasks:
+        return statement
+    for call in guesses:
+        _drop_keywords(call, TEXTS_OF_GUESS)
+    for call in tasks:
+        _drop_keywords(call, (*TEXTS_OF_TASK, "answer_key") if withheld else TEXTS_OF_TASK)
+        for keyword in call.keywords:
+            if keyword.arg == "answer_key":
+                _drop_texts_of_key(keyword.value)
+    # Analyse it again, because it no longer needs the variables of those arguments.
+    (shortened,), _ = cells.statements([ast.unparse(statement.node)], "cell")
+    return shortened._replace(cell=statement.cell)
+
+
+def _name_task(call: ast.Call) -> str:
+    if cells.calls(call, "lesson", ["drill"])[:1] == [call]:
+        return _drill.NAME
+    name = getattr(call.args[0], "value", None) if call.args else None
+    return name if isinstance(name, str) else ANY_TASK
+
+
+def _cut_part(
+    program: Sequence[cells.Statement],
+    meanings: Mapping[ast.stmt, str],
+    calls: Sequence[tuple[int, ast.Call]],
 ) -> _Part:
-    calls = {
-        k: statement_calls
-        for k, statement in enumerate(program)
-        if (statement_calls := cells.setting(statement.node, methods))
-    }
+    """Return the part that these calls define. Each comes with the index of its statement in `program`."""
     asked = (
-        ast.dump(
-            ast.Call(call.func, call.args, [keyword for keyword in call.keywords if keyword.arg not in KEYS])
-        )
-        for statement_calls in calls.values()
-        for call in statement_calls
+        ast.dump(ast.Call(call.func, call.args, [word for word in call.keywords if word.arg not in KEYS]))
+        for _, call in calls
     )
     needed = [
         statement
-        for statement in cells.needed(program, calls, ["lesson"])
+        for statement in cells.needed(program, [k for k, _ in calls], ["lesson"])
         if not isinstance(statement.node, ast.Import)
     ]
-    near = [statement for statement in needed if statement.cell in {program[k].cell for k in calls}]
-    texts = (
-        frozenset(meanings[statement.node] for statement in subset) for subset in (near, needed, program)
+    own_cells = {program[k].cell for k, _ in calls}
+    return _Part(
+        frozenset(asked),
+        frozenset(meanings[statement.node] for statement in needed if statement.cell in own_cells),
+        frozenset(meanings[statement.node] for statement in needed),
     )
-    return _Part(frozenset(asked), *texts)
 
 
 @functools.lru_cache(maxsize=64)
-def _parts(*sources: str, withheld: bool = False) -> tuple[_Part, _Part]:
+def _outline(sources: tuple[str, ...], withheld: bool = False) -> _Outline:
     with warnings.catch_warnings(action="ignore"):
-        program, _ = cells.statements(sources, "cell")
-    for statement in program if withheld else ():
-        for call in cells.setting(statement.node, cells.TASKS):
-            call.keywords = [keyword for keyword in call.keywords if keyword.arg != "answer_key"]
+        program = [_without_texts(statement, withheld) for statement in cells.statements(sources, "cell")[0]]
     meanings = {statement.node: cells.meaning(statement.node) for statement in program}
-    return _part(program, meanings, cells.TASKS), _part(program, meanings, ["guess"])
+    guess_calls: list[tuple[int, ast.Call]] = []
+    calls_by_task: dict[str, list[tuple[int, ast.Call]]] = {}
+    for k, statement in enumerate(program):
+        guess_calls += [(k, call) for call in cells.setting(statement.node, ["guess"])]
+        for call in cells.setting(statement.node, cells.TASKS):
+            calls_by_task.setdefault(_name_task(call), []).append((k, call))
+    return _Outline(
+        {name: _cut_part(program, meanings, calls) for name, calls in calls_by_task.items()},
+        _cut_part(program, meanings, guess_calls),
+        frozenset(meanings.values()),
+    )
+
+
+def identify_guess(sources: Sequence[str]) -> frozenset[str]:
+    """Return a value that is equal for notebooks whose guesses have the same question and key."""
+    return _outline(tuple(sources)).guess.needed
+
+
+def _rate_similarity(edition: Edition, copy: _Outline) -> tuple[int, int, bool, int]:
+    """Return a key that is largest for the trusted notebook that a copy was most likely made from."""
+    trusted = _outline(edition.code)
+    names = {*trusted.tasks, *copy.tasks}
+    return (
+        -sum(not copy.has_task(name, trusted) for name in names),
+        -sum(not copy.task(name).asked <= trusted.task(name).asked for name in names),
+        copy.has_guess(trusted),
+        -len(trusted.statements ^ copy.statements),
+    )
+
+
+def _refuse_changed_task(name: str, copy: _Outline, best: Edition, known: Sequence[Edition]) -> str:
+    """Return why `best` cannot grade a task that differs from its own, or "" if the teacher's key counts."""
+    asked, where = copy.task(name).asked, describe(best)
+    if not asked <= _outline(best.code).task(name).asked:
+        return f"Its question differs from that in {where}; {ADVICE}"
+    if not best.file:
+        what = f"Its key or grader differs from that in {where}" if asked else "Their copy lacks this task"
+        return f"{what}; {ADVICE}"
+    parts = {str(rival.file): _outline(rival.code).task(name) for rival in known}
+    rivals = {part.needed: file for file, part in parts.items() if part.asked and asked <= part.asked}
+    return f"It is like the tasks of {' and '.join(rivals.values())}; {ADVICE}" if len(rivals) > 1 else ""
 
 
 def _best_match(known: Sequence[Edition], sources: Sequence[str]) -> Match:
-    tasks, guess = _parts(*sources)
-
-    def similarity(edition: Edition) -> tuple[bool, bool, bool, int]:
-        edition_tasks, edition_guess = _parts(*edition.code)
-        differences = len(edition_tasks.notebook ^ tasks.notebook)
-        return (
-            edition_tasks.is_in(tasks),
-            tasks.asked <= edition_tasks.asked,
-            edition_guess.is_in(guess),
-            -differences,
-        )
-
-    best = max(known, key=similarity)
-    same_tasks, _, same_guess, _ = similarity(best)
-    where = str(best.file or f"every {best.entry['id']} that distlab has")
-    has_guess = same_guess or bool(best.file and guess.asked <= _parts(*best.code)[1].asked)
-    consequence = "whose key counts" if has_guess else "and is not judged"
-    notes = () if same_guess else (f"its guess differs from that of {where}, {consequence}",)
-    if same_tasks:
-        return Match(best, "", has_guess, notes)
-    rivals = {
-        _parts(*rival.code)[0].needed: str(rival.file)
-        for rival in known
-        if rival.file and similarity(rival)[1]
-    }
-    if len(rivals) == 1:
-        note = f"the code of its task differs from {where}, whose key and grader count"
-        is_withheld = _parts(*best.code, withheld=True)[0].is_in(tasks)
-        return Match(best, "", has_guess, notes if is_withheld else (*notes, note))
-    if rivals:
-        return Match(best, f"its task is like those of {' and '.join(rivals.values())}; {ADVICE}", has_guess)
-    why_not = f"its task differs from that of {where}"
-    if not best.file:
-        why_not += ": it was edited, or copied from an unreleased or newer version"
-    return Match(best, f"{why_not}; {ADVICE}", has_guess)
+    copy = _outline(tuple(sources))
+    best = max(known, key=lambda edition: _rate_similarity(edition, copy))
+    trusted, where, notes = _outline(best.code), describe(best), []
+    has_guess = copy.has_guess(trusted)
+    if not has_guess:
+        has_guess = bool(best.file) and copy.guess.asked <= trusted.guess.asked
+        consequence = "whose key counts" if has_guess else "and is not judged"
+        notes.append(f"its guess differs from that of {where}, {consequence}")
+    refusals = dict.fromkeys(trusted.tasks, "")
+    for name in (name for name in trusted.tasks if not copy.has_task(name, trusted)):
+        refusals[name] = _refuse_changed_task(name, copy, best, known)
+        if not refusals[name] and not copy.has_task(name, _outline(best.code, withheld=True)):
+            notes.append(f"the code of its task differs from {where}, whose key and grader count")
+    return Match(best, refusals, has_guess, tuple(dict.fromkeys(notes)))
 
 
-def open_editions(name: str, own: Sequence[Edition]) -> list[Edition]:
-    """Return the teacher's notebooks of a lesson, or if there are none, the package's open editions."""
-    named = [edition for edition in own if edition.entry["id"] == name]
-    return named or [edition for edition in editions.known(name) if edition.is_open]
+def find(name: str, own: Sequence[Edition]) -> list[Edition]:
+    """Return the teacher's notebooks of a lesson, or if there are none, the installed ones."""
+    return [edition for edition in own if edition.entry["id"] == name] or editions.installed(name)
 
 
 def match(name: str, sources: Sequence[str], own: Sequence[Edition]) -> Match:
-    """Find the trusted notebook that grades these code cells. Raises ValueError if the lesson is unknown."""
-    is_open = editions.opened(sources) or any(map(HAS_KEY.search, sources))
-    if not is_open and (old := held_cells.of_notebook(name, sources)) and not old.is_open:
-        files = [edition.file for edition in own if edition.entry["id"] == name]
-        return Match(old, notes=tuple(f"not a copy of {file}" for file in files[:1]))
-    if known := open_editions(name, own):
-        return _best_match(known, sources)
-    raise ValueError(f"the installed version has no lesson {name} like this one; {ADVICE}")
+    """Find the trusted notebook that grades these code cells. An unknown lesson gets one without cells."""
+    known = find(name, own)
+    empty = Edition({"id": name, "title": name}, ())
+    if copies.lacks_its_tasks(sources):
+        return Match(known[0] if known else empty, {ANY_TASK: NO_QUESTIONS}, has_guess=False)
+    if not known:
+        return Match(empty, {ANY_TASK: f"No installed lesson has this name; {ADVICE}"}, has_guess=False)
+    return _best_match(known, sources)
 
 
 def _read_edition(file: Path) -> Edition | None:
     try:
         notebook = json.loads(text_of(file, most=BYTES_MAX)[0])
-        edition = editions.of({}, notebook, {})
+        edition = editions.of({}, notebook)
         prose = ["".join(cell["source"]) for cell in notebook["cells"] if cell["cell_type"] == "markdown"]
     except (json.JSONDecodeError, RecursionError, KeyError, TypeError, AttributeError):
         raise ValueError(f"--lessons: {file} is not a notebook") from None
@@ -163,7 +248,7 @@ def _read_edition(file: Path) -> Edition | None:
 
 
 def read(paths: Sequence[Path], handed_in: Sequence[Path]) -> tuple[list[Edition], list[Path]]:
-    """Return the open lessons in the teacher's files and folders, and the paths of the other notebooks."""
+    """Return the lessons in the teacher's files and folders, and the paths of the other notebooks."""
     by_file: dict[Path, Edition | None] = {}
     for path in paths:
         if not path.exists():

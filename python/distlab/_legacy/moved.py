@@ -147,12 +147,7 @@ HOMES = {
     "_legacy.clusters": [],
     "_legacy.clusters.model": ["_stored.clusters"],
     "_base.dotted": ["_inputs.parts.dotted"],
-    "_base.editions": ["_legacy.held_cells"],
-    "_base.held_cells": ["_legacy.held_cells"],
     "_base.omitted": ["_outputs.omitted"],
-    "lesson": ["_legacy.lesson._lesson", "_legacy.lesson._predict"],
-    "lesson._grade": ["_legacy.lesson._exercise"],
-    "lesson._prose": ["_legacy.lesson._magic"],
     "_studies.space.shapes": ["_inputs.parts.shapes"],
 }
 
@@ -160,18 +155,6 @@ OWN_MODULES = ("own", "own_function", "own_labels", "own_signature", "own_transf
 
 # Modules that have moved as a whole.
 WHOLE = {
-    f"lesson._{name}": f"_legacy.lesson._{name}"
-    for name in (
-        "drawings", "gate", "held", "knob", "lesson", "links", "predict", "question", "report", "system",
-        "task",
-    )
-} | {
-    f"lesson.graders.{name}": f"_legacy.lesson.graders.{name}"
-    for name in (
-        "eviction_rule", "full_queue", "safe_retries", "server_list", "server_pick", "storm_moves",
-        "ticket_sales", "token_buckets",
-    )
-} | {
     "_inputs.components": "_inputs.parts.components",
     **{f"_inputs.{name}": f"_inputs.user_code.{name}" for name in OWN_MODULES},
     "_inputs.counters": "_inputs.parts.counters",

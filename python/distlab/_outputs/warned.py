@@ -5,7 +5,6 @@ The codes at a point are held as flags: an integer with one bit for each code.
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, get_args
 
@@ -13,7 +12,6 @@ import numpy as np
 
 from distlab._base import notices, on_screen
 from distlab._base.aliases import Array, JsonObject
-from distlab._base.checks import CATEGORIES, LESSON_FILTERS
 from distlab._base.notices import Code, Notice
 
 if TYPE_CHECKING:
@@ -35,8 +33,6 @@ HEADING = "warnings"  # of the column in a table for people
 
 def select_visible(stored: Sequence[Notice]) -> Sequence[Notice]:
     """Return the warnings to show. Hide those that the running lesson expects, as they may reveal answers."""
-    if LESSON_FILTERS[0] in warnings.filters:
-        stored = [notice for notice in stored if notice.code not in CATEGORIES]
     hidden = set(filter(notices.is_hidden, stored))
     if not hidden:
         return stored

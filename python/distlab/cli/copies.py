@@ -24,9 +24,9 @@ from distlab._base import curriculum, editions, files, syllabus
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import plural, short, suggestion
 from distlab._base.editions import source_of
-from distlab._base.stored_outputs import STORED, without_outputs
+from distlab._base.stored_outputs import without_outputs
 from distlab._grading import cells
-from distlab._legacy import copies as sealed
+from distlab._stored import copies as stored_copies
 from distlab.cli import doctor, start_page
 from distlab.cli.copy_links import Folder, relinked
 from distlab.cli.start_page import Entries
@@ -65,14 +65,14 @@ class Copy(NamedTuple):
     record: Record
 
 
-def _is_open(notebook: JsonObject) -> bool:
-    return editions.of({}, notebook, {}).is_open
+def _is_lesson(notebook: JsonObject) -> bool:
+    """Return whether a notebook starts a lesson. An extra notebook does not, and has no tasks."""
+    return bool(editions.opened(editions.of({}, notebook).code))
 
 
-def for_learners(path: Path, notebook: JsonObject) -> JsonObject:
-    """Return a learner's copy. A lesson with `edition=` is unchanged; others lose their hidden cells."""
-    key = curriculum.answer_key(path, doctor.lessons_home())
-    return notebook if _is_open(notebook) else sealed.held_back(notebook, key, student=False)
+def for_learners(_path: Path, notebook: JsonObject) -> JsonObject:
+    """Return a learner's copy, which is the notebook itself."""
+    return notebook
 
 
 def for_students(path: Path, notebook: JsonObject) -> JsonObject:
@@ -80,12 +80,11 @@ def for_students(path: Path, notebook: JsonObject) -> JsonObject:
 
     In a laboratory the cell does not ask for the name, because the laboratory's code does.
     """
-    handout, key = notebook, curriculum.answer_key(path, doctor.lessons_home())
-    if not _is_open(notebook) and (handout := sealed.held_back(notebook, key, student=True)) is notebook:
-        return notebook  # an extra notebook has no tasks to hand in
+    if not _is_lesson(notebook):
+        return notebook
     text = HAND_IN if curriculum.kind(path) == "lab" else NAME + HAND_IN
     name_cell = {"cell_type": "markdown", "id": "name", "metadata": {}, "source": text}
-    return handout | {"cells": [name_cell, *handout["cells"]]}
+    return notebook | {"cells": [name_cell, *notebook["cells"]]}
 
 
 def _remedies_source(path: Path) -> str:
@@ -129,8 +128,8 @@ def _answer_cells(path: Path, sources: Sequence[str]) -> Iterator[tuple[int, str
 
 def with_answers(path: Path, notebook: JsonObject) -> JsonObject:
     """Return the lesson with an added cell for each task, which submits the answer from the answer key."""
-    if not _is_open(notebook):
-        return sealed.with_answers(path, notebook, doctor.lessons_home())
+    if not _is_lesson(notebook):
+        return notebook
     new_cells = list(notebook["cells"])
     sources = [source_of(cell) if cell["cell_type"] == "code" else "" for cell in new_cells]
     answers = sorted(_answer_cells(path, sources))
@@ -197,9 +196,7 @@ def _copy_notebook(home: Path, name: str, folder: Folder, kind: str) -> Copy:
     data = without_outputs((home / path).read_bytes())
     converted = CHANGES[kind](path, notebook := json.loads(data))
     version = _mark(_encode_notebook(converted), kind)
-    # A sealed copy is recognised by its exact text, so its links stay.
-    is_sealed = "copy" in converted["metadata"].get("distlab", {})
-    linked = converted if is_sealed else relinked(name, converted, folder)
+    linked = relinked(name, converted, folder)
     if linked is not notebook:
         data = _encode_notebook(linked)
     return Copy(data, Record(_mark(data, kind), version))
@@ -220,37 +217,22 @@ def _file_contents(home: Path, folder: Folder, chosen: Entries, kind: str) -> di
     return contents
 
 
-def _without_stored_outputs(cell: JsonObject) -> JsonObject:
-    """Drop the outputs that came with a copy of distlab 0.4.0, because they are no work of the learner."""
-    if "outputs" not in cell:
-        return cell
-    return cell | {
-        "outputs": [output for output in cell["outputs"] if STORED not in output.get("metadata", ())]
-    }
-
-
-def _has_stored_outputs(data: bytes) -> bool:
-    """Whether a file has outputs that came with it, and that show the results of an earlier version."""
-    return f'"{STORED}":'.encode() in data
-
-
 def _mark(data: bytes, kind: str) -> str:
     """Return "KIND DIGEST" for a file. Only a notebook's cells are hashed, as Jupyter reformats the file."""
     with contextlib.suppress(ValueError, LookupError, TypeError, AttributeError, RecursionError):
         saved_cells = json.loads(data)["cells"]
-        normalised = [_without_stored_outputs(cell) | {"source": source_of(cell)} for cell in saved_cells]
+        normalised = [
+            stored_copies.drop_shipped_outputs(cell) | {"source": source_of(cell)} for cell in saved_cells
+        ]
         data = json.dumps(normalised, sort_keys=True).encode()
     return f"{kind} {hashlib.sha256(data).hexdigest()}"
 
 
 def _read_manifest(target: Path) -> dict[str, Record]:
-    """Return the record of each file. Distlab 0.4.0 did not fit links, so its entries are one mark."""
+    """Return the record of each file."""
     try:
         entries = dict(json.loads((target / LIST).read_bytes()))
-        return {
-            name: Record(marks, marks) if isinstance(marks, str) else Record(*map(str, marks))
-            for name, marks in entries.items()
-        }
+        return {name: Record(*stored_copies.read_marks(entry)) for name, entry in entries.items()}
     except (OSError, ValueError, TypeError):
         return {}  # without a manifest, every existing file that differs is kept
 
@@ -275,16 +257,14 @@ def _write(target: Path, contents: dict[str, Copy], force: bool) -> Iterator[str
             copied += 1
         elif (existing_mark := _mark(existing, record.kind)) == record.written:
             manifest[name] = record
-            if not _has_stored_outputs(existing):
+            if not stored_copies.has_shipped_outputs(existing):
                 continue
             renewed += 1
-        elif existing_mark in (earlier.written, record.version) or (
-            record.kind == "learner" and sealed.is_untouched(existing)
-        ):
+        elif existing_mark in (earlier.written, record.version):
             renewed += 1
         else:
             kept.append(name)
-            if earlier.version != record.version or sealed.is_outdated(existing, data):
+            if earlier.version != record.version or stored_copies.is_sealed(existing):
                 stale.append(name)
             continue
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -343,10 +323,7 @@ def copy_notebooks(
     folder = Folder(catalogue, present, start_page.units_to_show(units.values(), present, requested_names))
     contents = _earlier_copies(home, target, folder, chosen) | _file_contents(home, folder, chosen, kind)
     contents[start_page.FILE] = _copy_file(_encode_notebook(page), kind)
-    migration_lines = (
-        sealed.put_tables_aside(target, home) if kind == "learner" and not _read_manifest(target) else []
-    )
-    lines = [*_write(target, contents, force), *migration_lines]
+    lines = list(_write(target, contents, force))
     if directory in units and not only:
         lines.append(f"this is the whole course; for only {directory}, write: notebooks DIR {directory}")
     if not (importlib.util.find_spec("jupyterlab") or shutil.which("jupyter")):

@@ -50,6 +50,17 @@ def _skipped_file_lines(gradebook: grades.Grades) -> list[str]:
     return lines
 
 
+def _ungraded_lines(gradebook: grades.Grades) -> list[str]:
+    """Return a line for each task and reason, followed by the answers that it leaves without a grade."""
+    answers = defaultdict(list)
+    for column in gradebook.columns:
+        for learner, grade in column.grades.items():
+            if grade.result == grades.UNGRADED and grade.why != grades.INTERRUPTED:
+                answer = grade.answer or "(no recorded answer)"
+                answers[f"{column.title}: {table.reason(grade)}"].append(f"  {learner}: {answer}")
+    return [line for heading, lines in answers.items() for line in (heading, *lines)]
+
+
 def _print_grades(gradebook: grades.Grades) -> None:
     head, *rows = table.rows(gradebook)
     write_rows("table", list(map(str, head)), rows)
@@ -63,14 +74,9 @@ def _print_grades(gradebook: grades.Grades) -> None:
         print(
             f"The guess of {lesson}: {sum(gradebook.votes(lesson))} of {len(gradebook.votes(lesson))} right"
         )
-    ungraded = [
-        f"{column.title} of {name}: {table.reason(grade)}"
-        for column in gradebook.columns
-        for name, grade in column.grades.items()
-        if grade.result == grades.UNGRADED and grade.why not in (grades.INTERRUPTED, grades.OTHER_TASK)
-    ]
     notes = [f"{name}, {note}" for name, note in gradebook.notes]
-    for title, lines in {"Not graded": ungraded + _skipped_file_lines(gradebook), "Notes": notes}.items():
+    ungraded = _ungraded_lines(gradebook) + _skipped_file_lines(gradebook)
+    for title, lines in {"Not graded": ungraded, "Notes": notes}.items():
         if lines:
             print(f"\n{title}:", *map(table.legible, lines), sep="\n  ")
 
@@ -98,7 +104,7 @@ def command(argv: list[str]) -> int:
     if limits.unenforced():
         _complain(f"warning: {limits.unenforced()}", 0)
     try:
-        grades.grade(gradebook, lambda words: print(words, file=sys.stderr, flush=True))
+        grades.grade(gradebook, lambda words: print(table.legible(words), file=sys.stderr, flush=True))
     except KeyboardInterrupt:
         _complain("interrupted; what was graded so far is kept", 0)
     try:

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import ast
 import json
 from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from distlab._base import editions
 from distlab._base.files import text_of
-from distlab._grading import cells, trusted_notebook
+from distlab._grading import trusted_notebook
+from distlab._stored import answers
 from distlab.cli import copies, start_page
 from distlab.cli.terminal import EXIT_DONE, PROG, Mistake, Parser, _complain
 
@@ -19,8 +18,6 @@ if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
     from distlab._base.editions import Edition
     from distlab._grading.class_list import ClassList
-
-OPTIONS = ("curves", "outcomes", "order")  # the keyword arguments that hold the options of a guess
 
 
 def notebooks(argv: list[str]) -> int:
@@ -76,21 +73,8 @@ def guesses(argv: list[str]) -> int:
         )
     from distlab.lesson import classroom
 
-    versions = Counter(_version(entry) for entry in lesson_guesses if not _is_from_notebook(entry))
-    commonest_version = dict(versions.most_common(1))
-    drawn_guesses = [
-        entry
-        for entry in lesson_guesses
-        if _version(entry) in commonest_version and not _is_from_notebook(entry)
-    ]
-    commonest_options = dict(
-        Counter(entry.get("asked") for entry in lesson_guesses if _is_from_notebook(entry)).most_common(1)
-    )
-    drawn_guesses += [
-        entry
-        for entry in lesson_guesses
-        if _is_from_notebook(entry) and entry.get("asked") in commonest_options
-    ]
+    drawn_guesses = _select_commonest([entry for entry in lesson_guesses if not _is_from_notebook(entry)])
+    drawn_guesses += _select_commonest([entry for entry in lesson_guesses if _is_from_notebook(entry)])
     picture, count = classroom(_with_answer(drawn_guesses, teacher_lessons)), len(drawn_guesses)
     print(f"wrote {picture.save(args.output)}: {count} {'guess' if count == 1 else 'guesses'}")
     if count < len(lesson_guesses):
@@ -132,56 +116,39 @@ def own_lessons(paths: Sequence[Path], handed_in: Sequence[Path]) -> list[Editio
     return teacher_lessons
 
 
-def _with_answer(entries: list[JsonObject], teacher_lessons: Sequence[Edition] = ()) -> list[JsonObject]:
-    """Add the answer from a trusted notebook to each guess, printing a note if that is not possible.
+def _select_commonest(entries: list[JsonObject]) -> list[JsonObject]:
+    """Return the guesses at the version of the question that most learners had."""
+    versions = [
+        entry.get("asked") if _is_from_notebook(entry) else answers.identify_question(entry)
+        for entry in entries
+    ]
+    commonest = dict(Counter(versions).most_common(1))
+    return [entry for entry, version in zip(entries, versions, strict=True) if version in commonest]
 
-    For a lesson in the older, sealed format, the guesses may already contain the answer.
-    """
+
+def _with_answer(entries: list[JsonObject], teacher_lessons: Sequence[Edition] = ()) -> list[JsonObject]:
+    """Add the answer from a trusted notebook to each guess, printing a note if that is not possible."""
     from distlab._grading import guess_answers
 
-    first, has_number = entries[0], any(e["low"] is not None for e in entries)
-    if answer := guess_answers.open_answer(first, has_number, teacher_lessons):
+    has_number = any(entry["low"] is not None for entry in entries)
+    if answer := guess_answers.find_answer(entries[0], has_number, teacher_lessons):
         if conflict_count := sum(guess_answers.contradicts(entry, answer) for entry in entries):
             print(
                 f"{conflict_count} of the files have another answer than the lesson; "
                 f"{trusted_notebook.ADVICE}"
             )
         return [entry | answer for entry in entries]
-    lacks_option = any(e["choice"] for e in entries) and not any(e.get("right") for e in entries)
-    lacks_number = has_number and all(e.get("truth") is None for e in entries)
-    if not (lacks_option or lacks_number):
-        known_editions = editions.known(first["lesson"])
-        if not known_editions or known_editions[0].is_open:
-            print(f"the answer is the one in the learners' files; to use yours, {trusted_notebook.ADVICE}")
-        return entries
-    answer = guess_answers.answer_to(first, measure=lacks_number)
-    if answer is None:
-        print("drawn without the answer: no file has it, and no installed lesson asks this question")
-    return [entry | (answer or {}) for entry in entries]
-
-
-def _version(entry: JsonObject) -> str:
-    """Return a key that is equal for guesses of the same question; "" for those of `lesson.predict`."""
-    return str(entry.get("question")) if "options" in entry else ""
+    if any(entry.get("right") or entry.get("truth") is not None for entry in entries):
+        print(f"the answer is the one in the learners' files; to use yours, {trusted_notebook.ADVICE}")
+    else:
+        print(
+            f"drawn without the answer: no known lesson has this guess and its key; {trusted_notebook.ADVICE}"
+        )
+    return entries
 
 
 def _is_from_notebook(entry: JsonObject) -> bool:
     return entry.get("question", "") is None
-
-
-def _guess_signature(edition: Edition) -> str:
-    """Return the options of a lesson's guess as text. Guesses are pooled across editions with equal text."""
-    statements, _ = cells.statements([text for text in edition.code if "lesson.guess(" in text], "cell")
-    keywords = [
-        keyword
-        for statement in statements
-        for call in cells.setting(statement.node, ["guess"])
-        for keyword in call.keywords
-    ]
-    if edition.file or (edition.is_open and any(keyword.arg == "number" for keyword in keywords)):
-        return str([ast.dump(keyword) for keyword in keywords if keyword.arg != "replies"])
-    options = (keyword.value for keyword in keywords if keyword.arg in OPTIONS)
-    return str(sorted(ast.unparse(key) for option in options for key in getattr(option, "keys", ()) if key))
 
 
 def _guesses_in_notebooks(
@@ -189,7 +156,8 @@ def _guesses_in_notebooks(
 ) -> list[JsonObject]:
     """Return the first guess in each notebook that `distlab grade` would accept, and print what is skipped.
 
-    A notebook does not record the text of the question, so "question" is None.
+    A notebook does not record the text of the question, so "question" is None. "edition" is the digest of
+    the trusted notebook whose key applies, or "" if there is none.
     """
     from distlab._grading import handed_in
     from distlab._grading.table import legible
@@ -199,34 +167,20 @@ def _guesses_in_notebooks(
     for person in people:
         for note in person.notes:
             print(legible(f"{person.name}, {note}"))
-    unknown_files = [hand_in.file for hand_in in left_out if hand_in.why.endswith(trusted_notebook.ADVICE)]
-    unusable_files = [
-        hand_in.file for hand_in in left_out if hand_in.learner and hand_in.file not in unknown_files
-    ]
-    unknown_files += [
-        hand_in.file for hand_in in submissions if GUESS in hand_in.records and not hand_in.match.has_guess
-    ]
-    for hand_in in (
-        hand_in for hand_in in submissions if GUESS in hand_in.records and hand_in.match.has_guess
-    ):
+    unusable_files = [hand_in.file for hand_in in left_out if hand_in.learner]
+    for hand_in in (hand_in for hand_in in submissions if GUESS in hand_in.records):
+        is_judged = hand_in.match.has_guess
+        asked = trusted_notebook.identify_guess(hand_in.edition.code if is_judged else hand_in.cells)
         try:
             first = hand_in.records[GUESS]["first"]
             entry: JsonObject = {"lesson": hand_in.lesson, "question": None, "options": []}
-            entry |= {"edition": hand_in.edition.digest, "asked": _guess_signature(hand_in.edition)}
+            entry |= {"edition": hand_in.edition.digest if is_judged else "", "asked": (is_judged, asked)}
             entry |= {end: first.get(end, [None])[0] for end in ("low", "high")}
             entries.append(
                 _normalise_guess(entry | {"choice": ", ".join(first.get("choice", first.get("order", ())))})
             )
         except (ValueError, LookupError, TypeError, AttributeError):
             unusable_files.append(hand_in.file)
-    if unknown_files:
-        why = (
-            f"{len(unknown_files)} of the notebooks: no known lesson has their guess and its key; "
-            f"{trusted_notebook.ADVICE}"
-        )
-        if not entries:
-            raise Mistake(f"cannot draw {why}")
-        print(f"left out {why}")
     if entries and unusable_files:
         print(
             f"left out {len(unusable_files)} of the notebooks: other hand-ins of a learner, or damaged files"

@@ -7,16 +7,11 @@ A lesson shows its mechanism with `lesson.walk` and asks with `lesson.guess`. Th
 `choose_design` and `find_number`, whose graders return a `Finding` of `Goal`s. A playbook opens with
 `lesson.drill(playbook, seed=...)` and ends with `lesson.checklist(playbook)`.
 
-`Lesson`, `Prediction`, `Exercise` and `Knob` serve notebooks that name no edition.
-
 Environment: DISTLAB_FAST=1 picks small sizes, DISTLAB_BOOK=1 makes pages for readers without a kernel,
 DISTLAB_LIVE=0 or 1 overrules the guess whether somebody is there, DISTLAB_LEARNER=name shuffles the options,
 DISTLAB_PREDICTIONS=off keeps no predictions.
 """
 
-from typing import TYPE_CHECKING
-
-from distlab._base import late
 from distlab._core import t_quantile
 from distlab.lesson._activities import walk
 from distlab.lesson._classroom import classroom
@@ -28,14 +23,6 @@ from distlab.lesson._grade import Check, Verdict
 from distlab.lesson._open import OpenLesson, start
 from distlab.lesson._range import Guess
 
-if TYPE_CHECKING:
-    from distlab._legacy.lesson._exercise import Exercise
-    from distlab._legacy.lesson._knob import Knob
-    from distlab._legacy.lesson._lesson import Lesson
-    from distlab._legacy.lesson._predict import Prediction
-else:
-    __getattr__ = late.kept(__name__, "Exercise", "Knob", "Lesson", "Prediction")
-
 __all__ = [
     "BAD",
     "EXACT",
@@ -44,14 +31,10 @@ __all__ = [
     "MUTED",
     "SIMULATED",
     "Check",
-    "Exercise",
     "Finding",
     "Goal",
     "Guess",
-    "Knob",
-    "Lesson",
     "OpenLesson",
-    "Prediction",
     "Verdict",
     "classroom",
     "coverage",

@@ -12,12 +12,12 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from distlab._base import units
 from distlab._base.checks import boolean
 from distlab._pages.twin import Twin
-from distlab._stage import looks, page
+from distlab._stage import looks
 from distlab._stage.scene import Scene
 from distlab._stage.walk import Walk
 from distlab.lesson import _keys, _lab_tasks, _page, _panel, _prose, _tasks
 from distlab.lesson._adversary import NEEDS_KERNEL, Adversary
-from distlab.lesson._drill import LessonDrill, checklist_page, is_task
+from distlab.lesson._drill import LessonDrill, checklist_page
 from distlab.lesson._finding import Evidence, Showable
 from distlab.lesson._keys import AnswerKey
 from distlab.lesson._play import Play
@@ -37,15 +37,6 @@ CHANGED = (
     "Step {step} of this walk (`{cue}`) does not happen with your parameters, so the scene shows your run "
     "with its own captions. Undo your change to get the steps back."
 )
-CORRECTED = (
-    "Step {step} of this walk (`{cue}`) does not happen in this run, so the scene has its own captions. "
-    "Unless you have changed a parameter, the simulator has been corrected since this copy was made."
-)
-
-
-def is_old() -> bool:
-    """Is the running notebook of an old edition?"""
-    return bool(getattr(_prose.names().get("lesson"), "is_old", False))
 
 
 def walk(
@@ -76,7 +67,7 @@ def walk(
     try:
         _add_steps(tour, steps)
     except ValueError:
-        if not tour.note or not (_page.person() or is_old()):
+        if not tour.note or not _page.person():
             raise
         tour.steps.clear()
     return tour
@@ -92,31 +83,19 @@ def _add_steps(tour: Walk, steps: Sequence[tuple[str, str]]) -> None:
         try:
             event = tour.find(cue, time)
         except ValueError:
-            tour.note = (CORRECTED if is_old() else CHANGED).format(step=len(tour.steps) + 1, cue=cue)
+            tour.note = CHANGED.format(step=len(tour.steps) + 1, cue=cue)
             raise
         time = event.time
         html = _page.inline(_prose.fill(sentence, {**_prose.names(), **event.fields, "time": time}, str))
         tour.add(event, _page.plain(html), html)
 
 
-def _player(tour: Walk) -> Widget:
-    from distlab._stage.widget import Player
-
-    return Player(tour.payload(), tour.scene._answer)
-
-
 class Activities:
-    """The activities that lessons of all editions offer.
+    """The walks, games, drills and tasks of a lesson."""
 
-    A subclass that hides content until the reader has guessed overrides `open`, `gated` and
-    `place_when_open`.
-    """
-
-    edition: int | None = None
-
-    def __init__(self, name: str) -> None:
-        self.id, self.is_old = name, False
-        self.entry: JsonObject = {}
+    def __init__(self, name: str, edition: int) -> None:
+        self.id = name
+        self.edition = edition
         self.key: JsonObject = {}
         self.steps: list[str] = []
         self.walks: list[Walk] = []
@@ -127,16 +106,13 @@ class Activities:
     def _ipython_display_(self) -> None:
         """Display nothing."""
 
-    def _leave(self) -> None:
-        """Detach from the notebook, because a lesson is starting again in it. Subclasses override this."""
-
     @property
     def open(self) -> bool:
-        """May answers be shown?"""
+        """True: only the plot of the guess ever waits for the reader."""
         return True
 
     def gated(self, render: Callable[[], str]) -> None:
-        """Show the HTML that `render` returns. A subclass may hold it back until the reader has guessed."""
+        """Show the HTML that `render` returns."""
         _page.show(render())
 
     def place_when_open(
@@ -172,7 +148,7 @@ class Activities:
         reply: Callable[[_panel.Answer], JsonObject] = lambda _: {},
         typed: str = "",
     ) -> None:
-        """Show a panel once the reader has guessed. Where widgets cannot be drawn, `typed` is shown."""
+        """Show a panel. Where widgets cannot be drawn, `typed` is shown."""
 
         def build() -> list[Widget]:
             from distlab.lesson._panel_widget import Panel
@@ -192,17 +168,10 @@ class Activities:
         tour.is_in_lesson = True
         self.walks.append(tour)
         if tour.note:
-            self.gated(lambda: _page.box(_page.inline(tour.note), "blue"))
-        if self.open and _page.shell() is not None:
+            _page.show(_page.box(_page.inline(tour.note), "blue"))
+        if _page.shell() is not None:
             is_cover = _page.flag("DISTLAB_BOOK") and len(self.walks) == 1
             tour.scene._display(tour.payload_for_page(), {"cover": tour.cover()} if is_cover else None)
-        elif _page.attended():
-            self.place_when_open(
-                _page.widgets() if _panel.has_widgets() else None,
-                lambda: [_player(tour)],
-                lambda: page.block(tour.payload()) + page.to_break(tour.scene._source, tour.payload()),
-                lambda: tour.scene._words(tour.payload()),
-            )
         return tour
 
     def adversary(self, target: str, text: str, **how: Any) -> Adversary:
@@ -216,7 +185,7 @@ class Activities:
         """Show an incident with a hidden cause; `how` is as for `dl.Drill`. If `graded`, it is a task."""
         self.step("drill")
         lesson_drill = LessonDrill(playbook, **how)
-        lesson_drill.graded = is_task(self) if graded is None else boolean("graded", graded)
+        lesson_drill.graded = graded is not None and boolean("graded", graded)
         self.drills.append(lesson_drill)
         lesson_drill.place(self)
         return lesson_drill
@@ -224,8 +193,7 @@ class Activities:
     def checklist(self, playbook: str, **how: Any) -> None:
         """Show the playbook's computed checklist, to end a lesson. `how` is as for `dl.drill_checklist`."""
         self.step("checklist")
-        body = checklist_page(playbook, how)
-        self.gated(lambda: body)
+        _page.show(checklist_page(playbook, how))
 
     def play(self, run: Run, goal: str) -> Play:
         """The reader chooses every step of a model and tries to keep both outcomes possible.
@@ -236,18 +204,16 @@ class Activities:
         if _page.attended():
             game.place(self.place_when_open, head)
         else:
-            self.gated(lambda: _page.box(head + NEEDS_KERNEL + game.listed(), "amber"))
+            _page.show(_page.box(head + NEEDS_KERNEL + game.listed(), "amber"))
         return game
 
     def _keep_key(self, name: str, key: AnswerKey | None) -> None:
-        if key is not None or self.edition is not None:
-            self.key = self.key | {"tasks": self.key.get("tasks", {}) | {name: _keys.of_task(name, key)}}
+        self.key = self.key | {"tasks": self.key.get("tasks", {}) | {name: _keys.of_task(name, key)}}
 
     def _set(self, task: AnyTask) -> AnyTask:
         """Register a task with the lesson, show it and return it."""
         self.step("task")
-        if self.edition is not None:
-            _keys.check_task(task)
+        _keys.check_task(task)
         self.tasks[task.name] = task
         task.ask()
         return task

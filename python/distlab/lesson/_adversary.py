@@ -91,7 +91,7 @@ class Adversary:
     def place(self) -> None:
         """Put the game on the page, or a list of moves where there is no kernel."""
         if not _page.attended():
-            self.lesson.gated(self._listed())
+            _page.show(self._listed())
             return
         tools, name = _page.widgets(), twin.assigned()
 
@@ -110,8 +110,8 @@ class Adversary:
         place = self.lesson.place_when_open(tools, build, static_html)
         self._watchers.append(lambda: place.show(static_html()))
 
-    def _listed(self) -> Callable[[], str]:
-        """Play the stored winning moves, and return a function that renders them as HTML."""
+    def _listed(self) -> str:
+        """Play the stored winning moves, and return them as HTML."""
         for move in self.moves:
             self.take(move)
         if self.status != WON:
@@ -120,7 +120,7 @@ class Adversary:
         body = f'<p class="dl-head">{_page.inline(self.text)}</p>{NEEDS_KERNEL}' + _page.fold(
             f"One way, in {len(self.moves)} moves", f"<ol>{items}</ol>{self._diagram()}"
         )
-        return lambda: _page.box(body, "amber")
+        return _page.box(body, "amber")
 
     def _diagram(self) -> str:
         return str(self.now.diagram()._repr_html_()) if len(self.path) > 1 else ""

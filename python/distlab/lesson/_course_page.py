@@ -83,7 +83,7 @@ class CoursePage:
         if entry.get("decide"):
             body += f"<p>After this you can decide {_page.inline(entry['decide'])}.</p>"
         known_terms = [key for key in entry.get("terms", []) if key not in self._taught]
-        return _page.box(body + _sources.terms_fold("Terms", known_terms, entry))
+        return _page.box(body + _sources.terms_fold("Terms", known_terms))
 
     def _end(self, neighbours: bool) -> str:
         """Return the HTML that ends the page: the terms taught, and links to the lessons that follow."""
@@ -92,7 +92,7 @@ class CoursePage:
         position = lessons.index(name) if name in lessons else len(lessons)
         onward = [other for other in lessons[position + 2 :] if other in self.entry["leads_to"]][:ONWARD_MAX]
         onward += [key for key, other in self.course.items() if key not in lessons and name in other["needs"]]
-        body = _sources.terms_fold("Terms that you now know", self._taught, self.entry)
+        body = _sources.terms_fold("Terms that you now know", self._taught)
         if items := "".join(f"<li>{link}</li>" for link in self._links(onward)):
             body += f"<p>These build on this one:</p><ul>{items}</ul>"
         if neighbours and name in lessons:

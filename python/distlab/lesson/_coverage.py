@@ -21,7 +21,7 @@ def coverage(
 
     The repetitions of the sweep, which has a single point, are divided into reports. `truth` is the true mean
     in SI units; by default it is the closed form of the model. Returns the numbers of runs, the shares, and
-    how far their own 95 % intervals reach below and above, as `lesson.lines` and `p.reveal` draw them.
+    how far their own 95 % intervals reach below and above, as `dl.plots.lines` draws them.
     """
     rows = np.asarray(sweep.array[column], dtype=float)
     if rows.size != rows.shape[-1]:

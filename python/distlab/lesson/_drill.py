@@ -30,11 +30,6 @@ NAME = "drill"  # the task name under which a graded drill is recorded
 FAST_DRILLS = 6  # the number of incidents from which a checklist is computed when DISTLAB_FAST is set
 
 
-def is_task(lesson: Activities) -> bool:
-    """Return whether a drill is graded by default: only in a lesson with no edition and no other task."""
-    return lesson.edition is None and not lesson.key.get("tasks")
-
-
 def diagnosis_text(drill: Drill) -> str:
     """Return the player's diagnosis as "CAUSE at PLACE", or "no diagnosis"."""
     return " at ".join(filter(None, drill.diagnosis)) or "no diagnosis"
@@ -58,7 +53,7 @@ class LessonDrill:
     def place(self, lesson: Activities) -> None:
         """Put the console, or its static form, on the page."""
         if not _page.attended():
-            lesson.gated(self.static)
+            _page.show(self.static())
             return
         name = twin.assigned()
         typed_console = console.Typed(self.drill, name and f"{name}.drill")

@@ -1,4 +1,4 @@
-"""Pictures of a lesson: Matplotlib figures in distlab's style, and their axis labels for the tests."""
+"""Pictures of a lesson: Matplotlib figures in distlab's style."""
 
 from __future__ import annotations
 
@@ -38,30 +38,6 @@ def draw(
             axis.label.set_fontsize(11)
             axis.label.set_color(style.INK)
     return style.Picture(made, caption)
-
-
-def axes_of(picture: style.Picture) -> list[dict[str, str]]:
-    """The labels of every axis that shows numbers; the picture must have been rendered."""
-    found = []
-    for ax in picture.figure.axes:
-        labels = {}
-        for name, axis in (("x", ax.xaxis), ("y", ax.yaxis)):
-            if axis.get_visible() and any(text.get_text() for text in axis.get_ticklabels()):
-                labels[name] = axis.get_label_text()
-        found.append(labels)
-    return found
-
-
-def slide(paint: Callable[..., object], args: tuple[object, ...], panels: int | tuple[int, int]) -> Figure:
-    """The picture of a lesson laid out as a slide; `slide_png` adds the text."""
-    made, axes = style.panels(style.SLIDE, *_grid(panels))
-    engine: Any = made.get_layout_engine()
-    engine.set(rect=(0.03, 0.16, 0.94, 0.71))
-    paint(axes[0] if panels == 1 else axes, *args)
-    for ax in axes:
-        for item in (ax.xaxis.label, ax.yaxis.label, *ax.get_xticklabels(), *ax.get_yticklabels(), *ax.texts):
-            item.set_fontsize(float(item.get_fontsize()) * 1.35)
-    return made
 
 
 def slide_png(made: Figure, title: str, note: str, credit: str) -> bytes:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import hashlib
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from distlab._base import late, units
+from distlab._base import units
 from distlab._base.intervals import EXTREMES
 from distlab._core import t_quantile
 from distlab._outputs import merged
@@ -25,7 +25,6 @@ Z_LIMIT = 3.0  # standard errors; a sound simulator exceeds it in 3 of 1000 chec
 LONG = 10.0  # seconds from which a time is not given in milliseconds
 EXACT = 1e-9  # relative: what rounding may change
 ERRORS = 1e-3  # probability that a correct simulator fails the check of a column
-CORRECTED = "Unless you have changed a parameter, the simulator has been corrected since this copy was made."
 
 
 class Check:
@@ -193,16 +192,7 @@ class Verdict:
         return _page.plain(self.body())
 
 
-def judged(sentences: Iterable[tuple[bool, str]]) -> Verdict:
-    """A verdict from its conditions: all must hold."""
-    found = [(bool(ok), text) for ok, text in sentences]
-    return Verdict(all(ok for ok, _ in found), found)
-
-
 def secret(*parts: str) -> int:
     """A number that follows from names and cannot be guessed from looking at the page."""
     digest = hashlib.sha256("/".join(("distlab", *parts)).encode()).digest()
     return int.from_bytes(digest[:6], "big")
-
-
-__getattr__ = late.kept(__name__, "Exercise", "verdict_on")

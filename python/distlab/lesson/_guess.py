@@ -85,7 +85,7 @@ class Poll:
 
     @property
     def key(self) -> JsonObject:
-        """The guess's part of the answer key. It can change when a later cell identifies an older edition."""
+        """The guess's part of the answer key."""
         return dict(self.lesson.key.get("guess", {}))
 
     @property
@@ -93,16 +93,16 @@ class Poll:
         """May the answer be shown?"""
         return self.committed is not None or not _page.person()
 
-    def resume(self, former: Poll | None) -> None:
+    def resume(self, previous: Poll | None) -> None:
         """Keep the reader's guess if they have already answered this question in this kernel."""
         question_attributes = ("question", "kind", "options", "number")
-        if former is not None and all(
-            getattr(former, name) == getattr(self, name) for name in question_attributes
+        if previous is not None and all(
+            getattr(previous, name) == getattr(self, name) for name in question_attributes
         ):
-            self.committed = former.committed
-            self._take_over(former)
+            self.committed = previous.committed
+            self._take_over(previous)
 
-    def _take_over(self, former: Poll) -> None:
+    def _take_over(self, previous: Poll) -> None:
         """Copy further state from an earlier poll of the same question. Subclasses override this."""
 
     def _opened(self) -> None:

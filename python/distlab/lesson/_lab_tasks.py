@@ -201,7 +201,7 @@ class SystemTask(_tasks.RuleTask):
         self, lesson: Activities, name: str, text: str, lab: type[Laboratory], hints: Sequence[str]
     ) -> None:
         for edition, correction in lab.corrections.items():
-            if (lesson.edition or edition) < edition:
+            if lesson.edition < edition:
                 text += f"\n\n**The trials have been corrected since this copy was made.** {correction}"
         super().__init__(lesson, name, text, partial(_grade_design, lab), hints, None)
         self.lab = lab

@@ -1,4 +1,4 @@
-"""The guess on pages without a kernel: a form, and a picture on which the browser draws what was guessed.
+"""The guess on pages without a kernel.
 
 The plot and the answer stay hidden until the reader has committed to a guess. If the lesson has no
 collapsible answer, everything below the form is hidden. Without JavaScript, the reader opens them by hand.
@@ -6,53 +6,23 @@ collapsible answer, everything below the form is hidden. Without JavaScript, the
 
 from __future__ import annotations
 
-import json
 import re
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from distlab._live import parts
-from distlab._markup.markup import escape
-from distlab.lesson import _page
 
 if TYPE_CHECKING:
     from bs4 import Tag
 
     from distlab._base.style import Picture
-    from distlab._legacy.lesson._question import Question
 
-SCRIPT = Path(__file__).with_name("page.js")
 STYLE = Path(__file__).with_name("page.css")
 PACKED_SCRIPT = re.compile(r'<script type="module">const bytes = [^<]*</script>')
 OPEN_ANSWER = """document.querySelector(".dl-rest").addEventListener("toggle", ({ target }) => {
   document.querySelector(".dl-answer").open = target.open;
 });"""
 REST = "<b>Open this once you have written down your guess</b>"
-
-
-def form(question: Question) -> str:
-    """Return the HTML form for a guess: a choice of curves and a range. The page's script unhides it."""
-    facts = {
-        "lesson": question.lesson.id, "question": question.question, "right": question.right,
-        "unit": question.unit, "low": _finite(question.low), "high": _finite(question.high),
-    }  # fmt: skip
-    picks = "".join(
-        f'<label><input type="radio" name="curve" value="{letter}"> {letter}: {_page.inline(name)}</label>'
-        for letter, (name, _) in question.curves.items()
-    )
-    unit = escape(question.unit)
-    return (
-        f'<form class="dl-guess" hidden data-facts="{escape(json.dumps(facts))}">'
-        f"<fieldset><legend>Your curve</legend>{picks}</fieldset>"
-        '<p><label>Your 90&nbsp;% interval: from <input name="low" inputmode="decimal" size="6"></label> '
-        f'<label>to <input name="high" inputmode="decimal" size="6"></label> {unit} '
-        '<button type="submit">Commit</button></p><p role="status"></p></form>'
-        "<noscript><p>Decide now: a letter and two numbers, on paper.</p></noscript>"
-    )
-
-
-def _finite(value: float) -> float | None:
-    return value if abs(value) != float("inf") else None
 
 
 def scale_of(picture: Picture, x: float, panel: int = 0) -> dict[str, float]:
@@ -69,13 +39,6 @@ def scale_of(picture: Picture, x: float, panel: int = 0) -> dict[str, float]:
         "high": high,
         "log": ax.get_yscale() == "log",
     }
-
-
-def shot(picture: Picture, png: bytes, x: float, truth: float, unit: str, width: float) -> str:
-    """Return the picture as HTML, with the axis scale that the page's script needs to draw a guess on it."""
-    data = escape(json.dumps(scale_of(picture, x) | {"truth": truth, "unit": unit}))
-    image = _page.image(png, picture.description)
-    return f'<div class="dl-shot" style="max-width:{width:.0f}px" data-facts="{data}">{image}</div>'
 
 
 def make_interactive(page: str, core: str | None = None) -> str:
@@ -95,26 +58,26 @@ def make_interactive(page: str, core: str | None = None) -> str:
 
 def close_below(page: str) -> str:
     """Return the page with the answer to its first guess folded away until the reader has guessed."""
-    if 'class="dl-guess"' not in page and 'class="dl-poll"' not in page:
+    if 'class="dl-poll"' not in page:
         return page
     from bs4 import BeautifulSoup
 
     soup: Any = BeautifulSoup(page, "html.parser")
-    guess_form = soup.select_one("form.dl-guess, form.dl-poll")
+    guess_form = soup.select_one("form.dl-poll")
     rest = soup.new_tag("details", attrs={"class": "dl-rest"})
     summary = soup.new_tag("summary")
     summary.append(BeautifulSoup(REST, "html.parser"))
     rest.append(summary)
-    answer = guess_form.find_next("details", class_="answer") if "dl-poll" in guess_form["class"] else None
+    answer = guess_form.find_next("details", class_="answer")
     if answer:
         _close_result(guess_form, answer, rest)
     else:
         _close_all(guess_form, rest)
-    script = OPEN_ANSWER if answer else SCRIPT.read_text(encoding="utf-8")
-    for tag, text in (("style", STYLE.read_text(encoding="utf-8")), ("script", script)):
-        element = soup.new_tag(tag)
-        element.string = text
-        (soup.head if tag == "style" else soup.body).append(element)
+    soup.head.append(soup.new_tag("style"))
+    soup.head.contents[-1].string = STYLE.read_text(encoding="utf-8")
+    if answer:
+        soup.body.append(soup.new_tag("script"))
+        soup.body.contents[-1].string = OPEN_ANSWER
     return str(soup)
 
 

@@ -1,13 +1,13 @@
-"""An "open" lesson: an ordinary notebook that holds its own answer keys, and hides only one plot."""
+"""A lesson: an ordinary notebook that holds its own answer keys, and hides only one plot."""
 
 from __future__ import annotations
 
 import contextlib
 import math
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, get_args, overload
+from typing import TYPE_CHECKING, get_args
 
-from distlab._base import curriculum, fast, late, notices
+from distlab._base import curriculum, fast, notices
 from distlab._base.checks import integer, real, short, warn
 from distlab.lesson import _corrections, _guarantees, _keys, _page, _parameters, _prose, _record
 from distlab.lesson._activities import Activities
@@ -16,42 +16,43 @@ from distlab.lesson._open_guess import OpenGuess
 if TYPE_CHECKING:
     from numpy.typing import ArrayLike
 
-    from distlab._legacy.lesson._lesson import Lesson
-
 Expected = Mapping[str, Sequence[str]]
 EDITION_MAX = 10**9
 
 
-@overload
-def start(name: str, decide: str = "") -> Lesson: ...
-@overload
-def start(name: str, *, edition: int, expects: Expected | None = None) -> OpenLesson: ...
+class OutdatedCopyError(TypeError):
+    """A notebook starts its lesson without an edition."""
+
+    def _render_traceback_(self) -> list[str]:
+        """Let IPython show the message alone."""
+        return [str(self)]
+
+
 def start(
     name: str, decide: str = "", *, edition: int | None = None, expects: Expected | None = None
-) -> OpenLesson | Lesson:
+) -> OpenLesson:
     """Begin a lesson, and return the object that shows its scenes, its guess and its tasks.
 
-    With an `edition`, the notebook stands alone and can have any name. `expects` hides the warnings that it
-    provokes on purpose, as `{kind of notice: [its sources or parameters]}`.
-    Without one, it is a lesson of the course in the form of distlab 0.2.0, whose key is in the package.
+    The notebook stands alone and can have any name. It must give its `edition`, and leave `decide` empty.
+    `expects` hides the warnings that it provokes on purpose, as
+    `{kind of notice: [its sources or parameters]}`.
     """
     if edition is None:
-        if expects is not None:
-            raise TypeError("expects= needs edition=")
-        old: Lesson = late.kept("distlab.lesson", "start")("start")(name, decide)
-        _record.resume(old)
-        return old
+        _record.keep_saved_answers()
+        raise OutdatedCopyError(
+            "This copy no longer runs, because it names no edition: "
+            f"get today's with `python -m distlab notebooks NEW_FOLDER {name}`."
+        )
     if decide:
-        raise TypeError("a lesson with edition= shows no header: write what it decides in Markdown")
+        raise TypeError("a lesson shows no header: write what it decides in Markdown")
     lesson = OpenLesson(name, edition)
     expected = _check_expects({} if expects is None else expects)
-    if isinstance(former := _prose.names().get("lesson"), Activities):  # the notebook runs again
-        former._leave()
-        lesson._poll = former._poll if former.id == name else None
+    earlier = _prose.names().get("lesson")
+    if isinstance(earlier, Activities) and earlier.id == name:  # the notebook runs again
+        lesson._poll = earlier._poll
     _record.resume(lesson)
-    _parameters.explain(())
-    _guarantees.end_silence()
-    _guarantees.expect(expected, always=True)
+    _parameters.explain()
+    _guarantees.expect(expected)
     fast.limits.clear()
     if _page.flag("DISTLAB_FAST"):
         with contextlib.suppress(FileNotFoundError):
@@ -77,8 +78,7 @@ class OpenLesson(Activities):
     def __init__(self, name: str, edition: int) -> None:
         if not isinstance(name, str) or not name.strip():
             raise ValueError(f'a lesson needs a name such as "queues-1", not {short(name)}')
-        super().__init__(name)
-        self.edition = integer("edition", edition, 1, EDITION_MAX)
+        super().__init__(name, integer("edition", edition, 1, EDITION_MAX))
         self.prediction: OpenGuess | None = None
 
     def guess(

@@ -56,10 +56,10 @@ class OpenGuess(Poll):
         self._keep = _record.of_guess(self)
         self._keep()
 
-    def _take_over(self, former: Poll) -> None:
-        if isinstance(former, OpenGuess):
-            self._places, self.measured = former._places, former.measured
-            self._has_result = former._has_result
+    def _take_over(self, previous: Poll) -> None:
+        if isinstance(previous, OpenGuess):
+            self._places, self.measured = previous._places, previous.measured
+            self._has_result = previous._has_result
 
     def _opened(self) -> None:
         self._keep()

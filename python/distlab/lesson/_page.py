@@ -9,8 +9,7 @@ from __future__ import annotations
 
 import html
 import re
-import string
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from distlab._base.front_end import flag, person, shell, widgets  # noqa: F401 - lessons ask this module
 from distlab._base.picture_output import image_tag
@@ -31,8 +30,6 @@ CSS = style(
     ".dl details{margin:.35em 0}.dl summary{cursor:pointer;padding:.15em 0}"
     ".dl details>div{padding:.1em 0 .3em 1.1em}"
     ".dl img{display:block;width:100%;height:auto;background:#fff;border-radius:6px;margin:.3em 0}"
-    ".dl .dl-formula{text-align:center;font-size:1.12em;margin:.6em 0;"
-    "font-family:Georgia,'Times New Roman',serif}"
     ".dl table{border-collapse:collapse;margin:.4em 0;font-size:.92em}"
     ".dl tr{background:none!important}"
     ".dl th,.dl td{border:0;border-bottom:1px solid rgba(139,147,161,.4);"
@@ -89,15 +86,6 @@ def show_limits(limits: Mapping[str, float]) -> None:
         show(f'<p class="dl-small">{inline(text)}</p>')
 
 
-class _Plain(string.Formatter):
-    """str.format whose fields escape what they insert; an unknown name says which names there are."""
-
-    def get_value(self, key: int | str, args: Sequence[object], kwargs: Mapping[str, object]) -> object:
-        if isinstance(key, str) and key not in kwargs:
-            raise KeyError(f"the text asks for {{{key}}}; known values: {', '.join(kwargs) or 'none'}")
-        return super().get_value(key, args, kwargs)
-
-
 def joined(text: str) -> str:
     """Numbers that no line break takes apart: `90 %` and `10 000`."""
     return re.sub(r"(?<=\d) ?%|(?<=\d) (?=\d{3}(?!\d))", lambda m: "\u00a0" + m[0].strip(), text)
@@ -108,24 +96,18 @@ def said(step: str) -> str:
     return step.replace(" < ", " receives ")
 
 
-def inline(text: str, **values: object) -> str:
-    """Light markup to HTML: values filled in, then `code`, **bold**, *emphasis*."""
-    filled = _Plain().format(text, **values) if values else text
-    line = re.sub(r"[ \t\r\n]+", " ", filled).strip()  # a no-break space stays one
+def inline(text: str) -> str:
+    """Light markup to HTML: `code`, **bold**, *emphasis*."""
+    line = re.sub(r"[ \t\r\n]+", " ", text).strip()  # a no-break space stays one
     marked = joined(escape(line, quote=False))
     marked = re.sub(r"`([^`]+)`", r"<code>\1</code>", marked)
     marked = re.sub(r"\*\*([^*]+)\*\*", r"<strong>\1</strong>", marked)
     return re.sub(r"(?<![\w*])\*([^*\s][^*]*)\*", r"<em>\1</em>", marked)
 
 
-def paragraphs(text: str, **values: object) -> str:
+def paragraphs(text: str) -> str:
     """Each block between blank lines as a paragraph."""
-    return "".join(f"<p>{inline(block, **values)}</p>" for block in re.split(r"\n\s*\n", text.strip()))
-
-
-def words(text: str) -> int:
-    """Number of words, as a reader counts them."""
-    return len(re.findall(r"[^\s]*\w[^\s]*", text))
+    return "".join(f"<p>{inline(block)}</p>" for block in re.split(r"\n\s*\n", text.strip()))
 
 
 def box(body: str, colour: str = "") -> str:

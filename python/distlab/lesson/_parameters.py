@@ -17,8 +17,8 @@ if TYPE_CHECKING:
 
     from distlab._base.descriptors import Field
 
-# Cells whose source is prose, a question or a drawing, not an experiment.
-HIDDEN = re.compile(r"^%%markdown|^(\w+ = )?lesson\.\w+\(|^guess\.reveal\(", re.MULTILINE)
+# Cells whose source is a question or a drawing, not an experiment.
+HIDDEN = re.compile(r"^(\w+ = )?lesson\.\w+\(", re.MULTILINE)
 CALLS = ("dict", "dl.run", "dl.sweep", "dl.setup", "dl.show", "dl.solve")
 SEARCH = "lab.schedule_explorer"
 CALL_OPTION_MEANINGS = {
@@ -127,12 +127,11 @@ class Explainer:
                 _page.show(fold)
 
 
-def explain(models: Sequence[str] | None) -> None:
-    """From now on, explain the parameters of these models, and of those that cells name. None stops it."""
+def explain() -> None:
+    """From now on, explain the parameters of the models that cells name."""
     if (shell := _page.shell()) is None:
         return
     for callback in list(shell.events.callbacks["post_run_cell"]):
         if isinstance(callback, Explainer):
             shell.events.unregister("post_run_cell", callback)
-    if models is not None:
-        shell.events.register("post_run_cell", Explainer(models))
+    shell.events.register("post_run_cell", Explainer(()))

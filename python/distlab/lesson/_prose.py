@@ -8,7 +8,6 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from contextvars import ContextVar
 
-from distlab._base import late
 from distlab._markup.markup import escape
 from distlab.lesson import _page
 
@@ -73,12 +72,3 @@ def markdown(text: str) -> str:
         return _page.paragraphs(text)
     render = mistune.create_markdown(escape=False, plugins=["table"])
     return str(render(text))
-
-
-def plain_line(text: str) -> str:
-    """One paragraph without the tags around it."""
-    return re.sub(r"^\s*<p>|</p>\s*$", "", markdown(text).strip())
-
-
-# Old notebooks use these names, which now live in the legacy package.
-__getattr__ = late.kept(__name__, "register", "split_formula", "split_options")

@@ -177,7 +177,7 @@ class Reading:
 def _summarise_outcomes(names: Sequence[str], expected: Sequence[float]) -> list[Mark]:
     """Return the count of each outcome and a checksum of their order.
 
-    Older copies of lessons store only the counts; the checksum is left out if `expected` has none.
+    The checksum is left out if `expected` has only the counts.
     """
     numbers = [count for _, count in sorted(Counter(names).items())]
     if not expected or expected[-1] >= CHECKSUMS.start:

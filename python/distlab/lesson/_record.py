@@ -27,6 +27,7 @@ from distlab._base import browser, editions, front_end
 from distlab._base.checks import warn
 from distlab._base.files import write_text
 from distlab._markup.markup import escape, style
+from distlab._stored import answers
 from distlab.lesson import _page, _saved, _store
 
 if TYPE_CHECKING:
@@ -44,7 +45,7 @@ _sides: dict[str, str] = {}  # by edition: the name of its side file, if the not
 
 
 def learner() -> str:
-    """The learner's name, which varies the exercises; empty for the standard exercises."""
+    """The learner's name, which varies the order of options and the numbers of laboratories; may be empty."""
     return os.environ.get("DISTLAB_LEARNER", "").strip()
 
 
@@ -81,7 +82,7 @@ def is_entry(candidate: object) -> bool:
 
 
 def _edition_of(lesson: Activities) -> str:
-    return quote(lesson.id, safe="") + (f"@{lesson.edition}" if lesson.edition else "")
+    return f"{quote(lesson.id, safe='')}@{lesson.edition}"
 
 
 def _side_file(name: str) -> Path | None:
@@ -114,18 +115,12 @@ def _write(path: Path | None, entries: list[JsonObject]) -> bool:
 
 
 def _is_same_record(first: JsonObject, second: JsonObject) -> bool:
-    """Return whether two entries are states of the same record.
-
-    Entries of earlier versions have no id, so their answers and times must be consistent instead.
-    """
+    """Return whether two entries are states of the same record."""
     if _key_of(first) != _key_of(second):
         return False
     if "id" in first or "id" in second:
         return first.get("id") == second.get("id")
-    if first["attempts"] == second["attempts"]:
-        return all(first[name] == second[name] for name in ("first", "last", "time"))
-    earlier, later = sorted((first, second), key=lambda entry: entry["attempts"])
-    return bool(earlier["first"] == later["first"] and earlier["time"] <= later["time"])
+    return answers.agree_without_ids(first, second)
 
 
 def _share_an_id(known: list[JsonObject], from_notebook: list[JsonObject]) -> bool:
@@ -153,8 +148,8 @@ def _merge_entries(entries: Iterable[JsonObject]) -> list[JsonObject]:
     """
     latest: dict[tuple[str, str, str], JsonObject] = {}
     for entry in entries:
-        former = latest.get(_key_of(entry), entry)
-        states = [former, entry] if _is_same_record(former, entry) else [entry]
+        previous = latest.get(_key_of(entry), entry)
+        states = [previous, entry] if _is_same_record(previous, entry) else [entry]
         solution_events = {how: states[0][how] or entry[how] for how in ("opened", "offered")}
         latest[_key_of(entry)] = (
             max(states, key=lambda state: (state["attempts"], state["time"])) | solution_events
@@ -168,16 +163,12 @@ def _answers_in_notebook(lesson: Activities, notebook: Path, side: Path) -> list
     if not all(map(is_entry, entries)):
         warn(f"{notebook.name} has a damaged answer; answer again where the line 'Recorded' is missing")
     entries = [entry for entry in entries if is_entry(entry) and entry["lesson"] == lesson.id]
-    edition, in_other_side_files = lesson.edition or 0, []
-    # Earlier versions stored no edition, so only the side file that holds an entry can tell which it was.
-    if any("edition" not in entry for entry in entries):
+
+    def read_other_editions() -> list[JsonObject]:
         others = (path for path in side.parent.glob("*.answers") if not path.name.startswith(f"{side.stem}."))
-        in_other_side_files = [entry for path in others for entry in _read_side_file(path)]
-    entries = [
-        entry
-        for entry in entries
-        if entry.get("edition", None if entry in in_other_side_files else edition) == edition
-    ]
+        return [entry for path in others for entry in _read_side_file(path)]
+
+    entries = answers.select_edition(entries, lesson.edition, read_other_editions)
     return sorted(entries, key=lambda entry: entry["time"])
 
 
@@ -205,7 +196,7 @@ def resume(lesson: Activities) -> None:
     if from_notebook and gained and not _share_an_id(known, from_notebook):
         warn(
             f"{notebook.name} takes over answers that were given in this folder: {', '.join(gained)}. "
-            "An earlier version did not record whose they are. If the notebook is somebody else's, "
+            "Nothing records whose they are. If the notebook is somebody else's, "
             "close it without saving, and open it in an empty folder"
         )
     elif entries != known:
@@ -220,6 +211,20 @@ def resume(lesson: Activities) -> None:
         del _kept[slot]
     for entry in entries:
         _kept.setdefault((edition, entry["learner"], entry["task"]), entry)
+
+
+def keep_saved_answers() -> None:
+    """Put the answers of the saved notebook into an invisible output of the running cell.
+
+    "Run all" clears all outputs. If this cell then fails, a save would leave the notebook without answers.
+    """
+    if not (is_on() and (notebook := _saved.file())):
+        return
+    from IPython.display import display
+
+    entries = {json.dumps(entry): entry for entry in _saved.in_outputs(notebook, KEY)}
+    for entry in entries.values():
+        display({"text/plain": ""}, metadata=browser.for_page({KEY: entry}), raw=True)
 
 
 def _message_type(message: JsonObject) -> str | None:
@@ -238,7 +243,7 @@ class Record:
     def __init__(self, lesson: Activities, task: str, advice: str = "The last answer counts.") -> None:
         """Prepare the record of one task. Nothing is displayed until `place` is called."""
         self.key, self.advice = (lesson.id, learner(), task), advice
-        self._edition, self._number = _edition_of(lesson), lesson.edition or 0
+        self._edition, self._number = _edition_of(lesson), lesson.edition
         self._slot = (self._edition, learner(), task)
         self._ids: list[str] = []
 

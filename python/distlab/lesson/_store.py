@@ -1,7 +1,7 @@
-"""Predictions kept from lesson to lesson, so that a chapter can end with how well its reader was calibrated.
+"""The first guess at each question, kept for `distlab guesses`.
 
 One JSON file beside the notebooks, `.distlab/predictions.json`. `DISTLAB_PREDICTIONS=off` keeps nothing,
-another value names another file. Only what a person committed is stored, never a sample guess.
+another value names another file. Only what a person committed is stored.
 """
 
 from __future__ import annotations
@@ -117,10 +117,3 @@ def save(entry: JsonObject) -> Path | None:
     except OSError:
         return None  # a read-only folder must not stop a lesson, and `remark` has told the reader
     return path
-
-
-def keep_slide(name: str, png: bytes) -> None:
-    """Put a lesson's slide beside the notebooks. In a read-only folder, the lesson's link still offers it."""
-    with contextlib.suppress(OSError):
-        Path(".distlab").mkdir(exist_ok=True)
-        Path(".distlab", name).write_bytes(png)

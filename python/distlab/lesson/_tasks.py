@@ -33,7 +33,6 @@ ANSWERS_MAX = 64  # possible answers to a task; a page without a kernel stores a
 EVENTS_MAX = 6
 RUNS = "Your code runs"  # the name of the goal that is missed if the reader's code raises an exception
 FOLLOWS = " The scene above follows the slider."
-BY_THE_KEY = "This answer was right before the simulator was corrected, and is graded as right."
 OPENED = {"worked solution": ["opened"]}  # what panel/panel.js sends in place of an answer
 Grader = Callable[..., Finding]
 Options = Sequence[Any] | Mapping[Any, str]  # values, or the words for each value
@@ -110,18 +109,6 @@ class Task:
         """Convert recorded data back to an answer; the inverse of `recorded`."""
         return recorded
 
-    def is_old_answer(self, answer: object) -> bool:
-        """Return whether the lesson is an old edition, and `answer` is the one in its answer key.
-
-        A corrected engine may reject such an answer.
-        """
-        if not (self.lesson.is_old and "answer" in self.key and self.fields()):
-            return False
-        submitted, right = (
-            self.recorded(candidate, Finding())[0] for candidate in (answer, self.key["answer"])
-        )
-        return bool(_record.plain(submitted) == _record.plain(right))
-
     def _finding(self, answer: object) -> Finding:
         # Hide warnings: wrong answers often provoke them, and the verdict explains the outcome.
         with fast.suspended(), notices.recording(silent=True):
@@ -145,8 +132,6 @@ class Task:
     def _answered(self, answer: object) -> Finding:
         """Grade an answer, record it, and attach the worked solution to the finding."""
         finding = self._finding(answer)
-        if finding.ok is False and self.is_old_answer(answer):
-            finding.note = f"{finding.note} {BY_THE_KEY}".strip()
         if finding.ok is not None:
             finding.solution = self.solution()
             self._is_solved = self._is_solved or finding.ok
@@ -441,23 +426,16 @@ class OrderTask(Task):
         super().__init__(lesson, name, text, self._compare, hints, None)
         if not 3 <= len(events) <= EVENTS_MAX:
             raise ValueError(f"an order has 3 to {EVENTS_MAX} events, not {len(events)}")
-        try:
-            walk_events = {key: walk.find(cue) for key, (cue, _) in events.items()}
-            self.times = {key: event.time for key, event in walk_events.items()}
-            if len(set(self.times.values())) < len(events):
-                raise ValueError(f"some of the events happen at the same time: {self.times}")
-        except ValueError:
-            if not lesson.is_old:
-                raise
-            walk_events, self.times = {}, {key: k for k, key in enumerate(self.key["answer"])}
-        # False if a corrected engine no longer produces the events. The key's order then decides.
-        self._is_timed = bool(walk_events)
+        walk_events = {key: walk.find(cue) for key, (cue, _) in events.items()}
+        self.times = {key: event.time for key, event in walk_events.items()}
+        if len(set(self.times.values())) < len(events):
+            raise ValueError(f"some of the events happen at the same time: {self.times}")
         order = sorted(events, key=self.times.__getitem__)
-        if order == list(events) and not lesson.is_old:
+        if order == list(events):
             raise ValueError("the notebook must not list the events in the right order")
         self.options = {key: events[key][1] for key in _panel.shuffled(events, lesson.id, name, unlike=order)}
         self.walk, self._replies = walk, {key: self._reply(key) for key in events}
-        for key in order if walk_events else ():
+        for key in order:
             html = _page.inline(self.options[key])
             walk.add(walk_events[key], _page.plain(html), html)
 
@@ -488,7 +466,7 @@ class OrderTask(Task):
         pair = inverted_pairs[0] if inverted_pairs else ()
         times = [Goal(self.options[key], f"at {time_text(self.times[key])}") for key in reversed(pair)]
         goal = Goal("Pairs in the wrong order", len(inverted_pairs), at_most=0)
-        finding = Finding(goal, *times, run=self.walk) if self._is_timed else Finding(goal)
+        finding = Finding(goal, *times, run=self.walk)
         finding.reply = self._replies[pair[0]] if pair else ""
         return finding
 

@@ -28,13 +28,6 @@ def options(legend: str, words: Mapping[Any, str], pictures: Mapping[str, str] |
     return _panel.fieldset(legend, f'<div class="options {style}">{items}</div>')
 
 
-def positions(values: Sequence[object]) -> str:
-    """The values of a slider."""
-    if len(values) > LISTED_MAX:
-        return f"{twin.values(*values[:3])}, …, {twin.values(values[-1])}"
-    return twin.values(*values)
-
-
 def guess(name: str, kind: str, keys: Sequence[str], number: str, unit: str, opens: str) -> str:
     """Return HTML with the call that commits a guess. `opens` names what the guess reveals."""
     placeholders = [
@@ -89,12 +82,3 @@ def moves(name: str, lines: Sequence[str]) -> str:
     if not name:
         return twin.unnamed("game")
     return twin.to_type("Run one of these lines in a new cell:", *(f"{name}.{line}" for line in lines))
-
-
-def sliders(name: str, offered: Mapping[str, Sequence[object]], start: Mapping[str, object]) -> str:
-    """Return HTML with the call that redraws a live figure with other slider values."""
-    if not offered:
-        return ""
-    listed = "".join(f"<li><code>{key}</code>: {positions(values)}</li>" for key, values in offered.items())
-    sentence = f"{RUN}, with other values from the list, to draw the curve again:"
-    return twin.to_type(sentence, twin.call(f"{name}.at", **start)) + f"<ul>{listed}</ul>"

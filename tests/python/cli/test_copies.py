@@ -1,8 +1,6 @@
 """`distlab notebooks` copies what is asked for, and brings a folder up to date without losing work."""
 
-import json
 import re
-import tarfile
 from pathlib import Path
 
 import nbformat
@@ -156,22 +154,6 @@ def test_only_untouched_copies_are_brought_up_to_date(tmp_path, monkeypatch, cap
     assert nbformat.read(tmp_path / BREAKERS, 4) == worked
     main(["notebooks", str(tmp_path), "6", "--answers"])
     assert not any(b"answer of the key" in path.read_bytes() for path in tmp_path.rglob("*.ipynb"))
-
-
-@pytest.mark.parametrize("note", ["", " My note."])
-def test_a_folder_of_0_2_0(note, tmp_path):
-    with tarfile.open(Path(__file__).parents[2] / "stored/copies.tar.xz") as stored:
-        name = next(name for name in stored.getnames() if name.startswith("0.2.0/learner/"))
-        old, path = json.load(stored.extractfile(name)), name.removeprefix("0.2.0/learner/")
-    old["cells"][0]["source"] = "".join(old["cells"][0]["source"]) + note
-    (place := tmp_path / path).parent.mkdir()
-    place.write_text(json.dumps(old))
-    for file in (tmp_path / "curriculum.toml", place.with_name("teach.md")):
-        file.write_text("edited")
-    assert main(["notebooks", str(tmp_path), path]) == 0
-    assert (json.loads(place.read_bytes()) == old) == bool(note)
-    assert list(place.parent.iterdir()) == [place]
-    assert (tmp_path / "earlier_files" / path).with_name("teach.md").read_text() == "edited"
 
 
 @pytest.mark.parametrize("name", [name for name in curriculum.assignments() if name.startswith("lab")])

@@ -17,9 +17,8 @@ import numpy as np
 import pytest
 
 import distlab as dl
-import sealed_lessons
 from distlab import exercises
-from distlab._base import editions
+from distlab._base import curriculum, editions
 from distlab._grading import clean_processes, edition_tasks, limits, rules
 from distlab._grading.link import HEADER, Broken, Link
 from distlab.lesson import Finding, Goal, _lab_tasks, _sources
@@ -29,15 +28,18 @@ from handing_in import Copy
 ALLOWED = limits.Limits(60, 2**30)
 
 
+NUMPY = "import numpy as np"
+
+
 def rule_of(grader):
-    return rules.Rule(grader, "task", "task.answer(f)", ["import distlab as dl, numpy as np"])
+    return rules.Rule(grader, "task", "task.answer(f)", [])
 
 
 def both_ways(use, code):
     """The verdict if `use` raises no exception. It must see the same in both cases."""
     seen = []
     rule = rule_of(lambda answer: seen.append(repr(use(answer))) or Finding(Goal("Runs", True)))
-    together, apart = (grade(rule, [code], []) for grade in (rules.grade_together, rules.grade_code))
+    together, apart = (grade(rule, [NUMPY, code], []) for grade in (rules.grade_together, rules.grade_code))
     assert apart == together
     assert seen[1:] == seen[:1]
     return apart
@@ -241,7 +243,7 @@ def graded_apart(use, code):
     """The verdict, and what `use` has returned."""
     seen = []
     rule = rule_of(lambda answer: seen.append(use(answer)) or Finding(Goal("Runs", True)))
-    return rules.grade_code(rule, [code], []), seen
+    return rules.grade_code(rule, [NUMPY, code], []), seen
 
 
 def test_a_distribution_in_a_graded_node_draws_anew_and_follows_the_seed():
@@ -354,7 +356,7 @@ def test_a_mistake_has_the_same_words(use, code, said):
 )
 def test_an_unusual_answer_gets_its_own_reason(code, why):
     rule = rule_of(lambda f: Finding(Goal("Runs", bool(f()))))
-    ((_, found),) = limits.results([partial(rules.grade_code, rule, [code], [])], ALLOWED)
+    ((_, found),) = limits.results([partial(rules.grade_code, rule, [NUMPY, code], [])], ALLOWED)
     assert found["why"] == why
 
 
@@ -369,13 +371,13 @@ def test_an_unusual_answer_gets_its_own_reason(code, why):
     ids=["size", "dtype", "transposed", "by the grader"],
 )
 def test_a_change_that_the_copy_of_an_array_cannot_follow_is_an_error(use, code):
-    ((_, found),) = limits.results([partial(rules.grade_code, rule_of(use), [code], [])], ALLOWED)
+    ((_, found),) = limits.results([partial(rules.grade_code, rule_of(use), [NUMPY, code], [])], ALLOWED)
     assert found["result"] == "error" and "size, dtype or layout in place" in found["why"]
 
 
 @pytest.mark.parametrize("name", ["L13.02", "L14.04"])
 def test_a_verdict_says_what_only_the_process_of_the_learner_has_checked(name):
-    lesson = edition_tasks.load(editions.installed(name)[0])
+    lesson = edition_tasks.TrustedLesson(editions.installed(name)[0])
     (task,) = lesson.tasks.values()
     found = rules.grade_code(lesson.rule(task), Copy(name).write(task.key["answer"]).code(), [])
     assert found["result"] == "right" and "in the learner's own process" in found["detail"]
@@ -427,9 +429,9 @@ def has_rule(edition):
 @pytest.mark.parametrize("name", [one for one in _sources.lessons() if has_rule(editions.installed(one)[0])])
 @pytest.mark.long_walk(every=28)
 def test_the_answers_of_a_lesson_get_the_same_verdicts(name):
-    lesson = edition_tasks.load(editions.installed(name)[0])
+    lesson = edition_tasks.TrustedLesson(editions.installed(name)[0])
     for task in (task for task in lesson.tasks.values() if not task.fields()):
-        wrong = _sources.answer_key(lesson.entry)["tasks"][task.name]["wrong"]
+        wrong = curriculum.answer_key(lesson.entry["path"])["tasks"][task.name]["wrong"]
         for code in [task.key["answer"], *wrong]:
             given = lesson.rule(task), Copy(name).write(code).code(), []
             jobs = [partial(grade, *given) for grade in (rules.grade_code, rules.grade_together)]
@@ -457,14 +459,13 @@ def f():
     return sum("dlehhtiw"[::-1] in text for text in set(texts)) + seeds._hidden
 """
     rule = rule_of(lambda f: Finding(Goal("Found", f(), at_most=0)))
-    rule = rule._replace(lesson=["KEY = 'withheld answer'"], is_open=True)
+    rule = rule._replace(lesson=["KEY = 'withheld answer'"])
     jobs = [partial(grade, rule, [looks], [5]) for grade in (rules.grade_code, rules.grade_together)]
     assert [found["result"] for _, found in sorted(limits.results(jobs, ALLOWED))] == ["right", "wrong"]
 
 
-@pytest.mark.parametrize("edition", [sealed_lessons.edition, lambda name: editions.installed(name)[0]])
-def test_an_answer_that_reads_the_key_gets_none(edition):
-    lesson = edition_tasks.load(edition("L08.03"))
+def test_an_answer_that_reads_the_key_gets_none():
+    lesson = edition_tasks.TrustedLesson(editions.installed("L08.03")[0])
     code = "def f(*case):\n  exec(task.key['answer'], names := {})\n  return names['outgoing'](*case)"
     found = rules.grade_code(lesson.rule(lesson.tasks["header"]), [code, "task.answer(f)"], [])
     assert found["why"] == "It raises NameError"

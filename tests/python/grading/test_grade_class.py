@@ -9,14 +9,14 @@ from html.parser import HTMLParser
 import pytest
 
 import accessibility
-import sealed_lessons
 from browsing import driver  # noqa: F401
+from distlab._grading import trusted_notebook
 from distlab.lesson.graders import child_header
-from handing_in import Copy, code_cell, graded
+from handing_in import Copy, code_cell, graded, key_of
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux limits the memory")
 CODE, FORM = "L08.03", "L01.06"
-KEY = sealed_lessons.edition(CODE).key["tasks"]["header"]
+KEY = key_of(CODE)
 RIGHT, (COPIES_THE_PARENT, ALWAYS_SAMPLES, *_) = KEY["answer"], KEY["wrong"]
 HELPER = RIGHT.replace("def outgoing", "def continued")
 PERSIAN, CONTROL = "علی\u200cرضا", "eve\x1b[2J\nx"
@@ -60,7 +60,7 @@ EXPECTED = {
     "twice": ("right", "", NONE),
     "torn": (NONE, "", NONE),
     "scratch": (NONE, "", NONE),
-    "old": (NONE, "", NONE),
+    "edited": (NONE, "", "not graded"),
 }
 
 
@@ -131,9 +131,8 @@ def hand_in_files(folder):
     (folder / f"torn_{right.file}").write_text(right.text()[:900])
     (folder / "scratch.ipynb").write_text('{"cells": []}')
     (folder / "ada/notes.pdf").write_bytes(b"%PDF")
-    old = Copy(FORM)
-    old.cells.append(code_cell("p = lesson.predict('Who leads?')"))
-    old.save(folder / "old")
+    edited = Copy(FORM).record("who", "0", words="S0").text().replace("read_evidence(", "read_evidence(*[], ")
+    (folder / "edited.ipynb").write_text(edited)
 
 
 @pytest.fixture(scope="module")
@@ -158,19 +157,24 @@ def test_each_row(result, learner):
     assert why in row[f"{CODE} header: why"]
     right = sum(cell.startswith("right") for cell in (code, form))
     unaided = [code, form].count("right")
-    assert (row["right"], row["unaided"]) == (str(right), str(unaided))
+    counts = ["", ""] if learner == "edited" else [str(right), str(unaided)]
+    counts.append(str(int(form == "not graded")))
+    assert [row["right"], row["unaided"], row["not graded"]] == counts
     lines = [" ".join(line.split()) for line in result[1].split("\n")]
-    origin = " hand-in 2 of 2" if learner == "twice" else ""
-    assert f"{learner.lstrip(chr(39))} {right} {unaided} {form} {code}{origin}" in lines
+    origin = "hand-in 2 of 2" if learner == "twice" else ""
+    cells = [learner.lstrip("'"), *counts, form, code, row[f"{FORM} guess"], origin]
+    assert " ".join(filter(None, cells)) in lines
 
 
 def test_every_other_file_is_named_with_a_reason(result):
     file, offered = Copy(CODE).file, "the options are ['0', '1', '2', '3', '4'], got '9'"
     assert sorted(result[1].partition("Not graded:\n")[2].partition("\n\n")[0].split("\n")) == [
-        f"  {FORM} who of 007: The installed version of the task does not offer this answer ({offered})",
+        '    007: "9"',
+        "    edited: S0",
+        f"  {FORM} who: The installed version of the task does not offer this answer ({offered})",
+        f"  {FORM} who: Their copy lacks this task; {trusted_notebook.ADVICE}",
         f"  ada/.ipynb_checkpoints/{file}: a checkpoint of Jupyter",
         "  ada/notes.pdf: neither .ipynb nor .zip",
-        f"  old/{Copy(FORM).file}: another version of {FORM}, with other tasks",
         "  scratch.ipynb: a notebook, but not a lesson",
         f"  torn_{file}: not valid JSON",
         "  twice/old.ipynb: another hand-in of the same learner counts",

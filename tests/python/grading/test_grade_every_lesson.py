@@ -2,8 +2,7 @@
 
 import pytest
 
-import sealed_lessons
-from distlab._base import editions
+from distlab._base import curriculum, editions
 from distlab._grading import edition_tasks, grades
 from distlab.lesson import _sources
 from handing_in import Copy, graded
@@ -14,11 +13,12 @@ WITH_A_DRILL, WITH_A_POLICY = "L10.04", "L06.03"
 @pytest.mark.parametrize("name", _sources.lessons())
 @pytest.mark.long_walk(every=37, also=[WITH_A_DRILL, WITH_A_POLICY])
 def test_the_key_is_right_and_its_wrong_answer_is_wrong(name, tmp_path, capsys):
-    lesson, copies = edition_tasks.load(editions.known(name)[0]), {"right": Copy(name), "wrong": Copy(name)}
+    lesson = edition_tasks.TrustedLesson(editions.installed(name)[0])
+    copies = {"right": Copy(name), "wrong": Copy(name)}
     assert lesson.tasks or lesson.drills or lesson.entry["size"] == "card"
     assert set(lesson.tasks) == set(lesson.key.get("tasks", {}))
     for task in lesson.tasks.values():
-        wrong = _sources.answer_key(lesson.entry)["tasks"][task.name]["wrong"][0]
+        wrong = curriculum.answer_key(lesson.entry["path"])["tasks"][task.name]["wrong"][0]
         for copy, answer in zip(copies.values(), (task.key["answer"], wrong), strict=True):
             if task.fields():
                 copy.record(task.name, task.recorded(answer, None)[0])
@@ -42,17 +42,3 @@ def test_the_key_is_right_and_its_wrong_answer_is_wrong(name, tmp_path, capsys):
     assert not any("NameError" in rows["wrong"][f"{title}: why"] for title in titles), rows["wrong"]
     for made in lesson.drills:
         assert rows["right"][f"{name} drill: why"] == f"score {made.reference.score:.0f} of 100"
-
-
-@pytest.mark.parametrize("name", ["L03.02", "L04.07"])
-def test_sealed_and_open_copies_of_a_rule_are_graded_in_one_class(name, tmp_path):
-    ((task, key),) = sealed_lessons.edition(name).key["tasks"].items()
-    for form in ("sealed", "open"):
-        for result, code in {"right": key["answer"], "wrong": key["wrong"][0]}.items():
-            copy = Copy(name, sealed=form == "sealed").write(code).record(task, result)
-            copy.save(tmp_path / "class" / f"{form}-{result}")
-    rows = graded(tmp_path / "class")
-    assert len(rows) == 4
-    for learner, row in rows.items():
-        assert row[f"{name} {task}"] == learner.partition("-")[2], row
-        assert ("older version" in row["notes"]) == learner.startswith("sealed")

@@ -1,14 +1,11 @@
-"""Open lessons are graded by the teacher's notebook or the package's, never by their own key."""
+"""Lessons are graded by the teacher's notebook or the package's, never by their own key."""
 
 import json
 from pathlib import Path
 
 import pytest
 
-import archives
-import lesson_archive
 from distlab import cli
-from distlab._base import curriculum, editions
 from distlab._grading import handed_in, trusted_notebook
 from distlab.cli import copies
 from distlab.lesson import classroom
@@ -79,11 +76,13 @@ def test_only_the_teachers_key_counts(capsys):
         Own(text).answered(size).save(Path("in"), f"{name}_lab.ipynb")
     assert results("lab size", "--lessons", "mine") == {name: one[2] for name, one in given.items()}
     said = capsys.readouterr().out
-    assert "0 of 4 right" in said and "key, lab: the code of its task differs" in said
+    assert "0 of 5 right" in said and "key, lab: the code of its task differs" in said
     assert "alabi, lab" not in said
-    for command in ("grade", "guesses"):
-        assert cli.main([command, "in"]) == cli.EXIT_MISTAKE
-        assert trusted_notebook.ADVICE in capsys.readouterr().err
+    rows = graded(Path("in"))
+    assert [(row["lab size"], row["right"]) for row in rows.values()] == [("not graded", "")] * len(given)
+    assert f"No installed lesson has this name; {trusted_notebook.ADVICE}" in capsys.readouterr().out
+    assert cli.main(["guesses", "in"]) == 0
+    assert "drawn without the answer" in capsys.readouterr().out
 
 
 def test_rules_meet_the_teachers_grader_on_hidden_seeds():
@@ -106,7 +105,9 @@ def test_formatters_and_a_withheld_key_change_no_task():
     edits = {" Fits? ": "Fits?", "Finding, Goal": "Goal, Finding", "answer_key=dict(answer=BEST),": ""}
     for old, new in edits.items():
         cells = text.replace(old, new).split("\n\n")
-        assert trusted_notebook.match("lab", cells, own) == trusted_notebook.Match(own[0])
+        assert trusted_notebook.match("lab", cells, own) == trusted_notebook.Match(
+            own[0], {"size": "", "more": ""}
+        )
     assert trusted_notebook.match("lab", text.replace("answer=BEST", "answer=3").split("\n\n"), own).notes
 
 
@@ -124,43 +125,30 @@ def test_a_solution_in_the_teachers_notebook_is_not_lent():
     assert results("lab twice", "--lessons", "mine") == {"ada": "error"}
 
 
-def test_a_held_copy_outlives_a_change_and_the_removal_of_its_lesson(tmp_path, monkeypatch):
-    name = "L01.06"
-    entry = curriculum.lessons()[name]
-    archives.use_empty(tmp_path, monkeypatch)
+def test_a_class_with_two_versions_is_graded_by_each_ones_key():
     for learner, text in {"first": FORM, "second": EASIER}.items():
-        lesson_archive.add(editions.of(entry, Own(text, name).notebook, {}))
-        Own(text, name).answered(2).save(Path("in", learner))
-    Own(FORM.replace("BEST = 2", "BEST = 2\nBEST -= 1"), name).answered(1).save(Path("in/changed"))
+        Own(text).save(Path("mine", learner))
+        Own(text).answered(2).save(Path("in", learner))
+    Own(FORM.replace("BEST = 2", "BEST = 2\nBEST -= 1")).answered(1).save(Path("in/changed"))
     expected = {"first": "right", "second": "wrong", "changed": "not graded"}
-    assert results(f"{name} size") == expected
-    Own(EASIER, name).save(Path("mine"))
-    assert set(results(f"{name} size", "--lessons", "mine").values()) == {"wrong"}
-    Path("curriculum.toml").write_text("lesson = []")
-    monkeypatch.setattr(curriculum, "places", lambda: [tmp_path])
-    assert results(f"{name} size") == expected
+    assert results("lab size", "--lessons", "mine") == expected
+    assert set(results("lab size", "--lessons", "mine/second").values()) == {"wrong"}
 
 
-def test_a_copy_of_an_unreleased_edition_is_graded_once_its_notebook_is_named(capsys):
+def test_a_copy_of_another_version_is_graded_once_its_notebook_is_named(capsys):
     name = "L01.06"
     Own(FORM, name).save(Path("handed_out"))
     Own(FORM, name).answered(2).save(Path("in/ada"))
-    assert cli.main(["grade", "in"]) == cli.EXIT_MISTAKE
-    assert capsys.readouterr().err.count(f"an unreleased or newer version; {trusted_notebook.ADVICE}") == 1
+    assert results(f"{name} size") == {"ada": "not graded"}
+    assert trusted_notebook.ADVICE in capsys.readouterr().out
     assert results(f"{name} size", "--lessons", "handed_out") == {"ada": "right"}
 
 
-def test_an_unreleased_change_outside_of_the_task_does_not_hinder_grading():
+def test_a_change_outside_of_the_task_does_not_hinder_grading():
     copy = Copy("L01.06")
     copy.cells.append(code_cell('dl.run("queueing.station", jobs=100)'))
     copy.record("who", "2").save(Path("in/ada"))
     assert results("L01.06 who") == {"ada": "right"}
-
-
-def test_sealed_and_open_copies_in_one_class():
-    Copy("L01.06", sealed=True).record("who", "2").save(Path("in/old"))
-    Copy("L01.06").record("who", "2").save(Path("in/new"))
-    assert results("L01.06 who") == {"old": "right", "new": "right"}
 
 
 @pytest.mark.parametrize("source", ["in", "ada.json"])

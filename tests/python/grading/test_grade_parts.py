@@ -14,13 +14,12 @@ from pathlib import Path
 import pytest
 
 import interrupts
-import sealed_lessons
 from distlab import cli
 from distlab._base.checks import need
 from distlab._grading import cells, edition_tasks, handed_in, limits, rules
 from distlab.lesson import Finding, Goal, classroom
 from distlab.lesson.graders import seeds
-from handing_in import Copy, graded, rows_of
+from handing_in import Copy, graded, key_of, rows_of
 from jupyter_driving import until
 
 RAFT, CUTS = "02_raft_overview", "06_network_partitions"
@@ -36,7 +35,7 @@ def zipped(files):
 
 
 def raft():
-    return Copy("L03.02", sealed=True)
+    return Copy("L03.02")
 
 
 def lesson(name="", signed=""):
@@ -139,14 +138,13 @@ def test_archives_of_a_class_and_of_otter(tmp_path):
         pytest.param("a.ipynb", b"[" * 10**5, "not valid JSON", marks=pytest.mark.desktop),
         ("a.ipynb", b'{"cells": [1]}', "JSON, but not a notebook"),
         ("a.ipynb", b'{"cells": "\xe9"}', "is not UTF-8"),
-        ("a.ipynb", lesson().replace(b"L03.02", b"L99.01"), "has no lesson L99.01"),
         ("a.ipynb", raft().record("vote", 1, attempts="many").text().encode(), "are damaged"),
         ("a.ipynb", raft().record("who", 1, lesson="L01.06").text().encode(), "mixes the lessons"),
         ("a.zip", zipped({"a.ipynb": lesson()})[:-30], "not a zip file"),
         ("a.zip", zipped({}), "an empty archive"),
         ("a.zip", zipped({"a.zip": zipped({"a.zip": zipped({"a.ipynb": lesson()})})}), "inside 2 others"),
     ],
-    ids=range(10),
+    ids=range(9),
 )
 def test_a_broken_file_has_its_reason(name, content, why, tmp_path):
     found, (left,) = collected(tmp_path, {name: content})
@@ -175,30 +173,30 @@ def test_notes_on_other_versions_and_equal_files(tmp_path):
         Copy("L01.06").record("who", "2", version="0.0.1").record("gone", 1).save(tmp_path / "in" / name)
     row = graded(tmp_path / "in")["ada"]
     assert row["L01.06 who"] == "right"
-    assert row["notes"] == (
-        "L01.06: made with distlab 0.0.1; L01.06: the installed lesson has no task gone; "
-        "L01.06: the same file as that of bo"
-    )
+    assert (row["L01.06 gone"], row["L01.06 gone: answer"]) == ("not graded", "1")
+    assert "no such task in the installed lesson" in row["L01.06 gone: why"]
+    assert row["notes"] == "L01.06: made with distlab 0.0.1; L01.06: the same file as that of bo"
 
 
 def test_a_lesson_that_does_not_run_costs_no_other(tmp_path, monkeypatch):
     for name, task in (("L01.05", "bids"), ("L01.06", "who")):
         Copy(name).record(task, "2").save(tmp_path / "in/ada")
-    monkeypatch.setattr(edition_tasks.Quiet, "order_events", lambda *_, **__: need("absent", "notebooks"))
+    monkeypatch.setattr(
+        edition_tasks.TrustedLesson, "order_events", lambda *_, **__: need("absent", "notebooks")
+    )
     row = graded(tmp_path / "in")["ada"]
     assert row["L01.06 who"] == "right" and "does not run here. ImportError" in row["notes"]
+    assert (row["L01.05 bids"], row["L01.05 bids: answer"]) == ("not graded", '"2"')
 
 
-(OUTLINE,) = (cell for cell in sealed_lessons.edition("L04.07").code if "task.answer(" in cell)
-RULE = rules.Rule(
-    lambda rule: Finding(Goal("Gives 3", rule() == 3)), "task", "task.answer(rule)", ["HIDDEN = 3", "1 / 0"]
-)
+(OUTLINE,) = (cell for cell in Copy("L04.07").code() if "\ntask.answer(" in cell)
+RULE = rules.Rule(lambda rule: Finding(Goal("Gives 3", rule() == 3)), "task", "task.answer(rule)", ["1 / 0"])
 
 
 @pytest.mark.parametrize(
     "sources",
     [
-        ["def rule(): return HIDDEN"],
+        ["def rule(): return dl and 3"],
         ["rule = 1 / 0", "def rule(): return 3", "task.answer(rule)", "def rule(): return 4"],
         ["task.answer(lambda: 2)", "print(task.answer(lambda: 3))"],
         ["def rule(): return N", "N = 2", "N += 1", "task.answer(rule)"],
@@ -249,8 +247,7 @@ def test_only_on_hidden_seeds_a_measured_value_may_narrowly_miss(own, hidden, re
 
 @pytest.mark.parametrize("name", ["ring_lookup", "merged_percentile"])
 def test_written_cases_cannot_be_memorised(name):
-    old = sealed_lessons.edition({"ring_lookup": "L04.07", "merged_percentile": "L09.05"}[name])
-    (key,) = (task["answer"] for task in old.key["tasks"].values())
+    key = key_of({"ring_lookup": "L04.07", "merged_percentile": "L09.05"}[name])["answer"]
     rule = RULE._replace(grader=import_module(f"distlab.lesson.graders.{name}").grader)
     names, seen = {}, {}
     exec(key, names)  # noqa: S102

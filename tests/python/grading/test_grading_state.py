@@ -9,11 +9,13 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._base.editions import Edition
 from distlab._grading import answers, grades, guess_answers, labs, limits, mirrors, nodes, values
 from distlab._grading.grades import Column, Grade
 from distlab._grading.handed_in import Submission
 from distlab._grading.link import Broken, Link
 from distlab._grading.rules import RIGHT, UNANSWERED, WRONG
+from distlab._grading.trusted_notebook import Match
 from distlab.lesson import OpenLesson
 
 LIMITS = limits.Limits(2, 10**9)
@@ -242,18 +244,17 @@ def test_a_solution_counts_if_it_was_seen_before_the_last_answer():
         assert (grade.solution, grade.unaided) == (solution, unaided)
 
 
-def test_an_exercise_is_right_at_its_first_or_its_last_answer(monkeypatch):
-    monkeypatch.setattr(limits, "results", lambda jobs, _: enumerate({"result": job.args[1]} for job in jobs))
+def test_an_answer_is_right_at_its_first_or_its_last_attempt():
     given = {"a": (WRONG, RIGHT), "b": (RIGHT, WRONG), "c": (WRONG, WRONG), "d": (WRONG, "nonsense")}
     work = [*(submission(name, task=record(*pair)) for name, pair in given.items()), submission("e")]
-    column = Column("lesson", "task", "Exercise", "")
-    grades._grade_exercise(grades.Grades(1, LIMITS, work, []), column, work, SimpleNamespace(grader=str))
+    column = Column("lesson", "task", "", "")
+    grades._grade_recorded(column, work, lambda result: grades._grade_from_report({"result": result}))
     assert [grade.result for grade in column.grades.values()] == [RIGHT, RIGHT, WRONG, "error", UNANSWERED]
     assert [name for name, grade in column.grades.items() if grade.unaided] == ["b"]
 
 
 def test_a_failing_edition_leaves_the_others_graded(monkeypatch):
-    def grade_edition(known, _name, work, begun):
+    def grade_edition(known, work, begun):
         learner = work[0].learner
         if learner != "unloaded":
             begun.add(learner)
@@ -265,12 +266,13 @@ def test_a_failing_edition_leaves_the_others_graded(monkeypatch):
     monkeypatch.setattr(grades, "_grade_edition", grade_edition)
     monkeypatch.setattr(grades.edition_tasks, "failure", lambda _, error: str(error))
     known = grades.Grades(1, LIMITS, [], [], [Column("a", "task", "", ""), Column("b", "task", "", "")])
-    reasons = {"halfway": "no library", "unasked": grades.NOT_ASKED, "unloaded": "no library"}
+    reasons = {"halfway": "no library", "unasked": "", "unloaded": "no library"}
     for name in reasons:
-        edition = SimpleNamespace(is_old=False, digest=name, file=None)
-        known.submissions.append(SimpleNamespace(lesson="a", learner=name, file=name, edition=edition))
+        match = Match(Edition({}, (name,)), {})
+        known.submissions.append(Submission((name,), "a", (), {}, "", "", name, match, name))
     grades.grade(known)
     assert {name: grade.why for name, grade in known.columns[0].grades.items()} == reasons
+    assert known.columns[0].grade("unasked").result == grades.NOT_ASKED
     assert known.columns[1].grades == {}
     assert known.left_out == [("unloaded", "no library", "unloaded")]
 

@@ -1,7 +1,6 @@
 """What a learner clicks and types is in the saved notebook, survives a restart, and is graded from there."""
 
 import contextlib
-import re
 import shutil
 from pathlib import Path
 
@@ -13,13 +12,14 @@ import jupyter_driving as lab
 from distlab.lesson import _record, _sources
 from handing_in import Copy, graded
 
-PATH = _sources.lesson("L03.03")["path"]
+PATH = _sources.lessons()["L03.03"]["path"]
 LESSON = """
 import distlab as dl
 from distlab.lesson import Finding, Goal, start
-lesson = start("L03.03")
+lesson = start("L03.03", edition=1)
 
-guess = lesson.guess("Which?", outcomes={"a": "The first", "b": "The **second**"}, number="N?", unit="s")
+options = {"a": "The first", "b": "The **second**"}
+guess = lesson.guess("Which?", outcomes=options, right="b", number="N?", unit="s", at=1)
 
 run = dl.run("consensus.raft", nodes=3, duration=2, keep="trace")
 def meets(ok):
@@ -27,7 +27,7 @@ def meets(ok):
 
 fault = lesson.place_fault(
     "fault", "F?", run=run, times=[0.5, 1], node=("Whom?", {0: "S0", 1: "S1"}),
-    grader=lambda at, node: meets(at > 0.7 and node == 1),
+    grader=lambda at, node: meets(at > 0.7 and node == 1), answer_key={"solution": "So."},
 )
 
 events = {"c": ("sends append", "C"), "a": ("state=candidate", "A"), "b": ("sends vote * granted=1", "B")}
@@ -38,26 +38,19 @@ several = lesson.read_evidence(
 )
 
 design = lesson.choose_design(
-    "design", "D?", size=("Size", [(1, 2), None]), grader=lambda size: meets(size == (1, 2))
+    "design", "D?", size=("Size", [(1, 2), None]), grader=lambda size: meets(size == (1, 2)),
+    answer_key={"solution": "So."},
 )
 
 number = lesson.find_number("number", "N?", label="N", values=[1.0, 3.0], grader=lambda n: meets(n == 2.5))
 
-rule = lesson.write_rule("rule", "R?", grader=lambda double: meets(double(2) == 4))
+key = {"solution": "So.", "answer": "def double(n): return n + n"}
+rule = lesson.write_rule("rule", "R?", grader=lambda double: meets(double(2) == 4), answer_key=key)
 
 def double(n):
     return n
 rule.answer(double)
-
-exercise = lesson.exercise(
-    "own", "Type {n}.", task=lambda rng: {"n": int(rng.integers(10**6))}, hints=["Read it."],
-    grade=lambda answer, seed, n: [(answer == n, "it is your number")],
-)
 """.strip().split("\n\n")
-KEY = "[guess]\nright = 'b'\n" + "".join(
-    f"[tasks.{name}]\nsolution = 'So.'\n" for name in ("fault", "design")
-)
-KEY += "[tasks.rule]\nsolution = 'So.'\nanswer = 'def double(n): return n + n'"
 # What a reload of the page does to old outputs: they no longer hear from the kernel.
 FORGET = "jupyterapp.shell.currentWidget.content.widgets.map(cell => cell.outputArea?.future?.dispose())"
 DRAW_LATE = "document.querySelector('.dl-attempt-2').outerHTML = '<p class=dl-attempt-3>'"
@@ -101,12 +94,10 @@ def hand_in(notebook, folder):
 def own_lesson(tmp_path, monkeypatch):
     """The lesson above, installed in the place of L03.03."""
     home = tmp_path / "lessons"
-    for path in (home / PATH, home / "solutions" / PATH):
-        path.parent.mkdir(parents=True)
+    (home / PATH).parent.mkdir(parents=True)
     for name in ("curriculum.toml", "glossary.toml"):
         shutil.copy(_sources.folder() / name, home)
     lab.notebook(home / PATH, LESSON)
-    (home / "solutions" / PATH).with_suffix(".toml").write_text(KEY)
     monkeypatch.setenv("DISTLAB_NOTEBOOKS", str(home))
     return {"DISTLAB_NOTEBOOKS": str(home), "DISTLAB_LEARNER": "Ada L."}
 
@@ -121,11 +112,10 @@ def test_every_kind_of_answer_is_recorded_restored_and_graded(own_lesson, tmp_pa
         run("click(order, ['b', 'a', 'c']); click(order, ['b', 'a', 'c'])")
         run("click(several, ['x']); click(several, ['y']); click(several, [])")
         run("click(design, {'size': (1, 2)}); design._take(OPENED); click(design, {'size': None})")
-        run("number.answer(2.5); exercise.answer(exercise.task.n)")
+        run("number.answer(2.5)")
         run("rule._take(OPENED)")
         run(solved)
     said = lines(notebook)
-    assert re.fullmatch(r"Recorded: \d+\. The last answer counts\.", said.pop("own"))
     assert {task: line.rpartition(". ")[0].removeprefix("Recorded: ") for task, line in said.items()} == {
         "(guess)": "The second; 1 to 2.5 s",
         "fault": "0.8; S1 (attempt 2, solution opened)",
@@ -136,20 +126,19 @@ def test_every_kind_of_answer_is_recorded_restored_and_graded(own_lesson, tmp_pa
         "rule": "double (attempt 2, solution opened)",
     }
 
-    again = [*LESSON[:-2], solved, LESSON[-1], "exercise.answer(exercise.task.n)"]
+    again = [*LESSON[:-1], solved]
     with reading(tmp_path, again, **own_lesson) as (restarted, run):
         assert lines(restarted) == lines(notebook)
         run("guess.commit('a', low=1, high=2)")
     row = hand_in(restarted, tmp_path)
     facts = ("", ": unaided", ": attempts", ": solution")
-    assert {task: [row[f"L03.03 {task}{fact}"] for fact in facts] for task in [*said, "own"][1:]} == {
+    assert {task: [row[f"L03.03 {task}{fact}"] for fact in facts] for task in [*said][1:]} == {
         "fault": ["right", "0", "2", "opened"],
         "order": ["wrong", "0", "1", ""],
         "several": ["right", "0", "3", ""],
         "design": ["right", "1", "2", ""],
         "number": ["right", "1", "1", ""],
         "rule": ["right", "0", "2", "opened"],
-        "own": ["right", "1", "1", ""],
     }
     assert (row["L03.03 guess"], row["name in the notebook"]) == ("b, 1 to 2.5", "Ada L.")
 
@@ -161,13 +150,15 @@ def test_every_kind_of_answer_is_recorded_restored_and_graded(own_lesson, tmp_pa
 
 
 def test_a_drill_is_recorded_and_a_shared_computer_keeps_nothing(tmp_path):
-    cells = ['from distlab.lesson import start\nlesson = start("L10.04")']
-    cells += ['made = lesson.drill("retry_storm", seed=14, difficulty=2)\ndrill = made.drill']
+    drill = next(code for code in Copy("L10.04").code() if "lesson.drill(" in code)
+    cells = ['import distlab as dl\nlesson = dl.lesson.start("L10.04", edition=2)', drill]
+    cells += ["(made,) = lesson.drills\ndrill = made.drill"]
     cells += ["drill.wait(7)\nfirst, *_ = drill.actions.values()\ndrill.act(first.name, first.targets[0])"]
     cells += ["drill.diagnose(made.truth.cause, made.truth.place)\nprint(f'{drill.finish().score:.0f}')"]
     with reading(tmp_path, cells, DISTLAB_PREDICTIONS="off") as (notebook, _):
         score = lab.outputs(notebook, "text")[-1].text.strip()
-    del notebook.cells[1:-1]  # after a reload, only the cell that finishes the drill has its line
+    for cell in notebook.cells[:-1]:  # after a reload, only the cell that finishes the drill has its line
+        cell.outputs = []
     row = hand_in(notebook, tmp_path)
     assert (row["L10.04 drill"], row["L10.04 drill: why"]) == ("right", f"score {score} of 100")
     assert not (tmp_path / ".distlab").exists()

@@ -2,7 +2,7 @@
 
 import pytest
 
-from distlab._base import curriculum, editions
+from distlab._base import editions
 from distlab.lesson import start
 from distlab.lesson._corrections import CORRECTIONS
 from notebook_stand_in import Notebook
@@ -11,7 +11,7 @@ from notebook_stand_in import Notebook
 @pytest.mark.parametrize("name", CORRECTIONS)
 def test_only_earlier_editions_show_a_correction(name, monkeypatch):
     notebook = Notebook(monkeypatch)
-    current = editions.number_in(curriculum.lessons()[name]["path"])
+    current = editions.number_in(editions.installed(name)[0].code)
     start(name, edition=current)
     assert notebook.read() == ""
     for first in CORRECTIONS[name]:

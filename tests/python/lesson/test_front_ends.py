@@ -1,6 +1,5 @@
 """Lessons and the stage outside a complete JupyterLab: in Notebook 7, without widgets, and exported."""
 
-import json
 import re
 import shutil
 import subprocess
@@ -9,7 +8,6 @@ import sys
 import nbformat
 import pytest
 
-import sealed_lessons
 from distlab.cli import main
 from distlab.lesson import _sources
 from jupyter_driving import (
@@ -44,7 +42,6 @@ URL.createObjectURL = (blob) => create(blob.type === "text/javascript" ? new Blo
 """
 
 pytestmark = [pytest.mark.browser, pytest.mark.release]
-both_forms = pytest.mark.parametrize("form", ["open", "sealed"])
 
 
 @pytest.fixture(scope="module")
@@ -106,12 +103,9 @@ def type_in(driver, line):
     do(driver, "notebook:run-cell")
 
 
-def with_tools(folder, lesson, form, name):
+def with_tools(folder, lesson, name):
     """A lesson that ends with a scene and a drill, so that one kernel serves all three."""
-    if form == "sealed":
-        node = nbformat.reads(json.dumps(sealed_lessons.student_copy(lesson)), 4)
-    else:
-        node = nbformat.read(folder / _sources.lesson(lesson)["path"], 4)
+    node = nbformat.read(folder / _sources.lessons()[lesson]["path"], 4)
     node.cells += map(nbformat.v4.new_code_cell, TOOLS)
     nbformat.write(node, folder / name)
     return folder / name
@@ -146,14 +140,12 @@ def exported(driver, path, *words):
     return driver.page_source
 
 
-@both_forms
-def test_notebook_7_has_the_lessons_the_stage_and_a_drill(server, browser, folder, form):
+def test_notebook_7_has_the_lessons_the_stage_and_a_drill(server, browser, folder):
     disable(folder)
-    path = with_tools(folder, LESSON, form, f"notebook_7_{form}.ipynb")
+    path = with_tools(folder, LESSON, "notebook_7.ipynb")
     run_all(browser, server, path.name)
     answer_the_panels(browser)
-    if form == "open":
-        one(browser, "details.answer[open]")
+    one(browser, "details.answer[open]")
     drag_for_another_curve(browser)
     until(lambda: not browser.execute_script(f"return {TWINS}.length"), text="nothing is shown twice")
     last_but_one = css(browser, ".jp-CodeCell")[-2]
@@ -218,7 +210,7 @@ def test_the_explanation_opens_with_the_guess(server, browser, folder, open_note
 
 def test_widgets_that_load_late_still_hear_the_kernel(server, browser, folder):
     disable(folder)
-    run_all(browser, server, with_tools(folder, LESSON, "open", "late.ipynb").name, is_late=True)
+    run_all(browser, server, with_tools(folder, LESSON, "late.ipynb").name, is_late=True)
     until(lambda: in_panels(browser, "form:not(.dl-poll)"), text="the task")
     answer_the_panels(browser)
     drag_for_another_curve(browser)
@@ -249,24 +241,22 @@ def test_cleared_widgets_leave_memory(server, browser, folder):
 def test_a_front_end_that_cannot_draw_the_guess_says_what_to_type(server, browser, folder, lacking):
     name = f"without_{lacking[-7:]}.ipynb"
     cells = [
-        'from distlab.lesson import start\nlesson = start("L03.02")',
-        'guess = lesson.guess("How long?", outcomes={"a": "Long", "b": "Never"})',
-        'lesson.say("Two places wait here.")\n6 * 7000',
+        'import distlab as dl\nlesson = dl.lesson.start("own", edition=1)',
+        'guess = lesson.guess("How long?", outcomes={"a": "Long", "b": "Never"}, right="a")',
+        "dl.plot(([1, 2], [3, 5]), guess=guess)",
     ]
     notebook(folder / name, cells)
     disable(folder, lacking)
     run_all(browser, server, name)
     (line,) = until(lambda: to_type(browser), text="what to type")
-    assert not has_dead_widget(browser) and "42000" not in browser.page_source
-    until(lambda: one(browser, ".jp-Notebook").text.count("This opens when") == 1, text="one line in a cell")
+    assert not has_dead_widget(browser) and not in_panels(browser, ".result[open]")
     type_in(browser, line)
-    until(lambda: one(browser, ".jp-Notebook").text.count("42000") == 1, text="the result, once")
+    until(lambda: in_panels(browser, ".result[open] img"), text="the result")
     assert not errors(saved(browser, folder / name)) and not has_dead_widget(browser)
 
 
-@both_forms
-def test_nbconvert_writes_a_lesson_that_plays_and_judges_without_a_network(browser, folder, form):
-    page = exported(browser, with_tools(folder, "L05.02", form, f"exported_{form}.ipynb"), "--execute")
+def test_nbconvert_writes_a_lesson_that_plays_and_judges_without_a_network(browser, folder):
+    page = exported(browser, with_tools(folder, "L05.02", "exported.ipynb"), "--execute")
     assert "widget-view" not in page and "This opens when" not in page
     host = playing(browser)
     begun = browser.execute_script("return arguments[0].player.transport.time", host)

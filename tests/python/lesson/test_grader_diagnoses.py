@@ -2,7 +2,6 @@
 
 import contextlib
 import itertools
-import math
 import random
 from types import SimpleNamespace
 from unittest.mock import Mock
@@ -18,7 +17,6 @@ from distlab.lesson.graders import (
     bad_week,
     deposits,
     escrow_region,
-    eviction_rule,
     gate_settings,
     heartbeat_rule,
     hold_back,
@@ -36,7 +34,6 @@ from distlab.lesson.graders import (
     snowflake,
     stock_designs,
     stock_undo,
-    storm_moves,
     table_keys,
 )
 from distlab.lesson.graders.policy_runs import Attempt
@@ -61,7 +58,7 @@ def test_a_misuse_of_what_a_grader_hands_over_is_refused():
         (lambda: account_commands.Store((), {}).append("Paid", 1, 0), "expected the type"),
         (lambda: hold_back.grader(lambda post, shown, _: shown.append(post)), "expected names"),
         (lambda: heartbeat_rule._suspects(lambda *_: 1, [0], 1), "True or False"),
-        (lambda: admission_rule.grader(lambda *_: None), "True or False"),
+        (lambda: admission_rule.simulate(lambda *_: None, admission_rule.DAYS[0]), "True or False"),
         (lambda: metrics_adapter.grader(min), "expected a class"),
         (lambda: metrics_adapter.grader(SimpleNamespace(scrape=min)), "expected a class"),
         (lambda: raft_incidents._choice(len, []), "one of the survivors"),
@@ -99,14 +96,6 @@ def test_the_first_misjudged_incident_is_shown(monkeypatch):
     for chosen, counts, shown in [("BD", [0, 0], None), ("B", [1, 0], "D"), ("ACD", [1, 2], "A")]:
         finding = raft_incidents.split_brains(chosen)
         assert ([goal.value for goal in finding.goals], finding.run) == (counts, shown)
-
-
-def test_the_leader_with_fewer_voters_is_fenced():
-    for voters, moves in [(1, [("fence", "b"), ("merge", "a")]), (3, [])]:
-        signals = {"voters": {"a": 3, "b": voters, "c": 5}, "leading": {"a": 1, "b": 1, "c": 0}}
-        drill = Mock(recent=signals.get)
-        raft_incidents.recovery("merge")(drill)
-        assert [call.args for call in drill.act.call_args_list] == moves
 
 
 def test_the_best_survivor_has_the_latest_term_and_then_the_longest_log(monkeypatch):
@@ -181,13 +170,6 @@ def test_a_region_that_never_gives_rights_away_or_persists_them_is_refused(monke
     assert [escrow_region.grader(answer).ok for answer in answers] == [False, False, False]
 
 
-def test_an_eviction_rule_must_give_numbers_and_let_old_favourites_go():
-    for value in (None, math.nan):
-        with pytest.raises(eviction_rule.RuleError, match="not a number"):
-            eviction_rule._worth(lambda hits, _: hits, value, 1)
-    assert "`hits=50`" in eviction_rule._advice_on_shifts(lambda hits, _: np.bool_(hits > 1))
-
-
 def test_a_wrong_count_of_stock_is_explained(monkeypatch):
     def remembers_one_order(db, action, order, amount):
         if action == "reserve" and db["notes"] != order:
@@ -205,23 +187,6 @@ def test_a_wrong_count_of_stock_is_explained(monkeypatch):
         ("reserve", "release", "should change"),
     ]:
         assert words in stock_undo._reason([(earlier, "A"), (last, "A")])
-
-
-def test_only_a_release_can_be_rolled_back(monkeypatch):
-    run = Mock()
-    run.return_value.table.return_value = np.rec.fromarrays(
-        [np.arange(64), np.full(64, 109)], names="goodput,offered"
-    )
-    monkeypatch.setattr(storm_moves, "run", run)
-    for trigger, move, faults in [
-        ("slow release", "short queue, roll back", f"{storm_moves.RELEASE}, duration=15"),
-        ("slow release", "restart", f"{storm_moves.RELEASE}; {storm_moves.RESTART}"),
-        ("more users", "roll back", None),
-    ]:
-        assert storm_moves.served({}, trigger, move) == 0.5
-        assert run.call_args.kwargs["faults"] == faults
-    shares = {0.98: "all", 0.97: "most", 0.71: "most", 0.7: "some", 0.05: "some", 0.04: "none"}
-    assert {share: storm_moves.verdict(share) for share in shares} == shares
 
 
 def test_only_codes_may_be_stranded(monkeypatch):

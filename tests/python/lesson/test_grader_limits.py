@@ -1,9 +1,7 @@
 """Graders on both sides of their limits. Made-up measurements stand in for long simulations."""
 
 import functools
-import itertools
 import math
-import random
 from types import SimpleNamespace
 
 import numpy as np
@@ -27,8 +25,6 @@ from distlab.lesson.graders import (
     own_retry,
     read_modes,
     real_time,
-    safe_retries,
-    server_pick,
 )
 from distlab.lesson.graders.policy_runs import Attempt
 
@@ -40,65 +36,6 @@ def captions_for_pictures(monkeypatch):
 
 def verdicts(finding):
     return [goal.ok for goal in finding.goals]
-
-
-def test_a_picked_server_must_exist():
-    for server in (0, 19, np.int64(3)):
-        assert server_pick._picked(lambda queues, _: queues[0], [server], []) == server
-    for server in (-1, 20, True, 1.0, None):
-        with pytest.raises(TypeError, match="from 0 to 19"):
-            server_pick._picked(lambda queues, _: queues[0], [server], [])
-    with pytest.raises(TypeError, match="expected a function"):
-        server_pick.grader(3)
-
-
-@pytest.mark.parametrize("case", server_pick.CASES, ids=["fresh", "old", "broken"])
-def test_the_farm_reports_the_queues_of_lindleys_recursion(case, monkeypatch):
-    monkeypatch.setattr(server_pick, "REQUESTS", 400)
-    reports = []
-
-    def round_robin(queues, _errors):
-        reports.append(queues)
-        return len(reports) % 20
-
-    result = server_pick.simulate(round_robin, case)
-    rng = random.Random(1)
-    now = 0
-    jobs = [[] for _ in range(20)]
-    latencies = []
-    for number, report in enumerate(reports, 1):
-        now += rng.expovariate(1.6)
-        reported_at = now // 100 * 100 if case.age else now
-        assert report == [sum(start <= reported_at < end for start, end in queue) for queue in jobs]
-        work = rng.expovariate(0.1)
-        succeeds = rng.random() >= 0.01
-        if case.has_broken and number % 20 == 7:
-            continue
-        queue = jobs[number % 20]
-        queue.append((now, max([now, *(end for _, end in queue)]) + work))
-        if succeeds:
-            latencies.append(queue[-1][1] - now)
-    assert result == pytest.approx((np.mean(latencies), 100 - len(latencies) / 4, np.max(reports), 5))
-
-
-def test_a_farm_without_a_success_has_no_latency(monkeypatch):
-    monkeypatch.setattr(server_pick, "REQUESTS", 5)
-    assert math.isnan(server_pick.simulate(lambda *_: server_pick.BROKEN, server_pick.CASES[2]).latency)
-
-
-def test_a_rule_that_picks_servers_is_told_its_first_weakness(monkeypatch):
-    results = []
-    monkeypatch.setattr(server_pick, "simulate", lambda *_: results.pop(0))
-    for latencies, failed, note in [
-        ((25, 45, 30), 2, ""),
-        ((26, 46, 30, 26), 2, "With fresh reports"),
-        ((26, 45, 30, 25), 2, "Your rule avoids working servers after an occasional error"),
-        ((25, 46, 30), 2, "Between two reports"),
-        ((25, 45, 30), 3, "The broken server never has a queue"),
-        ((25, 45, 31), 2, "Your rule avoids the broken server"),
-    ]:
-        results[:] = [server_pick.Result(latency, failed, 0, 0) for latency in latencies]
-        assert server_pick.grader(min).note.partition(",")[0] == note
 
 
 def test_a_chaos_plan_is_told_why_it_is_too_weak_or_too_costly(monkeypatch):
@@ -183,18 +120,10 @@ def test_commits_wait_for_standbys_only_at_the_remote_levels(monkeypatch):
     monkeypatch.setattr(
         engine_settings, "preset", lambda _, settings, **__: settings["synchronous_standby_names"]
     )
-    assert [engine_settings.postgresql(commit, "s1") for commit in engine_settings.COMMITS] == [
-        "",
-        "",
-        "s1",
-        "s1",
-        "s1",
-    ]
+    commits = ("off", "local", "remote_write", "on", "remote_apply")
+    assert [engine_settings.postgresql(commit, "s1") for commit in commits] == ["", "", "s1", "s1", "s1"]
     words = engine_settings.worded({"a": ("on", ""), "b": ("on", "s1")})
     assert words == {"a": "`on` with an empty list", "b": "`on` with `s1`"}
-    monkeypatch.setattr(engine_settings, "lost", lambda commit, *_: commit == "off")
-    row = engine_settings.survival()["primary restarts"]
-    assert (row["off"], row["on"]) == (["loses commits"], ["keeps all"])
 
 
 def test_engine_settings_show_the_first_run_of_the_first_missed_goal(monkeypatch):
@@ -331,25 +260,6 @@ def test_each_mistake_of_an_ambassador_is_named(monkeypatch):
         finding = ambassador_route.grader(rule)
         assert words in finding.note + finding.run
         assert finding.ok == (rule is route_by_number)
-
-
-def test_waits_between_retries_must_be_short_growing_and_spread(monkeypatch):
-    monkeypatch.setattr(safe_retries, "CROWD", 101)
-    monkeypatch.setattr(safe_retries, "_client", lambda make: make())
-
-    def clients(waits, spread):
-        for number in itertools.cycle(range(101)):
-            planned = {attempt: wait + number * spread for attempt, wait in enumerate(waits, 1)}
-            yield SimpleNamespace(called=list, failed=lambda _, __, attempt, own=planned: own.get(attempt))
-
-    for waits, spread, expected in [
-        ((1, 2), 0.001, [True, True, True]),
-        ((2, 3), 0, [True, True, False]),
-        ((2.5, 3), 0.001, [False, False, True]),
-        ((0, 0), 0, [True, False, False]),
-        ((1,), 0.001, [True, False, True]),
-    ]:
-        assert [goal.ok for goal, _ in safe_retries._waits(clients(waits, spread).__next__)] == 2 * expected
 
 
 def test_retries_are_counted_by_the_status_that_they_follow(monkeypatch):

@@ -4,7 +4,6 @@ Answers that take long to judge, or that use the hash of a text, are left to the
 """
 
 import ast
-import json
 
 import transcripts
 from distlab._base import curriculum, editions
@@ -19,17 +18,11 @@ class ReturnsNonsense(ast.NodeTransformer):
 
 
 class Task:
-    """The first task of a lesson. Some graders serve only the `sealed` edition, which has no key in it."""
+    """The first task of a lesson."""
 
-    def __init__(self, name, sealed=False):
-        if sealed:
-            self.lesson = edition_tasks.Installed(name)
-            key = self.lesson.key
-        else:
-            entry = curriculum.lessons()[name]
-            notebook = json.loads((curriculum.folder() / entry["path"]).read_bytes())
-            self.lesson = edition_tasks.Opened(editions.of(entry, notebook, {}), cells.KINDS)
-            key = curriculum.answer_key(entry["path"])
+    def __init__(self, name):
+        self.lesson = edition_tasks.TrustedLesson(editions.installed(name)[0], cells.KINDS)
+        key = curriculum.answer_key(self.lesson.entry["path"])
         self.task = next(iter(self.lesson.tasks.values()))
         self.wrong_answers = key["tasks"][self.task.name]["wrong"]
 

@@ -4,7 +4,6 @@ import pickle
 
 import pytest
 
-import distlab as dl
 from distlab._base import curriculum, syllabus
 from distlab.cli import doctor
 from distlab.cli.copies import copy_notebooks
@@ -48,12 +47,6 @@ def test_an_extra_and_a_laboratory(home):
         curriculum.extras(home)
     with pytest.raises(ValueError, match=r"lab_ferries.toml lacks id, question, level, minutes, needs"):
         curriculum.assignments(home)
-
-
-def test_a_lesson_that_starts_without_a_level(home, monkeypatch):
-    monkeypatch.setenv("DISTLAB_NOTEBOOKS", str(home))
-    with pytest.raises(ValueError, match="lacks level, needs, question"):
-        dl.lesson.start("OWN")
 
 
 @pytest.mark.parametrize(

@@ -2,17 +2,16 @@
 
 import pytest
 
-from distlab._legacy.lesson import _lesson
 from distlab._pages.twin import Twin
 from distlab.lesson import OpenLesson, _page
 
 
-@pytest.fixture(params=["gated", "open"])
-def lesson(monkeypatch, request):
+@pytest.fixture
+def lesson(monkeypatch):
     """A lesson without a page: what it shows is kept."""
     shown = []
     monkeypatch.setattr(_page, "show", shown.append)
-    made = _lesson.Lesson("L03.06") if request.param == "gated" else OpenLesson("paxos", 2)
+    made = OpenLesson("paxos", 2)
     made.shown = shown
     return made
 

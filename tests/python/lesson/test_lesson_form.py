@@ -12,11 +12,12 @@ from distlab import plots
 from distlab._base import fast
 from distlab._studies.explore.live import Live
 from distlab.cli.lessons import gathered
-from distlab.lesson import Finding, Goal, Lesson, _panel, _sources, _store, classroom, walk
+from distlab.lesson import Finding, Goal, OpenLesson, _panel, _sources, _store, classroom, walk
 
 RAFT = "consensus.raft"
 CURVES = {"flat": ("Flat", [1, 1, 1]), "up": ("Rising", [1, 2, 3])}
 AXES = {"x": ("Load (1/s)", [1, 2, 3]), "y": "Wait (s)"}
+KEY = {"right": "up", "replies": {"flat": "No.", "up": "Yes."}}
 RESULT = {"measured": ([1, 2, 3], [1, 2.1, 2.9])}
 
 
@@ -28,9 +29,7 @@ def run():
 @pytest.fixture
 def lesson(monkeypatch, tmp_path):
     monkeypatch.setenv("DISTLAB_PREDICTIONS", str(tmp_path / "guesses.json"))
-    made = Lesson("L03.02")
-    made.key = {"guess": {"right": "up", "replies": {"flat": "No.", "up": "Yes."}}}
-    return made
+    return OpenLesson("queues", 1)
 
 
 def test_a_walk_that_no_click_can_harm_needs_no_core(run, monkeypatch):
@@ -94,18 +93,22 @@ def test_no_place_is_favoured_by_the_shuffle():
     ],
 )
 def test_flaws_of_a_guess(lesson, change, said):
-    guess = lesson.guess("How long?", curves=CURVES | change, number="The wait", **AXES)
-    guess.reveal(RESULT)
+    guess = lesson.guess("How long?", curves=CURVES | change, number="The wait", at=3, **AXES, **KEY)
+    dl.plot(RESULT, guess=guess)
     assert guess.measured == 2.9 and guess.flaws() == said
 
 
 @pytest.mark.parametrize(
     ("how", "options", "ends"),
     [
-        ({"curves": CURVES, **AXES}, ["flat"], {}),
-        ({"outcomes": {"flat": "Flat", "up": "Rising"}, "number": "Wait"}, ["up"], {"low": 1, "high": 3}),
-        ({"order": {"flat": "Flat", "up": "Rising"}}, ["up", "flat"], {}),
-        ({"number": "Wait"}, [], {"low": 1, "high": 3}),
+        ({"curves": CURVES, **AXES, **KEY}, ["flat"], {}),
+        (
+            {"outcomes": {"flat": "Flat", "up": "Rising"}, "number": "Wait", "at": 3, **KEY},
+            ["up"],
+            {"low": 1, "high": 3},
+        ),
+        ({"order": {"flat": "Flat", "up": "Rising"}, "right": ["up", "flat"]}, ["up", "flat"], {}),
+        ({"number": "Wait", "at": 3}, [], {"low": 1, "high": 3}),
     ],
 )
 def test_a_guess_is_saved_at_once_and_without_its_answer(lesson, how, options, ends):
@@ -115,7 +118,7 @@ def test_a_guess_is_saved_at_once_and_without_its_answer(lesson, how, options, e
     guess.commit(*options, **ends)
     (entry,) = _store.load()
     assert (entry["choice"], entry["right"], entry["truth"]) == (", ".join(options), "", None)
-    guess.reveal(RESULT)
+    dl.plot(RESULT, guess=guess)
     (entry,) = gathered([_store.place()])
     assert entry["inside"] == bool(ends)
     assert len(classroom([entry]).figure.axes) == bool(options) + bool(ends)

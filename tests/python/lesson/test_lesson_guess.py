@@ -1,14 +1,11 @@
 """Where a picture names the guess that was committed to."""
 
-from types import SimpleNamespace
-
 import pytest
 
 pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
 
 from distlab._base import style
-from distlab._legacy.lesson._predict import Guess
-from distlab._legacy.lesson._question import Question
+from distlab.lesson import Guess
 
 WHOSE = "your 90 % interval"
 
@@ -33,12 +30,3 @@ def test_the_name_of_a_span_stays_on_the_picture(low, high, text, x, side):
     assert (name.get_text(), name.get_ha()) == (text, side)
     assert name.get_position() == (pytest.approx(x), 20)
     assert ax.get_xlim() == (10, 1e5)
-
-
-@pytest.mark.parametrize(("most", "numbers"), [(1e3, [1, 10, 100, 1000]), (1e5, [1, 100, 10_000])])
-def test_small_pictures_do_not_number_each_of_many_decades(most, numbers):
-    (ax,) = style.panels((2.3, 2.6), 1, 1)[1]
-    ax.plot([1, most], [1, 2])
-    Question.dress(SimpleNamespace(log_x=True, log_y=False, x=("records", [1, 10, most])), [ax])
-    low, high = ax.get_xlim()
-    assert [tick for tick in ax.get_xticks() if low <= tick <= high] == numbers

@@ -1,4 +1,4 @@
-"""The calls that short lessons are made of: pictures with labels that place themselves, prose, tasks."""
+"""What lessons are made of: pictures with labels that place themselves, prose, checks and copies."""
 
 import json
 from pathlib import Path
@@ -12,10 +12,8 @@ pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed"
 
 from distlab._base import labels
 from distlab._histories import clients
-from distlab._legacy.lesson import _lesson, _task
-from distlab._legacy.lesson._question import Question
 from distlab._plots import overlays, painter, periods
-from distlab.lesson import _grade, _offline, _page, _prose, _sources, classroom, coverage
+from distlab.lesson import _grade, _page, _prose, _sources, classroom, coverage
 
 pytestmark = pytest.mark.may_warn("unsettled")
 ROOT = Path(__file__).resolve().parents[3]
@@ -25,33 +23,6 @@ STATION = {"jobs": 2000, "reps": 10, "progress": False}
 @pytest.fixture(scope="module")
 def sweep():
     return dl.sweep("queueing.station", arrival_rate=[20, 50, 80, 90, 95], **STATION, seed=1)
-
-
-@pytest.fixture
-def lesson(monkeypatch):
-    """A lesson without a page: what it shows is kept."""
-    shown = []
-    monkeypatch.setattr(_page, "show", shown.append)
-    made = _lesson.Lesson("L01.06")
-    made.shown = shown
-    return made
-
-
-def test_terms_that_would_answer_the_question_come_last(lesson, monkeypatch):
-    lesson.entry = lesson.entry | {"terms": ["goodput", "quantile"], "explains": ["goodput"], "teaches": []}
-    monkeypatch.setattr(lesson, "slide", lambda title: ("slide.png", b""))
-    lesson.header("")
-    lesson.next()
-    header, learned, _ = lesson.shown
-    assert "<b>Quantile</b>" in header and "Goodput" not in header
-    assert "<b>Goodput</b>" in learned and "Quantile" not in learned
-
-
-def test_a_table_has_units(lesson, sweep):
-    lesson.table(sweep, "latency_p99", "utilisation")
-    page = lesson.shown[-1]
-    assert "<th>arrival_rate</th>" in page and "<th>Latency p99 (ms)</th>" in page
-    assert f"<td>{1000 * sweep['latency_p99'][0]:.1f}</td>" in page
 
 
 # Pictures
@@ -191,12 +162,6 @@ def test_a_timeline_shows_the_leader():
     assert not plain.texts and plain.get_xlabel() == "Leader over time (s)"
 
 
-def test_messages_have_a_panel_for_each_run(lesson):
-    runs = {seed: dl.run("clocks.logical", events=12, seed=seed, trace=True) for seed in (1, 2)}
-    lesson.messages({f"seed {seed}": run for seed, run in runs.items()}, numbers="Lamport time")
-    assert lesson.figures[-1]["step"] == "see" and len(lesson.figures[-1]["axes"]) == 2
-
-
 def test_a_history_has_a_row_for_each_client():
     """Each bar stands in the row of the client that asked, as the trace says."""
     cut = dl.faults(dl.fault("isolate", node="leader", at="500ms", lasts="400ms"))
@@ -277,53 +242,6 @@ def test_numbers_stay_on_one_line():
     assert _page.joined("90 % of 10 000 in 2026 1 x") == "90\u00a0% of 10\u00a0000 in 2026 1 x"
 
 
-def test_prose_is_taken_apart():
-    assert _prose.split_formula("words\n\n= a = b") == ("words", "a = b")
-    question, options, right = _prose.split_options("Which?\n- One: no.\n- *Two: yes.")
-    assert (question, options, right) == ("Which?", {"One": "no.", "Two": "yes."}, "Two")
-    with pytest.raises(ValueError, match="exactly one option"):
-        _prose.split_options("Which?\n- One: no.\n- Two: yes.")
-
-
-# The guess
-
-OPTIONS = {letter: (f"belief {letter}", [k, k, k], f"reply {letter}") for k, letter in enumerate("ABCD")}
-
-
-def asked(lesson, **how):
-    return lesson.predict(
-        "How many?", x=("load", [1, 2, 3]), y="count", options=OPTIONS, right="C", interval="it", **how
-    )
-
-
-def test_nothing_shows_before_the_guess(lesson, sweep, monkeypatch):
-    monkeypatch.setenv("DISTLAB_LIVE", "1")
-    monkeypatch.setenv("DISTLAB_PREDICTIONS", "off")
-    question = asked(lesson)
-    question.reveal({"": (sweep, "latency_mean")}, "The finding.")
-    lesson.prose("why", "Because.\n\n= a formula", {})
-    assert isinstance(question, Question) and not any(
-        "finding" in text or "Because" in text for text in lesson.shown
-    )
-    question.commit("A", 1, 2)
-    assert question.truth == pytest.approx(1e3 * sweep.mean("latency_mean")[-1])
-
-
-def test_a_page_keeps_the_rest_closed(lesson, sweep):
-    from bs4 import BeautifulSoup
-
-    asked(lesson, unit="ms").reveal({"": (sweep, "latency_mean")}, "The finding.")
-    lesson.prose("why", "Because.", {})
-    cells = "".join(f'<div class="jp-Cell">{text}</div>' for text in ["before", *lesson.shown])
-    page = _offline.close_below(f"<html><head></head><body><main>{cells}</main></body></html>")
-    head, _, rest = page.partition('<details class="dl-rest">')
-    assert "before" in head and "dl-guess" in head and "The finding" not in head
-    assert "The finding" in rest and "Because" in rest and rest.count("data-choice=") == 4
-    facts = json.loads(BeautifulSoup(rest, "html.parser").select_one(".dl-shot")["data-facts"])
-    assert facts["truth"] == pytest.approx(1e3 * sweep.mean("latency_mean")[-1]) and 0 < facts["x"] < 1
-    assert facts["top"] < facts["bottom"] <= 1
-
-
 # Checks and tasks
 
 
@@ -375,43 +293,24 @@ def test_coverage_says_what_it_needs(sweep):
         coverage(one, "latency_mean", [2, 11], truth=1.0)
 
 
-def test_a_check_takes_every_run_of_a_sweep(lesson):
+def test_a_check_takes_every_run_of_a_sweep():
     """Points by repetitions, as `sweep.array[column]` has them."""
     runs = np.ones((4, 20))
-    assert lesson.check("one each", 1, runs, tolerance=0).ok
+    assert _grade.Check("one each", 1, runs, tolerance=0).ok
     runs[2, 7] = 3
-    check = lesson.check("one each", 1, runs, tolerance=0)
+    check = _grade.Check("one each", 1, runs, tolerance=0)
     assert not check.ok and check.measured[check.worst] == 3 and "the worst of 80" in check.body()
-
-
-def test_a_verdict_does_not_tell_by_how_much():
-    def run(rate, least):
-        return {"arrival_rate": rate, "jobs": 500}
-
-    def rate_alone(rate, least):
-        return rate
-
-    grade = _task.grader(
-        [(run, "latency_mean", "<=", 0.02, "mean latency (s)"),
-         (rate_alone, "", ">=", "least", "requests a second")],
-        (1, 99), "1/s", "queueing.station", 5, False,
-    )  # fmt: skip
-    assert grade(95.0, 3, least=40) == [
-        (False, "mean latency (s): more than 0.02"),
-        (True, "requests a second: at least 40, as asked"),
-    ]
-    assert grade(20.0, 3, least=40) == [
-        (True, "mean latency (s): at most 0.02, as asked"),
-        (False, "requests a second: less than 40"),
-    ]
-    assert grade(200.0, 3, least=40) == [(False, "an answer here is from 1 to 99 1/s")]
 
 
 def test_a_grade_gives_no_warnings(recwarn):
     """The model's own warning names the load, which is a measured value."""
-    goal = (lambda rate: {"arrival_rate": rate, "jobs": 500}, "latency_mean", "<=", 0.02, "mean latency (s)")
-    grade = _task.grader([goal], (1, 200), "1/s", "queueing.station", 5, False)
-    assert grade(150.0, 3) == [(False, "mean latency (s): more than 0.02")] and not recwarn.list
+
+    def grader(rate):
+        latency = dl.run("queueing.station", arrival_rate=rate, jobs=500).latency_mean
+        return dl.lesson.Finding(dl.lesson.Goal("Mean latency", latency, at_most=0.02))
+
+    task = dl.lesson.OpenLesson("queues", 1).write_rule("rate", "", grader=lambda rule: grader(rule()))
+    assert task.answer(lambda: 150).ok is False and not recwarn.list
 
 
 def test_a_class_in_one_picture():
@@ -457,24 +356,6 @@ def test_guesses_of_a_class_from_files(tmp_path, capsys):
     (tmp_path / "bad.json").write_text("[]")
     assert main(["guesses", str(tmp_path), "--output", str(tmp_path / "class.png")]) == 2
     assert "bad.json is not a file of guesses" in capsys.readouterr().err
-
-
-def test_a_goal_may_set_its_own_repetitions(monkeypatch):
-    from distlab._engine import sweep as engine
-
-    inner, seen = engine.sweep, []
-    monkeypatch.setattr(engine, "sweep", lambda *args, **how: seen.append(how["reps"]) or inner(*args, **how))
-    usual = (lambda rate: {"arrival_rate": rate, "jobs": 50}, "offered", ">=", 1, "arrivals")
-    own = (lambda rate: {"arrival_rate": rate, "jobs": 50, "reps": 3}, "offered", ">=", 1, "arrivals")
-    grade = _task.grader([usual, own], (1, 99), "", "queueing.station", 5, False)
-    assert [ok for ok, _ in grade(50, 1)] == [True, True] and seen == [5, 3]
-
-
-def test_a_released_notebook_keeps_its_own_sizes_in_fast_mode(lesson, monkeypatch):
-    limits = {"reps": 2}
-    monkeypatch.setattr("distlab._base.fast.limits", limits)
-    asked(lesson)
-    assert not limits
 
 
 def test_a_check_takes_the_column_of_one_service():

@@ -5,7 +5,6 @@ from io import BytesIO
 import pytest
 from PIL import Image
 
-from distlab._legacy.lesson import _system
 from distlab._markup import reading
 from distlab.lesson import _export, _page
 
@@ -33,11 +32,6 @@ def test_a_picture_is_shown_whole(driver, tmp_path):
     png = BytesIO()
     Image.new("RGB", (900, 400)).save(png, "PNG")
     assert scrolling(driver, tmp_path, _page.image(png.getvalue(), width=900)) == []
-
-
-def test_the_settings_of_real_systems_wrap(driver, tmp_path):
-    table = _system.settings_table(["transactions.atomic_commit.protocol"])
-    assert scrolling(driver, tmp_path, _page.box(table)) == []
 
 
 def test_a_wide_table_scrolls_without_the_text_around_it(driver, tmp_path):

@@ -9,15 +9,15 @@ import pytest
 from nbclient import NotebookClient
 
 import distlab as dl
-import sealed_lessons
+from distlab._base import curriculum
 from distlab.cli import main
 from distlab.lesson import _figure, _sources, classroom
 
-START = "import distlab as dl\nfrom distlab.lesson import start\nlesson = start('L03.02')"
-GUESS = "guess = lesson.guess('How long?', outcomes={'cut': 'Long', 'never': 'Never'})"
-REVEAL = "guess.reveal({'measured': ([1, 2], [1, 2])}, x='Cut (s)', y='Time (s)')"
-CAPTION, COMMIT = "%%markdown caption\nIt is long.", "guess.commit('never')"
-RAFT, WRONG = _sources.lesson("L03.02")["path"], "task.answer(lambda me, request: True)"
+START = "import distlab as dl\nfrom distlab.lesson import start\nlesson = start('L03.02', edition=2)"
+GUESS = "guess = lesson.guess('How long?', outcomes={'cut': 'Long', 'never': 'Never'}, right='cut')"
+PLOT = "dl.plot(([1, 2], [1, 2]), guess=guess)"
+COMMIT = "guess.commit('never')"
+RAFT, WRONG = _sources.lessons()["L03.02"]["path"], "task.answer(lambda me, request: True)"
 NEW = {"lesson": "L03.02", "question": "How long?", "options": ["cut", "never"], "choice": "cut"}
 NEW |= {"low": 1, "high": 2, "right": "", "truth": None}
 
@@ -36,11 +36,9 @@ def code_of(path):
 
 
 def test_cells_can_run_again_before_and_after_the_guess(tmp_path):
-    twice = [START, GUESS, "'result'", START, GUESS, REVEAL, COMMIT, "'result'"]
-    end = "lesson.next()\nassert not guess.slide[0].texts"
-    again = [GUESS, CAPTION, end, end, START, GUESS, "'result'"]
-    cells = shown(tmp_path, *twice, *again)
-    assert ["'result'" in cells[k] for k in (2, 7, -1)] == [False, True, True]
+    cells = shown(tmp_path, START, GUESS, PLOT, START, GUESS, PLOT, COMMIT, GUESS, START, GUESS, PLOT)
+    assert "Committed" not in cells[1] and all("Committed" in cells[k] for k in (4, 7, 9))
+    assert all('<details class="result" open' in cells[k] for k in (2, 5, 10))
 
 
 def test_a_reader_whose_run_lacks_a_step_gets_a_note_and_the_scene(tmp_path):
@@ -49,31 +47,18 @@ def test_a_reader_whose_run_lacks_a_step_gets_a_note_and_the_scene(tmp_path):
     assert "Step 2 of this walk" in cells[1] and "distlab-scene" in cells[1]
 
 
-def test_a_sealed_lesson_runs_and_judges_without_anywidget_and_without_its_key(tmp_path):
-    lacking = "import sys\nsys.modules['anywidget'] = None\n"
-    lacking += "from distlab.lesson import _sources\n_sources.answer_key = lambda _: {}"
-    course = sealed_lessons.course(tmp_path / "course", "L03.02")
-    sources = [lacking, *code_of(course / RAFT), COMMIT, WRONG]
-    cells = shown(tmp_path, *sources, DISTLAB_NOTEBOOKS=str(course))
-    after = "".join(cells)  # the commit opens the cells in place
-    assert "Save your guess" in after and "Not yet" in cells[-1] and "Worked solution" not in after
-
-
-def test_an_open_lesson_runs_and_judges_without_anywidget(tmp_path):
+def test_a_lesson_runs_and_judges_without_anywidget(tmp_path):
     lacking = "import sys\nsys.modules['anywidget'] = None"
     cells = shown(tmp_path, lacking, *code_of(_sources.folder() / RAFT), COMMIT, WRONG)
     assert "Committed" in "".join(cells) and "Not yet" in cells[-1]
 
 
-@pytest.mark.parametrize("form", ["installed", "sealed"])
-def test_a_copy_with_answers_answers_each_task(form, tmp_path):
-    course = sealed_lessons.course(tmp_path / "course") if form == "sealed" else _sources.folder()
-    with sealed_lessons.installed(course):
-        assert main(["notebooks", str(tmp_path / "copies"), "--answers"]) == 0
-        for entry in (entry for entry in _sources.lessons().values() if "teaches" in entry):
-            code = "\n".join(code_of(tmp_path / "copies" / entry["path"]))
-            for name in _sources.answer_key(entry).get("tasks", {}):
-                assert code.count(f'lesson.tasks["{name}"].answer(') == 1
+def test_a_copy_with_answers_answers_each_task(tmp_path):
+    assert main(["notebooks", str(tmp_path / "copies"), "--answers"]) == 0
+    for entry in (entry for entry in _sources.lessons().values() if "teaches" in entry):
+        code = "\n".join(code_of(tmp_path / "copies" / entry["path"]))
+        for name in curriculum.answer_key(entry["path"]).get("tasks", {}):
+            assert code.count(f'lesson.tasks["{name}"].answer(') == 1
     cells = shown(tmp_path, *code_of(tmp_path / "copies" / RAFT))
     assert "That is right" in "".join(cells)
 

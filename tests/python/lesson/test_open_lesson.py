@@ -1,6 +1,5 @@
 """A lesson with an edition stands alone, and its tasks have their keys in their calls."""
 
-import pickle
 import subprocess
 import sys
 import warnings
@@ -13,39 +12,33 @@ from distlab._studies.explore.subject import Subject
 from distlab.lesson import Finding, Goal, OpenLesson, _guarantees, _record
 
 ALONE = """
-import sys, distlab as dl
-from distlab._base import curriculum, editions
-curriculum.places = editions.files = None
+import distlab as dl
+from distlab._base import curriculum
+curriculum.places = None
 lesson = dl.lesson.start("L06.03", edition=2)
 lesson.walk(dl.run("consensus.raft", nodes=3, duration=2), ("state=candidate", "{actor} stands."))
 guess = lesson.guess("?", number="Height", at=2)
 dl.plot(([1, 2], [3, 4]), guess=guess)._ipython_display_()
 lesson.find_number("n", "As in L06.01", label="N", values=[1, 2], grader=lambda n: dl.lesson.Finding())
-print(guess.measured, [name for name in sys.modules if "distlab._legacy" in name])
+print(guess.measured)
 """
 
 
-def test_it_needs_no_curriculum_no_archive_and_nothing_that_is_only_kept(monkeypatch):
+def test_it_needs_no_curriculum(monkeypatch):
     monkeypatch.delenv("DISTLAB_FAST", raising=False)
-    assert subprocess.check_output([sys.executable, "-c", ALONE], text=True).strip() == "4.0 []"
-
-
-@pytest.mark.parametrize("path", ["_lesson Lesson", "_grade Exercise", "_knob Knob", "_predict Prediction"])
-def test_pickles_find_what_has_moved(path):
-    module, name = path.split()
-    assert pickle.loads(f"cdistlab.lesson.{module}\n{name}\n.".encode()) is getattr(dl.lesson, name)
+    assert subprocess.check_output([sys.executable, "-c", ALONE], text=True).strip() == "4.0"
 
 
 def test_answers_return_only_to_their_edition(tmp_path, monkeypatch):
     monkeypatch.setenv("DISTLAB_PREDICTIONS", str(tmp_path / "guesses.json"))
     monkeypatch.setattr(_record, "is_on", lambda: True)
     monkeypatch.setattr(_record, "_kept", {})
-    lessons = [dl.lesson.Lesson("L01.06"), OpenLesson("L01.06", 2), OpenLesson("L01.06", 3)]
+    lessons = [OpenLesson("L01.06", 1), OpenLesson("L01.06", 2), OpenLesson("L01.06", 3)]
     for k, lesson in enumerate(lessons):
         _record.Record(lesson, "who").add(k, "")
     _record._kept.clear()
     assert [_record.Record(lesson, "who").entry["first"] for lesson in lessons] == [0, 1, 2]
-    assert (tmp_path / "guesses.L01.06.answers").is_file()  # where 0.2.0 has left them
+    assert (tmp_path / "guesses.L01.06@2.answers").is_file()
 
 
 def test_an_unknown_kind_of_warning():
@@ -59,7 +52,7 @@ def test_sliders_hide_only_what_the_lesson_expects(expected):
     subject = Subject("dl.caching.tier")
     request = Request(dl.caching.tier, params, None, 1, 1, None, {"view": "numbers"}, subject)
     with warnings.catch_warnings():
-        _guarantees.expect({"unused": [expected]}, always=True)
+        _guarantees.expect({"unused": [expected]})
         remark = Sweeps(1).run_request(request)[1]
     assert ("invalidate has no effect" in remark) == (expected == "ttl")
 
@@ -106,7 +99,7 @@ def test_a_mistake_in_a_policy_is_a_verdict():
 
 def test_a_drill_is_practice_unless_it_is_graded(monkeypatch):
     lesson = OpenLesson("mine", 2)
-    monkeypatch.setattr(lesson, "gated", lambda render: None)
+    monkeypatch.setattr("distlab.lesson._drill.LessonDrill.static", lambda _: "")
     for how in ({}, {"graded": True}):
         lesson.drill("partition", seed=1, **how)
     assert [drill.graded for drill in lesson.drills] == [False, True]

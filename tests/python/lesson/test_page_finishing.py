@@ -68,13 +68,12 @@ def test_a_guess_folds_its_plot_or_else_all_that_follows():
 
     plot = '<div class="distlab-panel"><details class="result">plot</details></div>'
     answer = '<details class="answer">answer</details>'
-    for form, below, folded in [
-        ("dl-poll", plot + answer, "plot"),
-        ("dl-poll", plot.replace("distlab-panel", "") + answer, ""),
-        ("dl-poll", plot + "text", "plottext"),
-        ("dl-guess", plot + answer, "plotanswer"),
+    for below, folded in [
+        (plot + answer, "plot"),
+        (plot.replace("distlab-panel", "") + answer, ""),
+        (plot + "text", "plottext"),
     ]:
-        cell = f'<div class="cell"><div><form class="{form}"></form></div>question</div>'
+        cell = '<div class="cell"><div><form class="dl-poll"></form></div>question</div>'
         page = _offline.close_below(f"<head></head><body><main><div>{cell}</div>{below}</main>footer</body>")
         assert (
             BeautifulSoup(page, "html.parser").select_one(".dl-rest").text

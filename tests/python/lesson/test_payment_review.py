@@ -1,12 +1,8 @@
 """The review of a payment system: what it refuses, what it charges, and which faults it tries."""
 
-import math
-from types import SimpleNamespace
-
-import numpy as np
 import pytest
 
-from distlab.lesson.graders import payment_design, payments
+from distlab.lesson.graders import payment_design
 from distlab.lesson.graders.payment_design import MODELS, Outcome, Refused, Trial, checked
 
 
@@ -138,23 +134,3 @@ def test_the_log_is_blamed_only_for_lost_payments():
         run = {"log.dead_letters": dead_letters, "log.unclean_elections": elections}
         note = payment_design._note(system, Trial("", {}, False, run, Outcome(lost, 0, 0, 0, 0)))
         assert ("gave up" in note, "not in sync" in note) == blamed
-
-
-def two_runs(lost=0, twice=0, pending=0, wait=3):
-    """Stand in for a sweep whose first run is flawless."""
-    counts = {"effects_lost": lost, "effects_duplicated": twice, "effects_pending": pending}
-    array = {name: np.array([0, count]) for name, count in counts.items()}
-    return SimpleNamespace(array=array, _singles=lambda _: np.array([0, wait]))
-
-
-def test_the_table_of_harms_has_the_worst_run_of_each_fault():
-    runs = {"a": two_runs(), "b": two_runs(lost=1, wait=3.1), "c": two_runs(twice=1, pending=1)}
-    finding = payments.review(runs, cost=5, budget=6)
-    assert finding.run.splitlines()[2:] == [
-        "| a | 0 | 0 | 3.0 s | holds |",
-        "| b | 1 | 0 | 3.1 s | **lost, late** |",
-        "| c | 0 | 1 | until the end | **booked twice, late** |",
-    ]
-    assert [goal.value for goal in finding.goals] == [1, 1, math.inf, 5]
-    lines = payments.lines({"a": {"db.step_crash": 1, "loss": 2}}, [])
-    assert lines["a"]["fault"] == {"topology.db.step_crash": 1, "loss": 2}

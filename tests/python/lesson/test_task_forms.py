@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import numpy as np
 import pytest
 
-from distlab.lesson import Finding, Goal, OpenLesson, _lab_tasks, _parameters, _record, _tasks, _typed, start
+from distlab.lesson import Finding, Goal, OpenLesson, _lab_tasks, _parameters, _record, _tasks, start
 from distlab.lesson._guess import Poll
 from distlab.lesson.labs import _lab
 from distlab.lesson.labs._changes import Change
@@ -39,7 +39,7 @@ def find_number(lesson, **changes):
 
 def test_an_authors_mistakes_are_named(lesson):
     for mistake, reason in [
-        (lambda: start("a", expects={}), "needs edition="),
+        (lambda: start("a", expects={}), "names no edition"),
         (lambda: start("a", "what", edition=1), "shows no header"),
         (lambda: start("a", edition=1, expects=[]), "must be a dict"),
         (lambda: start("a", edition=1, expects={"model": "x"}), "must be a dict"),
@@ -146,17 +146,6 @@ def test_the_solution_of_a_solved_task_is_free(lesson):
     assert (task.record.entry["offered"], task.record.entry["opened"]) == (0, 0)
 
 
-def test_the_key_of_an_old_edition_excuses_only_its_own_answer(lesson):
-    for is_old, key, answer, note in [
-        (True, 1, 1, _tasks.BY_THE_KEY),
-        (True, 1, 2, ""),
-        (False, 1, 1, ""),
-        (True, 3, 3, ""),
-    ]:
-        lesson.is_old = is_old
-        assert find_number(lesson, answer_key={"answer": key}).answer(answer).note == note
-
-
 def test_answers_are_recorded_as_plain_data_except_in_tests_and_the_book(notebook, monkeypatch):
     for has_reader, fast, book, is_on in [
         (True, 1, 0, True),
@@ -174,7 +163,7 @@ def test_answers_are_recorded_as_plain_data_except_in_tests_and_the_book(noteboo
 def test_a_typed_task_lists_its_options_unless_they_are_many(lesson, notebook):
     for count in (12, 13, 64):
         find_number(lesson, values=range(count))
-        assert ("From 0" in notebook.read()) == ("…" in _typed.positions(range(count))) == (count > 12)
+        assert ("From 0" in notebook.read()) == (count > 12)
     for several, legend, example in [(True, "all that apply", '["a"]'), (False, "Choose one", '"a"')]:
         task = lesson.read_evidence("log", "", evidence="", options=OPTIONS, grader=min, several=several)
         assert legend in task.fields()
@@ -207,16 +196,13 @@ def test_an_order_is_judged_by_its_inversions(lesson):
     ]:
         with pytest.raises(ValueError, match=reason):
             order_task(lesson, *times)
-    lesson.is_old = True
-    finding = order_task(lesson, 2, 1, 1).answer(["a", "b", "c"])
-    assert (finding.ok, finding.run) == (True, None)
 
 
 def test_a_parameter_is_explained_in_the_first_cell_that_uses_it(notebook):
     notebook.events.register("post_run_cell", print)
     notebook.user_ns["model"] = "queueing.station"
-    _parameters.explain([])
-    _parameters.explain([])
+    _parameters.explain()
+    _parameters.explain()
     _, explainer = notebook.events.callbacks["post_run_cell"]
     for source, success, explained in [
         ("dict(seed=1)", True, []),
@@ -236,8 +222,6 @@ def test_a_parameter_is_explained_in_the_first_cell_that_uses_it(notebook):
         rows = "".join(notebook.shown).split("<tr><td><code>")[1:]
         assert [row.partition("<")[0] for row in rows] == explained
         assert bool(notebook.read()) == bool(explained)
-    _parameters.explain(None)
-    assert notebook.events.callbacks["post_run_cell"] == [print]
 
 
 def test_the_meaning_of_a_parameter_has_its_unit_and_its_choices_but_no_bugs():

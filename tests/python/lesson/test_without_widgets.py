@@ -9,7 +9,6 @@ import nbformat
 import pytest
 from nbclient import NotebookClient
 
-import sealed_lessons
 from distlab._pages import twin
 from distlab.lesson import _record, _sources
 from jupyter_driving import environment
@@ -17,7 +16,11 @@ from jupyter_driving import environment
 FEW = ["L02.06", "L03.01", "L10.01"]  # games, a live figure, a design and a drill
 EVERY = [name for name, entry in _sources.lessons().items() if "teaches" in entry]
 CLOSED = "opens when you commit"
-START = "import distlab as dl\nfrom distlab.lesson import Finding, Goal, start\nlesson = start('L03.02')"
+START = (
+    "import distlab as dl\nfrom distlab.lesson import Finding, Goal, start\nlesson = start('a', edition=1)"
+)
+GUESS = "guess = lesson.guess('A?', outcomes={'a': 'A', 'b': 'B'}, right='a')"
+PLOT = "dl.plot(([1, 2], [3, 5]), guess=guess)"
 RAFT = "run = dl.run('consensus.raft', nodes=3, duration=2, keep='trace')"
 GRADER = "grader=lambda *a, **k: Finding(Goal('Judged', False))"
 EVENTS = "{'c': ('sends append', 'C'), 'b': ('state=candidate', 'B'), 'a': ('sends vote * granted=1', 'A')}"
@@ -64,32 +67,21 @@ def kernel(tmp_path_factory):
 
 @pytest.fixture
 def reader(kernel):
-    kernel.run("if 'lesson' in dir():\n    lesson._leave()\n%reset -f")
+    kernel.run("%reset -f")
     return kernel
 
 
 @pytest.mark.parametrize("name", EVERY)
 @pytest.mark.long_walk(every=74, also=FEW)
 def test_a_lesson_is_finished_by_typing(reader, name):
-    written = nbformat.read(_sources.folder() / _sources.lesson(name)["path"], 4).cells
-    finish_by_typing(reader, [cell.source for cell in written if cell.cell_type == "code"])
-
-
-@pytest.mark.parametrize("name", FEW)
-def test_a_sealed_lesson_is_finished_by_typing(reader, name):
-    finish_by_typing(reader, sealed_lessons.edition(name).code)
-
-
-def finish_by_typing(reader, sources):
+    written = nbformat.read(_sources.folder() / _sources.lessons()[name]["path"], 4).cells
+    sources = [cell.source for cell in written if cell.cell_type == "code"]
     first = len(reader.cells)
     cells = [reader.run(source) for source in sources]
     (guess,) = [cell for cell in cells if "lesson.guess(" in cell.source]
     below = cells[cells.index(guess) + 1 :]
-    if any("edition=" in cell.source for cell in cells):
-        (plot,) = below = [cell for cell in below if CLOSED in seen(cell)]
-        assert "guess=guess" in plot.source and '<details class="result">' in seen(plot, kind="text/html")
-    else:
-        assert CLOSED in seen(*below) and "data:image" not in seen(*below, kind="text/html")
+    (plot,) = below = [cell for cell in below if CLOSED in seen(cell)]
+    assert "guess=guess" in plot.source and '<details class="result">' in seen(plot, kind="text/html")
     assert not any(map(lines, below)) and "✓" not in seen(guess, *below)
     (commit,) = lines(guess)
     assert commit.startswith("guess.commit(")
@@ -114,8 +106,11 @@ def test_each_kind_of_task_and_guess_is_answered_by_typing(reader):
         (line,) = lines(reader.run(task))
         assert re.search("Not yet|That is right", seen(reader.run(line))), line
     for asked, begins in [
-        ("mine = lesson.guess('A?', order={'a': 'A', 'b': 'B'}, number='N')", 'mine.commit("'),
-        ("lesson.guess('B?', number='N', unit='s')", "lesson.prediction.commit(low="),
+        (
+            "mine = lesson.guess('A?', order={'a': 'A', 'b': 'B'}, right=['b', 'a'], number='N', at=1)",
+            'mine.commit("',
+        ),
+        ("lesson.guess('B?', number='N', unit='s', at=1)", "lesson.prediction.commit(low="),
     ]:
         cell = reader.run(asked)
         (line,) = lines(cell)
@@ -123,7 +118,7 @@ def test_each_kind_of_task_and_guess_is_answered_by_typing(reader):
         assert line.startswith(begins) and "1 to 2" in seen(cell)
 
 
-def test_a_scene_an_explorer_a_knob_and_a_drill_say_what_to_type(reader):
+def test_a_scene_an_explorer_and_a_drill_say_what_to_type(reader):
     reader.run(START)
     (line,) = lines(reader.run("dl.show('consensus.raft')"))
     assert "kind=crash" in line and "scene of consensus.raft" in seen(reader.run(line))
@@ -135,22 +130,11 @@ def test_a_scene_an_explorer_a_knob_and_a_drill_say_what_to_type(reader):
     explorer = reader.run("e = dl.explore('queueing.station', x='servers', jobs=200, points=2)\ne")
     reader.run(re.sub(r"=.*", "=33).wait()", lines(explorer)[0]))
     assert "=33" in seen(explorer)
-    knob = "lesson.knob('G', values=[1, 2], start=1, measure=lambda v, *_: v, x='x', y='y', met=met)"
-    (line,) = lines(reader.run(f"met = lambda *_: [(True, 'It holds')]\n{knob}"))
-    assert "It holds" in seen(reader.run(line), kind="text/html")
     assert "drill =" in seen(reader.run("dl.Drill('partition')"))
     console = reader.run("night = dl.Drill('partition')\nnight.console()")
     for line in lines(console):
         reader.run(line)
     assert "The cause was" in seen(console, kind="text/html")
-
-
-def test_a_holder_is_a_widget_that_its_caller_places(reader):
-    reader.run(f"{START}\nguess = lesson.guess('A?', outcomes={{'a': 'A', 'b': 'B'}})")
-    assert not reader.run("made = lesson.holder(lambda: 'The answer.')").outputs
-    reader.run(
-        "assert 'The answer.' not in made.value\nguess.commit('a')\nassert 'The answer.' in made.value"
-    )
 
 
 def test_a_progress_bar_needs_no_widget_and_leaves_nothing_behind(reader):
@@ -171,11 +155,11 @@ def test_a_kernel_without_ipywidgets_holds_results_back(reader):
     first = len(reader.cells)
     reader.run("import sys, anywidget, ipywidgets\nsys.modules.update(ipywidgets=None, anywidget=None)")
     try:
-        guess = reader.run(f"{START}\nguess = lesson.guess('A?', outcomes={{'a': 'A', 'b': 'B'}})")
-        held = [reader.run(source) for source in ("6 * 7", TASKS[0])]
-        assert "42" not in seen(*held) and not lines(held[1])
+        guess = reader.run(f"{START}\n{GUESS}")
+        plot, task = (reader.run(source) for source in (PLOT, TASKS[0]))
+        assert CLOSED in seen(plot)
         reader.run(*lines(guess))
-        assert "42" in seen(*held) and "Not yet" in seen(reader.run(*lines(held[1])))
+        assert CLOSED not in seen(plot) and "Not yet" in seen(reader.run(*lines(task)))
         assert not any(twin.VIEW in out.data for cell in reader.cells[first:] for out in cell.outputs)
     finally:
         reader.run("sys.modules.update(ipywidgets=ipywidgets, anywidget=anywidget)")
@@ -185,16 +169,16 @@ def test_a_kernel_without_ipywidgets_holds_results_back(reader):
 def test_a_prompt_of_ipython_waits_for_the_guess(tmp_path):
     import pexpect
 
-    cells = [START, "guess = lesson.guess('A?', outcomes={'a': 'A', 'b': 'B'})", "lesson.say('The answer.')"]
+    cells = [START, GUESS, f"display({PLOT})"]
     cells.insert(0, "import sys\nsys.modules.update(ipywidgets=None, anywidget=None)")
     words = ["-m", "IPython", "--simple-prompt", "--no-banner", "-i", "-c", "\n".join(cells)]
     env = {name: value for name, value in environment(tmp_path).items() if name != "DISTLAB_LIVE"}
     with pexpect.spawn(sys.executable, words, cwd=tmp_path, env=env, encoding="utf-8", timeout=180) as prompt:
         prompt.expect_exact("In [")
-        assert CLOSED in prompt.before and "The answer." not in prompt.before
+        assert CLOSED in prompt.before and "[picture]" not in prompt.before
         prompt.sendline(re.search(r"guess\.commit\(.*\)", prompt.before)[0])
         prompt.expect_exact("In [")
-        assert "The answer." in prompt.before
+        assert "[picture]" in prompt.before
 
 
 def test_a_terminal_gets_only_what_a_browser_shows():

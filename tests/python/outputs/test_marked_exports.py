@@ -164,20 +164,12 @@ def test_the_plots_of_a_sample_and_a_comparison_mark_their_points(grid):
 def test_what_a_lesson_expects_is_stored_but_not_shown(grid):
     require("matplotlib")
     with warnings.catch_warnings():
-        _guarantees.expect({"model": [STATION]}, always=True)
+        _guarantees.expect({"model": [STATION]})
         picture = grid.plot(y="latency")
         shown = f"{grid.summary()} {list(grid.frame())} {picture.figure.get_supxlabel()}"
     assert not find_marks(picture)
     assert "overload" not in shown
     assert grid.warnings[0].sentence not in shown
-
-
-def test_a_lesson_without_an_edition_shows_no_broken_guarantee():
-    run = dl.run("consensus.raft", fsync_lie=0.5, crash_rate=0.1, duration=2)
-    assert "guarantee" in str(run)
-    with warnings.catch_warnings():
-        _guarantees.silence()
-        assert "guarantee" not in str(run)
 
 
 @pytest.mark.parametrize(

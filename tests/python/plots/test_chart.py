@@ -184,14 +184,17 @@ def test_a_guess_is_drawn_in_the_units_of_the_plot(exact, tmp_path, monkeypatch)
     monkeypatch.chdir(tmp_path)
     curves = {"flat": ("It stays", [10, 10, 10]), "steep": ("It soars", [10, 20, 60])}
     axes = {"x": ("Load (1/s)", RATES), "y": "Wait (ms)"}
-    guess = dl.lesson.start("L01.02").guess("?", curves=curves, **axes, number="Wait", unit="ms", at=50)
+    guess = dl.lesson.OpenLesson("queues", 1).guess(
+        "?", curves=curves, **axes, number="Wait", unit="ms", at=50, right="steep"
+    )
     guess.commit("steep", low=15, high=25)
     assert exact.plot(y="latency_mean", guess=guess).axes.get_ylabel() == "Wait (ms)"
-    ax = exact.plot(y="latency_mean", ylabel="Wait (s)", guess=guess).axes
+    ax = exact.plot(y="latency_mean", ylabel="Wait (s)", guess=guess, ax=Figure().subplots())
     curve, low, high = (line.get_ydata() for line in ax.lines[-3:])
     assert np.allclose([*curve, low[0], high[0]], [0.01, 0.02, 0.06, 0.015, 0.025])
-    assert ax.get_title("left") == "Your guess: It soars; 15 to 25 ms"
-    assert "your guess" not in texts(exact.plot(y="throughput", ylabel="Done (1/s)", guess=guess).axes)
+    assert ax.get_title() == "Your guess: It soars; 15 to 25 ms"
+    other = exact.plot(y="throughput", ylabel="Done (1/s)", guess=guess, ax=Figure().subplots())
+    assert "your guess" not in texts(other)
 
 
 @pytest.mark.parametrize(

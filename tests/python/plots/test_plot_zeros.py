@@ -1,14 +1,11 @@
 """A zero on a logarithmic axis is marked and explained, and no line plunges towards it."""
 
-from types import SimpleNamespace
-
 import numpy as np
 import pytest
 from matplotlib.figure import Figure
 
 import distlab as dl
-from distlab._legacy.lesson._knob import Knob
-from distlab._plots import cumulative, tradeoff
+from distlab._plots import cumulative
 from distlab._plots.painter import Painter
 from distlab._plots.scales import Scale
 from distlab._plots.series import Series
@@ -49,21 +46,6 @@ def test_a_measured_zero_is_marked():
     assert triangles(ax) == [5]
 
 
-def test_a_design_that_costs_nothing_stays_in_a_tradeoff():
-    ax, named = Figure().subplots(), {"free": (4, 0), "dear": (1, 1e4)}
-    tradeoff.paint(ax, {"all": [(1, 100), (2, 1), (3, 0)]}, "x", "y", named, logy=True)
-    assert triangles(ax) == [3, 4] and ax.get_xlim()[1] > 4
-    assert ax.get_legend_handles_labels()[1] == ["all", "▽ 0: below this scale"]
-    free, dear = (line.get_ydata()[0] for line in ax.lines if line.get_markersize() == 12)
-    assert ax.get_ylim()[0] < free < 1 < dear < ax.get_ylim()[1]
-
-
-def test_a_tradeoff_of_zeros_stays_linear():
-    ax = Figure().subplots()
-    tradeoff.paint(ax, {"all": [(1, 0)]}, "x", "y", logy=True)
-    assert ax.get_yscale() == "linear" and "not logarithmic" in ax.get_legend_handles_labels()[1][-1]
-
-
 def test_a_median_of_zero_stands_at_the_edge():
     ax, marks = Figure().subplots(), [(0.5, "p50", 0.0), (0.99, "p99", 900.0)]
     cumulative.draw(ax, np.array([0, 1, 1e3]), np.array([0.6, 0.7, 1]), marks, False, "", log=True)
@@ -85,13 +67,3 @@ def test_the_axis_of_a_lesson_marks_each_zero_once_in_all_panels_that_share_it()
         log_axis(axes[0].yaxis, [100, 0, 1])
     assert [list(line.get_xdata()) for line in axes[1].lines] == [[1, 2, 3], [2]]
     assert [ax.get_title("right") for ax in axes] == ["", "▽ 0: below this scale"]
-
-
-@pytest.mark.parametrize("swept", [0, 1])
-def test_the_dot_of_a_slider_shows_the_triangle_of_its_zero(swept):
-    lesson = SimpleNamespace(id="L00.00")
-    knob = Knob(lesson, "goal", [1, 2, 3], 1, lambda *_: [100, 10, swept], None, "x", "y", logy=True)
-    (ax,) = knob.picture(3, 0).figure.axes
-    top = max(ax.lines, key=lambda line: line.get_zorder())
-    assert (top.get_marker(), list(top.get_xdata())) == ("v", [3])
-    assert ax.get_title("right") == "▽ 0: below this scale"

@@ -5,7 +5,7 @@ import pytest
 
 import distlab as dl
 from distlab.policies.admission import CoDel, by_priority
-from guarded import GRAPH, SETTINGS, answer, assert_same_in, assert_same_traces, named, spans
+from guarded import GRAPH, SETTINGS, assert_same_in, assert_same_traces, named, spans
 from policies import assert_same
 from staging import Staged
 
@@ -101,8 +101,10 @@ def test_inputs_agree_with_the_spans_of_a_service():
 
 
 @pytest.mark.parametrize(("model", "more"), [(STATION, {}), (GRAPH, {"workers": 1, "max_attempts": 1})])
-def test_the_lessons_answer_needs_only_the_names_of_the_inputs(model, more):
-    admit = answer("L06.05", "admit")
+def test_a_plain_function_needs_only_the_names_of_the_inputs(model, more):
+    def admit(is_checkout, ahead, service_time):
+        return ahead * service_time < (0.7 if is_checkout else 0.3)
+
     shed = dl.policy(
         lambda low_priority, in_flight, service_time: admit(not low_priority, in_flight, service_time)
     )

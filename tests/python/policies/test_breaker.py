@@ -5,7 +5,7 @@ import pytest
 
 import distlab as dl
 from distlab.policies.breaker import ConsecutiveFailures, FailureRate
-from guarded import BUSY, GRAPH, SETTINGS, answer, assert_same_in, assert_same_traces, named, spans
+from guarded import BUSY, GRAPH, SETTINGS, assert_same_in, assert_same_traces, named, spans
 
 pytestmark = pytest.mark.may_warn(
     "event: add a method current_state", "own_code: which all its callers and runs share"
@@ -38,10 +38,34 @@ def test_failures_in_a_row_are_a_window_full_of_failures():
     assert assert_same_in("storm", rule, {"breaker": ConsecutiveFailures(3, 0.1)}).breaker_openings > 3
 
 
-def test_the_lessons_answer_runs_unchanged_and_its_state_is_inferred():
+class PlainBreaker:
+    """A breaker as a learner writes it."""
+
+    def __init__(self):
+        self.state = "closed"
+        self.window = []
+        self.until = 0
+
+    def allow(self, now):
+        if self.state == "open" and now >= self.until:
+            self.state = "half-open"
+            return True
+        return self.state == "closed"
+
+    def record(self, now, ok):
+        if self.state == "closed":
+            self.window = [*self.window, ok][-10:]
+            if len(self.window) == 10 and self.window.count(False) >= 5:
+                self.state, self.until = "open", now + 5
+        elif self.state == "half-open":
+            self.state = "closed" if ok else "open"
+            self.window, self.until = [], now + 5
+
+
+def test_a_plain_class_runs_unchanged_and_its_state_is_inferred():
     common = {"jobs": 2000, "arrival_rate": 40, "error_probability": 0.4, "keep": "timeline"}
     theirs = dl.run(GRAPH, **built_in(min_calls=10, wait=5, trials=1), **common)
-    mine = dl.run(GRAPH, breaker=answer("L06.03", "Breaker"), **common)
+    mine = dl.run(GRAPH, breaker=PlainBreaker, **common)
     assert mine.fingerprint == theirs.fingerprint and mine.breaker_openings == theirs.breaker_openings > 5
     true, inferred = named(theirs, "timeline"), named(mine, "timeline")
     assert inferred["event"].tolist() == true["event"].tolist()

@@ -5,7 +5,7 @@ import pytest
 
 import distlab as dl
 from distlab.policies.rate_limiter import LeakyBucket, TokenBucket
-from guarded import GRAPH, SETTINGS, answer, assert_same_in, assert_same_traces
+from guarded import GRAPH, SETTINGS, assert_same_in, assert_same_traces
 from policies import assert_same
 from staging import Staged
 
@@ -48,10 +48,18 @@ def test_gossip_is_equal_when_turns_outnumber_requests():
     assert_same(NODES, *TOKENS, coordination="gossip", gossip_interval="2ms", **SMALL)
 
 
-def test_the_lessons_answer_with_one_more_method_is_a_limit_per_tenant():
-    class Limiter(answer("L09.08", "Limiter")):
+def test_a_plain_class_is_a_limit_per_tenant():
+    class Limiter:
+        def __init__(self, rate, burst):
+            self.rate, self.burst = rate, burst
+            self.buckets = {}
+
         def allow(self, tenant, now):
-            return self.request(tenant, now) == 0
+            tokens, since = self.buckets.get(tenant, (self.burst, now))
+            tokens = min(self.burst, tokens + (now - since) * self.rate)
+            if tokens >= 1:
+                self.buckets[tenant] = (tokens - 1, now)
+            return tokens >= 1
 
     common = SMALL | {"coordination": "central", "keep": "decisions"}
     theirs = dl.run(NODES, per_tenant=True, rate_burst=12, **common)

@@ -1,4 +1,4 @@
-"""Live figures in notebooks: widgets that simulate, pictures where nobody sits, and the gate of a lesson."""
+"""Live figures in notebooks: widgets that simulate, and pictures where nobody sits."""
 
 import json
 import re
@@ -8,11 +8,8 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._base import front_end
 from distlab._live.spec import Figure, settings
-from distlab._pages.twin import Twin
 from distlab._studies.explore.live import Live
-from distlab.lesson import _lesson, _page
 
 pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
 SMALL = {"jobs": 1000, "reps": 3, "y": "latency_mean"}
@@ -84,25 +81,6 @@ def test_settings_read_back():
 def test_mistakes_are_named(given, message):
     with pytest.raises((ValueError, KeyError), match=message):
         Live("queueing.station", **given, **SMALL)
-
-
-def test_it_waits_for_the_guess(monkeypatch):
-    """Below an open question a live figure shows nothing."""
-    tools = pytest.importorskip("ipywidgets", reason="optional: ipywidgets is not installed")
-    placed = []
-    monkeypatch.setattr(_page, "widgets", lambda: tools)
-    monkeypatch.setattr(front_end, "has_anywidget", lambda: True)
-    monkeypatch.setattr(_page, "attended", lambda: True)
-    monkeypatch.setattr(Twin, "show", lambda place, html, *_: placed.append((place.box, html)))
-    monkeypatch.setattr(_lesson.Lesson, "open", property(lambda self: self.decided))
-    lesson = _lesson.Lesson("L01.06")
-    lesson.decided = False
-    lesson.live("queueing.station", arrival_rate=[20, 80], **SMALL)
-    ((box, html),) = placed
-    assert "This opens when" in box.children[-1].value and "<img" not in html
-    lesson.decided = True
-    lesson.open_gate()
-    assert box.children[1] is lesson.live_figures[0].box and "<img" in placed[-1][1]
 
 
 def test_a_slider_starts_at_a_value_with_a_unit():

@@ -118,6 +118,6 @@ def test_a_command_shows_a_warning_and_writes_it_as_json(command, options, capsy
 
 def test_a_lesson_that_expects_model_warnings_hides_that_of_a_short_run():
     with warnings.catch_warnings(record=True, action="always") as shown:
-        _guarantees.expect({"model": [STATION]}, always=True)
+        _guarantees.expect({"model": [STATION]})
         run = dl.run(STATION, arrival_rate=97, jobs=2000)
     assert [notice.code for notice in run.warnings] == ["unsettled"] and not shown

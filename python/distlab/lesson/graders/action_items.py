@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-import numpy as np
-
 from distlab._engine.run import run
 from distlab._engine.sweep import sweep
 from distlab._inputs.network import fault, faults
@@ -15,9 +13,6 @@ from distlab.lesson._finding import Finding, Goal
 if TYPE_CHECKING:
     from collections.abc import Set as AbstractSet
 
-    from numpy.typing import NDArray
-
-    from distlab._outputs.results import Sweep
     from distlab._stage.walk import Walk
 
 GRAPH = "services.graph"
@@ -48,12 +43,6 @@ LOOK = {
         {"shape": "cross", "tone": "red", "say": "error", "with": "error"},
     ],
 }
-
-
-def failed_so_far(runs: Sweep, seconds: int) -> NDArray[np.float64]:
-    """The mean number of requests that have failed by each whole second from 0 on."""
-    loads = [runs.replay(0, rep, keep="load").table("load") for rep in range(runs.reps)]
-    return np.cumsum([0, *np.mean([load["failures"][:seconds] for load in loads], axis=0)])
 
 
 def _shop(items: AbstractSet[str], trigger: str) -> dict[str, object]:

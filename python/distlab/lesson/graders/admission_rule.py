@@ -1,4 +1,4 @@
-"""The grader of L06.05: the reader's admission rule guards one worker on four different days."""
+"""The days of L06.05, on which the reader's admission rule guards one worker."""
 
 from __future__ import annotations
 
@@ -35,16 +35,6 @@ DAYS = (
 )
 
 
-def _row(day: Day) -> str:
-    load = f"{day.rate} ({100 * day.checkouts:.0f} % checkouts) | {1000 * day.service_time:.0f} ms"
-    browsing = f", {day.least_browsing} % of browsing" if day.least_browsing else ""
-    return f"| {day.name} | {load} | {day.least_checkouts} % of checkouts{browsing} |\n"
-
-
-TABLE = "| day | requests a second | time for each | must be answered in time |\n|---|---|---|---|\n"
-TABLE += "".join(map(_row, DAYS))
-
-
 def simulate(admit: Rule, day: Day, seed: int = 1) -> dict[str, dict[str, float]]:
     """Return the % of checkouts and of browsing requests that are in time, late and refused.
 
@@ -67,11 +57,6 @@ def simulate(admit: Rule, day: Day, seed: int = 1) -> dict[str, dict[str, float]
             fate = "in time" if finish_times[-1] - now <= PATIENCE else "late"
         counts["checkouts" if is_checkout else "browsing"][fate] += 1
     return {kind: {fate: 100 * n[fate] / n.total() for fate in FATES} for kind, n in counts.items() if n}
-
-
-def grader(admit: Rule) -> Finding:
-    """Run the four days, and explain the first goal that is missed."""
-    return verdict(lambda day: simulate(admit, day))
 
 
 def verdict(fates_on: Callable[[Day], dict[str, dict[str, float]]]) -> Finding:

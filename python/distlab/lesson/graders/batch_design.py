@@ -8,10 +8,8 @@ import itertools
 import numpy as np
 
 from distlab._base import notices
-from distlab._base.aliases import Axes, FloatArray, Records
-from distlab._base.style import Picture
+from distlab._base.aliases import FloatArray, Records
 from distlab._engine.run import run
-from distlab.lesson import _figure
 from distlab.lesson._finding import Finding, Goal
 
 FIXED, EACH = 0.008, 0.002  # seconds of work for a batch, and for each request in it
@@ -62,29 +60,6 @@ def p99(rate: float, batch: int, servers: int = 1, seed: int = 1) -> float:
         return np.nan
     filling, rest = latencies(rate, batch, servers, seed)
     return float(np.quantile(filling + rest, 0.99))
-
-
-def paint(ax: Axes, rate: float, batch: int, count: int = 2, seed: int = 1) -> None:
-    """One row for each request of the first `count` batches, from its arrival to its answer."""
-    filling, rest = (part.reshape(-1, batch)[:count] for part in latencies(rate, batch, seed=seed))
-    filling = -np.sort(-filling, axis=1)
-    full_at = _batches(rate, batch, 1, seed)["arrival"][1 : count + 1]
-    full_at = np.repeat(1000 * (full_at - full_at[0]) + filling[0, 0], batch)
-    rows, waits = np.arange(count * batch), filling.ravel()
-    ax.barh(rows, waits, 0.7, left=full_at - waits, color=_figure.GUESS, label="waits for a full batch")
-    ax.barh(rows, rest.ravel(), 0.7, left=full_at, color=_figure.SIMULATED, label="at the server")
-    ax.set_yticks(rows, [f"request {row}" for row in rows])
-    ax.set(xlabel="Time (ms)", ylim=(len(rows) - 0.4, -0.6))
-    ax.grid(False, axis="y")
-    ax.legend(loc="upper right", frameon=False)
-
-
-def picture(rate: float, batch: int, count: int = 2, seed: int = 3) -> Picture:
-    """Return the drawing of `paint` as a picture, whose height grows with the number of requests."""
-    size = (7.5, min(12, 1.1 + 0.2 * batch * count))
-    return _figure.draw(
-        paint, rate, batch, count, seed, size=size, caption="Requests that wait for their batch"
-    )
 
 
 def _measured(servers: int, queue: str, batch: int) -> dict[str, float]:

@@ -1,35 +1,9 @@
-"""The grader of L06.03: the reader's circuit breaker guards overlapping calls to a service with outages."""
+"""The rule of L06.03, which the decisions of a reader's circuit breaker must follow."""
 
 from __future__ import annotations
 
-import heapq
-import random
-from collections.abc import Callable, Iterator
-from typing import Protocol
-
-from distlab.lesson._finding import Finding, Goal
-from distlab.lesson.graders.seeds import varied
-
-WINDOW, FAILURES, WAIT, TIMEOUT = 10, 5, 5.0, 1.0
-SECONDS = 300  # of each trial
+WINDOW, FAILURES, WAIT = 10, 5, 5.0
 SHOWN = 14  # lines of the log before a mistake
-
-# For each test service, a function from the time to the share of calls that fail.
-SERVICES: dict[str, Callable[[float], float]] = {
-    "A healthy service": lambda _: 0.0,
-    "An outage from 10 s to 25 s": lambda now: float(10 <= now < 25),
-    "A service that is down from the start": lambda _: 1.0,
-    "A service that fails 30 % of its calls": lambda _: 0.3,
-    "A service that fails 60 % of its calls": lambda _: 0.6,
-}
-
-
-class Breaker(Protocol):
-    """The interface of the circuit breaker that the reader writes."""
-
-    def allow(self, now: float) -> object: ...
-
-    def record(self, now: float, ok: bool) -> object: ...
 
 
 class Rule:
@@ -66,47 +40,3 @@ class Rule:
         if allowed:
             return f"The wait ended at {self.until:.2f} s, so this call should be the trial."
         return "It should be half-open, and its one trial call has not ended yet."
-
-
-def _arrivals(rng: random.Random) -> Iterator[float]:
-    now = 0.0
-    while (now := now + rng.expovariate(6)) < SECONDS:
-        yield now
-
-
-def _first_mistake(breaker: Breaker, failing: Callable[[float], float]) -> tuple[str, str] | None:
-    """Return the first decision that differs from the reference, as (text, log table), or None."""
-    rng, rule = random.Random(varied(1)), Rule()
-    in_flight: list[tuple[float, bool]] = []
-    log: list[str] = []
-    for now in _arrivals(rng):
-        while in_flight and in_flight[0][0] <= now:
-            end, ok = heapq.heappop(in_flight)
-            breaker.record(end, ok)
-            rule.record(end, ok)
-            log.append(f"| {end:.2f} s | a call {'succeeds' if ok else 'fails'} | {rule.state} |")
-        allowed, should_allow = breaker.allow(now), rule.allow(now)
-        if not isinstance(allowed, bool):
-            raise TypeError(f"expected allow to return True or False, got {allowed!r}")
-        decision = "allows" if allowed else "refuses"
-        if allowed != should_allow:
-            log.append(f"| {now:.2f} s | **your breaker {decision} a call** | {rule.state} |")
-            table = "\n".join(["| time | event | state by the rule |", "|---|---|---|", *log[-SHOWN:]])
-            return f"At {now:.2f} s your breaker {decision} a call. {rule.reason(should_allow)}", table
-        if should_allow:
-            ok = rng.random() >= failing(now)
-            heapq.heappush(in_flight, (now + TIMEOUT * rng.uniform(0.05, 1), ok))
-        if should_allow and rule.state == "half-open":
-            log.append(f"| {now:.2f} s | the trial call is sent | half-open |")
-    return None
-
-
-def grader(make: Callable[[], Breaker]) -> Finding:
-    """Compare each decision with the rule, up to the first service for which one differs."""
-    goals = []
-    for name, failing in SERVICES.items():
-        mistake = _first_mistake(make(), failing)
-        goals.append(Goal(f"{name}: every decision follows the rule", mistake is None))
-        if mistake is not None:
-            return Finding(*goals, note=mistake[0], run=mistake[1])
-    return Finding(*goals)

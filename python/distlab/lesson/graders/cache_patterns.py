@@ -36,19 +36,6 @@ ARROWS = {
     "done": "ok",
 }
 SHOP = {"roles": _ROLES, "charts": []}
-# For old copies of the lesson, which name keys by letters.
-LOOK = SHOP | {
-    "legend": [
-        {"shape": "square", "tone": "blue", "text": "a:0", "say": "key a, version 0"},
-        {"shape": "draft", "tone": "amber", "text": "a:1*", "say": "not saved yet",
-         "if": {"param.pattern": "write_behind"}},
-        {"shape": "ring", "tone": "slate", "text": "a", "say": "read", "with": "get"},
-        {"shape": "ring", "tone": "amber", "text": "a?", "say": "miss", "with": "miss"},
-        {"shape": "diamond", "tone": "violet", "say": "write", "with": "write"},
-        {"shape": "no", "tone": "violet", "say": "delete", "with": "delete"},
-        {"shape": "cross", "tone": "red", "say": "error", "with": "error"},
-    ],
-}  # fmt: skip
 
 
 class Data(NamedTuple):

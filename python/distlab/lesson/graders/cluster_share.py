@@ -7,19 +7,14 @@ import math
 import numbers
 import random
 from collections.abc import Callable, Iterator, Sequence
-from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab._base import style
 from distlab._base.checks import short
 from distlab._engine.run import run
 from distlab._real.measurements import measurements
 from distlab.lesson._finding import Finding, Goal
 from distlab.lesson.graders.seeds import varied
-
-if TYPE_CHECKING:
-    from distlab._base.aliases import Axes
 
 STORE = "observability.metric_store"
 INTERVAL = 15  # seconds between two scrapes
@@ -42,26 +37,6 @@ def measured() -> tuple[np.ndarray, np.ndarray]:
     rows = measurements("prometheus", "rate")
     row = next(row for row in rows if row.setting == {"increase": INTERVAL, "scrape_loss": 0})
     return scraped, np.array(row.values[:SHOWN], float)
-
-
-def paint_measured(axes: Sequence[Axes]) -> None:
-    """The counter, and its rate in the model and in a real Prometheus."""
-    (above, below), (scraped, real) = axes, measured()
-    minutes = scraped["time"] / 60
-    above.plot(minutes, scraped["value"], color=style.COLOURS[1], linewidth=2)
-    above.set(ylabel="Counter (requests)", xlabel="Time (min)")
-    below.plot(minutes, scraped["rate"], color=style.COLOURS[0], linewidth=2, label="model")
-    below.plot(
-        minutes,
-        real,
-        "D",
-        color=style.COLOURS[0],
-        markersize=4,
-        markerfacecolor="white",
-        label="measured: Prometheus",
-    )
-    below.set(ylabel="rate() (1/s)", xlabel="Time (min)", ylim=(0, 2), xlim=above.get_xlim())
-    below.legend(loc="upper right", ncols=2)
 
 
 def increase(samples: Sequence[int]) -> int:

@@ -13,7 +13,6 @@ from distlab._stage.walk import Walk
 from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
 
-COMMITS = ("off", "local", "remote_write", "on", "remote_apply")
 EITHER, BOTH, CASSANDRA = "ANY 1 (s1, s2)", "ANY 2 (s1, s2)", "replication.leaderless_quorum_kv"
 _LOG = {"form": "log", "first": 1, "head": ""}
 _SAVED = {**_LOG, "name": "saved", "heading": "Acknowledged commits"}
@@ -93,16 +92,6 @@ def lost(commit: str, standbys: str, failure: str, reps: int = 5) -> float:
         seed=1,
     )
     return float(runs.mean("lost"))
-
-
-def survival() -> dict[str, dict[str, list[str]]]:
-    """For each failure and commit setting, whether acknowledged commits are lost."""
-    rows = {name: (EITHER, failure) for name, failure in FAILURES.items()}
-    rows["primary destroyed,\nno standby listed"] = ("", fire(0.69))
-    return {
-        name: {commit: ["loses commits" if lost(commit, *row) else "keeps all"] for commit in COMMITS}
-        for name, row in rows.items()
-    }
 
 
 PAYMENTS = {

@@ -1,94 +1,20 @@
-"""L01.04: the time that each fallacy of distributed computing adds to a report, and the task's grader."""
+"""The task of L01.04 on the fallacies of distributed computing: its evidence and its grader."""
 
 from __future__ import annotations
 
 import functools
 from collections.abc import Collection
 
-import numpy as np
-
-from distlab._base.aliases import Axes, FloatArray
 from distlab._base.style import Picture
 from distlab._engine.run import run
-from distlab._engine.sweep import sweep
 from distlab._inputs.network import fault, faults
 from distlab._inputs.table import table
 from distlab._outputs.run import Run
-from distlab._plots import grouped_bars, waterfall
+from distlab._plots import waterfall
 from distlab.lesson import _figure
 from distlab.lesson._finding import Finding, Goal
 
 Settings = dict[str, object]
-
-REPS = 6
-PERIOD = 600  # seconds over which reports are made; a server moves once in this time
-REPORT: Settings = {"name": "report", "calls": "store", "service": "0ms", "timeout": None, "workers": 1000}
-STORE: Settings = {"name": "store", "fanout": 100, "service": "1ms", "replicas": 10, "fault_scope": "replica"}
-RETRIES: Settings = {"timeout": "1s", "max_attempts": 5, "backoff": "100ms", "jitter": "none"}
-
-
-def _calls(reports: int, stale: str = "", **store: object) -> FloatArray:
-    """Return the mean time of a report's calls in each repetition.
-
-    With `stale`, one server is unreachable for that long, as if its address were out of date.
-    """
-    runs = sweep(
-        "services.graph",
-        topology=table([REPORT, STORE | RETRIES | store]),
-        faults=faults(fault("isolate", node=1, at=PERIOD / 3, lasts=stale)) if stale else None,
-        jobs=reports,
-        arrival_rate=reports / PERIOD,
-        warmup_fraction=0,
-        reps=REPS,
-        progress=False,
-    )
-    return runs.array["latency_mean"]
-
-
-def _download(payload: float = 2e6, bandwidth: float | None = None, handshake_rtts: int = 0) -> FloatArray:
-    """Return the download time of a report in each repetition. The send window holds the whole report."""
-    runs = sweep(
-        "links.reliable_channel",
-        protocol="selective_repeat",
-        payload=payload,
-        bandwidth=bandwidth,
-        handshake_rtts=handshake_rtts,
-        rtt="80ms",
-        send_window=1400,
-        loss=0,
-        reps=REPS,
-        progress=False,
-    )
-    return runs.array["completion_time"]
-
-
-def prices(reports: int = 400) -> dict[str, tuple[FloatArray, FloatArray]]:
-    """The seconds that each fallacy adds, without and with its guardrail, in each repetition."""
-    calls = functools.partial(_calls, reports)
-    ideal_calls, ideal_download = calls(), _download()
-    thin_link = functools.partial(_download, bandwidth=1.25e6)
-    failing = functools.partial(calls, failing_probability=0.05)
-    slow = functools.partial(calls, slow_replicas=1, slow_factor=30)
-    cases = {
-        "1 lost messages": (ideal_calls, calls(loss=0.01), calls(loss=0.01, timeout="200ms")),
-        "2 round trips": (ideal_calls, calls(delay="40ms"), calls(delay="40ms", fanout=1, service=0.1)),
-        "3 thin link": (ideal_download, thin_link(), thin_link(payload=5e5)),
-        "4 secure setup": (ideal_download, _download(handshake_rtts=2), ideal_download),
-        "5 old address": (ideal_calls, calls("60s"), calls("5s")),
-        "6 wrong setting": (ideal_calls, failing(failing_replicas=10), failing(failing_replicas=1)),
-        "7 encoding": (ideal_calls, calls(service="4ms"), calls(service="1.3ms")),
-        "8 slow server": (ideal_calls, slow(), slow(balancer="peak_ewma")),
-    }
-    return {name: (real - assumed, guarded - assumed) for name, (assumed, real, guarded) in cases.items()}
-
-
-def paint(ax: Axes, added: dict[str, tuple[FloatArray, FloatArray]]) -> None:
-    """The result of `prices` as bars, with two standard errors."""
-    bars = {}
-    for k, name in enumerate(("without the guardrail", "with it")):
-        seconds = np.array([pair[k] for pair in added.values()])
-        bars[name] = (range(len(added)), seconds.mean(axis=1), 2 * seconds.std(axis=1, ddof=1) / REPS**0.5)
-    grouped_bars.paint(ax, bars, names=list(added), y="Time added to a report (s)")
 
 
 SAVING_MIN = 100  # ms

@@ -11,23 +11,10 @@ from distlab.lesson._activities import walk
 from distlab.lesson._finding import Finding, Goal
 
 QUERIES_MAX, WAIT_MAX, SEEDS = 10, 0.1, range(1, 6)
-_PAGE = {"text": "{of:letter}"}
 _QUERIES = {"place": "work", "of": "origin", "say": "queries at the database", "tone": "slate", "area": True}
 SHOP = {
     "roles": {"origin": {"name": "Database"}, "clients": {"lines": []}},
     "charts": [{"series": [_QUERIES]}],
-}
-# For old copies of the lesson, which name keys by letters.
-LOOK = SHOP | {
-    "messages": {"value": _PAGE, "set": _PAGE},
-    "items": {"entry": _PAGE, "row": _PAGE, "read": _PAGE},
-    "legend": [
-        {"shape": "ring", "tone": "slate", "text": "a", "say": "request for page a"},
-        {"shape": "ring", "tone": "amber", "text": "a?", "say": "miss"},
-        {"shape": "square", "tone": "blue", "text": "a", "say": "the page"},
-        {"shape": "ghost", "tone": "grey", "text": "a", "say": "expired"},
-        {"shape": "draft", "tone": "slate", "text": "a", "say": "query"},
-    ],
 }
 
 

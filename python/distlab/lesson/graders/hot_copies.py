@@ -11,21 +11,11 @@ from distlab._base import style
 from distlab._engine.run import run
 from distlab.lesson import _figure
 from distlab.lesson._finding import Finding, Goal
-from distlab.lesson.graders import herd_remedies
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes, FloatArray
 
 SHARDS, IMBALANCE_MAX, READS_MAX, SEEDS = 16, 1.5, 100, range(1, 5)
-# For old copies of the lesson, which name keys by letters.
-_LEGEND = [
-    {"shape": "ring", "tone": "slate", "text": "a", "say": "request for page a"},
-    {"shape": "ring", "tone": "amber", "text": "a?", "say": "miss"},
-    {"shape": "square", "tone": "blue", "text": "a", "say": "the page"},
-    {"shape": "draft", "tone": "slate", "text": "a", "say": "query"},
-]
-QUEUE_LOOK = {**herd_remedies.LOOK, "legend": _LEGEND}
-LOOK = {**QUEUE_LOOK, "charts": []}
 
 
 def _paint(ax: Axes, loads: FloatArray) -> None:

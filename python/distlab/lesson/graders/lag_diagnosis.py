@@ -48,12 +48,6 @@ def _incident(seed: int) -> tuple[str, dict[str, list[float]]]:
     return CAUSES[truth["cause"].decode()], graphs
 
 
-def replay_rates(cause: str) -> tuple[list[int], list[float]]:
-    """Return the times and replay rates until the on-call page, in the first incident with this cause."""
-    graphs = next(graphs for its_cause, graphs in map(_incident, range(INCIDENTS)) if its_cause == cause)
-    return [INTERVAL * (k + 1) for k in range(PAGED.stop)], graphs["replay_rate"][: PAGED.stop]
-
-
 def cases_of(seed: int) -> tuple[Case, Case]:
     """The lagging follower of an incident when the page comes, and the same follower before the fault."""
     cause, graphs = _incident(seed)

@@ -42,32 +42,6 @@ def measured() -> tuple[dict[float, float], dict[float, float]]:
     return real, {q: ranked[round(q * len(ranked)) - 1] for q in QUANTILES}
 
 
-def paint_measured(ax: Axes) -> None:
-    """Plot the exact percentiles, their estimates from the histogram, and those of a real Prometheus."""
-    ranked, edges = np.sort(_latencies()), (0, *GO_CLIENT)
-    totals = np.searchsorted(ranked, edges, side="right")
-    ranks = np.arange(ranked.size // 10, ranked.size)
-    nines = -np.log10(1 - ranks / ranked.size)
-    ax.plot(nines, ranked[ranks - 1], color=style.COLOURS[0], linewidth=2.2, label="sorted list")
-    ax.plot(nines, np.interp(ranks, totals, edges), color=style.COLOURS[1], linewidth=2.2, label="histogram")
-    real = measured()[0]
-    ax.plot(
-        -np.log10(1 - np.array(list(real))),
-        list(real.values()),
-        "D",
-        color=style.COLOURS[1],
-        markersize=7,
-        markerfacecolor="white",
-        markeredgewidth=1.6,
-        label="measured: Prometheus",
-    )
-    ax.set_xticks(-np.log10(1 - np.array(QUANTILES)), [f"{100 * q:g}" for q in QUANTILES])
-    ax.set_yticks((0, 100, 250, 500, 1000, 2500))
-    ax.set_xlabel("Percentile (%)")
-    ax.set_ylabel("Latency, with bucket bounds (ms)")
-    ax.legend(loc="upper left")
-
-
 class Case(NamedTuple):
     """A call of the rule, with its right result."""
 

@@ -21,12 +21,6 @@ def works(n: int, quorum: int, down: int, *, reading: bool) -> bool:
     return bool(run(MODEL, **STORE, **sizes, **load, faults=plan, warmup=0, seed=1).success_ratio > 0.5)
 
 
-def still_working(n: int, r: int, w: int, down: int) -> str:
-    """Say which operations work with `down` servers crashed: both, only reads, only writes, or neither."""
-    reads, writes = works(n, r, down, reading=True), works(n, w, down, reading=False)
-    return "both" if reads and writes else "only reads" if reads else "only writes" if writes else "neither"
-
-
 @functools.cache
 def stale_percent(n: int, r: int, w: int) -> float:
     """The share of reads that miss a completed write, on a network that loses many messages."""

@@ -16,7 +16,6 @@ from distlab.lesson.graders.log_replication import logs_at, state_at
 
 if TYPE_CHECKING:
     from distlab._base.aliases import JsonObject
-    from distlab._drills.drill import Drill
     from distlab._outputs.run import Run
 
 # With this seed, S0 wins the first election.
@@ -123,22 +122,6 @@ def split_brains(chosen: Collection[str]) -> Finding:
         return Finding(*goals)
     scene = _alert(wrong[0]).show(window=(0.55, ALERTS[wrong[0]]["duration"]))
     return Finding(*goals, run=scene, note=f"Look at incident {wrong[0]} again. This is how it happened.")
-
-
-def recovery(way: str) -> Callable[[Drill], None]:
-    """Return a drill policy that fences the leader with the fewest voters, and applies `way` to the other.
-
-    `way` is the action for the diverged writes: discard, merge or replay.
-    """
-
-    def policy(drill: Drill) -> None:
-        voters = drill.recent("voters", "4s")
-        leaders = [name for name, leads in drill.recent("leading", "4s").items() if leads]
-        if len({voters[name] for name in leaders}) > 1:
-            drill.act("fence", min(leaders, key=voters.__getitem__))
-            drill.act(way, max(leaders, key=voters.__getitem__))
-
-    return policy
 
 
 # L10.03: which surviving server should the new cluster be forced from?
