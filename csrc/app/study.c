@@ -46,6 +46,7 @@ int dlab_study_points(dlab_study *s, const void *rows, size_t count)
     if (count < 1 || count > DLAB_STUDY_ROWS_MAX)
         return dlab_fail(&s->err, DLAB_ERANGE, "%s: %zu points are outside [1, %d]", s->model->name, count,
                          DLAB_STUDY_ROWS_MAX);
+    for (int k = 0; k < p->params.count; k++) p->distribution_texts[k] = "";
     p->base.count = 0;
     return dlab_buffer_push(&p->base, &p->memory, rows, count, &s->err);
 }
@@ -98,8 +99,10 @@ int dlab_study_set(dlab_study *s, const char *name, const char *text)
         return dlab_study_note_text(s, &dotted->given, text);
     }
     const dlab_field *f = choose_field(s, p, name);
-    if (f != NULL && dlab_set_field(f, p->base.rows, text, &s->tables, &s->err) == DLAB_OK)
-        copy_to_base_rows(p, f);
+    if (f == NULL || dlab_set_field(f, p->base.rows, text, &s->tables, &s->err)) return s->err.code;
+    copy_to_base_rows(p, f);
+    if (f->type == DLAB_DISTRIBUTION)
+        p->distribution_texts[f - p->params.fields] = dlab_study_copy_text(s, text);
     return s->err.code;
 }
 
@@ -121,9 +124,11 @@ int dlab_study_set_rows(dlab_study *s, const char *name, dlab_rows rows)
 {
     dlab_study_plan *p = plan_to_set(s, name);
     const dlab_field *f = choose_field(s, p, name);
-    if (f != NULL && dlab_set_rows(s->model, p->base.rows, name, rows, &s->tables, &s->err) == DLAB_OK)
-        copy_to_base_rows(p, f);
-    return s->err.code;
+    if (f == NULL || dlab_set_rows(s->model, p->base.rows, name, rows, &s->tables, &s->err))
+        return s->err.code;
+    copy_to_base_rows(p, f);
+    p->distribution_texts[f - p->params.fields] = "";
+    return DLAB_OK;
 }
 
 /* Find or add the axis of a parameter; NULL with the error set. */
@@ -142,7 +147,7 @@ static dlab_axis *open_axis(dlab_study *s, dlab_study_plan *p, const char *name)
     } else if ((axis->dotted = dlab_study_dotted(s, name)) != NULL) {
         axis->dotted->axis = axis;
         axis->dotted->given.count = 0;
-        axis->field = &axis->dotted->field;
+        axis->field = &axis->dotted->setting.field;
     }
     if (axis->field == NULL) return NULL;
     axis->values = (dlab_buffer){ .row_size = dlab_type_size(axis->field->type) };
@@ -315,7 +320,7 @@ static int write_points(dlab_study *s, dlab_study_plan *p, size_t count)
 static int check_call(dlab_study *s, dlab_study_plan *p)
 {
     for (const dlab_dotted *dotted = p->dotted; dotted != NULL; dotted = dotted->next)
-        dlab_mark_chosen(p->chosen, s->model, &p->params, dotted->path);
+        dlab_mark_chosen(p->chosen, s->model, &p->params, dotted->setting.path);
     const dlab_call call = { .model = s->model,
                              .params = &p->params,
                              .rows = p->points.rows,

@@ -21,9 +21,7 @@ typedef struct dlab_dotted {
     dlab_value_texts given;
     bool begins_with_list; /* the first given text is a list or a range */
     /* The run fills the rest. */
-    char path[DLAB_NAME_MAX + DLAB_DOTTED_BYTES]; /* the name with its table: "topology.db.workers" */
-    int depth;                                    /* lower for a whole than for its parts */
-    dlab_field field;
+    dlab_setting setting;
     dlab_value_texts values;
     bool is_written;
 } dlab_dotted;
@@ -44,6 +42,8 @@ struct dlab_study_plan {
     dlab_arena arena;                            /* holds both, and the texts of values */
     dlab_names_given names_given;
     bool chosen[DLAB_FIELDS_MAX]; /* the parameters that a setting or an axis changes */
+    /* For each distribution among the parameters, the text that set it. NULL: its default; "": no text. */
+    const char *distribution_texts[DLAB_FIELDS_MAX];
     bool ran;
     const uint64_t *key; /* of every run, to repeat one that does not follow from the seed; or NULL */
     dlab_buffer points, keys, metrics_rows; /* filled by the run */
@@ -113,7 +113,10 @@ dlab_draft dlab_study_draft(dlab_study *study, char *row);
 /* Find or add a name with dots; NULL with the error set. */
 dlab_dotted *dlab_study_dotted(dlab_study *study, const char *name);
 
-/* Append a copy of a text, which lasts as long as the study. */
+/* A copy of a text, which lasts as long as the study; NULL with the error set. */
+const char *dlab_study_copy_text(dlab_study *study, const char *text);
+
+/* Append such a copy. */
 int dlab_study_note_text(dlab_study *study, dlab_value_texts *texts, const char *text);
 
 /* Find out what the names with dots mean. For each axis among them, this calls the second function, which

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "app/study.h"
+#include "engine/base/distribution_arguments.h"
 
 dlab_dotted *dlab_study_dotted(dlab_study *study, const char *name)
 {
@@ -23,16 +24,22 @@ dlab_dotted *dlab_study_dotted(dlab_study *study, const char *name)
     dlab_dotted *dotted = dlab_arena_alloc(&plan->arena, 1, sizeof *dotted, &study->err);
     if (dotted == NULL) return NULL;
     strcpy(dotted->name, name);
-    dotted->field.name = dotted->name;
+    dotted->setting.field.name = dotted->name;
     *link = dotted;
     return dotted;
 }
 
-int dlab_study_note_text(dlab_study *study, dlab_value_texts *texts, const char *text)
+const char *dlab_study_copy_text(dlab_study *study, const char *text)
 {
     char *copy = dlab_arena_alloc(&study->plan->arena, strlen(text) + 1, 1, &study->err);
+    return copy != NULL ? strcpy(copy, text) : NULL;
+}
+
+int dlab_study_note_text(dlab_study *study, dlab_value_texts *texts, const char *text)
+{
+    const char *copy = dlab_study_copy_text(study, text);
     if (copy == NULL) return study->err.code;
-    return dlab_rows_push(texts, &study->plan->memory, &study->err, strcpy(copy, text));
+    return dlab_rows_push(texts, &study->plan->memory, &study->err, copy);
 }
 
 dlab_draft dlab_study_draft(dlab_study *study, char *row)
@@ -61,68 +68,27 @@ static int blame_name(dlab_study *study, const dlab_dotted *dotted, const dlab_e
     return dlab_fail(&study->err, why->code, "%s: %s", dotted->name, why->text);
 }
 
-/* A number that is lower for a whole than for its parts. The name is without its table. */
-static int measure_depth(const char *name)
+/* A number that is lower for a whole than for its parts. Among equal parts, a mean comes after the arguments
+ * of its distribution, and an axis after a setting. */
+static int rank_dotted(const dlab_study_plan *plan, const dlab_dotted *dotted)
 {
+    const char *name = dotted->name;
+    for (const dlab_field *field = plan->params.fields; field < plan->params.fields + plan->params.count;
+         field++) {
+        const char *cell = field->type == DLAB_TABLE ? dlab_after_word(dotted->name, field->name) : NULL;
+        if (cell != NULL && strchr(cell, '.') != NULL) name = cell;
+    }
     int depth = 0;
+    bool is_mean = false;
     for (const char *dot = strchr(name, '.'); dot != NULL; dot = strchr(dot + 1, '.')) {
-        if (strcmp(dot, ".model") == 0) return 0;
         depth += dlab_after_word(dot, ".model") == NULL && dlab_after_word(dot, ".row") == NULL;
+        if (strcmp(dot, ".model") == 0) depth = 0;
+        is_mean = strcmp(dot, ".mean") == 0;
     }
-    return depth;
+    return 4 * depth + 2 * is_mean + (dotted->axis != NULL);
 }
 
-/* Find the table that has the row with which a name begins; NULL with the error set. */
-static const dlab_field *find_home_table(const dlab_draft *draft, const char *name, dlab_error *err)
-{
-    const dlab_field *home = NULL;
-    dlab_error why = { .code = DLAB_OK };
-    for (int k = 0; k < draft->params->count; k++) {
-        const dlab_field *table = &draft->params->fields[k];
-        uint32_t number;
-        if (table->type != DLAB_TABLE || dlab_field_is_off(table, draft->row)) continue;
-        if (dlab_draft_find_row(draft, table, name, &number, &why) == NULL) continue;
-        if (home != NULL) {
-            (void)dlab_fail(err, DLAB_ENAME, "%s and %s both have this row; write %s.%s", home->name,
-                            table->name, home->name, name);
-            return NULL;
-        }
-        home = table;
-    }
-    if (home != NULL) return home;
-    if (why.code != DLAB_OK) (void)dlab_fail(err, why.code, "%s", why.text);
-    else (void)dlab_fail(err, DLAB_ENAME, "no table with such a row is given");
-    return NULL;
-}
-
-/* Fill in the path and the depth of a name. A row may be called like a parameter, such as "balancer". */
-static int complete_path(const dlab_draft *draft, dlab_dotted *dotted, dlab_error *err)
-{
-    strcpy(dotted->path, dotted->name);
-    if (strchr(dotted->name, '.') == NULL) return DLAB_OK; /* an alias */
-
-    char first_word[DLAB_DOTTED_BYTES];
-    const char *rest = strchr(dotted->name, '.') + 1;
-    (void)snprintf(first_word, sizeof first_word, "%.*s", (int)(rest - dotted->name - 1), dotted->name);
-    dlab_error no_parameter = { .code = DLAB_OK };
-    const dlab_field *parameter =
-        dlab_layout_find(draft->params, first_word, draft->model->name, &no_parameter);
-    const bool has_table = parameter != NULL && parameter->type == DLAB_TABLE && strchr(rest, '.') != NULL;
-    const bool is_mean = parameter != NULL && strcmp(rest, "mean") == 0;
-    dotted->depth = measure_depth(has_table ? rest : dotted->name);
-    dlab_field field;
-    dlab_error ignored = { .code = DLAB_OK };
-    if (has_table || is_mean || dlab_draft_describe(draft, dotted->name, "", &field, &ignored) == DLAB_OK)
-        return DLAB_OK;
-
-    dlab_error no_row = { .code = DLAB_OK };
-    const dlab_field *table = find_home_table(draft, dotted->name, &no_row);
-    if (table != NULL) (void)snprintf(dotted->path, sizeof dotted->path, "%s.%s", table->name, dotted->name);
-    else if (parameter == NULL) return dlab_fail(err, no_row.code, "%s (%s)", no_row.text, no_parameter.text);
-    return DLAB_OK;
-}
-
-/* Sort wholes before their parts, and then settings before axes. Otherwise the order of the calls stays. */
+/* Sort the names by rank. Otherwise the order of the calls stays. */
 static void sort_dotted(dlab_study_plan *plan)
 {
     dlab_dotted *sorted = NULL;
@@ -130,36 +96,100 @@ static void sort_dotted(dlab_study_plan *plan)
         dlab_dotted *dotted = plan->dotted;
         plan->dotted = dotted->next;
         dlab_dotted **link = &sorted;
-        const int rank = 2 * dotted->depth + (dotted->axis != NULL);
-        while (*link != NULL && 2 * (*link)->depth + ((*link)->axis != NULL) <= rank) link = &(*link)->next;
+        while (*link != NULL && rank_dotted(plan, *link) <= rank_dotted(plan, dotted)) link = &(*link)->next;
         dotted->next = *link;
         *link = dotted;
     }
     plan->dotted = sorted;
 }
 
+static const char *read_value(const dlab_study_plan *plan, const dlab_dotted *dotted, size_t point)
+{
+    const bool is_first = dotted->axis == NULL || point == 0;
+    return dotted->values.rows[is_first ? 0 : dlab_study_axis_position(plan, dotted->axis, point)];
+}
+
+/* The text that the study gives for the distribution `whole`, or its default; NULL with the error set. */
+static const char *find_distribution_text(const dlab_study_plan *plan, const char *whole, dlab_error *err)
+{
+    for (const dlab_axis *axis = plan->axes; axis < plan->axes + plan->axis_count; axis++) {
+        if (strcmp(axis->field->name, whole) != 0) continue;
+        (void)dlab_fail(err, DLAB_EINVAL, "an argument needs a single distribution for %s, not an axis",
+                        whole);
+        return NULL;
+    }
+    for (const dlab_dotted *dotted = plan->dotted; dotted != NULL; dotted = dotted->next)
+        if (strcmp(dotted->name, whole) == 0) return dotted->given.rows[0];
+    const dlab_field *parameter = dlab_layout_find(&plan->params, whole, "", NULL);
+    if (parameter == NULL) return "";
+    const char *text = plan->distribution_texts[parameter - plan->params.fields];
+    if (text == NULL) text = parameter->text;
+    return text != NULL ? text : "";
+}
+
+static bool is_argument_of(const dlab_dotted *dotted, const char *whole)
+{
+    const char *argument = dlab_after_word(dotted->name, whole);
+    return argument != NULL && dlab_argument_classify(argument) != DLAB_NO_ARGUMENT &&
+           strcmp(argument, "mean") != 0;
+}
+
+/* Set a distribution from its text, with the values that its arguments have at a point. Only the last of its
+ * arguments does so, because a text with some of the new values may be invalid. */
+static int write_arguments(const dlab_study_plan *plan, const dlab_draft *draft, const dlab_dotted *last,
+                           size_t point, dlab_error *err)
+{
+    char whole[DLAB_DOTTED_BYTES];
+    (void)snprintf(whole, sizeof whole, "%.*s", (int)(strrchr(last->name, '.') - last->name), last->name);
+    for (const dlab_dotted *later = last->next; later != NULL; later = later->next)
+        if (is_argument_of(later, whole)) return DLAB_OK;
+
+    const char *text = find_distribution_text(plan, whole, err);
+    dlab_arena arena = { .memory = &draft->tables->memory };
+    for (const dlab_dotted *dotted = plan->dotted; dotted != NULL && err->code == DLAB_OK;
+         dotted = dotted->next) {
+        if (!is_argument_of(dotted, whole)) continue;
+        const char *value = read_value(plan, dotted, point);
+        const size_t size = strlen(text) + strlen(value) + 1;
+        char *changed = dlab_arena_alloc(&arena, size, 1, err);
+        if (changed == NULL) break;
+        dlab_appender to = dlab_appender_of(changed, size);
+        (void)dlab_argument_replace(&to, text, dotted->name, value, err);
+        text = changed;
+    }
+    if (err->code == DLAB_OK) (void)dlab_draft_set(draft, whole, text, err);
+    dlab_arena_free(&arena);
+    return err->code;
+}
+
+/* Write the value that a name has at a point into the draft. */
+static int write_value(dlab_study *study, const dlab_draft *draft, const dlab_dotted *dotted, size_t point)
+{
+    dlab_error why = { .code = DLAB_OK };
+    if (dotted->setting.kind == DLAB_ADDRESS_DISTRIBUTION_ARGUMENT)
+        (void)write_arguments(study->plan, draft, dotted, point, &why);
+    else (void)dlab_draft_set(draft, dotted->name, read_value(study->plan, dotted, point), &why);
+    return why.code != DLAB_OK ? blame_name(study, dotted, &why) : DLAB_OK;
+}
+
 /* Describe a name, read its values, and set the first of them in the draft. */
 static int try_dotted(dlab_study *study, const dlab_draft *draft, dlab_dotted *dotted)
 {
-    dlab_error why = { .code = DLAB_OK };
-    for (const dlab_dotted *other = dotted->next; other != NULL; other = other->next)
-        if (strcmp(other->path, dotted->path) == 0)
-            return dlab_fail(&study->err, DLAB_EINVAL, "%s and %s set the same cell", dotted->name,
-                             other->name);
-
     /* Among columns with one alias, the first value decides. */
     char first[DLAB_NAME_BYTES];
     const char *given = dotted->given.rows[0];
     (void)snprintf(first, sizeof first, "%.*s", (int)strcspn(given, ",:"), given);
-    if (dlab_draft_describe(draft, dotted->path, dlab_trim(first), &dotted->field, &why))
+    dlab_error why = { .code = DLAB_OK };
+    if (dlab_draft_describe(draft, dotted->name, dlab_trim(first), &dotted->setting, &why))
         return blame_name(study, dotted, &why);
-    dotted->field.name = dotted->name;
+    for (const dlab_dotted *other = study->plan->dotted; other != dotted; other = other->next)
+        if (strcmp(other->setting.path, dotted->setting.path) == 0)
+            return dlab_fail(&study->err, DLAB_EINVAL, "%s and %s set the same cell", other->name,
+                             dotted->name);
     if (dotted->axis != NULL ? dlab_study_read_axis(study, dotted->axis)
                              : dlab_study_note_text(study, &dotted->values, given))
         return study->err.code;
-    if (dlab_draft_set(draft, dotted->path, dotted->values.rows[0], &why))
-        return blame_name(study, dotted, &why);
-    return DLAB_OK;
+    return write_value(study, draft, dotted, 0);
 }
 
 static int check_tables(const dlab_draft *draft, dlab_error *err)
@@ -191,9 +221,6 @@ int dlab_study_resolve_dotted(dlab_study *study)
             memcpy(first_point + axis->field->offset, axis->values.rows, axis->values.row_size);
     const dlab_draft draft = dlab_study_draft(study, first_point);
 
-    dlab_error why = { .code = DLAB_OK };
-    for (dlab_dotted *dotted = plan->dotted; dotted != NULL; dotted = dotted->next)
-        if (complete_path(&draft, dotted, &why)) return blame_name(study, dotted, &why);
     sort_dotted(plan);
     for (dlab_dotted *dotted = plan->dotted; dotted != NULL; dotted = dotted->next)
         if (try_dotted(study, &draft, dotted)) return study->err.code;
@@ -216,15 +243,11 @@ int dlab_study_write_dotted(dlab_study *study, const dlab_buffer *rows)
 {
     dlab_study_plan *plan = study->plan;
     dlab_draft draft = dlab_study_draft(study, NULL);
-    dlab_error why = { .code = DLAB_OK };
     for (dlab_dotted *dotted = plan->dotted; dotted != NULL; dotted = dotted->next) {
-        const dlab_axis *axis = dotted->axis;
-        if (rows == &plan->base && (axis != NULL || varies_a_whole(plan))) break;
+        if (rows == &plan->base && (dotted->axis != NULL || varies_a_whole(plan))) break;
         for (size_t k = 0; k < rows->count && !dotted->is_written; k++) {
-            const size_t position = axis != NULL ? dlab_study_axis_position(plan, axis, k) : 0;
             draft.row = rows->rows + k * rows->row_size;
-            if (dlab_draft_set(&draft, dotted->path, dotted->values.rows[position], &why))
-                return blame_name(study, dotted, &why);
+            if (write_value(study, &draft, dotted, k)) return study->err.code;
         }
         dotted->is_written = true;
     }

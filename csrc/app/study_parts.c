@@ -29,32 +29,40 @@ static const dlab_field *find_name_column(const dlab_table *output)
     return NULL;
 }
 
-/* The row of such a table that a name like "tokyo.latency_p99" is about; NULL with the error set. */
-static const void *find_self_named_row(const dlab_table *output, const char *rows, size_t count,
-                                       const char *name, dlab_error *err)
+/* The row that a result such as "db.utilisation" or "services.db.utilisation" names. */
+static dlab_listed_word read_row_name(const dlab_table *output, const char *name)
 {
     const char *without_table = dlab_after_word(name, output->name);
     if (without_table != NULL && strchr(without_table, '.') != NULL) name = without_table;
+    return (dlab_listed_word){ name, (size_t)(strrchr(name, '.') - name) };
+}
+
+/* The row of a table with such a column that "tokyo.latency_p99" is about; NULL with the error set. */
+static const void *find_self_named_row(const dlab_table *output, const char *rows, size_t count,
+                                       const char *name, dlab_error *err)
+{
+    const dlab_listed_word wanted = read_row_name(output, name);
     const size_t offset = find_name_column(output)->offset;
-    const char *last_dot = strrchr(name, '.');
     for (const char *row = rows; row < rows + count * output->row_size; row += output->row_size)
-        if (dlab_after_word(name, row + offset) == last_dot + 1) return row;
-    (void)dlab_fail(err, DLAB_ENAME, "the table %s has no row '%.*s'", output->name, (int)(last_dot - name),
-                    name);
+        if (dlab_word_is(wanted, row + offset)) return row;
+    (void)dlab_fail(err, DLAB_ENAME, "the table %s has no row '%.*s'", output->name, (int)wanted.length,
+                    wanted.text);
     return NULL;
 }
 
-/* Find the number of the part at a point, and return the name of its column; NULL with the error set. */
-static const char *find_part(dlab_study *study, const dlab_table *output, size_t point, const char *name,
-                             uint32_t *number, dlab_error *err)
+/* Find the number that the part in a name has at a point. */
+static int find_part(dlab_study *study, const dlab_table *output, size_t point, const char *name,
+                     uint32_t *number, dlab_error *err)
 {
     const dlab_buffer *points = &study->plan->points;
     const dlab_draft draft = dlab_study_draft(study, points->rows + point * points->row_size);
     const dlab_field *table = find_named_parameter(study->plan, output);
-    const char *without_table = dlab_after_word(name, output->name);
-    if (without_table != NULL && strchr(without_table, '.') != NULL) name = without_table;
-    if (dlab_field_check(table, draft.row, &study->sweep.pool, err)) return NULL;
-    return dlab_draft_find_row(&draft, table, name, number, err);
+    const dlab_listed_word row = read_row_name(output, name);
+    dlab_error why = { .code = DLAB_OK };
+    if (dlab_field_check(table, draft.row, &study->sweep.pool, &why) ||
+        dlab_draft_find_row(&draft, table, row.text, row.length, number, &why))
+        return dlab_fail(err, why.code, "%s", why.text);
+    return DLAB_OK;
 }
 
 /* The layout of an output table, which is made on first use; NULL with the study's error set. */
@@ -121,9 +129,9 @@ int dlab_study_part_column(dlab_study *study, const char *name, const dlab_error
         const bool names_itself = find_name_column(&outputs[t]) != NULL;
         if (!names_itself && find_named_parameter(study->plan, &outputs[t]) == NULL) continue;
         uint32_t number;
-        const char *wanted =
-            names_itself ? strrchr(name, '.') + 1 : find_part(study, &outputs[t], 0, name, &number, &no_part);
-        const dlab_layout *layout = wanted != NULL ? open_output_layout(study, t) : NULL;
+        if (!names_itself && find_part(study, &outputs[t], 0, name, &number, &no_part)) continue;
+        const char *wanted = strrchr(name, '.') + 1;
+        const dlab_layout *layout = open_output_layout(study, t);
         if (layout == NULL || dlab_column_find(layout, wanted, outputs[t].name, column, &no_column)) continue;
         if ((study->sweep.wanted >> t & 1u) == 0)
             return dlab_fail(&study->err, DLAB_EINVAL,
@@ -164,8 +172,7 @@ const void *dlab_study_part_row(dlab_study *study, const dlab_column *column, si
     if (row != NULL && design_metric != NULL) return find_metric_row((const void *)row, count, design_metric);
     if (row != NULL && find_name_column(output) != NULL)
         return find_self_named_row(output, row, count, column->name, &study->err);
-    if (row == NULL || find_part(study, output, point, column->name, &number, &study->err) == NULL)
-        return NULL;
+    if (row == NULL || find_part(study, output, point, column->name, &number, &study->err)) return NULL;
     const char *match = NULL;
     for (size_t k = 0; k < count; k++, row += output->row_size) {
         if (dlab_field_number(output->columns, row) != number) continue;

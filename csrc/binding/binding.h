@@ -71,7 +71,7 @@ extern PyMethodDef dlab_py_model_methods[], dlab_py_describe_methods[], dlab_py_
     dlab_py_session_methods[], dlab_py_plan_methods[], dlab_py_search_methods[], dlab_py_quorum_methods[],
     dlab_py_setup_methods[], dlab_py_formula_methods[], dlab_py_isolation_methods[], dlab_py_drill_methods[],
     dlab_py_plain_methods[], dlab_py_node_search_methods[], dlab_py_estimator_methods[],
-    dlab_py_rare_methods[], dlab_py_defined_methods[], dlab_py_script_methods[];
+    dlab_py_rare_methods[], dlab_py_defined_methods[], dlab_py_script_methods[], dlab_py_address_methods[];
 
 /* errors.c: creates the exception classes, and raises errors of the core. The raise functions return NULL. */
 int dlab_py_errors_init(PyObject *module, dlab_py_state *state);

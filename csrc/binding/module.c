@@ -48,7 +48,7 @@ static int add_functions(PyObject *module)
         dlab_py_copy_methods,    dlab_py_changes_methods,      dlab_py_node_methods,
         dlab_py_plain_methods,   dlab_py_node_search_methods,  dlab_py_estimator_methods,
         dlab_py_policy_methods,  dlab_py_swarm_methods,        dlab_py_rare_methods,
-        dlab_py_defined_methods, dlab_py_script_methods,
+        dlab_py_defined_methods, dlab_py_script_methods,       dlab_py_address_methods,
     };
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
         if (PyModule_AddFunctions(module, all[i]) < 0) return -1;

@@ -131,6 +131,14 @@ def setup(text: str, /) -> tuple[str, NDArray[Any], list[tuple[bytes, int]]]:
 def check_call(model: str, params: NDArray[Any], pool: Pool, chosen: tuple[str, ...], /) -> None:
     """Raise if a run would not keep the value of a parameter that `chosen` names."""
 
+def address(
+    model: str, name: str, models: dict[str, list[str]], has_argument: Callable[[str, str, str], bool], /
+) -> tuple[str, tuple[str, ...], str, str, str, str, str | None]:
+    """What a name addresses: (kind, tables, row, field, part, type of its value, unit)."""
+
+def replace_argument(text: str, name: str, value: str, /) -> str:
+    """The text of a distribution with another value for an argument such as service.sigma."""
+
 def derive(model: str, params: NDArray[Any], pool: Pool = (), /) -> NDArray[Any]:
     """A copy in which the model's own parameters replace its stored words; bad rows stay."""
 

@@ -52,15 +52,18 @@ static void wrong_settings_are_named(void **state)
         { "servce.mean", "2", "did you mean 'service'?" },
         { "db.election_timout", "2", "did you mean 'election_timeout'?" },
         { "db.row.nodes", "2", "has no 'nodes'" },
-        { "db.loss", "0", "write row.loss or model.loss" },
+        { "db.loss", "0", "write db.row.loss or db.model.loss" },
         { "web.model.nodes", "2", "web has no model" },
         { "web.workers", "-2", "is outside" },
-        { "web.workers.mean", "2", "workers is not a table, distribution or policy" },
-        { "service.sigma", "2", "give the whole distribution" },
+        { "web.workers.mean", "2", "workers is not a distribution; set web.workers" },
+        { "service.sigma", "2", "that has sigma=... once" },
+        { "web.service.sigma", "2", "needs a distribution for web.service" },
+        { "service.sigmaa", "2", "no distribution has the argument 'sigmaa'" },
         { "service.mean", "0", "service" },
         { "web.retry.credit", "1", "retry is a built-in one" },
         { "faults.0.amount", "2", "there is no row 0" },
         { "topology.web.replicas", "2", "set the same cell" },
+        { "topology.0.replicas", "2", "set the same cell" },
         { "web.", "2", "has no ''" },
         { ".", "2", "has no ''" },
     };
@@ -74,6 +77,23 @@ static void wrong_settings_are_named(void **state)
         dlab_study_close(&study);
         assert_contains(study.err.text, wrong[0]);
         assert_contains(study.err.text, wrong[2]);
+    }
+}
+
+static void an_argument_needs_one_text_of_its_distribution(void **state)
+{
+    (void)state;
+    static const char text[] = "lognormal(median=1ms, sigma=1)";
+    static const double samples[] = { 0.001, 0.002 };
+    for (int is_axis = 0; is_axis < 2; is_axis++) {
+        dlab_study study = open_shop();
+        dlab_study_set(&study, "service.sigma", "2");
+        dlab_study_set(&study, "service", text);
+        if (is_axis) dlab_study_add(&study, "service", text);
+        else dlab_study_set_rows(&study, "service", (dlab_rows){ samples, 2, sizeof *samples });
+        dlab_study_run(&study);
+        dlab_study_close(&study);
+        assert_contains(study.err.text, is_axis ? "not an axis" : "that has sigma=... once");
     }
 }
 
@@ -103,6 +123,7 @@ static void every_allocation_of_the_tables_may_fail(void **state)
         study.tables.memory.fail_at = allocation;
         dlab_study_set_all(&study, "jobs=50, topology=(name=web, calls=db; name=db), db.nodes=3");
         dlab_study_set_all(&study, "db.model=consensus.raft, service=samples(1ms 2ms)");
+        dlab_study_set_all(&study, "db.fsync=lognormal(median=1ms, sigma=1), db.fsync.sigma=0.5");
         dlab_study_axis(&study, "web.service.mean", "1ms, 2ms");
         const int code = dlab_study_run(&study);
         dlab_study_close(&study);
@@ -117,6 +138,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_table_shows_the_names_with_their_units),
         cmocka_unit_test(wrong_settings_are_named),
+        cmocka_unit_test(an_argument_needs_one_text_of_its_distribution),
         cmocka_unit_test(wrong_columns_are_named),
         cmocka_unit_test(every_allocation_of_the_tables_may_fail),
     };

@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/base/distribution_arguments.h"
 #include "engine/containers/text.h"
 
 enum { TEXT_MAX = 16384, TOKEN_MAX = 80, ARGUMENTS_MAX = 8 };
@@ -211,6 +212,38 @@ static int position(const form *f, const char *name)
     for (int i = 0; i < f->total; i++)
         if (strcmp(f->names[i], name) == 0) return i;
     return -1;
+}
+
+dlab_argument_kind dlab_argument_classify(const char *name)
+{
+    for (const form *f = forms; f < forms + FORMS; f++) {
+        const int at = f->kind != DLAB_DIST_EMPIRICAL ? position(f, name) : -1;
+        if (at >= 0) return f->units[at] == 'u' ? DLAB_ARGUMENT_WITH_UNIT : DLAB_ARGUMENT_WITHOUT_UNIT;
+    }
+    return DLAB_NO_ARGUMENT;
+}
+
+int dlab_argument_replace(dlab_appender *to, const char *text, const char *name, const char *value,
+                          dlab_error *err)
+{
+    const char *dot = strrchr(name, '.'), *old_value = NULL;
+    if (DLAB_CHECK(err, dot != NULL && dot[1] != '\0')) return err->code;
+    const char *key = dot + 1;
+    int count = 0;
+    for (const char *at = text; (at = strstr(at, key)) != NULL; at++) {
+        reader after_key = { .at = at + strlen(key) };
+        if ((at > text && is_name(at[-1])) || !accept(&after_key, '=')) continue;
+        skip_space(&after_key);
+        old_value = after_key.at;
+        count++;
+    }
+    if (count != 1)
+        return dlab_fail(err, DLAB_EINVAL,
+                         "%s needs a distribution for %.*s that has %s=... once, as "
+                         "\"lognormal(median=5ms, sigma=1)\" has sigma",
+                         name, (int)(dot - name), name, key);
+    dlab_append(to, "%.*s%s%s", (int)(old_value - text), text, value, old_value + strcspn(old_value, ",()"));
+    return DLAB_OK;
 }
 
 /* Match the arguments to the parameters of a form; false if they do not fit. */

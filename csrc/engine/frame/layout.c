@@ -89,6 +89,7 @@ const dlab_field *dlab_layout_find(const dlab_layout *layout, const char *name, 
         if (strcmp(layout->names[i], name) == 0) return &layout->fields[i];
         names[i] = layout->names[i];
     }
+    if (err == NULL) return NULL;
     const char *near = dlab_nearest_name(name, names, layout->count);
     (void)dlab_fail(err, DLAB_ENAME, "%s has no '%s'%s%s%s", owner, name, near ? "; did you mean '" : "",
                     near ? near : "", near ? "'?" : "");

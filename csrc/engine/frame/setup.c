@@ -13,8 +13,11 @@
 
 enum { NEAR_MAX = 256, RUN_STEPS = 20 }; /* names for "did you mean"; the steps that a start costs */
 
-static const dlab_model *find_model(const dlab_catalogue *catalogue, const char *name, dlab_error *err)
+const dlab_model *dlab_catalogue_find(const dlab_catalogue *catalogue, const char *setup, dlab_error *err)
 {
+    char head[2 * DLAB_NAME_MAX];
+    (void)snprintf(head, sizeof head, "%.*s", (int)strcspn(setup, "("), setup);
+    const char *name = dlab_trim(head);
     const dlab_model *const *lists[] = { catalogue->built_in, catalogue->own };
     const char *names[NEAR_MAX];
     int count = 0;
@@ -74,14 +77,11 @@ dlab_setup *dlab_setup_finish(dlab_setup *s, const char *changes, const dlab_dem
 static dlab_setup *make_named(const char *text, const dlab_catalogue *catalogue, const dlab_memory *limits,
                               dlab_error *err)
 {
-    char name[2 * DLAB_NAME_MAX];
-    const size_t length = strcspn(text, "(");
     if (catalogue->depth >= DLAB_SETUP_DEPTH) {
         (void)dlab_fail(err, DLAB_ELIMIT, "models are nested more than %d deep", DLAB_SETUP_DEPTH);
         return NULL;
     }
-    (void)snprintf(name, sizeof name, "%.*s", (int)(length < sizeof name ? length : sizeof name - 1), text);
-    const dlab_model *model = find_model(catalogue, dlab_trim(name), err);
+    const dlab_model *model = dlab_catalogue_find(catalogue, text, err);
     dlab_setup *s = model != NULL ? make(model, limits, err) : NULL;
     if (s == NULL) return NULL;
     s->catalogue = *catalogue;

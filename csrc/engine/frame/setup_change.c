@@ -75,13 +75,6 @@ static int assign(const dlab_draft *s, const dlab_field *f, void *row, char how,
     return how == '*' ? multiply(f, row, value, err) : dlab_set_field(f, row, value, s->tables, err);
 }
 
-static const dlab_field *model_column(const dlab_layout *columns)
-{
-    for (int i = 0; i < columns->count; i++)
-        if (columns->fields[i].type == DLAB_MODEL) return &columns->fields[i];
-    return NULL;
-}
-
 /* Add a change to the text of the model in a cell or parameter. It is checked when the row is prepared. */
 static int change_model(const dlab_draft *s, const dlab_field *column, char *row, const char *name, char how,
                         const char *value, dlab_error *err)
@@ -99,194 +92,184 @@ static int change_model(const dlab_draft *s, const dlab_field *column, char *row
     return err->code;
 }
 
-const char *dlab_draft_find_row(const dlab_draft *s, const dlab_field *table, const char *name,
-                                uint32_t *number, dlab_error *err)
+int dlab_draft_find_row(const dlab_draft *s, const dlab_field *table, const char *name, size_t length,
+                        uint32_t *number, dlab_error *err)
 {
+    if (length >= DLAB_NAME_BYTES)
+        return dlab_fail(err, DLAB_ENAME, "the name of a row has at most %d bytes", DLAB_NAME_BYTES - 1);
+    dlab_name wanted = { "" };
+    memcpy(wanted.text, name, length);
     const dlab_rows rows = rows_of(s, table);
     dlab_arena arena = { .memory = &s->tables->memory };
     dlab_layout columns;
     dlab_names names;
-    dlab_error why = { .code = DLAB_OK };
-    const char *rest = NULL;
-    if (dlab_layout_init(&columns, table->table->columns, &why) == DLAB_OK &&
-        dlab_names_open(&names, table->table, &columns, rows.rows, (uint32_t)rows.count, &arena, &why) ==
-            DLAB_OK) {
-        for (size_t length = strlen(name); rest == NULL && length-- > 0;) {
-            dlab_name wanted = { "" };
-            if (name[length] != '.' || length >= DLAB_NAME_BYTES) continue;
-            memcpy(wanted.text, name, length);
-            if (dlab_names_find(&names, &wanted, number, &why) == DLAB_OK) rest = name + length + 1;
-        }
-    }
+    if (dlab_layout_init(&columns, table->table->columns, err) == DLAB_OK &&
+        dlab_names_open(&names, table->table, &columns, rows.rows, (uint32_t)rows.count, &arena, err) ==
+            DLAB_OK)
+        (void)dlab_names_find(&names, &wanted, number, err);
     dlab_arena_free(&arena);
-    if (rest != NULL) return rest;
-    if (why.code != DLAB_OK) (void)dlab_fail(err, why.code, "%s", why.text);
-    else (void)dlab_fail(err, DLAB_ENAME, "the name of a row has at most %d bytes", DLAB_NAME_BYTES - 1);
+    return err->code;
+}
+
+/* The row that holds the field of an address: that of the parameters, or one of a table. */
+static const char *read_row(const dlab_draft *s, const dlab_address *address)
+{
+    if (address->table_count == 0) return s->row;
+    const dlab_rows rows = rows_of(s, address->tables[0]);
+    return (const char *)rows.rows + address->row_number * rows.row_size;
+}
+
+/* The parameter from which the cell of an address inherits; NULL unless that cell is blank. */
+static const dlab_field *find_inherited(const dlab_draft *s, const dlab_address *address)
+{
+    const dlab_field *column = &address->field;
+    if (address->table_count == 0 || !dlab_field_is_blank(column, read_row(s, address))) return NULL;
+    const dlab_field *parameter = dlab_layout_find(s->params, column->name, "", NULL);
+    return parameter != NULL && parameter->type == column->type ? parameter : NULL;
+}
+
+/* The text of the user's policy whose argument is addressed; NULL with the error set. */
+static const char *read_policy(const dlab_draft *s, const dlab_address *address, dlab_error *err)
+{
+    const dlab_pool pool = dlab_tables_pool(s->tables);
+    const dlab_field *inherited = find_inherited(s, address);
+    const dlab_field *policy = inherited != NULL ? inherited : &address->field;
+    const char *row = inherited != NULL ? s->row : read_row(s, address);
+    if (!dlab_field_has_own_policy(policy, row))
+        (void)dlab_fail(err, DLAB_EINVAL, "%s.%s is an argument of your own policy, but %s is a built-in one",
+                        policy->name, address->part, policy->name);
+    else if (dlab_policy_field_check(policy, row, &pool, err) == DLAB_OK)
+        return dlab_policy_field_text(policy, row, &pool);
     return NULL;
 }
 
-/* What a name addresses. */
-typedef struct change_target {
-    const dlab_field *field; /* a parameter, or one of `columns` */
-    char *row;               /* of parameters, or of the table */
-    const char *part;        /* of that field's distribution, policy or model; NULL: the whole field */
-    const dlab_field *rival; /* the column of the row's model, if the name does not rule that model out */
-    const dlab_shared_word *alias; /* by which the name addresses the parameter; NULL: none */
-    dlab_layout columns;
-} change_target;
-
-/* Copy the first word of a name, and return what follows its dot; NULL if there is no dot. */
-static const char *split_first_word(const char *name, dlab_name *word)
+static int find_addressed_row(const void *draft, dlab_address *address, dlab_error *why)
 {
-    const size_t length = strcspn(name, ".");
-    (void)snprintf(word->text, sizeof word->text, "%.*s", (int)length, name);
-    return name[length] == '.' ? name + length + 1 : NULL;
+    address->row_count = (uint32_t)rows_of(draft, address->tables[0]).count;
+    return dlab_draft_find_row(draft, address->tables[0], address->row, (size_t)address->row_length,
+                               &address->row_number, why);
 }
 
-/* Move a target from a table to the cell that its part names: "db.workers", "db.retry.credit" or
- * "db.model.nodes". A blank cell takes the value of its parameter if the change builds on that. */
-static int locate_cell(const dlab_draft *s, char how, const char *value, change_target *target,
-                       dlab_error *err)
+static const dlab_model *find_model_of_row(const void *draft, const dlab_address *address,
+                                           const dlab_field *column, int k, dlab_error *err)
 {
-    const dlab_field *table = target->field;
-    const char *place = target->part;
-    uint32_t number = 0;
-    if (strchr(place, '.') == NULL)
-        return dlab_fail(err, DLAB_ETYPE, "expected table.row.column, got '%s.%.60s'", table->name, place);
-    if (dlab_layout_init(&target->columns, table->table->columns, err)) return err->code;
-    const char *name = dlab_draft_find_row(s, table, place, &number, err);
-    char *copy = name != NULL ? own_rows(s, table, err) : NULL;
-    if (copy == NULL) return err->code;
-    target->row = copy + number * table->table->row_size;
-
-    const dlab_field *model = model_column(&target->columns);
-    const bool only_columns = model != NULL && strncmp(name, "row.", strlen("row.")) == 0;
-    const bool has_model = model != NULL && !only_columns && !dlab_field_is_off(model, target->row);
-    dlab_name word;
-    target->part = split_first_word(only_columns ? name + strlen("row.") : name, &word);
-    target->field = dlab_column_for(&target->columns, word.text, value, table->name, has_model ? NULL : err);
-    if (target->field == NULL) {
-        target->field = model;
-        target->part = name;
-        return err->code;
-    }
-    if (target->field == model) {
-        if (target->part == NULL || has_model) return DLAB_OK;
-        return dlab_fail(err, DLAB_EINVAL, "%.*s has no %s", (int)(name - place - 1), place, model->name);
-    }
-    if (has_model) target->rival = model;
-    if ((how == '*' || target->part != NULL) && dlab_field_is_blank(target->field, target->row)) {
-        const dlab_field *same = dlab_layout_find(s->params, target->field->name, table->name, NULL);
-        if (same != NULL && same->type == target->field->type)
-            dlab_field_copy(target->field, target->row, same, s->row);
-    }
-    return DLAB_OK;
+    const dlab_draft *s = draft;
+    const char *row = read_row(s, address);
+    if (k > 0 || dlab_field_is_off(column, row)) return NULL;
+    const dlab_pool pool = dlab_tables_pool(s->tables);
+    return dlab_catalogue_find(&s->catalogue, dlab_field_phrase(column, row, &pool), err);
 }
 
-static int locate_target(const dlab_draft *s, const char *name, char how, const char *value,
-                         change_target *target, dlab_error *err)
+/* A policy whose class is not known yet may have any argument. */
+static bool policy_has_argument(const void *draft, const dlab_address *address)
 {
-    dlab_name word;
-    target->part = split_first_word(name, &word);
-    target->row = s->row;
-    target->rival = NULL;
-    target->alias = dlab_word_find(s->model, DLAB_WORD_ALIAS, word.text);
-    target->field = dlab_layout_find(s->params, dlab_own_parameter(s->model, word.text), s->model->name, err);
-    if (target->field == NULL) return err->code;
-    const bool is_cell = target->part != NULL && target->field->type == DLAB_TABLE;
-    if (is_cell && locate_cell(s, how, value, target, err)) return err->code;
+    const dlab_draft *s = draft;
+    dlab_error ignored = { .code = DLAB_OK };
+    const char *text = read_policy(s, address, &ignored);
+    if (text == NULL) return false;
+    const dlab_policy_class *of =
+        dlab_policy_class_find(s->catalogue.policies, text, address->field.decision, &ignored);
+    dlab_field argument;
+    return of == NULL || dlab_policy_argument_find(of, address->part, &argument, &ignored) == DLAB_OK;
+}
 
-    const dlab_field *field = target->field;
-    if (target->part == NULL || field->decision != NULL || field->type == DLAB_MODEL) return DLAB_OK;
-    if (field->type != DLAB_DISTRIBUTION)
+static dlab_name_facts gather_facts(const dlab_draft *s)
+{
+    return (dlab_name_facts){ .model = s->model,
+                              .params = s->params,
+                              .values = s,
+                              .find_row = find_addressed_row,
+                              .find_model = find_model_of_row,
+                              .has_argument = policy_has_argument };
+}
+
+/* The row that holds the field of an address, for writing; NULL with the error set. A blank cell takes the
+ * value of its parameter if the change builds on that. */
+static char *open_row(const dlab_draft *s, const dlab_address *address, char how, dlab_error *err)
+{
+    if (address->table_count == 0) return s->row;
+    char *rows = own_rows(s, address->tables[0], err);
+    if (rows == NULL) return NULL;
+    char *row = rows + address->row_number * address->tables[0]->table->row_size;
+    const bool builds_on_value = how == '*' || address->part != NULL;
+    const dlab_field *inherited = builds_on_value ? find_inherited(s, address) : NULL;
+    if (inherited != NULL) dlab_field_copy(&address->field, row, inherited, s->row);
+    return row;
+}
+
+static int apply_change(const dlab_draft *s, const dlab_address *address, char how, const char *value,
+                        dlab_error *err)
+{
+    const dlab_field *field = &address->field;
+    const dlab_shared_word *alias = address->alias;
+    char *row = open_row(s, address, how, err);
+    if (row == NULL) return err->code;
+    if (address->kind == DLAB_ADDRESS_INNER)
+        return change_model(s, field, row, address->part, how, value, err);
+    if (address->kind == DLAB_ADDRESS_POLICY_ARGUMENT)
+        return dlab_policy_argument_set(field, row, address->part, how, value, s->tables, err);
+    if (address->kind == DLAB_ADDRESS_MEAN && how == '\0')
+        return dlab_field_set_mean(field, row, value, s->tables, err);
+    if (address->kind != DLAB_ADDRESS_WHOLE) /* a row does not keep the text that names the arguments */
         return dlab_fail(err, DLAB_ETYPE,
-                         "expected table.row.column, got '%.80s': %s is not a table, distribution or policy",
-                         name, field->name);
-    if (strcmp(target->part, "mean") == 0 && how == '\0') return DLAB_OK;
-    return dlab_fail(err, DLAB_ETYPE,
-                     "expected %s.mean=VALUE; for any other change, give the whole distribution",
-                     field->name);
-}
-
-static int apply_change(const dlab_draft *s, const char *name, char how, const char *value, dlab_error *err)
-{
-    change_target target;
-    if (locate_target(s, name, how, value, &target, err)) return err->code;
-    const dlab_field *field = target.field;
-    if (target.alias != NULL && how == '\0')
-        return dlab_alias_set(target.alias, field, target.row, value, s->tables, err);
-    if (target.alias != NULL && target.alias->offset != 0)
-        return dlab_fail(err, DLAB_ETYPE, "%s can only be set with =, because it stands for %s", name,
+                         "expected %s.mean=VALUE; for any other change, give the whole distribution",
                          field->name);
-    if (target.part == NULL) return assign(s, field, target.row, how, value, err);
-    if (field->type == DLAB_MODEL) return change_model(s, field, target.row, target.part, how, value, err);
-    if (field->type == DLAB_DISTRIBUTION)
-        return dlab_field_set_mean(field, target.row, value, s->tables, err);
-    return dlab_policy_argument_set(field, target.row, target.part, how, value, s->tables, err);
+    if (alias != NULL && how == '\0') return dlab_alias_set(alias, field, row, value, s->tables, err);
+    if (alias != NULL && alias->offset != 0)
+        return dlab_fail(err, DLAB_ETYPE, "%s can only be set with =, because it stands for %s", alias->name,
+                         field->name);
+    return assign(s, field, row, how, value, err);
 }
 
 int dlab_draft_set(const dlab_draft *s, const char *name, const char *value, dlab_error *err)
 {
     size_t size = 0;
     char *copy = dlab_copy_text(value, &s->tables->memory, &size, err);
-    if (copy != NULL) (void)apply_change(s, name, '\0', dlab_unwrap(copy), err);
+    if (copy == NULL) return err->code;
+    const char *bare = dlab_unwrap(copy);
+    const dlab_name_facts facts = gather_facts(s);
+    dlab_address address;
+    if (dlab_address_find(&facts, name, bare, &address, err) == DLAB_OK)
+        (void)apply_change(s, &address, '\0', bare, err);
     dlab_memory_free(&s->tables->memory, copy, size);
     return err->code;
 }
 
-static int describe_argument(const dlab_draft *s, const change_target *target, dlab_field *field,
-                             dlab_error *err)
+/* Append an address to the path of a setting. An inner model appends the rest itself. */
+static void extend_path(dlab_setting *setting, const dlab_address *address)
 {
-    const dlab_pool pool = dlab_tables_pool(s->tables);
-    const dlab_field *policy = target->field;
-    if (!dlab_field_has_own_policy(policy, target->row))
-        return dlab_fail(err, DLAB_EINVAL,
-                         "%s.%s is an argument of your own policy, but %s is a built-in one", policy->name,
-                         target->part, policy->name);
-    if (dlab_policy_field_check(policy, target->row, &pool, err)) return err->code;
-    const char *text = dlab_policy_field_text(policy, target->row, &pool);
-    const dlab_policy_class *of = dlab_policy_class_find(s->catalogue.policies, text, policy->decision, err);
-    return of != NULL ? dlab_policy_argument_find(of, target->part, field, err) : err->code;
+    dlab_appender path = { setting->path, sizeof setting->path, strlen(setting->path) };
+    if (address->table_count > 0) dlab_append(&path, "%s.%u.", address->tables[0]->name, address->row_number);
+    dlab_append(&path, "%s", address->field.name);
+    if (address->part != NULL)
+        dlab_append(&path, ".%s", address->kind == DLAB_ADDRESS_INNER ? "" : address->part);
 }
 
-/* Fail if users can also set a parameter with the name of this column in the component. */
-static int refuse_rival(const dlab_draft *component, const char *column, dlab_error *err)
-{
-    const dlab_adapter *adapter = dlab_model_adapter(component->model);
-    if (adapter == NULL || dlab_layout_find(component->params, column, "", NULL) == NULL) return DLAB_OK;
-    for (dlab_listed_word word = dlab_first_word(adapter->replaced); word.length > 0;
-         word = dlab_next_word(word))
-        if (dlab_word_is(word, column)) return DLAB_OK;
-    return dlab_fail(err, DLAB_ENAME,
-                     "both the row and its model %s have %s; write row.%s or model.%s for it",
-                     component->model->name, column, column, column);
-}
-
-int dlab_draft_describe(const dlab_draft *s, const char *name, const char *value, dlab_field *field,
+int dlab_draft_describe(const dlab_draft *s, const char *name, const char *value, dlab_setting *setting,
                         dlab_error *err)
 {
-    change_target target;
-    if (locate_target(s, name, '\0', value, &target, err)) return err->code;
-    *field = target.alias != NULL ? dlab_alias_field(target.alias, target.field) : *target.field;
-    const bool is_in_model = target.part != NULL && field->type == DLAB_MODEL;
-    if (is_in_model || target.rival != NULL) {
+    const dlab_name_facts facts = gather_facts(s);
+    dlab_address address;
+    if (dlab_address_find(&facts, name, value, &address, err)) return err->code;
+    setting->kind = address.kind;
+    setting->field = dlab_address_describe(&address);
+    extend_path(setting, &address);
+    if (address.kind == DLAB_ADDRESS_INNER) {
         const dlab_pool pool = dlab_tables_pool(s->tables);
-        const char *text = dlab_field_phrase(is_in_model ? target.field : target.rival, target.row, &pool);
-        dlab_draft component;
-        dlab_setup *setup = dlab_setup_draft(text, &s->catalogue, &component, err);
-        if (setup == NULL) return err->code;
-        if (is_in_model) (void)dlab_draft_describe(&component, target.part, value, field, err);
-        else (void)refuse_rival(&component, field->name, err);
+        const char *text = dlab_field_phrase(&address.field, read_row(s, &address), &pool);
+        dlab_draft inner;
+        dlab_setup *setup = dlab_setup_draft(text, &s->catalogue, &inner, err);
+        if (setup != NULL) (void)dlab_draft_describe(&inner, address.part, value, setting, err);
         dlab_setup_close(setup);
+    } else if (address.kind == DLAB_ADDRESS_POLICY_ARGUMENT) {
+        const char *text = read_policy(s, &address, err);
+        if (text == NULL) return err->code;
+        const dlab_policy_class *of =
+            dlab_policy_class_find(s->catalogue.policies, text, address.field.decision, err);
+        if (of != NULL) (void)dlab_policy_argument_find(of, address.part, &setting->field, err);
     }
-    if (target.part != NULL && target.field->type == DLAB_DISTRIBUTION) {
-        field->type = DLAB_DOUBLE;
-        field->optional = false;
-    } else if (target.part != NULL && target.field->decision != NULL && err->code == DLAB_OK) {
-        (void)describe_argument(s, &target, field, err);
-    }
-    field->name = name;
-    field->offset = 0;
+    setting->field.name = name;
+    setting->field.offset = 0;
     return err->code;
 }
 
@@ -307,9 +290,15 @@ static int change(dlab_setup *s, char *piece, dlab_error *err)
         *last = '\0';
         name = dlab_trim(name);
     }
-    dlab_mark_chosen(s->chosen, s->model, &s->params, name);
     const dlab_draft draft = dlab_draft_of_setup(s);
-    return apply_change(&draft, name, how, dlab_unwrap(value), err);
+    dlab_name_facts facts = gather_facts(&draft);
+    facts.prefers_columns = true;
+    dlab_address address;
+    value = dlab_unwrap(value);
+    if (dlab_address_find(&facts, name, value, &address, err)) return err->code;
+    const dlab_field *parameter = address.table_count > 0 ? address.tables[0] : &address.field;
+    dlab_mark_chosen(s->chosen, s->model, &s->params, parameter->name);
+    return apply_change(&draft, &address, how, value, err);
 }
 
 int dlab_setup_change(dlab_setup *s, const char *changes, dlab_error *err)

@@ -1,4 +1,4 @@
-"""Names with dots give a C study the bits that they give a sweep in Python, in any order of the calls."""
+"""Names with dots mean the same in Python, in setups and in C studies, whatever the order of the calls."""
 
 import ctypes
 
@@ -7,12 +7,14 @@ import pytest
 
 import distlab as dl
 from distlab import _core
+from distlab._inputs import identity, setup
 from probe import compile_model
 
 GRAPH = "services.graph"
 REPS = 3
 SHOP = "name=web, calls=db, service=1ms; name=db"
 SYSTEM = f"{SHOP}, model=consensus.raft"
+WIDE = "lognormal(median=2ms, sigma=1)"
 SAMPLES = np.geomspace(0.001, 0.02, 1000).tolist()
 SAMPLES_IN_C = f"samples({' '.join(map(repr, SAMPLES))})"
 # Distributions that Python cannot take as text, each with its text for C.
@@ -48,7 +50,8 @@ def run_in_c(tmp_path_factory):
         error = ctypes.create_string_buffer(1000)
         listed = (ctypes.c_char_p * (len(words) + 1))(*words)
         points = library.run_study(GRAPH.encode(), listed, column.encode(), numbers.ctypes, error)
-        assert not error.value
+        if error.value:
+            raise ValueError(error.value.decode())
         return numbers[:points]
 
     return run
@@ -88,6 +91,16 @@ def assert_same_bits(run_in_c, settings, column="latency_mean"):
         },
         {"db.model": "consensus.raft", "db.model.nodes": [3, 5], "db.fsync.mean": ["3ms", "7ms"]},
         {"topology": SYSTEM, "db.row.delay": ["1ms", "2ms"], "db.model.delay": ["1ms", "3ms"]},
+        {"service.mean": "4ms", "service.sigma": [0.5, 1.5], "service": WIDE},
+        {"service.sigma": 0.3, "service": WIDE, "db.service.mean": ["3ms", "7ms"]},
+        {"db.service": "erlang(k=2, mean=3ms)", "db.service.k": [1, 4]},
+        {"service": "lognormal(median=1ms, p99=2ms)", "service.median": "3ms", "service.p99": ["4ms", "9ms"]},
+        {
+            "topology": SYSTEM,
+            "db.fsync": WIDE,
+            "db.fsync.sigma": [0.1, 0.5],
+            "db.fsync.median": ["1ms", "3ms"],
+        },
     ],
     ids=" ".join,
 )
@@ -111,3 +124,68 @@ def test_ranges_have_the_type_and_unit_of_their_cell(run_in_c):
     axes = {"db.workers": [1, 2], "db.service.mean": np.linspace(0.001, 0.011, 4)}
     sweep = dl.sweep(GRAPH, **axes, topology=SHOP, jobs=100, reps=REPS, seed=1)
     np.testing.assert_array_equal(numbers[:, :REPS], sweep.array["latency_mean"].reshape(-1, REPS))
+
+
+# Rows that are called like a policy, a distribution and their table, and rows with dots.
+AWKWARD = (
+    "name=balancer, calls=db|db.eu|service|topology|web.retry; name=db, model=consensus.raft; name=db.eu; "
+    "name=service; name=topology; name=web.retry"
+)
+
+
+def identify(text):
+    model, row, pool = setup.read(text)
+    return identity.point_identities(model, np.reshape(row, 1), pool).tobytes()
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "in_full"),
+    [
+        ("balancer.workers", 2, "topology.0.workers"),
+        ("db.eu.service.mean", "2ms", "topology.2.service.mean"),
+        ("db.eu.row.delay", "2ms", "topology.2.delay"),
+        ("db.row.delay", "2ms", "topology.1.row.delay"),
+        ("db.model.delay", "2ms", "topology.1.model.delay"),
+        ("db.fsync.mean", "9ms", "topology.1.model.fsync.mean"),
+        ("service.delay", "2ms", "topology.3.delay"),
+        ("topology.delay", "2ms", "topology.4.delay"),
+        ("topology.service.mean", "2ms", "topology.4.service.mean"),
+        ("web.retry.timeout", "1ms", "topology.5.timeout"),
+    ],
+)
+def test_a_name_means_the_same_everywhere(run_in_c, name, value, in_full):
+    base = f"topology=({AWKWARD}), jobs=100"
+    wanted = identify(f"{GRAPH}({base}, {in_full}={value})")
+    assert wanted != identify(f"{GRAPH}({base})")
+    assert identify(f"{GRAPH}({base}, {name}={value})") == wanted
+    assert identify(dl.setup(GRAPH, topology=AWKWARD, jobs=100, **{name: value})) == wanted
+    assert_same_bits(run_in_c, {"topology": AWKWARD, name: value})
+
+
+@pytest.mark.parametrize(
+    ("name", "message"),
+    [
+        ("balancer.workers.mean", "workers is not a distribution"),
+        ("db.election_timout", "did you mean 'election_timeout'"),
+        ("db.eu.workrs", "did you mean 'workers'"),
+        ("db.eu.retry.credit", "retry is a built-in one"),
+        ("servce.mean", "did you mean 'service'"),
+    ],
+)
+def test_a_wrong_name_is_wrong_everywhere(run_in_c, name, message):
+    with pytest.raises((KeyError, ValueError), match=message):
+        dl.run(GRAPH, topology=AWKWARD, **{name: 2})
+    with pytest.raises((KeyError, ValueError), match=message):
+        _core.setup(f"{GRAPH}(topology=({AWKWARD}), {name}=2)")
+    with pytest.raises(ValueError, match=message):
+        run_in_c([("set", "topology", AWKWARD), ("set", name, 2)], "latency_mean")
+
+
+def test_only_a_setup_takes_the_cell_if_the_model_has_the_name_too(run_in_c):
+    message = "write db.row.delay or db.model.delay"
+    with pytest.raises(ValueError, match=message):
+        dl.run(GRAPH, topology=SYSTEM, **{"db.delay": "2ms"})
+    with pytest.raises(ValueError, match=message):
+        run_in_c([("set", "topology", SYSTEM), ("set", "db.delay", "2ms")], "latency_mean")
+    change = f"{GRAPH}(topology=({SYSTEM}), topology.db.{{}}=2ms)"
+    assert identify(change.format("delay")) == identify(change.format("row.delay"))

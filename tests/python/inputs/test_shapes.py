@@ -1,12 +1,8 @@
 """An argument of a distribution, and a cluster's mean, give the same runs as the distribution written out."""
 
-import re
-from pathlib import Path
-
 import pytest
 
 import distlab as dl
-from distlab._inputs.parts import dotted
 
 STATION, SMALL = "queueing.station", {"jobs": 200, "reps": 2, "threads": 1}
 TEXTS = ["lognormal(median=2ms, sigma=0.5)", "lognormal(median=2ms, sigma=1)"]
@@ -58,10 +54,15 @@ def test_a_cluster_takes_means_and_arguments():
     assert swept.replay(1).fingerprint == wanted != swept.replay(0).fingerprint
 
 
-def test_the_arguments_are_those_of_the_core():
-    source = (Path(__file__).parents[3] / "csrc/engine/base/distribution_parse.c").read_text(encoding="utf-8")
-    found = {"n": set(), "u": set()}
-    for names, kinds in re.findall(r'DLAB_DIST_(?!EMPIRICAL)\w+, \d, \d, {(.*?)}, "(\w+)"', source):
-        for name, kind in zip(re.findall(r"\w+", names), kinds, strict=True):
-            found[kind].add(name)
-    assert found == {"n": {*dotted.PLAIN_ARGUMENTS}, "u": {"mean", *dotted.UNIT_ARGUMENTS}}
+@pytest.mark.parametrize(
+    ("argument", "value_type", "unit"),
+    [("sigma", "double", None), ("k", "int", None), ("p99", "double", "s"), ("mean1", "double", "s")],
+)
+def test_an_argument_has_its_type_and_unit(argument, value_type, unit):
+    field = dl.queueing.station.field(f"service.{argument}")
+    assert (field.type, field.unit) == (value_type, unit)
+
+
+def test_the_position_of_samples_in_the_pool_is_no_argument():
+    with pytest.raises(dl.UnknownNameError):
+        dl.queueing.station.field("service.first")

@@ -103,8 +103,7 @@ def describe_setting(bed: Model, name: str, find: Find) -> dotted.Setting:
         owners = [model for model in stores if parameter in model.fields][:1]
     if not owners:
         raise make_setting_error(name, list_models(bed, find))
-    field = dotted.shared_field(owners, name, name.partition(".")[2])
-    return dotted.Setting((DESIGN,), "", field, False, owners[0])
+    return dotted.describe_inner((DESIGN,), "", owners, name, name.partition(".")[2])
 
 
 def refuse_own_parameter(bed: Model, name: str, find: Find) -> None:

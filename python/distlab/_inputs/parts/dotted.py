@@ -1,31 +1,25 @@
 """Names with dots, which address a part of a model.
 
-    db.workers             a cell: the column `workers` of the row called db, in the table that has it
-    topology.db.workers    the same with its table; then the row can be a number: faults.0.amount
-    service.mean           the mean of a distribution, which is scaled to it; also db.service.mean
-    service.sigma          an argument in the text of a distribution; see the module `shapes`
-    retry.credit           an argument of the user's policy; also db.retry.credit and cache.policy.share
-    db.utilisation         a result of that row, from the output table that has a row for each service
-    services.db.utilisation
+The core decides what a setting such as db.workers, service.sigma or model.ack addresses; its grammar is in
+csrc/engine/frame/address.h. This module describes the target with the Models of a call.
+
+A result has its row before the last dot, and its column after it:
+
+    db.utilisation         from the output table that has a row for each service; also services.db.utilisation
     db.denied              the part of that row in a counter of the user's policies
+    db.lag_p99             a column of the model in that row, unless the row has it; db.model.X is the model's
+    model.campaigns        a column of a test bed's design
 
-If the row db is a component, the model in it has settings and results, too:
-
-    db.election_timeout    a parameter of that model; db.model.X or db.row.X if the row has a column X as well
-    db.lag_p99             a column of that model; the row's own come first, and db.model.X is the model's
-
-On a test bed, model.election_timeout is a parameter of the design, and model.campaigns is one of its
-columns; see the module `design_models`.
-
-This module finds what such a name describes. Whether the row exists depends on the values of a call.
+Whether a row exists depends on the values of a call.
 """
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, NoReturn
 
+from distlab import _core
 from distlab._base.checks import naming, short, unknown
 from distlab._base.descriptors import Column, Field, TableSchema, as_column
 from distlab._base.vocabulary import METRICS, SETTINGS, synonym
@@ -35,8 +29,6 @@ if TYPE_CHECKING:
 
 MEAN = ".mean"
 DESIGN = "model"  # the parameter of a test bed that holds its store
-PLAIN_ARGUMENTS = ("sigma", "scv", "shape", "alpha", "p", "k")  # of distributions; these have no unit
-UNIT_ARGUMENTS = ("value", "low", "high", "mean1", "mean2", "scale", "sd", "median", "p99", "fast", "slow")
 COMPONENTS, COMPONENT_ROWS = "components", "component_rows"  # outputs: components' metrics and tables
 COUNTERS = "policy_counters"
 # The name (DLAB_POLICY_DRAWS in C) of a row in the table COUNTERS that does not become a result column.
@@ -57,6 +49,7 @@ class Setting(NamedTuple):
     mean: bool  # whether the value is the mean of a distribution
     of: Model | None = None  # the component's model, if `field` is one of its parameters
     argument: str = ""  # set if the value is only this argument of the policy in `field`
+    is_shape: bool = False  # whether `field` describes an argument of a distribution, such as sigma
 
     @property
     def place(self) -> str:
@@ -140,83 +133,6 @@ def is_settable(model: Model, name: str) -> bool:
     return name in model.fields and not (model.adapter and name in model.adapter.replaced)
 
 
-def _split_at_component(model: Model, name: str) -> tuple[str, str, str] | None:
-    """Split a dotted name into its component, the next word and the rest; None if it names no component."""
-    row = max((row for row in model._inner if name.startswith(f"{row}.")), key=len, default=None)
-    if row is None:
-        return None
-    word, _, tail = name[len(row) + 1 :].partition(".")
-    return row, word, tail
-
-
-def _resolve_component_setting(model: Model, name: str) -> Setting | None:
-    """Resolve a setting of a component.
-
-    Return None if the name is to be resolved as an ordinary table cell.
-    """
-    table = topology(model)
-    parts = _split_at_component(model, name) or _split_at_component(
-        model, name.removeprefix(f"{table.name}.")
-    )
-    if parts is None:
-        return None
-    row, word, tail = parts
-    models = model.components[row]
-    cells = settings_of(table)
-    rest = f"{word}.{tail}" if tail else word
-    if word == "row" and tail:
-        return _resolve_plain_setting(model, f"{table.name}.{row}.{tail}")
-    if word == "model" and tail:
-        return _resolve_model_parameter(model, name, row, tail)
-    if word in cells:
-        for inner in (inner for inner in models if is_settable(inner, word)):
-            raise ValueError(
-                f"{model.name}: {name}: both the service and its model {inner.name} have {word}; write "
-                f"{row}.row.{rest} or {row}.model.{rest}"
-            )
-        return None
-    if any(word in inner._settable for inner in models):
-        return _resolve_model_parameter(model, name, row, rest)
-    if tail in ("", MEAN[1:]) and word not in model.fields:
-        valid_names = [
-            *cells,
-            *(
-                field_name
-                for inner in models
-                for field_name in inner.fields.names
-                if is_settable(inner, field_name)
-            ),
-        ]
-        raise unknown(f"{model.name}: {row} ({models[0].name}): setting", word, valid_names, SETTINGS)
-    return None
-
-
-def _resolve_model_parameter(model: Model, name: str, row: str, key: str) -> Setting:
-    """Resolve the parameter `key` of the model in `row`.
-
-    If an axis varies the model, every model must have it.
-    """
-    models = model.components[row]
-    return Setting((topology(model).name,), row, shared_field(models, name, key), False, models[0])
-
-
-def shared_field(models: Sequence[Model], name: str, key: str) -> Field:
-    """Return one description of the setting `key` for all these models. Errors call the setting `name`."""
-    with naming(name):
-        first, *other_fields = (inner.field(key) for inner in models)
-    if any((other.type, other.unit) != (first.type, first.unit) for other in other_fields):
-        raise ValueError(
-            f"{name} differs in type or unit among {', '.join(source.name for source in models)}"
-        )
-    if other_fields and first.choices:
-        first |= {
-            "choices": list(
-                dict.fromkeys(choice for source in (first, *other_fields) for choice in source.choices)
-            )
-        }
-    return first
-
-
 def list_inner_columns(model: Model, inner: Model) -> list[str]:
     """Return the names of the columns of an inner model that its host passes on."""
     withheld = model._withheld.get(inner.name, ())
@@ -247,10 +163,10 @@ def _resolve_component_result(model: Model, name: str) -> Result | None:
 
     Return None if the name is to be resolved as a column of an output table.
     """
-    parts = _split_at_component(model, name)
-    if parts is None:
+    row = max((row for row in model._inner if name.startswith(f"{row}.")), key=len, default=None)
+    if row is None:
         return None
-    row, word, tail = parts
+    word, _, tail = name[len(row) + 1 :].partition(".")
     if word == "row" and tail:
         return _resolve_plain_result(model, f"{row}.{tail}")
     if tail and word != "model":
@@ -276,90 +192,6 @@ def _resolve_component_result(model: Model, name: str) -> Result | None:
     return Result((COMPONENTS,), row, inner.column(key), inner)
 
 
-# Distributions
-
-
-def distribution_of(model: Model, name: str) -> Field | None:
-    """Return the distribution parameter whose mean or argument a dotted name sets, or None."""
-    place, _, key = name.rpartition(".")
-    if not place or key not in (MEAN[1:], *PLAIN_ARGUMENTS, *UNIT_ARGUMENTS):
-        return None
-    try:
-        owner = model.field(place)
-    except (KeyError, ValueError):
-        return None
-    return owner if owner.type == "distribution" else None
-
-
-def argument_of(model: Model, name: str) -> Field | None:
-    """Return the distribution parameter whose argument, other than the mean, a dotted name sets, or None."""
-    return None if name.endswith(MEAN) else distribution_of(model, name)
-
-
-def without_argument(model: Model, name: str) -> str:
-    """Return "service" for an argument such as "service.sigma", and any other name unchanged."""
-    owner = argument_of(model, name)
-    return name if owner is None else owner.name
-
-
-def _describe_argument(name: str, owner: Field) -> Field:
-    key = name.rpartition(".")[2]
-    unit, display = (None, None) if key in PLAIN_ARGUMENTS else (owner.unit, owner.display)
-    return Field(
-        dict.fromkeys(owner),
-        name=name,
-        type="int" if key == "k" else "double",
-        doc=f"Argument {key} of {owner.name}.",
-        unit=unit,
-        display=display,
-        optional=False,
-        min=0,
-        max=math.inf,
-        log_scale=unit is not None and owner.log_scale,
-    )
-
-
-# Policies
-
-
-def policy_setting(model: Model, name: str) -> Setting | None:
-    """Return the target of a name, with or without dots, if that target takes a policy; otherwise None."""
-    key = str(name).rpartition(".")[2]
-    component_models = model.components.values()
-    if not (
-        key in model._policy_names
-        or any(
-            key in component._policy_names for alternatives in component_models for component in alternatives
-        )
-    ):
-        return None
-    try:
-        target = _whole_setting(model, name) if is_dotted(name) else Setting((), "", model.field(name), False)
-    except (KeyError, ValueError):
-        return None
-    return target if target.field.decision else None
-
-
-def policy_argument(model: Model, name: str) -> Setting | None:
-    """Return the target of a name that sets an argument of a policy, or None.
-
-    The name can be ambiguous, because a service may be called like a policy parameter, such as "balancer".
-    """
-    place, _, key = name.rpartition(".")
-    target = policy_setting(model, place) if place else None
-    if target is None:
-        return None
-    # Unless the policy is known to have this argument, prefer to read `place` as the name of a row.
-    if not any((policy_place, key) in model._arguments for policy_place in target.places):
-        try:
-            if _whole_setting(model, name).row != target.row:
-                return None
-        except (KeyError, ValueError):
-            if place in model.components:
-                return None
-    return target._replace(argument=key)
-
-
 # Settings
 
 
@@ -369,18 +201,15 @@ def settings_of(table: Field) -> dict[str, Field]:
     return {c.alias: c for c in columns.values() if c.alias} | columns
 
 
-def column_of(model: Model, tables: Sequence[Field], key: str) -> tuple[tuple[str, ...], Field]:
-    """Return the names of the tables that have the column `key`, and its description.
-
-    Raise if none has it.
-    """
+def column_of(model: Model, tables: Sequence[Field], key: str) -> Field:
+    """Return the description of the column `key` in these tables. Raise if none has it."""
     column_by_table = {table.name: columns[key] for table in tables if key in (columns := settings_of(table))}
     if len({(column.type, column.unit) for column in column_by_table.values()}) > 1:
         raise ValueError(
             f"{' and '.join(column_by_table)} both have a column {key}: put the name of the table first"
         )
     if column_by_table:
-        return tuple(column_by_table), next(iter(column_by_table.values()))
+        return next(iter(column_by_table.values()))
     valid_names = [name for table_field in tables for name in settings_of(table_field)]
     where = " or ".join(table_field.name for table_field in tables)
     if key not in model.fields and (replacement := synonym(key, valid_names, SETTINGS)):
@@ -392,14 +221,141 @@ def column_of(model: Model, tables: Sequence[Field], key: str) -> tuple[tuple[st
     raise unknown("setting", key, valid_names)
 
 
+def _resolve(model: Model, name: str) -> Setting:
+    """Ask the core what a dotted name addresses, and describe it."""
+
+    def has_argument(row: str, policy: str, argument: str) -> bool:
+        """A blank cell inherits the policy of the parameter with its name, so that policy counts too."""
+        return (f"{row}.{policy}", argument) in model._arguments or (policy, argument) in model._arguments
+
+    components = {row: [inner.key for inner in models] for row, models in model.components.items()}
+    with naming(f"{model.name}: {name}"):
+        kind, tables, row, key, part, value_type, unit = _core.address(
+            model.key, name, components, has_argument
+        )
+    if kind == "unknown":
+        _refuse_unknown_word(model, name, row, key, part, tables)
+    if kind == "inner" and tables:
+        return describe_inner(tables, row, model.components[row], name, part)
+    if kind == "inner" and is_of_design(model, name):
+        return model._describe_design_setting(name)
+    if kind == "inner":
+        raise _core.UnknownNameError(
+            f"{name} cannot be set here; give the whole setup, as {key}=dl.setup(...)"
+        )
+    owner = _describe_cell(model, name, tables, key) if tables else model.field(key)
+    if kind == "distribution argument":
+        return Setting(tables, row, _describe_argument(name, owner, value_type, unit), False, is_shape=True)
+    return Setting(tables, row, owner, kind == "mean", argument=part if kind == "policy argument" else "")
+
+
+def _describe_cell(model: Model, name: str, tables: Sequence[str], key: str) -> Field:
+    with naming(f"{model.name}: {name}"):
+        return column_of(model, [model.field(table) for table in tables], key)
+
+
+def _describe_argument(name: str, owner: Field, value_type: str, unit: str | None) -> Field:
+    return Field(
+        dict.fromkeys(owner),
+        name=name,
+        type=value_type,
+        unit=unit,
+        display=owner.display if unit else None,
+        optional=False,
+        min=0,
+        max=math.inf,
+        log_scale=unit is not None and owner.log_scale,
+    )
+
+
+def describe_inner(
+    tables: tuple[str, ...], row: str, models: Sequence[Model], name: str, key: str
+) -> Setting:
+    """Describe the setting `key` of an inner model. If an axis varies that model, all must have it."""
+    with naming(name):
+        part = _resolve(models[0], key) if is_dotted(key) else None
+        if part and part.argument:
+            key = key.rpartition(".")[0]
+        first, *other_fields = (inner.field(key) for inner in models)
+    if any((other.type, other.unit) != (first.type, first.unit) for other in other_fields):
+        raise ValueError(f"{name} differs in type or unit among {', '.join(inner.name for inner in models)}")
+    if other_fields and first.choices:
+        choices = (choice for source in (first, *other_fields) for choice in source.choices)
+        first |= {"choices": list(dict.fromkeys(choices))}
+    target = Setting(tables, row, first, False, models[0])
+    return target._replace(argument=part.argument, is_shape=part.is_shape) if part else target
+
+
+def _refuse_unknown_word(
+    model: Model, name: str, row: str, word: str, part: str, tables: Sequence[str]
+) -> NoReturn:
+    """Raise the error for a word that the core does not know in this row, with suggestions from synonyms."""
+    if row in model.components and word not in model.fields:
+        models = model.components[row]
+        settable = (
+            field.name for inner in models for field in inner.fields if is_settable(inner, field.name)
+        )
+        valid_names = [*settings_of(topology(model)), *settable]
+        raise unknown(f"{model.name}: {row} ({models[0].name}): setting", word, valid_names, SETTINGS)
+    if tables:
+        _describe_cell(model, name, tables, word)
+    elif part == MEAN[1:]:
+        model.field(word)
+    error = unknown(f"{model.name}: parameter", name, model.fields.names)
+    all_tables = [field for field in model.fields if field.type == "table"]
+    if any(map(name_column, all_tables)):
+        raise error
+    hint = ""
+    if all_tables:
+        key = name.removesuffix(MEAN).rpartition(".")[2]
+        hint = f"; give the table and the number of the row, such as {all_tables[0].name}.0.{key}"
+    raise type(error)(f"{error.args[0]}: no table of this model has rows with names{hint}")
+
+
+def find_setting(model: Model, name: str) -> Setting | None:
+    """Return the target of a name with dots; None for any other name, and for a wrong one."""
+    try:
+        return _resolve(model, name) if is_dotted(name) else None
+    except (KeyError, ValueError):
+        return None
+
+
 def setting(model: Model, name: str) -> Setting:
     """Resolve a dotted setting for stored rows.
 
     An argument of a distribution raises ValueError, because stored rows lack the text that it would change.
     """
-    if owner := argument_of(model, name):
-        raise ValueError(f"{name} cannot be set here; give the whole distribution, as {owner.name}")
-    return policy_argument(model, name) or _whole_setting(model, name)
+    target = _resolve(model, name)
+    if target.is_shape:
+        raise ValueError(
+            f"{name} cannot be set here; give the whole distribution, as {name.rpartition('.')[0]}"
+        )
+    return target
+
+
+def argument_of(model: Model, name: str) -> Field | None:
+    """Return the distribution whose argument, other than the mean, a dotted name sets, or None."""
+    target = find_setting(model, name)
+    return model.field(name.rpartition(".")[0]) if target and target.is_shape else None
+
+
+def without_argument(model: Model, name: str) -> str:
+    """Return "service" for an argument such as "service.sigma", and any other name unchanged."""
+    owner = argument_of(model, name)
+    return name if owner is None else owner.name
+
+
+def policy_setting(model: Model, name: str) -> Setting | None:
+    """Return the target of a name, with or without dots, if that target takes a policy; otherwise None."""
+    parameter = model._by_name.get(name)
+    target = Setting((), "", parameter, False) if parameter else find_setting(model, name)
+    return target if target and target.field.decision and not target.argument else None
+
+
+def policy_argument(model: Model, name: str) -> Setting | None:
+    """Return the target of a name that sets an argument of a policy, or None."""
+    target = find_setting(model, name)
+    return target if target and target.argument else None
 
 
 def is_of_design(model: Model, name: str) -> bool:
@@ -407,58 +363,21 @@ def is_of_design(model: Model, name: str) -> bool:
     return model._hosts_design and name.startswith(f"{DESIGN}.")
 
 
-def _whole_setting(model: Model, name: str) -> Setting:
-    if is_of_design(model, name):
-        return model._describe_design_setting(name)
-    return (_resolve_component_setting(model, name) if model.components else None) or _resolve_plain_setting(
-        model, name
-    )
-
-
-def _resolve_plain_setting(model: Model, name: str) -> Setting:
-    place, _, key = name.rpartition(".")
-    mean = name.endswith(MEAN)
-    if mean and "." not in place:
-        return Setting((), "", _require_distribution(name, model.field(place)), True)
-    place, _, key = place.rpartition(".") if mean else (place, "", key)
-    all_tables = [field for field in model.fields if field.type == "table"]
-    first, dot, row = place.partition(".")
-    tables = [table for table in all_tables if dot and table.name == first]
-    if not tables:
-        tables = list(filter(name_column, all_tables))
-        row = place
-    if not tables:
-        hint = (
-            f"; give the table and the number of the row, such as {all_tables[0].name}.0.{key}"
-            if all_tables
-            else ""
-        )
-        error = unknown(f"{model.name}: parameter", name, model.fields.names)
-        raise type(error)(f"{error.args[0]}: no table of this model has rows with names{hint}")
-    try:
-        table_names, column = column_of(model, tables, key)
-    except (KeyError, ValueError) as error:
-        raise type(error)(f"{model.name}: {name}: {error.args[0]}") from None
-    return Setting(table_names, row, _require_distribution(name, column) if mean else column, mean)
-
-
-def _require_distribution(name: str, field: Field) -> Field:
-    if field.type != "distribution":
-        raise ValueError(f"{name}: {field.name} is not a distribution; set {name.removesuffix(MEAN)}")
-    return field
-
-
 def field(model: Model, name: str) -> Field:
-    """Return the description of a setting with dots, like that of a parameter."""
-    if owner := argument_of(model, name):
-        return _describe_argument(name, owner)
-    target = setting(model, name)
+    """Return the description of a setting with dots, like that of a parameter.
+
+    `policy_places.field` describes the arguments of policies.
+    """
+    target = _resolve(model, name)
+    whole, _, key = name.rpartition(".")
     description = target.field | {"name": name, "default": None}
     owners = model.components.get(target.row, model._designs)
     if target.of is not None and len(owners) <= 1 and not is_dotted(target.field.name):
         description |= {"of": (target.of.name, target.field.name)}
     if target.mean:
-        description |= {"type": "double", "optional": False, "doc": f"Mean of {name.removesuffix(MEAN)}."}
+        description |= {"type": "double", "optional": False, "doc": f"Mean of {whole}."}
+    if target.is_shape:
+        description |= {"doc": f"Argument {key} of {whole}."}
     return description
 
 

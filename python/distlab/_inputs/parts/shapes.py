@@ -6,12 +6,12 @@ median, "lognormal(median=5ms, p99=80ms)" keeps its p99. A mean is applied after
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
 import numpy as np
 
+from distlab import _core
 from distlab._base.checks import naming
 from distlab._base.descriptors import Field
 from distlab._inputs import axis_values, distribution, params
@@ -26,8 +26,9 @@ def by_distribution(model: Model, names: Iterable[str], *, means: bool = False) 
     """
     groups: dict[str, list[str]] = {}
     for name in names:
-        if owner := (dotted.distribution_of if means else dotted.argument_of)(model, name):
-            groups.setdefault(owner.name, []).append(name)
+        target = dotted.find_setting(model, name)
+        if target and (target.is_shape or (means and target.mean)):
+            groups.setdefault(name.rpartition(".")[0], []).append(name)
     return groups
 
 
@@ -38,23 +39,12 @@ def changed(model: Model, field: Field, whole: object, values: Mapping[str, floa
     """
     for name in sorted(values, key=lambda name: name.endswith(dotted.MEAN)):
         if not name.endswith(dotted.MEAN):
-            whole = _replace_argument(str(getattr(whole, "text", whole)), name, values[name])
+            whole = _core.replace_argument(str(getattr(whole, "text", whole)), name, repr(values[name]))
         elif (converted := params.convert(model, field, whole)) is None:
             raise ValueError(f"{name}: give {field.name} a distribution to scale")
         else:
             whole = converted * float(distribution.factors_for(converted, np.asarray(values[name]), name))
     return whole
-
-
-def _replace_argument(text: str, name: str, value: float) -> str:
-    parameter, _, key = name.rpartition(".")
-    text, count = re.subn(rf"(\b{key}\s*=\s*)[^,()]+", rf"\g<1>{value!r}", text)
-    if count != 1:
-        raise ValueError(
-            f"{name} needs a distribution for {parameter} that has {key}=... once, as "
-            '"lognormal(median=5ms, sigma=1)" has sigma'
-        )
-    return text
 
 
 def whole_keywords(model: Model, given: Mapping[str, Any], *, means: bool = False) -> dict[str, Any]:

@@ -131,7 +131,7 @@ class Graph:
         if components.is_of_preset(key):
             return Field(name=key, type="phrase")
         if service not in self.system.components:
-            return dotted.column_of(self.model, [self.model.field("topology")], key)[1]
+            return dotted.column_of(self.model, [self.model.field("topology")], key)
         if dotted.setting(self.system, name).mean:
             raise ValueError(f"{name}: give the whole distribution, as {name.removesuffix(dotted.MEAN)}")
         self.described[name] = self.system.field(name)
