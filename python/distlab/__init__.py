@@ -211,24 +211,24 @@ late.study = _import_study
 
 
 class _Moved:
-    """Finds modules by the names they had in earlier releases, which old pickles contain."""
+    """Finds the modules that stored pickles name, and that have moved since."""
 
     @staticmethod
     def find_spec(name, path=None, target=None):
-        if not name.startswith((f"{__name__}._", f"{__name__}.lesson._", f"{__name__}.lesson.graders.")):
+        if not name.startswith(f"{__name__}._"):
             return None
-        from ._legacy.moved import spec
+        from ._stored.pickled_names import make_spec
 
-        return spec(name)
+        return make_spec(name)
 
     @staticmethod
     def attributes(package):
         def find(name):
             if name.startswith("__") or _Moved.is_module(package, name):
                 raise AttributeError(f"module {package!r} has no attribute {name!r}")
-            from ._legacy.moved import Earlier
+            from ._stored.pickled_names import find_member
 
-            return Earlier(package.removeprefix(f"{__name__}.")).find(name)
+            return find_member(package, name)
 
         return find
 

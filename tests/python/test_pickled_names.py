@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 import distlab as dl
+from distlab._stored import pickled_names
 
 
 def test_a_pickle_by_the_old_path():
@@ -21,6 +22,12 @@ def test_a_pickle_by_the_old_path():
     code = "import pickle, sys; print(pickle.loads(sys.stdin.buffer.read()))"
     out = subprocess.run([sys.executable, "-c", code], input=old, capture_output=True, check=True).stdout
     assert out.decode().strip() == str(dl.exponential(2))
+
+
+def test_every_module_in_the_table_exists():
+    for old, homes in pickled_names.HOMES.items():
+        assert import_module(f"distlab.{old}")
+        assert all(import_module(f"distlab.{home}").__file__ for home in homes.split()), old
 
 
 def test_names_that_never_were():

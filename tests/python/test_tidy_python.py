@@ -15,9 +15,9 @@ SOURCE = Path(__file__).resolve().parents[2] / "python"
 ORDER = [
     "_base", "_readers", "_markup", "_real", "_policies", "_inputs", "_stored", "policies", "_samples",
     "_histories", "_traces", "_outputs", "_diagnostics", "_engine", "_plots", "_pages", "_stage", "_find",
-    "_nodes", "_live", "_studies", "_gate", "_drills", "exercises", "lesson", "_legacy", "_grading", "cli",
+    "_nodes", "_live", "_studies", "_gate", "_drills", "exercises", "lesson", "_grading", "cli",
 ]  # fmt: skip
-DOORS = ("distlab", "distlab._legacy.moved", "distlab.plots")  # find modules when a user touches them
+DOORS = ("distlab", "distlab._stored.pickled_names", "distlab.plots")  # find modules when a user touches them
 DRAWING = ("_plots", "_pages", "_stage")
 THIN = 3  # the most statements of a method that calls what draws, beside its docstring and the import
 

@@ -11,14 +11,3 @@ from typing import Any
 public: Callable[[str], Any]
 study: Callable[[str], Any]  # the module of a study that only a method of results offers, by its name
 moved: Callable[[str], Callable[[str], object]]  # the `__getattr__` of a package that replaced a module
-
-
-def kept(module: str, *names: str) -> Callable[[str], Any]:
-    """The `__getattr__` of a module from which these names have moved to `_legacy`."""
-
-    def find(name: str) -> Any:
-        if name not in names:
-            raise AttributeError(f"module {module!r} has no attribute {name!r}")
-        return moved(module)(name)  # noqa: F821 - it is set by then
-
-    return find

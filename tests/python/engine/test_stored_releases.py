@@ -116,6 +116,14 @@ def test_any_other_pickle_prints_the_numbers_that_it_printed(stored: Path, relea
             assert not hasattr(thing, "_repr_html_") or thing._repr_html_()
 
 
+@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="pickled code is bytecode")
+@pytest.mark.parametrize("name", ["function", "cluster"])
+def test_code_that_0_5_0_has_pickled_runs_again(stored: Path, name: str) -> None:
+    sweep = pickle.loads((stored / "0.5.0" / "pickles" / f"{name}.pickle").read_bytes())
+    column = sweep.main_column
+    assert sweep.replay(1, 1)[column] == sweep.array[column].reshape(-1, sweep.reps)[1, 1]
+
+
 def list_saved_runs(folder: Path) -> list[Path]:
     return sorted(path for path in folder.rglob("*.npz") if isinstance(dl.load(path), dl.Run))
 

@@ -2,4 +2,4 @@
 
 from distlab._base.late import moved
 
-__getattr__ = moved(__name__)  # older pickles refer to this package as a single module
+__getattr__ = moved(__name__)  # stored pickles refer to this package as a single module
