@@ -45,7 +45,6 @@ OTHER_TESTS = {
     "csrc/engine/sim/": ["python/traces/", "python/nodes/", "python/inputs/", "models/test_"],
     "csrc/include/": ["package/test_prototypes.py"],
     "python/distlab/__init__": ["python/test_surface.py", "python/test_pickled_names.py"],
-    "python/distlab/_legacy/": ["python/test_pickled_names.py"],
     "python/distlab/_stored/": [
         "python/engine/",
         "python/test_pickled_names.py",

@@ -75,6 +75,7 @@ HOMES = {
     "_inputs.components": "_inputs.parts.components",
     "_inputs.counters": "_inputs.parts.counters",
     "_inputs.own": "_inputs.user_code.own",
+    "_inputs.own_first_run": "_inputs.user_code.own_first_run",
     "_inputs.own_function": "_inputs.user_code.own_function",
     "_inputs.own_labels": "_inputs.user_code.own_labels",
     "_inputs.own_signature": "_inputs.user_code.own_signature",

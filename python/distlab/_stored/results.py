@@ -4,7 +4,7 @@
 
 - Format 1 (first 0.1.0) has no squeezed buckets, which needs no conversion. It also lacks `names` and
   `changed`, so the choices of that release must keep their numbers.
-- Format 2 (second 0.1.0) has the mistake that the module `format2` repairs.
+- Format 2 (before the second 0.1.0) has the mistake that the module `format2` repairs.
 - Up to 0.3.0, a result has some sentences under `warned` instead of `warnings`, and no `budget`. A pickle has
   an attribute for each field of `ResultData`.
 - Up to 0.4.0, the sweep of a cluster has the key `written` instead of `own`; see the module `clusters`.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from types import MappingProxyType
 from typing import Any, ClassVar
 
 from distlab._base.checks import one_of, short
@@ -60,6 +61,7 @@ class AnomalyMatrix(HasWarnings):
     """
 
     scripts: ClassVar[dict[str, tuple[str, ...]]] = {name: case[1:] for name, case in _CASES.items()}
+    versions: Mapping[str, str] = MappingProxyType({})  # for a stored pickle that lacks them
 
     def __init__(self, levels: Mapping[str, Mapping[str, Any]]) -> None:
         self._levels = {name: dict(params) for name, params in levels.items()}

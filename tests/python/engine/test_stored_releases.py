@@ -29,7 +29,11 @@ from test_stored import lost
 # Of the two releases with the number 0.1.0, this is the second. test_stored.py has the files of the first.
 RELEASES = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"]
 # Numbers that are computed when a pickle is printed, and by another method today: limits, and rounded times.
-COMPUTED_ANEW = {("0.2.0", "solve"): {"0.038", "0.064"}, ("0.2.0", "kafka"): {"0.16", "4.78", "30.9"}}
+COMPUTED_ANEW = {
+    ("0.1.0", "kafka"): {"0.16"},
+    ("0.2.0", "solve"): {"0.038", "0.064"},
+    ("0.2.0", "kafka"): {"0.16", "4.78", "30.9"},
+}
 each_release = pytest.mark.parametrize("release", RELEASES)
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # said to whoever made the calls
 
@@ -181,7 +185,9 @@ def test_no_sweep_destroys_the_rows_of_its_checkpoint(stored: Path, release: str
 
 @pytest.mark.parametrize("release", RELEASES[1:])  # the first with checkpoints of studies
 @pytest.mark.parametrize("name", release_calls.STUDIES)
-def test_a_study_finds_its_files_and_they_say_what_they_said(stored: Path, release: str, name: str, tmp_path: Path) -> None:
+def test_a_study_finds_its_files_and_they_say_what_they_said(
+    stored: Path, release: str, name: str, tmp_path: Path
+) -> None:
     pytest.importorskip("scipy")
     study = release_calls.STUDIES[name]
     folder = shutil.copytree(stored / release / "studies" / name, tmp_path / name)
