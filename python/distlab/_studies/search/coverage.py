@@ -28,7 +28,7 @@ class Coverage:
         The settings that the user gave and that had no effect, each with the reason as a phrase.
     caveats : sequence of str
         What else was left out, in whole sentences.
-    presets : mapping
+    presets : mapping or None
         The parameters that the search itself has set to make the target small, as text.
     untried : str
         A sentence on what was never tried because the user left the scope at its default.
@@ -38,7 +38,7 @@ class Coverage:
     requests: str = ""
     ignored: Mapping[str, str] = field(default_factory=dict)
     caveats: Sequence[str] = ()
-    presets: Mapping[str, str] = field(default_factory=dict)
+    presets: Mapping[str, str] | None = None
     untried: str = ""
 
     def sentences(self, with_scope: bool = True) -> list[str]:
