@@ -249,9 +249,9 @@ def test_a_front_end_that_cannot_draw_the_guess_says_what_to_type(server, browse
     disable(folder, lacking)
     run_all(browser, server, name)
     (line,) = until(lambda: to_type(browser), text="what to type")
-    assert not has_dead_widget(browser) and not in_panels(browser, ".result[open]")
+    assert not has_dead_widget(browser) and not in_panels(browser, ".result[open]", within=".jp-Notebook")
     type_in(browser, line)
-    until(lambda: in_panels(browser, ".result[open] img"), text="the result")
+    until(lambda: in_panels(browser, ".result[open] img", within=".jp-Notebook"), text="the result")
     assert not errors(saved(browser, folder / name)) and not has_dead_widget(browser)
 
 
