@@ -361,7 +361,8 @@ def _list_lacking(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) ->
         elif field.type == "table":
             refs = rows[field.name]
             for k in refs["table"][refs["count"] > 0][:1].tolist():  # all its tables have the same columns
-                columns = [name for name in field.table.dtype.names if name not in pool[k].dtype.names]
+                stored = pool[k].dtype.names or ()
+                columns = [name for name in field.table.dtype.names if name not in stored]
                 lacking += [f"{field.name}.{name}" for name in columns]
     return lacking
 

@@ -179,7 +179,8 @@ class Rows(Stored):
             fields[part] = {
                 name: read(name, stored_outputs[name]) for name in stored_outputs if origin.knows(name)
             }
-        self.data = ResultData(**fields | {"origin": origin or None})
+        fields["origin"] = origin or None
+        self.data = ResultData(**fields)
         if state.pop("lacks_model_warnings", False):
             from distlab._outputs import model_warnings
 

@@ -28,7 +28,7 @@ class Coverage:
         The settings that the user gave and that had no effect, each with the reason as a phrase.
     caveats : sequence of str
         What else was left out, in whole sentences.
-    presets : mapping or None
+    presets : mapping
         The parameters that the search itself has set to make the target small, as text.
     untried : str
         A sentence on what was never tried because the user left the scope at its default.
@@ -38,8 +38,11 @@ class Coverage:
     requests: str = ""
     ignored: Mapping[str, str] = field(default_factory=dict)
     caveats: Sequence[str] = ()
-    presets: Mapping[str, str] | None = None
+    presets: Mapping[str, str] = field(default_factory=dict)
     untried: str = ""
+
+    def __setstate__(self, state: dict[str, object]) -> None:
+        vars(self).update({"presets": {}} | state)  # a stored pickle can lack them
 
     def sentences(self, with_scope: bool = True) -> list[str]:
         """Return the sentences that follow the answer in a verdict, optionally with the scope and the
