@@ -203,7 +203,8 @@ def settings_of(table: Field) -> dict[str, Field]:
 
 def column_of(model: Model, tables: Sequence[Field], key: str) -> Field:
     """Return the description of the column `key` in these tables. Raise if none has it."""
-    column_by_table = {table.name: columns[key] for table in tables if key in (columns := settings_of(table))}
+    cells = model._settable_cells
+    column_by_table = {table.name: cells[table.name][key] for table in tables if key in cells[table.name]}
     if len({(column.type, column.unit) for column in column_by_table.values()}) > 1:
         raise ValueError(
             f"{' and '.join(column_by_table)} both have a column {key}: put the name of the table first"
