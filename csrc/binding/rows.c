@@ -17,7 +17,10 @@
 #include "engine/frame/guarantees.h"
 #include "engine/frame/load_model.h"
 
-int dlab_py_rows_open(rows_call *call, PyObject *module, PyObject *args)
+/* A function that converts the argument `params` to an array. */
+typedef PyArrayObject *row_reader(PyObject *params, PyArray_Descr *dtype);
+
+static int open_rows(rows_call *call, PyObject *module, PyObject *args, row_reader *read_rows)
 {
     const char *model;
     PyObject *params, *pool = NULL;
@@ -25,7 +28,7 @@ int dlab_py_rows_open(rows_call *call, PyObject *module, PyObject *args)
     if (!PyArg_ParseTuple(args, "sO|O", &model, &params, &pool)) return -1;
     call->info = dlab_py_model_info_of(call->state, model);
     if (call->info == NULL) return -1;
-    call->params = dlab_py_param_rows(params, call->info->params_dtype);
+    call->params = read_rows(params, call->info->params_dtype);
     if (call->params == NULL) return -1;
     call->count = (size_t)PyArray_SIZE(call->params);
     if (dlab_py_pool_open(&call->pool, call->state, call->info, pool) < 0) {
@@ -39,11 +42,16 @@ int dlab_py_rows_open(rows_call *call, PyObject *module, PyObject *args)
     return 0;
 }
 
+int dlab_py_rows_open(rows_call *call, PyObject *module, PyObject *args)
+{
+    return open_rows(call, module, args, dlab_py_param_rows);
+}
+
 /* The same for a function that has further arguments after these three. */
-static int open_first_arguments(rows_call *call, PyObject *module, PyObject *args)
+static int open_first_arguments(rows_call *call, PyObject *module, PyObject *args, row_reader *read_rows)
 {
     PyObject *first = PyTuple_GetSlice(args, 0, 3);
-    const int result = first != NULL ? dlab_py_rows_open(call, module, first) : -1;
+    const int result = first != NULL ? open_rows(call, module, first, read_rows) : -1;
     Py_XDECREF(first);
     return result;
 }
@@ -98,13 +106,19 @@ static int read_chosen(const dlab_py_model_info *info, PyObject *names, bool *ch
     return 0;
 }
 
+/* Most calls are checked without a look at their rows, so these are not searched for stray padding. */
+static PyArrayObject *read_with_any_padding(PyObject *params, PyArray_Descr *dtype)
+{
+    return dlab_py_structs(params, dtype, "params");
+}
+
 static PyObject *core_check_call(PyObject *module, PyObject *args)
 {
     PyObject *model, *params, *pool, *names;
     if (!PyArg_ParseTuple(args, "OOOO!:check_call", &model, &params, &pool, &PyTuple_Type, &names))
         return NULL;
     rows_call rows;
-    if (open_first_arguments(&rows, module, args) < 0) return NULL;
+    if (open_first_arguments(&rows, module, args, read_with_any_padding) < 0) return NULL;
     bool chosen[DLAB_FIELDS_MAX] = { false };
     if (read_chosen(rows.info, names, chosen) == 0) {
         const dlab_call call = { .model = rows.info->model,
@@ -163,7 +177,7 @@ static PyObject *core_warnings(PyObject *module, PyObject *args)
     int skips_invalid = 0;
     if (!PyArg_ParseTuple(args, "OO|Op", &model, &params, &pool, &skips_invalid)) return NULL;
     rows_call call;
-    if (open_first_arguments(&call, module, args) < 0) return NULL;
+    if (open_first_arguments(&call, module, args, dlab_py_param_rows) < 0) return NULL;
 
     call.skips_invalid = skips_invalid;
     dlab_py_warning_list list = dlab_py_warning_list_open(&call.err);
@@ -250,7 +264,7 @@ static PyObject *core_inapplicable(PyObject *module, PyObject *args)
                           &given))
         return NULL;
     rows_call call;
-    if (open_first_arguments(&call, module, args) < 0) return NULL;
+    if (open_first_arguments(&call, module, args, dlab_py_param_rows) < 0) return NULL;
     PyArrayObject *metrics =
         given != Py_None ? dlab_py_structs(given, call.info->metrics.dtype, "metrics") : NULL;
     applies_call *a = PyErr_Occurred() ? NULL : PyMem_Calloc(1, sizeof *a);
@@ -338,7 +352,7 @@ static PyObject *core_rules(PyObject *module, PyObject *args)
     int is_hosted;
     if (!PyArg_ParseTuple(args, "OOOp:rules", &model, &params, &pool, &is_hosted)) return NULL;
     rows_call call;
-    if (open_first_arguments(&call, module, args) < 0) return NULL;
+    if (open_first_arguments(&call, module, args, dlab_py_param_rows) < 0) return NULL;
     call.skips_invalid = true;
     PyObject *list = PyList_New(0);
     const dlab_model_rule *rule = call.info->model->rules;
