@@ -362,7 +362,7 @@ def _list_lacking(model: Model, rows: np.ndarray, pool: Sequence[np.ndarray]) ->
             refs = rows[field.name]
             for k in refs["table"][refs["count"] > 0][:1].tolist():  # all its tables have the same columns
                 stored = pool[k].dtype.names or ()
-                columns = [name for name in field.table.dtype.names if name not in stored]
+                columns = [column.name for column in field.table.columns if column.name not in stored]
                 lacking += [f"{field.name}.{name}" for name in columns]
     return lacking
 

@@ -41,7 +41,7 @@ def test_reused_rows_are_counted_in_print_and_on_the_command_line(path, capsys):
 
 def test_outdated_rows_are_counted_in_print_and_on_the_command_line(path, capsys, monkeypatch):
     station(checkpoint=path)
-    monkeypatch.setattr(identity, "RELEASED_VERSION", -1)
+    monkeypatch.setattr(dl.queueing.station, "results_version", 1000)
     with pytest.warns(dl.DistlabWarning, match="outdated"):
         resumed = station(checkpoint=path, reps=1)
     assert "0 rows reused, 2 outdated rows run again" in str(resumed)

@@ -124,6 +124,7 @@ def test_any_other_pickle_prints_the_numbers_that_it_printed(stored: Path, relea
 @pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="pickled code is bytecode")
 @pytest.mark.parametrize("name", ["function", "cluster"])
 def test_code_that_0_5_0_has_pickled_runs_again(stored: Path, name: str) -> None:
+    release_calls.define("Echo")  # or the digests of this code are taken without its source, and cached
     sweep = pickle.loads((stored / "0.5.0" / "pickles" / f"{name}.pickle").read_bytes())
     column = sweep.main_column
     assert sweep.replay(1, 1)[column] == sweep.array[column].reshape(-1, sweep.reps)[1, 1]

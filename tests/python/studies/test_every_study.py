@@ -148,9 +148,13 @@ def test_the_sweeps_of_a_cluster_share_their_workers_and_no_checkpoint_outlives_
 
     monkeypatch.setattr(executor.concurrent.futures, ProcessPoolExecutor.__name__, started)
     assert search(Echo) and len(pools) == 1 < len(list(tmp_path.iterdir()))
-    with pytest.warns(dl.DistlabWarning, match="has no row that this sweep can reuse: nodes") as caught:
-        search(Twice)
-    assert sum("can reuse" in str(warning.message) for warning in caught) == 1
+    files = set(tmp_path.iterdir())
+    search(Twice)
+    assert set(tmp_path.iterdir()) > files  # another class is another experiment
+    monkeypatch.setattr(Echo, "on_start", Twice.on_start, raising=False)
+    with pytest.warns(dl.DistlabWarning, match="outdated row") as caught:
+        search(Echo)
+    assert sum("outdated row" in str(warning.message) for warning in caught) == 1
 
 
 def test_nan_is_no_choice() -> None:
