@@ -11,8 +11,7 @@ from typing import Any
 from distlab._base import guarantees, shared_words, units
 from distlab._base.descriptors import Column, Field, ModelDescriptor, sections
 from distlab._base.vocabulary import caution, over_runs
-from distlab._inputs import example
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted, example
 from distlab.cli.new_model import FAMILIES
 from distlab.lesson import _sources
 from generate.witnesses import describe_evidence

@@ -7,8 +7,9 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab._base.aliases import Array
+from distlab._inputs import dotted
 from distlab._inputs.model import Model
-from distlab._inputs.parts import cells, dotted
+from distlab._inputs.parts import cells
 
 
 def service_cells(model: Model, rows: Array, pool: Sequence[np.ndarray]) -> dict[str, str]:

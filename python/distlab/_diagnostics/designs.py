@@ -8,10 +8,10 @@ from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.node_classes import is_node_design
 from distlab._base.notices import Notice
-from distlab._inputs import setup_text
+from distlab._inputs import dotted, setup_text
 from distlab._inputs.design import Plan
 from distlab._inputs.model import find
-from distlab._inputs.parts import design_models, design_settings, dotted
+from distlab._inputs.parts import design_models, design_settings
 
 
 def warn_of_skipped(plan: Plan) -> None:

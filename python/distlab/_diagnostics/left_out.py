@@ -18,9 +18,9 @@ from distlab import _core
 from distlab._base.checks import warn
 from distlab._base.late import public
 from distlab._base.notices import Notice
-from distlab._inputs import params, phrase, setup
+from distlab._inputs import dotted, params, phrase, setup
 from distlab._inputs.distribution import from_row
-from distlab._inputs.parts import cells, design_models, dotted
+from distlab._inputs.parts import cells, design_models
 from distlab._inputs.setup_text import rewritten
 from distlab._outputs.results import Sweep
 

@@ -8,8 +8,8 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.notices import Notice
+from distlab._inputs import dotted
 from distlab._inputs.model import Model
-from distlab._inputs.parts import dotted
 from distlab._outputs.model_warnings import of_rows
 
 

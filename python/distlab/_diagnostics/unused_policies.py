@@ -7,8 +7,9 @@ from collections.abc import Collection
 from distlab._base.checks import warn
 from distlab._base.descriptors import OWN
 from distlab._base.notices import Notice, does_not_apply
+from distlab._inputs import dotted
 from distlab._inputs.design import Plan
-from distlab._inputs.parts import dotted, policy_arguments
+from distlab._inputs.parts import policy_arguments
 
 
 def warn_about(plan: Plan, already_warned: Collection[str]) -> list[str]:

@@ -10,8 +10,8 @@ from distlab._base import notices
 from distlab._base.checks import boolean, check_seed, short, warn
 from distlab._diagnostics.collect import Diagnosis
 from distlab._inputs.call import resolve
-from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model
+from distlab._inputs.whole_call import names_all_unknown
 from distlab._outputs.block import run_block
 from distlab._outputs.job import job_of_row
 from distlab._outputs.run import Run, run_of_block

@@ -15,10 +15,10 @@ from types import FunctionType, ModuleType
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._inputs import axis_values, preset_table, presets, setup
+from distlab._inputs import axis_values, dotted, preset_table, presets, setup
 from distlab._inputs.family import Family
 from distlab._inputs.model import Model, find
-from distlab._inputs.parts import design_models, dotted
+from distlab._inputs.parts import design_models
 from distlab._inputs.table import Table
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run

@@ -12,7 +12,7 @@ import numpy as np
 from distlab._base.checks import check_budget
 from distlab._engine.progress import Progress
 from distlab._engine.sweep import run_blocks
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 from distlab._inputs.setup import read
 from distlab._outputs import block
 from distlab._outputs.data import ResultData

@@ -19,12 +19,11 @@ import numpy as np
 from distlab import _core
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
-from distlab._inputs import axis_values, of_preset
+from distlab._inputs import axis_values, dotted, of_preset
 from distlab._inputs import design as _design
 from distlab._inputs import params as _params
 from distlab._inputs.design import Axis, Plan
 from distlab._inputs.model import Model, find
-from distlab._inputs.parts import dotted
 from distlab._inputs.table import fault_as_plan, plan_hint
 
 # What else a list may have been meant as, by the type of the parameter.

@@ -18,8 +18,8 @@ from distlab import _core
 from distlab._base.checks import is_nan, naming, short, warn
 from distlab._base.descriptors import Fields, describe
 from distlab._base.late import public
+from distlab._inputs import dotted
 from distlab._inputs.of_preset import OfPreset
-from distlab._inputs.parts import dotted
 
 GRAPH = "services.graph"
 _SETUP = re.compile(r"\s*([A-Za-z_]\w*(?:\.\w+)*)\s*(\(.*\))?\s*", re.DOTALL)

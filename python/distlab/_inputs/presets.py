@@ -14,9 +14,9 @@ from distlab._base.aliases import FilePath
 from distlab._base.checks import naming, one_of, text_table, warn
 from distlab._inputs import params
 from distlab._inputs.design import axis
-from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import find
 from distlab._inputs.preset_table import PRESETS, find_equal_names
+from distlab._inputs.whole_call import names_all_unknown
 from distlab._markup import markup
 from distlab._real import witness_scores
 from distlab._real.measurements import Measurements, of_system

@@ -18,10 +18,10 @@ from distlab._base import codes, grid, policy_text, units
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.checks import naming, unknown, warn
 from distlab._base.descriptors import Field
-from distlab._inputs import design, params
+from distlab._inputs import design, dotted, params
 from distlab._inputs.call import resolve
 from distlab._inputs.model import Model, find
-from distlab._inputs.parts import dotted, policy_arguments
+from distlab._inputs.parts import policy_arguments
 from distlab._inputs.recipe import exact_text, settings_of
 from distlab._outputs import limits, named
 

@@ -13,7 +13,7 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import UnknownNameError, need, short
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 from distlab._outputs import cells, export, named, omitted, warned
 
 if TYPE_CHECKING:

@@ -11,9 +11,9 @@ import numpy as np
 from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import unknown
-from distlab._inputs import setup
+from distlab._inputs import dotted, setup
 from distlab._inputs.model import Model
-from distlab._inputs.parts import component_settings, counters, dotted
+from distlab._inputs.parts import component_settings, counters
 from distlab._outputs import named
 from distlab._outputs import theory as _theory
 from distlab._outputs.component_tables import find_service_numbers

@@ -11,9 +11,9 @@ from collections.abc import Iterable, Sequence
 import numpy as np
 
 from distlab._base.aliases import Array
-from distlab._inputs import params, phrase
+from distlab._inputs import dotted, params, phrase
 from distlab._inputs.model import Model
-from distlab._inputs.parts import cells, component_settings, design_models, dotted
+from distlab._inputs.parts import cells, component_settings, design_models
 from distlab._inputs.parts.components import list_owners
 
 PARAMETER = "component_tables"

@@ -16,8 +16,9 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
+from distlab._inputs import dotted
 from distlab._inputs.model import Model
-from distlab._inputs.parts import cells, dotted
+from distlab._inputs.parts import cells
 from distlab._inputs.parts.counters import Counter, merge_counters, with_counters
 
 if TYPE_CHECKING:

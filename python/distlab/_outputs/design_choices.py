@@ -15,8 +15,8 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
+from distlab._inputs.dotted import DESIGN
 from distlab._inputs.model import Model
-from distlab._inputs.parts.dotted import DESIGN
 from distlab._outputs import design_parameters
 from distlab._outputs.design_parameters import Difference
 

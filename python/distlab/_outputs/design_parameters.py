@@ -15,8 +15,8 @@ from distlab._base.descriptors import Field
 from distlab._base.node_classes import is_node_design
 from distlab._inputs import params, setup, setup_text
 from distlab._inputs.distribution import Distribution
+from distlab._inputs.dotted import DESIGN
 from distlab._inputs.model import Model
-from distlab._inputs.parts.dotted import DESIGN
 from distlab._outputs.rows import Rows
 
 VARIES = "varies"

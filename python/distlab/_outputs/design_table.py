@@ -15,8 +15,8 @@ from distlab._base.aliases import Array
 from distlab._base.checks import text_table
 from distlab._base.descriptors import Column
 from distlab._base.word_lists import wrap_listing
+from distlab._inputs.dotted import DESIGN
 from distlab._inputs.model import Model
-from distlab._inputs.parts.dotted import DESIGN
 from distlab._outputs import bottleneck, cells, design_choices, design_parameters, varied, warned
 
 if TYPE_CHECKING:

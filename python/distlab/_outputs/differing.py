@@ -9,8 +9,8 @@ import numpy as np
 
 from distlab._base import policy_text, units
 from distlab._base.descriptors import Field
-from distlab._inputs import by_value, params, setup_text
-from distlab._inputs.parts import designs, dotted
+from distlab._inputs import by_value, dotted, params, setup_text
+from distlab._inputs.parts import designs
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep

@@ -12,7 +12,7 @@ from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import need, one_of, short
 from distlab._base.notices import Notice
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 from distlab._outputs import block, cells, differing, merged, named, varied, warned
 
 if TYPE_CHECKING:

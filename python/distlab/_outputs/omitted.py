@@ -17,7 +17,7 @@ from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.notices import Notice
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model

@@ -11,8 +11,8 @@ import numpy as np
 
 from distlab._base import notices, policy_text
 from distlab._base.checks import naming
-from distlab._inputs import identity
-from distlab._inputs.parts import dotted, policy_arguments, policy_places
+from distlab._inputs import dotted, identity
+from distlab._inputs.parts import policy_arguments, policy_places
 from distlab._policies import class_lookup, running
 from distlab._policies.value import Policy, of_value
 

@@ -13,9 +13,9 @@ from distlab._base.checks import is_nan, text_table, unknown
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
 from distlab._base.vocabulary import METRICS
+from distlab._inputs import dotted
 from distlab._inputs import params as _params
 from distlab._inputs.model import Model
-from distlab._inputs.parts import dotted
 from distlab._outputs.data import ResultData
 from distlab._outputs.stored import Stored
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 import numpy as np
 
 from distlab._base import codes, units
-from distlab._inputs.parts.dotted import DESIGN
+from distlab._inputs.dotted import DESIGN
 from distlab._outputs import failures, omitted, varied
 from distlab._outputs.results import Sweep
 from distlab._plots import readings

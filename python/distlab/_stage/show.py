@@ -9,11 +9,10 @@ from distlab._base.aliases import Duration
 from distlab._base.checks import check_seed, short
 from distlab._diagnostics.studies import pass_on
 from distlab._engine.run import run
-from distlab._inputs import of_preset
+from distlab._inputs import dotted, of_preset
 from distlab._inputs.call import check_one, find_with
-from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model
-from distlab._inputs.parts import dotted
+from distlab._inputs.whole_call import names_all_unknown
 from distlab._outputs.compare import Comparison
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run

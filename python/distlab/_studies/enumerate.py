@@ -18,8 +18,8 @@ from distlab._diagnostics.studies import format_warnings, keeps_warnings
 from distlab._diagnostics.unused import Unused
 from distlab._inputs.call import is_code, resolve
 from distlab._inputs.choices import Choices
-from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model
+from distlab._inputs.whole_call import names_all_unknown
 from distlab._markup import markup
 from distlab._markup.report import Report, Table, numeric
 from distlab._outputs.account import Account

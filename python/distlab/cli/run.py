@@ -14,9 +14,8 @@ from distlab._base import units as _units
 from distlab._base.checks import pieces, plural, warn
 from distlab._base.late import public
 from distlab._diagnostics.studies import add_warnings
-from distlab._inputs import design
+from distlab._inputs import design, dotted
 from distlab._inputs.call import resolve
-from distlab._inputs.parts import dotted
 from distlab._outputs import assumptions, bottleneck, named, omitted, run_length, warned
 from distlab._outputs.component_run import violations
 from distlab._outputs.design_table import list_traits

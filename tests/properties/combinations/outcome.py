@@ -18,7 +18,7 @@ from combinations import schedules
 from combinations.checksum import checksum
 from distlab import _core
 from distlab._base.aliases import Array, JsonObject
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 from distlab._outputs.account import Entry
 from distlab._stage import design, recording
 from distlab._stage.source import ModelRun, model_run

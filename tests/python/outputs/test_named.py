@@ -7,7 +7,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 
 GRAPH = "services.graph"
 CALL = {"topology": "name=web, calls=db; name=db", "jobs": 400, "reps": 4, "threads": 1, "db.workers": [1, 3]}

@@ -12,9 +12,8 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Field
-from distlab._inputs import distribution, params
+from distlab._inputs import distribution, dotted, params
 from distlab._inputs.model import Model
-from distlab._inputs.parts import dotted
 
 BYTES_MAX = 1 << 30  # the most memory that the copies of one table may take
 

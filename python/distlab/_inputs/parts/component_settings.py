@@ -10,9 +10,9 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import naming
 from distlab._base.late import public
-from distlab._inputs import params, phrase, recipe
+from distlab._inputs import dotted, params, phrase, recipe
 from distlab._inputs.model import Model, find
-from distlab._inputs.parts import cells, dotted
+from distlab._inputs.parts import cells
 from distlab._inputs.setup_text import rewritten, split
 
 

@@ -16,7 +16,7 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import naming
 from distlab._base.descriptors import Field, Fields, TableSchema
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 
 Described: TypeAlias = Any  # a Model, which cannot be imported here because its module imports this one
 Find = Callable[[str], Described]

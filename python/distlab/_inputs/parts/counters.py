@@ -16,7 +16,7 @@ import numpy as np
 from distlab._base import policy_text
 from distlab._base.descriptors import Field, Fields, as_column
 from distlab._base.late import public
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model

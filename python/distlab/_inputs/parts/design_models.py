@@ -17,9 +17,9 @@ from distlab._base.aliases import Array, Records
 from distlab._base.checks import unknown
 from distlab._base.node_classes import is_node_design
 from distlab._base.vocabulary import PARAMETERS
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
+from distlab._inputs.dotted import DESIGN
 from distlab._inputs.parts.components import add_inner_results
-from distlab._inputs.parts.dotted import DESIGN
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model

@@ -9,12 +9,12 @@ import numpy as np
 from distlab._base.aliases import Array
 from distlab._base.checks import naming
 from distlab._base.node_classes import is_node_design
-from distlab._inputs import params, setup_text
+from distlab._inputs import dotted, params, setup_text
+from distlab._inputs.dotted import DESIGN
 from distlab._inputs.model import Model, find
-from distlab._inputs.parts import cells, component_settings, dotted
+from distlab._inputs.parts import cells, component_settings
 from distlab._inputs.parts.design_models import make_setting_error, model_name, parameter_of, read_texts
 from distlab._inputs.parts.designs import make_text
-from distlab._inputs.parts.dotted import DESIGN
 
 
 def has_setting(text: str, setting: str) -> bool:

@@ -19,10 +19,10 @@ from distlab._base.checks import short, unknown
 from distlab._base.late import public
 from distlab._base.node_classes import is_node_class, is_node_design
 from distlab._inputs import of_preset, setup_text
+from distlab._inputs.dotted import DESIGN
 from distlab._inputs.model import Model, find
 from distlab._inputs.model_cells import is_model, is_preset
 from distlab._inputs.parts.design_models import model_name, with_texts
-from distlab._inputs.parts.dotted import DESIGN
 
 # A label with more characters than this omits the changes that all designs of the same name share.
 LABEL_MAX = 48

@@ -10,9 +10,9 @@ from collections.abc import Mapping
 
 import numpy as np
 
-from distlab._inputs import params
+from distlab._inputs import dotted, params
 from distlab._inputs.model import Model
-from distlab._inputs.parts import cells, dotted, shapes
+from distlab._inputs.parts import cells, shapes
 
 
 def _empty_inner_tables(model: Model, inner_settings: Mapping[str, np.ndarray], pool: params.Pool) -> None:

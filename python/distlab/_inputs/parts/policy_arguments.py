@@ -12,9 +12,9 @@ import numpy as np
 from distlab._base import policy_text
 from distlab._base.aliases import Array
 from distlab._base.checks import naming
-from distlab._inputs import params
+from distlab._inputs import dotted, params
 from distlab._inputs.model import Model
-from distlab._inputs.parts import cells, component_settings, dotted, policy_places
+from distlab._inputs.parts import cells, component_settings, policy_places
 from distlab._policies import arguments
 from distlab._policies.value import Policy
 

@@ -12,10 +12,10 @@ from distlab._base import policy_text
 from distlab._base.checks import RESERVED
 from distlab._base.descriptors import Field
 from distlab._core import UnknownNameError
-from distlab._inputs import params, phrase
+from distlab._inputs import dotted, params, phrase
 from distlab._inputs.model import Model
 from distlab._inputs.model_cells import is_system
-from distlab._inputs.parts import dotted, policy_places, system
+from distlab._inputs.parts import policy_places, system
 from distlab._inputs.parts.policy_places import Placed
 from distlab._inputs.table import Table, table
 from distlab._policies import arguments, parameters

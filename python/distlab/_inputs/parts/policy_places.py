@@ -19,7 +19,8 @@ from distlab._base.aliases import Records
 from distlab._base.checks import nearest, unknown
 from distlab._base.descriptors import Field
 from distlab._core import UnknownNameError
-from distlab._inputs.parts import components, dotted
+from distlab._inputs import dotted
+from distlab._inputs.parts import components
 from distlab._inputs.parts.counters import with_counters
 from distlab._policies import arguments
 from distlab._policies.value import Policy

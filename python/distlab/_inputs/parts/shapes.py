@@ -14,9 +14,8 @@ import numpy as np
 from distlab import _core
 from distlab._base.checks import naming
 from distlab._base.descriptors import Field
-from distlab._inputs import axis_values, distribution, params
+from distlab._inputs import axis_values, distribution, dotted, params
 from distlab._inputs.model import Model
-from distlab._inputs.parts import dotted
 
 
 def by_distribution(model: Model, names: Iterable[str], *, means: bool = False) -> dict[str, list[str]]:

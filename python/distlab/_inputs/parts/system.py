@@ -8,11 +8,10 @@ from typing import Any
 
 from distlab._base.checks import naming
 from distlab._base.descriptors import Field
-from distlab._inputs import phrase
+from distlab._inputs import dotted, phrase
 from distlab._inputs.model import Model, find
 from distlab._inputs.model_cells import is_model, is_preset, is_system, model_text, names_callees
 from distlab._inputs.of_preset import OfPreset, of_setup
-from distlab._inputs.parts import dotted
 from distlab._inputs.parts.components import with_texts
 from distlab._inputs.table import BLANK, Table, table, table_of_text
 

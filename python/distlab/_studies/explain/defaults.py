@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from distlab import _core
-from distlab._inputs import params, setup, setup_text
-from distlab._inputs.parts import components, dotted
+from distlab._inputs import dotted, params, setup, setup_text
+from distlab._inputs.parts import components
 from distlab._outputs.rows import ManyRows
 
 if TYPE_CHECKING:

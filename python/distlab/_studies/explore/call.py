@@ -6,8 +6,8 @@ from typing import Any
 
 from distlab._base.checks import boolean
 from distlab._inputs.design import Axis
-from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model
+from distlab._inputs.whole_call import names_all_unknown
 from distlab._studies.explore.explorer import ONLY_NAMED, POINTS, Explorer
 from distlab._studies.explore.live import Live
 

@@ -13,12 +13,12 @@ from distlab._base import units
 from distlab._base.aliases import FloatArray, JsonObject
 from distlab._base.checks import is_nan, short, unknown
 from distlab._base.descriptors import Field
-from distlab._inputs import params
+from distlab._inputs import dotted, params
 from distlab._inputs.design import check_aliases
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.literal import literal
 from distlab._inputs.model import accepted
-from distlab._inputs.parts import designs, dotted
+from distlab._inputs.parts import designs
 from distlab._live import catalogue, listing, spec
 from distlab._studies.explore import policies
 from distlab._studies.explore.control_widget import ControlWidget

@@ -20,8 +20,8 @@ from distlab._base.aliases import JsonObject
 from distlab._base.descriptors import Column
 from distlab._base.notices import WITHOUT_EFFECT, group_by_subject, sentences_of
 from distlab._base.picture_output import FIT_TO_PAGE, PNG, SVG, image_tag
+from distlab._inputs import dotted
 from distlab._inputs.literal import literal
-from distlab._inputs.parts import dotted
 from distlab._markup import markup
 from distlab._markup.markup import escape
 from distlab._outputs import cells, limits

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from distlab._base import units
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 from distlab._readers import amounts
 from distlab._studies.fit.matched_table import Labelled
 from distlab._studies.fit.titles import COLUMN, FAILED, NO_COUNTERPART, SETTING, UNUSED

@@ -16,7 +16,7 @@ import numpy as np
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Column, Field
 from distlab._base.reachable_code import digest_value
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 from distlab._outputs import merged
 from distlab._studies.space.runner import Runner
 

@@ -14,8 +14,8 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.descriptors import Column
+from distlab._inputs import dotted
 from distlab._inputs.model import Model
-from distlab._inputs.parts import dotted
 from distlab._studies.fit.observations import Observations
 
 KNEE = 0.05  # the knee is this share of the smallest measured value

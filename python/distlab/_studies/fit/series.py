@@ -22,7 +22,8 @@ from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import naming, need, real, short
 from distlab._base.descriptors import Column, TableSchema
-from distlab._inputs.parts import cells, dotted
+from distlab._inputs import dotted
+from distlab._inputs.parts import cells
 from distlab._outputs import block, named
 from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.report import caption, describe_failures

@@ -6,8 +6,8 @@ from typing import Any
 
 from distlab._base.aliases import Array
 from distlab._base.checks import unknown
-from distlab._inputs import distribution, params
-from distlab._inputs.parts import dotted, shapes
+from distlab._inputs import distribution, dotted, params
+from distlab._inputs.parts import shapes
 from distlab._studies.fit import conditions
 from distlab._studies.fit.observations import LENGTHS, Observations
 from distlab._studies.space.space import Space

@@ -21,8 +21,7 @@ from distlab import _core
 from distlab._base.aliases import Array
 from distlab._base.checks import short, suggestion, unknown
 from distlab._base.descriptors import Column
-from distlab._inputs import params
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted, params
 from distlab._studies.space.factor import NUMERIC, Factor
 from distlab._studies.space.space import Space
 

@@ -11,7 +11,7 @@ from distlab._base.checks import integer, need, warn
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._engine.sweep import fast_limited
-from distlab._inputs.mistakes.whole_call import names_all_unknown
+from distlab._inputs.whole_call import names_all_unknown
 from distlab._studies.optimise import report
 from distlab._studies.optimise.cost import Cost, Formula
 from distlab._studies.optimise.decide import Decision

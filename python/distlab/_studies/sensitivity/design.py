@@ -23,7 +23,7 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import need
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 from distlab._studies.space import failures
 from distlab._studies.space.runner import EXTRA
 

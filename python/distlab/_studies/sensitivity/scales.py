@@ -13,8 +13,8 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import need
+from distlab._inputs import dotted
 from distlab._inputs.model import Model
-from distlab._inputs.parts import dotted
 from distlab._studies.space.runner import EXTRA
 
 SCALES = ("values", "log", "ranks")

@@ -14,7 +14,7 @@ from distlab._base.aliases import FilePath
 from distlab._base.checks import integer, need, one_of
 from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import fast_limited
-from distlab._inputs.mistakes.whole_call import names_all_unknown
+from distlab._inputs.whole_call import names_all_unknown
 from distlab._outputs import omitted
 from distlab._studies.sensitivity import design as designs
 from distlab._studies.sensitivity import length, scales

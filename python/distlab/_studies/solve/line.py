@@ -13,7 +13,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import integer
 from distlab._base.descriptors import Field
 from distlab._engine.sweep import REPS_MAX
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.runner import Sweeps

@@ -19,12 +19,11 @@ from distlab._base.descriptors import Field
 from distlab._base.notices import Notice, select_for_columns
 from distlab._diagnostics.studies import HasWarnings, keeps_warnings, pass_on
 from distlab._engine.run import run
-from distlab._inputs import design, of_preset
+from distlab._inputs import design, dotted, of_preset
 from distlab._inputs import params as _params
 from distlab._inputs.call import find_with, resolve
-from distlab._inputs.mistakes.whole_call import names_all_unknown
 from distlab._inputs.model import Model
-from distlab._inputs.parts import dotted
+from distlab._inputs.whole_call import names_all_unknown
 from distlab._outputs import named
 from distlab._studies.solve import limits, report, span
 from distlab._studies.solve.line import Line

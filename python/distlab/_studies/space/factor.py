@@ -19,9 +19,9 @@ from distlab._base import units
 from distlab._base.aliases import Array
 from distlab._base.checks import is_nan, one_of, short, warn
 from distlab._base.descriptors import Field, accepted
-from distlab._inputs import axis_values, params
+from distlab._inputs import axis_values, dotted, params
 from distlab._inputs.model import Model
-from distlab._inputs.parts import designs, dotted
+from distlab._inputs.parts import designs
 from distlab._policies.value import Policy
 from distlab._policies.value import labels as policy_labels
 from distlab._studies.space import policies

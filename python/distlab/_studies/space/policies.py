@@ -9,10 +9,10 @@ from distlab._base import policy_text
 from distlab._base.aliases import Array
 from distlab._base.checks import naming, short
 from distlab._base.descriptors import Field
-from distlab._inputs import design
+from distlab._inputs import design, dotted
 from distlab._inputs.call import resolve
 from distlab._inputs.model import Model
-from distlab._inputs.parts import dotted, policy_arguments, policy_places
+from distlab._inputs.parts import policy_arguments, policy_places
 from distlab._policies import arguments, class_lookup
 
 

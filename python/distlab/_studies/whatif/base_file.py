@@ -38,11 +38,10 @@ from distlab._base.descriptors import Field
 from distlab._base.files import text_of
 from distlab._base.notices import Notice
 from distlab._base.vocabulary import PARAMETERS
-from distlab._inputs import design, milliseconds, params
+from distlab._inputs import design, dotted, milliseconds, params
 from distlab._inputs.call import find_with, is_code, resolve
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.model import Model, find
-from distlab._inputs.parts import dotted
 from distlab._inputs.preset_table import NAMES
 from distlab._inputs.presets import preset
 from distlab._inputs.table import BLANK, FileTable, Table, fault_as_plan, table, table_of_text

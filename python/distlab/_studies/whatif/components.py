@@ -16,9 +16,8 @@ from pathlib import Path
 from typing import Any
 
 from distlab._base.files import check_file, is_text
-from distlab._inputs import model_cells, params
+from distlab._inputs import dotted, model_cells, params
 from distlab._inputs.model import Model
-from distlab._inputs.parts import dotted
 from distlab._inputs.preset_table import PRESETS
 from distlab._inputs.presets import preset
 from distlab._inputs.setup import read

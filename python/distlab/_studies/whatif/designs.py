@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from distlab._inputs import of_preset, setup_text
+from distlab._inputs import dotted, of_preset, setup_text
 from distlab._inputs.call import resolve
+from distlab._inputs.dotted import DESIGN
 from distlab._inputs.model import Model
 from distlab._inputs.model_cells import is_model
-from distlab._inputs.parts import design_models, designs, dotted
-from distlab._inputs.parts.dotted import DESIGN
+from distlab._inputs.parts import design_models, designs
 
 
 def flatten(pairs: Iterable[tuple[str, Any]]) -> Iterator[tuple[str, Any]]:

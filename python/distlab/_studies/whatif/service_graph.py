@@ -23,9 +23,9 @@ from distlab import _core
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import naming, short, unknown, warn
 from distlab._base.descriptors import Field
-from distlab._inputs import milliseconds, model_cells, params
+from distlab._inputs import dotted, milliseconds, model_cells, params
 from distlab._inputs.model import Model, find
-from distlab._inputs.parts import dotted, system
+from distlab._inputs.parts import system
 from distlab._inputs.table import BLANK, Table, table, table_of_text, without_aliases
 from distlab._studies.whatif import components
 

@@ -15,7 +15,7 @@ from distlab._base import intervals
 from distlab._base.aliases import Array
 from distlab._base.checks import unknown
 from distlab._base.descriptors import Column
-from distlab._inputs.parts import dotted
+from distlab._inputs import dotted
 from distlab._outputs import merged
 
 if TYPE_CHECKING:

@@ -23,10 +23,11 @@ from distlab._base.notices import Notice
 from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._diagnostics.unused import standing
 from distlab._engine.sweep import sweep
+from distlab._inputs import dotted
 from distlab._inputs.design import axis
 from distlab._inputs.model_cells import is_model
 from distlab._inputs.of_preset import treating_as_untouched
-from distlab._inputs.parts import designs, dotted, system
+from distlab._inputs.parts import designs, system
 from distlab._inputs.table import is_fault
 from distlab._outputs import bottleneck
 from distlab._outputs.compare import compare
