@@ -46,7 +46,7 @@ export function convertLinkText(version, name, text) {
 }
 
 /** @type {(text: string, separator: string) => string[]} The non-empty pieces, outside parentheses. */
-function splitOutside(text, separator) {
+function splitPieces(text, separator) {
   const parts = [""];
   let depth = 0;
   for (const character of text) {
@@ -60,14 +60,14 @@ function splitOutside(text, separator) {
 
 /** @type {(text: string) => Assignment[] | null} Split "a=1, b=(x, y)"; null if it has another form. */
 function parseAssignments(text) {
-  const matches = splitOutside(text, ",").map((piece) => piece.match(/^([^=(]+?)\s*=\s*(.*)$/s));
+  const matches = splitPieces(text, ",").map((piece) => piece.match(/^([^=(]+?)\s*=\s*(.*)$/s));
   if (!matches.every((match) => match !== null)) return null;
   return matches.map(([, name, value]) => [name, value.replace(/^\((.*)\)$/s, "$1")]);
 }
 
 /** @param {Assignment[]} settings */
 function writeAssignments(settings) {
-  const isList = (/** @type {string} */ text) => splitOutside(text.replaceAll(";", ","), ",").length > 1;
+  const isList = (/** @type {string} */ text) => splitPieces(text.replaceAll(";", ","), ",").length > 1;
   return settings.map(([name, text]) => `${name}=${isList(text) ? `(${text})` : text}`).join(", ");
 }
 
@@ -153,7 +153,7 @@ export class OldDefaults {
     const prefix = `${name.replace(/\+$/, "")}.`;
     const cells = [...defaults].filter(([cell]) => cell.startsWith(prefix));
     const hasModels = holders.some((holder) => holder.name.startsWith(prefix));
-    const rows = splitOutside(text, ";").map(parseAssignments);
+    const rows = splitPieces(text, ";").map(parseAssignments);
     if ((cells.length === 0 && !hasModels) || !rows.every((row) => row !== null)) return text;
 
     const written = [];

@@ -5,10 +5,11 @@ import json
 import pytest
 
 import distlab as dl
+from distlab._base import browser
 from distlab._base.release import RELEASE
 from distlab._live import catalogue, listing, parts, playground, spec, wording
 from distlab._pages import cores
-from distlab._stage import embedded_runs, page
+from distlab._stage import embedded_runs, page, script
 
 STATION = dl.queueing.station
 EXACT = dl.queueing.analytic
@@ -40,6 +41,11 @@ def station(**changes):
 
 def test_a_link_leaves_out_only_what_is_none():
     assert playground.link("a.b", {"jobs": "5"}, seed=0, y=None) == f"#v={RELEASE}&model=a.b&seed=0&.jobs=5"
+
+
+def test_the_scripts_of_the_playground_can_share_one_scope():
+    code = script.bundle(playground.PLAYGROUND + playground.GALLERY, parts.HERE)
+    assert browser.javascript(f"function page() {{{code}}}")("typeof page") == "function"
 
 
 def test_a_page_has_only_the_parts_that_it_needs(core):
