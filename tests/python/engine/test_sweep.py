@@ -10,7 +10,7 @@ import pytest
 import distlab as dl
 import probe
 from distlab import _core
-from distlab._inputs import design as _design
+from distlab._inputs.call import resolve
 
 pytestmark = pytest.mark.may_warn("unsettled")
 STATION = "queueing.station"
@@ -341,17 +341,15 @@ def test_precision_stops_where_the_memory_ends():
 
 @pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="needs interval timers")
 def test_planning_a_large_sweep_hears_an_interrupt(monkeypatch):
-    plan = _design.plan
-
     def stop(*_):
         raise KeyboardInterrupt
 
     def plan_with_alarm(*arguments, **options):
         signal.setitimer(signal.ITIMER_REAL, 0.001)
-        plan(*arguments, **options)
+        resolve(*arguments, **options)
         pytest.fail("the plan was completed")
 
-    monkeypatch.setattr(_design, "plan", plan_with_alarm)
+    monkeypatch.setattr("distlab._engine.sweep.resolve", plan_with_alarm)
     before = signal.signal(signal.SIGALRM, stop)
     try:
         with pytest.raises(KeyboardInterrupt):
