@@ -621,7 +621,6 @@ def nearest(wanted: str, names: Sequence[str], /) -> str | None: ...
 
 Interval = tuple[float, float, float, float, int]  # mean low high se n
 
-def mean_interval(x: NDArray[np.float64], confidence: float = 0.95, /) -> Interval: ...
 def estimate_mean(
     x: NDArray[np.float64], within: tuple[float, float, bool, int], confidence: float, /
 ) -> tuple[Interval, NDArray[np.float64]]: ...
@@ -636,23 +635,7 @@ def estimate_contrast(
     confidence: float,
     /,
 ) -> Interval: ...
-def paired_interval(
-    a: NDArray[np.float64], b: NDArray[np.float64], confidence: float = 0.95, /
-) -> Interval: ...
-def ratio_interval(
-    num: NDArray[np.float64], den: NDArray[np.float64], confidence: float = 0.95, /
-) -> Interval: ...
 def proportion_interval(successes: float, trials: float, confidence: float = 0.95, /) -> Interval: ...
-def bootstrap_interval(
-    x: NDArray[np.float64], confidence: float = 0.95, resamples: int = 1000, key: int = 1, /
-) -> Interval: ...
-def quantile_interval(x: NDArray[np.float64], q: float, confidence: float = 0.95, /) -> Interval:
-    """x need not be sorted."""
-
-def batch_means(x: NDArray[np.float64], confidence: float = 0.95, /) -> tuple[Interval, float]:
-    """(interval, lag-1 autocorrelation of the batch means)."""
-
-def warmup_cut(x: NDArray[np.float64], /) -> int: ...
 def quorum_read(
     texts: tuple[str, ...], names: tuple[str, ...], /
 ) -> tuple[tuple[str, ...], list[NDArray[np.uint32]]]:
@@ -701,7 +684,6 @@ def fit_scalability(
     node_throughput, peak and peak_throughput. GIL released."""
 
 def t_quantile(p: float, df: float, /) -> float: ...
-def normal_quantile(p: float, /) -> float: ...
 def cores() -> int: ...
 def history_notation(data: bytes, /) -> str:
     """The notation of a text by its beginning: edn, jsonl or log."""

@@ -68,61 +68,35 @@ def test_distribution_functions_refuse():
 X = np.array([1.0, 2, 3, 4, 10])
 
 
+def fit(nodes, throughput=X, confidence=0.95):
+    return _core.fit_scalability(nodes, throughput, False, confidence, [2.0])
+
+
 def test_intervals():
-    mean, low, high, se, n = _core.mean_interval(X)
-    assert (mean, n) == (4, 5) and type(n) is int
-    assert se == pytest.approx(np.std(X, ddof=1) / math.sqrt(5))
-    assert high - mean == pytest.approx(_core.t_quantile(0.975, 4) * se) == mean - low
-    assert _core.mean_interval(X, 0.5)[2] < high
-    assert _core.mean_interval([1, 2, 3]) == _core.mean_interval(np.array([1, 9, 2, 9, 3])[::2])
-    assert _core.paired_interval(X, X + 1)[0] == 1
-    assert _core.ratio_interval(X, [2] * 5)[0] == 2
     low, high = _core.proportion_interval(0, 100)[1:3]
     assert low == 0 and 0.02 < high < 0.05
-    assert all(math.isnan(v) for v in _core.mean_interval([])[:3])
-    assert _core.normal_quantile(0.975) == pytest.approx(1.959963984540054)
     assert _core.t_quantile(0.5, 3) == 0
 
 
-def test_bootstrap_quantile_batches_and_warmup():
-    rng = np.random.default_rng(1)
-    x = rng.exponential(size=4096)
-    point, low, high, _, n = _core.bootstrap_interval(x)
-    assert low < 1 < high and n == 4096 and point == pytest.approx(x.mean())
-    assert _core.bootstrap_interval(x, 0.95, 1000, 1) == _core.bootstrap_interval(x)
-    assert _core.bootstrap_interval(x, 0.95, 1000, 2) != _core.bootstrap_interval(x)
-    before = x.copy()
-    point, low, high, _, _ = _core.quantile_interval(x, 0.5)
-    assert low < math.log(2) < high and np.array_equal(x, before)
-    assert point == np.sort(x)[2047] and math.isnan(_core.quantile_interval([1, math.nan, 2], 0.5)[0])
-    interval, lag1 = _core.batch_means(x)
-    assert interval[1] < 1 < interval[2] and abs(lag1) < 0.6
-    assert _core.warmup_cut(np.r_[np.full(500, 50.0), x]) == pytest.approx(500, abs=5)
+def test_a_vector_may_be_a_list_or_have_strides():
+    assert np.array_equal(fit([1, 2, 3, 4, 10])[0], fit(np.repeat(X, 2)[::2])[0], equal_nan=True)
 
 
 @pytest.mark.parametrize(
     "call",
     [
-        lambda: _core.mean_interval(X, 0),
-        lambda: _core.mean_interval(X, 1.0),
-        lambda: _core.mean_interval(X, math.nan),
-        lambda: _core.mean_interval(X.reshape(5, 1)),
-        lambda: _core.mean_interval(3.0),
-        lambda: _core.batch_means(X, 2),
-        lambda: _core.paired_interval(X, X[:2]),
-        lambda: _core.ratio_interval(X[:2], X),
+        lambda: _core.proportion_interval(1, 4, 0),
+        lambda: _core.proportion_interval(1, 4, 1.0),
+        lambda: _core.proportion_interval(1, 4, math.nan),
+        lambda: fit(X.reshape(5, 1)),
+        lambda: fit(3.0),
+        lambda: fit(X, X[:2]),
         lambda: _core.proportion_interval(5, 4),
         lambda: _core.proportion_interval(-1, 4),
         lambda: _core.proportion_interval(math.nan, 4),
-        lambda: _core.quantile_interval(X, 1.5),
-        lambda: _core.bootstrap_interval(X, 0.95, 10),
-        lambda: _core.bootstrap_interval(X, 0.95, -1),
-        lambda: _core.bootstrap_interval(X, 0.95, 1000, -1),
         lambda: _core.t_quantile(1.5, 3),
         lambda: _core.t_quantile(0.5, 0),
         lambda: _core.t_quantile(0.5, math.nan),
-        lambda: _core.normal_quantile(-0.1),
-        lambda: _core.warmup_cut(X[None]),
         lambda: _core.row_keys(-1, 1, 1, True),
         lambda: _core.row_keys(1, -1, 1, True),
         lambda: _core.row_keys(2**64, 1, 1, True),
@@ -137,15 +111,14 @@ def test_statistics_refuse_values(call):
 @pytest.mark.parametrize(
     "call",
     [
-        lambda: _core.mean_interval("x"),
-        lambda: _core.mean_interval([1j]),
-        lambda: _core.mean_interval(None),
-        lambda: _core.mean_interval(),
-        lambda: _core.mean_interval(X, confidence=0.9),
+        lambda: fit("x"),
+        lambda: fit([1j]),
+        lambda: fit(None),
+        lambda: _core.proportion_interval(),
+        lambda: _core.proportion_interval(1, 4, confidence=0.9),
         lambda: _core.cores(1),
         lambda: _core.proportion_interval("1", 2),
         lambda: _core.row_keys(1.5, 1, 1, True),
-        lambda: _core.quantile_interval(X),
         lambda: _core.t_quantile("p", 1),
         lambda: _core.models(1),
     ],

@@ -240,14 +240,7 @@ def everything():
         _core.format_distribution(mixture[0], [mixture[1]]),
     )
     _core.distribution_quantile(mixture[0], [0.5], [mixture[1]])
-    x = np.arange(20.0)
-    (
-        _core.mean_interval(x),
-        _core.paired_interval(x, x),
-        _core.ratio_interval(x, x + 1),
-        _core.batch_means(x),
-    )
-    _core.bootstrap_interval(x), _core.quantile_interval(x, 0.5), _core.warmup_cut(x)
+    _core.proportion_interval(1, 20), _core.t_quantile(0.9, 3)
     for call, *arguments in [
         (_core.describe, "lab.nothing"),
         (_core.sweep, NAME, params(2), keys(3)),

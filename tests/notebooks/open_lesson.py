@@ -16,6 +16,7 @@ import nbformat
 from matplotlib.backends.backend_agg import FigureCanvasAgg
 
 import distlab
+from column_checks import check_column
 from distlab._base import style
 from distlab._stage.walk import Walk
 from distlab.lesson import _activities, _grade, _tasks
@@ -34,7 +35,7 @@ def check(name: str, expected: Any, *measured: Any, column: str | None = None, *
     if column is None:
         made = _grade.Check(name, expected, *measured, **how)
     else:
-        made = _grade.check_column(name, expected, measured, column)
+        made = check_column(name, expected, measured, column)
     assert made.ok, repr(made)
 
 

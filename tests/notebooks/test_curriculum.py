@@ -43,7 +43,7 @@ FIELDS = [
     "topics",
     "mutant",
 ]
-OPTIONAL = ("decide", "explains", "teaches", "fast", "expects", "core_minutes")
+OPTIONAL = ("decide", "teaches", "fast", "core_minutes")
 SHARED = {"id", "path", "level", "needs", "leads_to", "topics"}  # what a lesson cannot say itself
 LEVELS = ["beginner", "intermediate", "advanced"]
 CHAPTERS_WITHOUT_TOPICS = ("L00.", "L17.")  # the source curricula list neither the tools nor these protocols
@@ -167,7 +167,6 @@ def test_terms_and_glossary_match():
         assert 2 <= len(terms) == len(set(terms)) <= (14 if "teaches" in lesson else 8), lesson["id"]
         for term in terms:
             assert term in GLOSSARY, f"{lesson['id']}: {term} is not in the glossary"
-        assert set(lesson.get("explains", [])) < set(terms), lesson["id"]
         used.update(terms)
     assert set(GLOSSARY) == used, sorted(set(GLOSSARY) - used)
 

@@ -10,6 +10,7 @@ from distlab._base.editions import source_of
 from distlab._grading.edition_tasks import TrustedLesson
 from distlab.cli import copies
 from distlab.lesson import _record
+from wrong_answers import read_wrong_answers
 
 
 def code_cell(source, outputs=()):
@@ -68,7 +69,7 @@ def key_of(lesson):
     """The key of a lesson's only task, with the `wrong` answers of its solution."""
     trusted = TrustedLesson(editions.installed(lesson)[0])
     (task,) = trusted.tasks.values()
-    return task.key | curriculum.answer_key(trusted.entry["path"])["tasks"][task.name]
+    return task.key | {"wrong": read_wrong_answers(trusted.entry["path"])[task.name]}
 
 
 def rows_of(path):

@@ -81,7 +81,7 @@ def check(shell: Shell, path: Path) -> None:
 
 
 def main(names: list[str]) -> int:
-    sys.path += [str(ROOT / "tests/notebooks"), str(ROOT / "tools/lessons")]
+    sys.path += [str(ROOT / folder) for folder in ("tests/notebooks", "tests/support", "tools/lessons")]
     sys.modules["nbformat"] = SimpleNamespace(read=read, NotebookNode=Node)
     os.environ["DISTLAB_NOTEBOOKS"] = str(ROOT / "notebooks")
     paths = [Path(name).resolve() for name in names] or sorted(ROOT.glob("notebooks/*/*.ipynb"))

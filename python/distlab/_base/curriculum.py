@@ -179,12 +179,6 @@ def glossary(home: Path | None = None) -> dict[str, JsonObject]:
     return dict(sorted(terms.items()))
 
 
-def answer_key(path: str | Path, home: Path | None = None) -> JsonObject:
-    """Return a notebook's correct options, feedback texts and solutions, or {} if it has no key file."""
-    file = ((home or folder()) / "solutions" / path).with_suffix(".toml")
-    return tomllib.loads(file.read_text(encoding="utf-8")) if file.is_file() else {}
-
-
 def topics(home: Path) -> dict[str, str]:
     """The title of each topic that lessons carry, by its tag."""
     return _read(home / "topics.toml") if (home / "topics.toml").is_file() else {}

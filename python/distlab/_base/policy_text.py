@@ -21,8 +21,6 @@ from distlab._base.units import without_digests as without_digests  # noqa: PLC0
 
 UNITS = {"s": "s", "1/s": "/s", "byte": "B", "byte/s": "B/s"}  # each as it is written after a number
 DIGEST = "[0-9a-f]{8}"  # the digest of a policy's source
-# The digest may be followed by a hash of the library versions, or in old files by a "d" without meaning.
-SUFFIX = "(?:[0-9a-f]{4}|d)?"
 DEPTH_MAX = 8  # deepest nesting of tuples
 
 Value: TypeAlias = "bool | int | float | str | tuple[Value, ...] | None"
@@ -165,11 +163,6 @@ def show(text: str, *, digest: bool = False, only: Iterable[str] | None = None) 
     )
     head = f"{parts.name}@{source_digest(parts.digest)}" if digest and parts.digest else parts.name
     return f"{head}({argument_text})" if argument_text else head
-
-
-def comparable(text: str) -> str:
-    """Return a text with the library versions removed from the digests of its policies."""
-    return re.sub(rf"(?<=\w)(@{DIGEST}){SUFFIX}(?=\()", r"\1", text)
 
 
 def source_digest(digest: str | None) -> str:

@@ -122,7 +122,6 @@ class Reach:
         all_options: bool = False,
         ignored: frozenset[Global] = frozenset(),
     ) -> None:
-        self.has_selected_options = False
         self.has_own_generator = False  # whether it reaches a generator other than the global ones
         self.functions: list[types.FunctionType] = []
         self.iterators: list[str] = []  # shared values whose state cannot be seen
@@ -356,7 +355,6 @@ class Reach:
             options = function_source.list_attributes(source, name) if is_namespace else set()
             if options and options <= set(vars(value)) and not self._all_options:
                 selected |= {f"{name}.{option}": getattr(value, option) for option in sorted(options)}
-                self.has_selected_options = True
             else:
                 selected[name] = value
         return selected

@@ -34,7 +34,6 @@ from distlab._plots.series import Series
 if TYPE_CHECKING:
     from matplotlib.colors import Normalize
 
-    from distlab._base.style import Picture
     from distlab.lesson._range import Guess
 
 
@@ -357,16 +356,3 @@ def change(ax: Axes, before: Mapping[str, object], after: Mapping[str, object], 
     scale = scales_of(first[0], None, y)[1]._replace(log=False, from_zero=False)
     panel_values.note(ax, [*second, *first], Scale(""), scale, upright=False)
     scales.fit_values(ax.xaxis, scale, first[0].mean)
-
-
-def pictured(
-    paint: Callable[..., None],
-    *data: object,
-    ax: Axes | None = None,
-    size: tuple[float, float] | None = None,
-    **how: Any,
-) -> Picture | Axes:
-    """Call `paint` on new axes and return the picture; if `ax` is given, draw into it and return it."""
-    figure, ax = style.canvas(ax, size or style.SIZE)
-    paint(ax, *data, **how)
-    return style.finish(figure, ax, "", getattr(paint, "__name__", "picture").replace("_", " "))

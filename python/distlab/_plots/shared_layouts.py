@@ -245,7 +245,7 @@ def of_painter(
     paint: Callable[..., None], data: object, ax: Axes | None, caption: str, /, **how: Any
 ) -> Picture | Axes:
     """Return the picture of a painter that puts all its data into one panel."""
-    # The guess is the range of a lesson's Prediction, which the painter draws itself.
+    # The painter itself draws a plain range, a `dl.lesson.Guess`.
     if hasattr(how.get("guess"), "bar_at"):
         paint = partial(paint, guess=how.pop("guess"))
 

@@ -40,17 +40,6 @@ def leave_gaps(ax: Axes) -> None:
             line.set_transform(_only_positive() + ax.transData)
 
 
-def place(ax: Axes, value: float) -> float:
-    """Return the height at which a value is drawn.
-
-    A value <= 0 on a log axis is drawn just above the lower edge. That turns off autoscaling of y.
-    """
-    if ax.get_yscale() != "log" or not value <= 0:
-        return value
-    low, high = ax.set_ylim(ax.get_ylim())
-    return float(low * (high / low) ** EDGE)
-
-
 def stays_linear(name: str) -> str:
     """Return a note that explains why an axis stays linear although a log scale was requested."""
     return f"{name} is not logarithmic, which needs numbers above 0"

@@ -51,14 +51,13 @@ def numbers(
     delimiter: str | None = None,
     decimal: str | None = None,
     most: int,
-    skip: bool = False,
     positive: bool = False,
     wide: bool = False,
 ) -> NumberColumn:
     """The numbers of one column.
 
     `where` selects rows by the text of other columns. A cell that is not a number raises an error that names
-    its line, unless the cell is blank or `skip` is set. With `positive`, every row needs a number above 0.
+    its line, unless the cell is blank. With `positive`, every row needs a number above 0.
     `wide` means that the table is known to have several columns.
     """
     with open_text(source, LEGACY) as (stream, path):
@@ -67,13 +66,13 @@ def numbers(
         parser = Numbers(name, column, decimal, delimiter is None and table.delimiter == ";")
         with_units, skipped, last_line = CellUnits(parser), 0, 0
         for line, text in table.cells(where):
-            if parser.add(line, text) or (not skip and with_units.add(line, text)):
+            if parser.add(line, text) or with_units.add(line, text):
                 last_line = line
                 if positive and parser.values[-1] <= 0:
                     raise ValueError(f"{name}: line {line}: {text} must be above 0 (column {column})")
                 if len(parser.values) > most:
                     raise ValueError(f"{name}: the file has more than samples_max = {most} rows")
-            elif skip or not (text or positive):
+            elif not (text or positive):
                 skipped += 1
             elif not text:
                 raise ValueError(f"{name}: line {line}: column {column} is blank; fill it or remove the row")
@@ -81,7 +80,7 @@ def numbers(
                 raise ValueError(
                     f"{name}: line {line}: {short(text)} is not a finite number (column {column})"
                 )
-    if not parser.values and not skip:
+    if not parser.values:
         raise EmptyError(f"{name}: column {column} is empty")
     values = parser.done()
     unit = with_units.convert(values, table.unit)

@@ -65,7 +65,7 @@ class CoursePage:
 
     @property
     def _taught(self) -> list[str]:
-        return list(self.entry.get("teaches") or self.entry.get("explains", []))
+        return list(self.entry.get("teaches", []))
 
     def _download(self) -> str:
         package = f'<a href="{self.install}">distlab installed</a>' if self.install else "distlab installed"

@@ -38,8 +38,6 @@ def on_record(question: JsonObject) -> str:
 class Poll:
     """A lesson's guess: it shows the question, takes the reader's answer, and draws it on the result."""
 
-    opens = "the plot below"
-
     def __init__(
         self,
         lesson: Activities,
@@ -87,11 +85,6 @@ class Poll:
     def key(self) -> JsonObject:
         """The guess's part of the answer key."""
         return dict(self.lesson.key.get("guess", {}))
-
-    @property
-    def open(self) -> bool:
-        """May the answer be shown?"""
-        return self.committed is not None or not _page.person()
 
     def resume(self, previous: Poll | None) -> None:
         """Keep the reader's guess if they have already answered this question in this kernel."""
@@ -163,11 +156,9 @@ class Poll:
         if self.options:
             body += _typed.options(self._legend(), self.options, self._pictures())
         if self.committed is None:
-            body += _typed.guess(
-                self._name, self.kind, list(self.options), self.number, self.unit, self.opens
-            )
+            body += _typed.guess(self._name, self.kind, list(self.options), self.number, self.unit)
         else:
-            body += _typed.committed(self.committed, self.opens)
+            body += _typed.committed(self.committed)
         self._place.show(_panel.block(_panel.card("Your guess", body), {}))
 
     def _take(self, answer: _panel.Answer) -> JsonObject:

@@ -28,8 +28,8 @@ def options(legend: str, words: Mapping[Any, str], pictures: Mapping[str, str] |
     return _panel.fieldset(legend, f'<div class="options {style}">{items}</div>')
 
 
-def guess(name: str, kind: str, keys: Sequence[str], number: str, unit: str, opens: str) -> str:
-    """Return HTML with the call that commits a guess. `opens` names what the guess reveals."""
+def guess(name: str, kind: str, keys: Sequence[str], number: str, unit: str) -> str:
+    """Return HTML with the call that commits a guess."""
     placeholders = [
         {"order": "your order", "number": ""}.get(kind, "your choice"),
         "your range" if number else "",
@@ -37,16 +37,16 @@ def guess(name: str, kind: str, keys: Sequence[str], number: str, unit: str, ope
     ends = {"low": 1, "high": 2} if number else {}
     line = twin.call(f"{name}.commit", *(keys if kind == "order" else keys[:1]), **ends)
     range_prompt = f"{number}: give a range that you are 90 % sure of{f', in {unit}' if unit else ''}."
-    sentence = f"{RUN}, with {' and '.join(filter(None, placeholders))}. It opens {opens}."
+    sentence = f"{RUN}, with {' and '.join(filter(None, placeholders))}. It opens the plot below."
     rerun_hint = '<p class="aside">If cells below stay closed, run them again.</p>'
     return (_page.paragraphs(range_prompt) if number else "") + twin.to_type(sentence, line) + rerun_hint
 
 
-def committed(answer: _panel.Answer, opens: str) -> str:
+def committed(answer: _panel.Answer) -> str:
     """Return the HTML that confirms a committed guess."""
     chosen = twin.values(*answer.get("choice", answer.get("order", ())))
     ends = " to ".join(f"{float(answer[end][0]):g}" for end in ("low", "high") if end in answer)
-    return f"<p>Committed: {'; '.join(filter(None, [chosen, ends]))}. {opens.capitalize()} is open.</p>"
+    return f"<p>Committed: {'; '.join(filter(None, [chosen, ends]))}. The plot below is open.</p>"
 
 
 def answer(lesson: object, name: str, /, *args: object, **choices: object) -> str:

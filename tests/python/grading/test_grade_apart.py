@@ -18,12 +18,13 @@ import pytest
 
 import distlab as dl
 from distlab import exercises
-from distlab._base import curriculum, editions
+from distlab._base import editions
 from distlab._grading import clean_processes, edition_tasks, limits, rules
 from distlab._grading.link import HEADER, Broken, Link
 from distlab.lesson import Finding, Goal, _lab_tasks, _sources
 from distlab.lesson.labs.github_2023 import GitHub2023
 from handing_in import Copy
+from wrong_answers import read_wrong_answers
 
 ALLOWED = limits.Limits(60, 2**30)
 
@@ -431,7 +432,7 @@ def has_rule(edition):
 def test_the_answers_of_a_lesson_get_the_same_verdicts(name):
     lesson = edition_tasks.TrustedLesson(editions.installed(name)[0])
     for task in (task for task in lesson.tasks.values() if not task.fields()):
-        wrong = curriculum.answer_key(lesson.entry["path"])["tasks"][task.name]["wrong"]
+        wrong = read_wrong_answers(lesson.entry["path"])[task.name]
         for code in [task.key["answer"], *wrong]:
             given = lesson.rule(task), Copy(name).write(code).code(), []
             jobs = [partial(grade, *given) for grade in (rules.grade_code, rules.grade_together)]

@@ -2,10 +2,11 @@
 
 import pytest
 
-from distlab._base import curriculum, editions
+from distlab._base import editions
 from distlab._grading import edition_tasks, grades
 from distlab.lesson import _sources
 from handing_in import Copy, graded
+from wrong_answers import read_wrong_answers
 
 WITH_A_DRILL, WITH_A_POLICY = "L10.04", "L06.03"
 
@@ -18,7 +19,7 @@ def test_the_key_is_right_and_its_wrong_answer_is_wrong(name, tmp_path, capsys):
     assert lesson.tasks or lesson.drills or lesson.entry["size"] == "card"
     assert set(lesson.tasks) == set(lesson.key.get("tasks", {}))
     for task in lesson.tasks.values():
-        wrong = curriculum.answer_key(lesson.entry["path"])["tasks"][task.name]["wrong"][0]
+        wrong = read_wrong_answers(lesson.entry["path"])[task.name][0]
         for copy, answer in zip(copies.values(), (task.key["answer"], wrong), strict=True):
             if task.fields():
                 copy.record(task.name, task.recorded(answer, None)[0])

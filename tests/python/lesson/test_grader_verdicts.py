@@ -6,10 +6,11 @@ Answers that take long to judge, or that use the hash of a text, are left to the
 import ast
 
 import transcripts
-from distlab._base import curriculum, editions
+from distlab._base import editions
 from distlab._grading import cells, edition_tasks
 from distlab.lesson import _tasks
 from distlab.lesson.graders import seeds
+from wrong_answers import read_wrong_answers
 
 
 class ReturnsNonsense(ast.NodeTransformer):
@@ -22,9 +23,8 @@ class Task:
 
     def __init__(self, name):
         self.lesson = edition_tasks.TrustedLesson(editions.installed(name)[0], cells.KINDS)
-        key = curriculum.answer_key(self.lesson.entry["path"])
         self.task = next(iter(self.lesson.tasks.values()))
-        self.wrong_answers = key["tasks"][self.task.name]["wrong"]
+        self.wrong_answers = read_wrong_answers(self.lesson.entry["path"])[self.task.name]
 
     def define(self, code):
         """Run an answer's code with what it needs of the notebook, and return its last definition."""

@@ -10,6 +10,7 @@ import distlab as dl
 
 pytest.importorskip("matplotlib", reason="optional: matplotlib is not installed")
 
+from column_checks import check_column
 from distlab._base import labels
 from distlab._histories import clients
 from distlab._plots import overlays, painter, periods
@@ -252,7 +253,7 @@ def test_a_sound_model_seldom_fails_a_check():
         runs = dl.sweep(
             "queueing.station", arrival_rate=90, warmup_jobs=3000, **STATION | {"reps": 20}, seed=seed
         )
-        failed += not _grade.check_column("mean", "theory", [runs], "latency_mean").ok
+        failed += not check_column("mean", "theory", [runs], "latency_mean").ok
     assert failed <= 3
 
 
@@ -260,16 +261,16 @@ def test_a_wrong_model_fails_a_check(sweep):
     wrong = dl.sweep(
         "queueing.station", arrival_rate=[20, 50], bug="service_counted_as_wait", **STATION, seed=1
     )
-    assert not _grade.check_column("wait", "theory", [wrong], "wait").ok
-    assert _grade.check_column("wait", "theory", [sweep], "wait").expected.size == 5
-    assert not _grade.check_column("none may be lost", 0, [sweep], "latency_mean").ok
+    assert not check_column("wait", "theory", [wrong], "wait").ok
+    assert check_column("wait", "theory", [sweep], "wait").expected.size == 5
+    assert not check_column("none may be lost", 0, [sweep], "latency_mean").ok
 
 
 def test_equal_results_may_differ_from_the_closed_form_in_their_last_bit():
     calm = {"outage": 0, "duration": 20, "headroom": None, "home": 0, "write_fraction": [0.5, 1]}
     one = dl.table([{"name": "a", "users": 0, "rtt_1": 0.16}, {"name": "b"}])
     runs = dl.sweep("replication.multi_region", geography=one, regions=2, **calm, reps=3, seed=1)
-    assert _grade.check_column("time", "theory", [runs], "write_latency_mean").ok
+    assert check_column("time", "theory", [runs], "write_latency_mean").ok
 
 
 def test_coverage_counts_intervals_that_hold_the_truth():
@@ -360,6 +361,6 @@ def test_guesses_of_a_class_from_files(tmp_path, capsys):
 
 def test_a_check_takes_the_column_of_one_service():
     runs = dl.sweep("services.graph", topology="name=db, workers=1", arrival_rate=50, jobs=2000, reps=8)
-    assert _grade.check_column("busy", 0.5, [runs], "db.utilisation").ok
-    assert not _grade.check_column("busy", 0.8, [runs], "db.utilisation").ok
-    assert not _grade.check_column("busy", 0, [runs], "db.utilisation").ok
+    assert check_column("busy", 0.5, [runs], "db.utilisation").ok
+    assert not check_column("busy", 0.8, [runs], "db.utilisation").ok
+    assert not check_column("busy", 0, [runs], "db.utilisation").ok

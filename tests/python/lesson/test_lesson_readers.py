@@ -9,9 +9,9 @@ import pytest
 from nbclient import NotebookClient
 
 import distlab as dl
-from distlab._base import curriculum
 from distlab.cli import main
 from distlab.lesson import _figure, _sources, classroom
+from wrong_answers import read_wrong_answers
 
 START = "import distlab as dl\nfrom distlab.lesson import start\nlesson = start('L03.02', edition=2)"
 GUESS = "guess = lesson.guess('How long?', outcomes={'cut': 'Long', 'never': 'Never'}, right='cut')"
@@ -57,7 +57,7 @@ def test_a_copy_with_answers_answers_each_task(tmp_path):
     assert main(["notebooks", str(tmp_path / "copies"), "--answers"]) == 0
     for entry in (entry for entry in _sources.lessons().values() if "teaches" in entry):
         code = "\n".join(code_of(tmp_path / "copies" / entry["path"]))
-        for name in curriculum.answer_key(entry["path"]).get("tasks", {}):
+        for name in read_wrong_answers(entry["path"]):
             assert code.count(f'lesson.tasks["{name}"].answer(') == 1
     cells = shown(tmp_path, *code_of(tmp_path / "copies" / RAFT))
     assert "That is right" in "".join(cells)

@@ -108,7 +108,7 @@ def test_a_guess_says_what_to_type_and_then_what_was_committed(lesson, notebook)
         for question in ("What?", "Why?"):
             again = Poll(lesson, question, **asked)
             again.resume(poll)
-            assert again.open == (question == "What?")
+            assert (again.committed is not None) == (question == "What?")
 
 
 def test_flaws_of_an_answer_key_are_found(lesson):

@@ -17,6 +17,14 @@ def sweep():
     return dl.sweep(STATION, servers=[1, 2, 4], arrival_rate=[50, 80], jobs=2000, reps=12)
 
 
+def compute_paired_interval(a, b):
+    """Student's 95 % interval of the mean of b - a: its two ends and the standard error."""
+    differences = b - a
+    se = differences.std(ddof=1) / math.sqrt(differences.size)
+    half = _core.t_quantile(0.975, differences.size - 1) * se
+    return differences.mean() - half, differences.mean() + half, se
+
+
 def lengthens(found, low, high, se):
     """An interval has Student's standard error and holds Student's interval; skewness adds to it."""
     assert found["se"] == pytest.approx(se)
@@ -29,7 +37,7 @@ def test_paired_differences(sweep):
     assert c.paired and c.dims == ("servers", "arrival_rate") and c.shape == (2, 2) and c.baseline == 1
     d = c.difference("latency_mean")
     a, b = (np.ascontiguousarray(sweep.array["latency_mean"][k, 1]) for k in (0, 2))
-    lengthens({k: v[1, 1] for k, v in d.items()}, *_core.paired_interval(a, b, 0.95)[1:4])
+    lengthens({k: v[1, 1] for k, v in d.items()}, *compute_paired_interval(a, b))
     assert d["mean"][1, 1] == pytest.approx((b - a).mean()) and (d["mean"] < 0).all()
     assert c.differs("latency").all()
     r = c.ratio("latency_mean")
@@ -167,7 +175,7 @@ def test_points_are_those_of_the_merged_columns():
             assert d["mean"][0] == value - base and r["mean"][0] == value / base
             a, b = s.array[name]
             if paired and name == "loss":  # all runs have the same number of jobs
-                assert d["se"][0] == pytest.approx(_core.paired_interval(a.copy(), b.copy(), 0.95)[3])
+                assert d["se"][0] == pytest.approx(compute_paired_interval(a, b)[2])
             assert d["low"] < d["mean"] < d["high"] and r["low"] < r["mean"] < r["high"]
         row = c.table("latency_p99")[0]
         assert row["value"] - row["baseline"] == row["difference"]

@@ -56,10 +56,12 @@ def test_merging_is_the_core_s(sweep):
     assert set(stats) == {"mean", "low", "high", "se", "n"} and stats["mean"].shape == (3, 2)
     pooled = sweep.array["latency_mean"].mean(axis=-1)
     assert stats["mean"] == pytest.approx(pooled) and (stats["n"] == 6).all()
-    one = _core.mean_interval(np.ascontiguousarray(sweep.array["latency_mean"][1, 0]), 0.95)
+    runs = sweep.array["latency_mean"][1, 0]
+    error = runs.std(ddof=1) / np.sqrt(runs.size)
+    half = _core.t_quantile(0.975, runs.size - 1) * error
     mean, low, high, se = (stats[k][1, 0] for k in ("mean", "low", "high", "se"))
-    assert (mean, low, se) == pytest.approx((one[0], one[1], one[3]))
-    assert high > one[2]  # Student's interval, lengthened towards the long tail
+    assert (mean, low, se) == pytest.approx((runs.mean(), runs.mean() - half, error))
+    assert high > runs.mean() + half  # Student's interval, lengthened towards the long tail
     wide, narrow = sweep.stats("latency_mean", 0.99), sweep.stats("latency_mean", 0.5)
     assert (wide["high"] > stats["high"]).all() and (narrow["high"] < stats["high"]).all()
     assert np.array_equal(sweep.mean("latency"), stats["mean"])

@@ -14,7 +14,7 @@ from distlab import cli
 from distlab._base import units
 from distlab._live import parts
 from distlab._outputs import cells
-from distlab._plots import bands, grouped_bars, overlays, painter
+from distlab._plots import bands, overlays, painter
 from distlab._stage import script
 
 INF = math.inf
@@ -109,7 +109,7 @@ def test_an_open_limit_is_an_arrow_and_a_maximum_has_no_interval(jobs):
 @pytest.mark.parametrize("scale", ["linear", "log"])
 def test_an_arrow_stays_short_and_upright_below_another_line(scale):
     lines = {"open": ([1, 2], [1, 2], [[0.1, 0.1], [INF, INF]]), "above": ([1, 2], [9, 10], [1, 1])}
-    ax = overlays.pictured(overlays.lines, lines).axes
+    ax = dl.plots.lines(lines).axes
     ax.set(yscale=scale, xlim=(0, 5), ylim=(0.5, 12))
     assert len(arrows(ax)) == 2
     for arrow in arrows(ax):
@@ -129,8 +129,7 @@ def test_a_bound_does_not_drive_the_axis(losses):
     measured = stats["high"][stats["mean"] > 0].max()
     assert stats["high"][0] > 5 * measured
     assert "hollow: all 20 runs agree" in footnote(losses.plot(y="loss"))
-    pictures = [overlays.pictured(paint, (losses, "loss")) for paint in (overlays.lines, overlays.bars)]
-    pictures.append(overlays.pictured(grouped_bars.paint, {"loss": (losses, "loss")}))
+    pictures = [plot((losses, "loss")) for plot in (dl.plots.lines, dl.plots.bars)]
     assert all(picture.axes.get_title("right") == bands.AGREE for picture in pictures)
     assert all(picture.axes.get_ylim()[1] < 1.3 * measured for picture in (losses.plot(y="loss"), *pictures))
 
@@ -145,12 +144,12 @@ def test_a_zero_among_own_numbers_is_a_bound_too():
 
 def test_notes_find_their_place_beside_arrows(jobs):
     before, after = ({"p99": (jobs.sel(workers=n), "makespan_p99")} for n in (25, 100))
-    picture = overlays.pictured(overlays.change, before, after)
+    picture = dl.plots.change(before, after)
     assert len(arrows(picture.axes)) == 2 and not picture.clashes()
 
 
 def test_a_huge_limit_is_cut_and_named():
-    ax = overlays.pictured(overlays.lines, ([1, 2], [1, 2], [[0.1, 0.1], [0.1, 900]])).axes
+    ax = dl.plots.lines(([1, 2], [1, 2], [[0.1, 0.1], [0.1, 900]])).axes
     assert ax.get_ylim()[1] < 3 and ax.get_title("right") == "arrow: no upper limit on this scale"
 
 

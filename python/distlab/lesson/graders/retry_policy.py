@@ -21,10 +21,10 @@ OUTAGE, BLIP = 300, 3  # the lengths of a long and a short outage, in seconds
 OTHER_ERRORS = ("conflict", "KeyError")
 
 
-def seconds_of(wait: object, source: str) -> float:
-    """Validate a wait that the reader's code returned. `source` names that code in the error."""
+def seconds_of(wait: object) -> float:
+    """Validate a wait that the reader's code returned."""
     if isinstance(wait, bool) or not isinstance(wait, Real) or not 0 <= float(wait) < math.inf:
-        raise TypeError(f"expected {source} to return seconds from 0 on, or None; got {wait!r}")
+        raise TypeError(f"expected your function to return seconds from 0 on, or None; got {wait!r}")
     return float(wait)
 
 
@@ -32,7 +32,7 @@ def attempts(policy: Policy, error: str) -> list[float]:
     """The times of the attempts at a message that always fails with this error."""
     times = [0.0]
     while len(times) < FOLLOWED and (wait := policy(error, len(times))) is not None:
-        times.append(times[-1] + seconds_of(wait, "your function"))
+        times.append(times[-1] + seconds_of(wait))
     return times
 
 
