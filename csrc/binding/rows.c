@@ -12,15 +12,11 @@
 #include "binding/padding.h"
 #include "binding/rows.h"
 #include "binding/warning_list.h"
-#include "engine/frame/call.h"
 #include "engine/frame/condition.h"
 #include "engine/frame/guarantees.h"
 #include "engine/frame/load_model.h"
 
-/* A function that converts the argument `params` to an array. */
-typedef PyArrayObject *row_reader(PyObject *params, PyArray_Descr *dtype);
-
-static int open_rows(rows_call *call, PyObject *module, PyObject *args, row_reader *read_rows)
+int dlab_py_rows_open(rows_call *call, PyObject *module, PyObject *args)
 {
     const char *model;
     PyObject *params, *pool = NULL;
@@ -28,7 +24,7 @@ static int open_rows(rows_call *call, PyObject *module, PyObject *args, row_read
     if (!PyArg_ParseTuple(args, "sO|O", &model, &params, &pool)) return -1;
     call->info = dlab_py_model_info_of(call->state, model);
     if (call->info == NULL) return -1;
-    call->params = read_rows(params, call->info->params_dtype);
+    call->params = dlab_py_param_rows(params, call->info->params_dtype);
     if (call->params == NULL) return -1;
     call->count = (size_t)PyArray_SIZE(call->params);
     if (dlab_py_pool_open(&call->pool, call->state, call->info, pool) < 0) {
@@ -42,16 +38,11 @@ static int open_rows(rows_call *call, PyObject *module, PyObject *args, row_read
     return 0;
 }
 
-int dlab_py_rows_open(rows_call *call, PyObject *module, PyObject *args)
-{
-    return open_rows(call, module, args, dlab_py_param_rows);
-}
-
 /* The same for a function that has further arguments after these three. */
-static int open_first_arguments(rows_call *call, PyObject *module, PyObject *args, row_reader *read_rows)
+static int open_first_arguments(rows_call *call, PyObject *module, PyObject *args)
 {
     PyObject *first = PyTuple_GetSlice(args, 0, 3);
-    const int result = first != NULL ? open_rows(call, module, first, read_rows) : -1;
+    const int result = first != NULL ? dlab_py_rows_open(call, module, first) : -1;
     Py_XDECREF(first);
     return result;
 }
@@ -95,49 +86,6 @@ static PyObject *core_check(PyObject *module, PyObject *args)
     return result < 0 ? NULL : Py_NewRef(Py_None);
 }
 
-/* Mark the parameters with these names. Returns 0, or -1 with an exception. */
-static int read_chosen(const dlab_py_model_info *info, PyObject *names, bool *chosen)
-{
-    for (Py_ssize_t i = 0; i < PyTuple_Size(names); i++) {
-        const char *name = dlab_py_utf8(PyTuple_GetItem(names, i));
-        if (name == NULL) return -1;
-        dlab_mark_chosen(chosen, info->model, &info->params, name);
-    }
-    return 0;
-}
-
-/* Most calls are checked without a look at their rows, so these are not searched for stray padding. */
-static PyArrayObject *read_with_any_padding(PyObject *params, PyArray_Descr *dtype)
-{
-    return dlab_py_structs(params, dtype, "params");
-}
-
-static PyObject *core_check_call(PyObject *module, PyObject *args)
-{
-    PyObject *model, *params, *pool, *names;
-    if (!PyArg_ParseTuple(args, "OOOO!:check_call", &model, &params, &pool, &PyTuple_Type, &names))
-        return NULL;
-    rows_call rows;
-    if (open_first_arguments(&rows, module, args, read_with_any_padding) < 0) return NULL;
-    bool chosen[DLAB_FIELDS_MAX] = { false };
-    if (read_chosen(rows.info, names, chosen) == 0) {
-        const dlab_call call = { .model = rows.info->model,
-                                 .params = &rows.info->params,
-                                 .rows = PyArray_DATA(rows.params),
-                                 .row_count = rows.count,
-                                 .pool = rows.pool.pool,
-                                 .chosen = chosen,
-                                 .catalogue = dlab_catalogue_with(rows.pool.models),
-                                 .watch = &rows.watch };
-        dlab_py_release_gil(&rows.gil);
-        const int code = dlab_call_check(&call, &rows.err);
-        dlab_py_acquire_gil(&rows.gil);
-        if (code != DLAB_OK && !rows.gil.raised) (void)dlab_py_raise(rows.state, &rows.err);
-    }
-    dlab_py_rows_close(&rows);
-    return PyErr_Occurred() ? NULL : Py_NewRef(Py_None);
-}
-
 static int visit_derive(rows_call *call, size_t index, void *derived)
 {
     char *row = (char *)derived + index * call->info->model->params_size;
@@ -177,7 +125,7 @@ static PyObject *core_warnings(PyObject *module, PyObject *args)
     int skips_invalid = 0;
     if (!PyArg_ParseTuple(args, "OO|Op", &model, &params, &pool, &skips_invalid)) return NULL;
     rows_call call;
-    if (open_first_arguments(&call, module, args, dlab_py_param_rows) < 0) return NULL;
+    if (open_first_arguments(&call, module, args) < 0) return NULL;
 
     call.skips_invalid = skips_invalid;
     dlab_py_warning_list list = dlab_py_warning_list_open(&call.err);
@@ -264,7 +212,7 @@ static PyObject *core_inapplicable(PyObject *module, PyObject *args)
                           &given))
         return NULL;
     rows_call call;
-    if (open_first_arguments(&call, module, args, dlab_py_param_rows) < 0) return NULL;
+    if (open_first_arguments(&call, module, args) < 0) return NULL;
     PyArrayObject *metrics =
         given != Py_None ? dlab_py_structs(given, call.info->metrics.dtype, "metrics") : NULL;
     applies_call *a = PyErr_Occurred() ? NULL : PyMem_Calloc(1, sizeof *a);
@@ -352,7 +300,7 @@ static PyObject *core_rules(PyObject *module, PyObject *args)
     int is_hosted;
     if (!PyArg_ParseTuple(args, "OOOp:rules", &model, &params, &pool, &is_hosted)) return NULL;
     rows_call call;
-    if (open_first_arguments(&call, module, args, dlab_py_param_rows) < 0) return NULL;
+    if (open_first_arguments(&call, module, args) < 0) return NULL;
     call.skips_invalid = true;
     PyObject *list = PyList_New(0);
     const dlab_model_rule *rule = call.info->model->rules;
@@ -483,7 +431,7 @@ PyMethodDef dlab_py_rows_methods[] = {
       PyDoc_STR("check(model, params, pool=(), /)\n--\n\n"
                 "Every row: ranges and the model's own rules; the first bad one raises ('point 3: ...' if "
                 "several).") },
-    { "check_call", core_check_call, METH_VARARGS,
+    { "check_call", dlab_py_check_call, METH_VARARGS,
       PyDoc_STR("check_call(model, params, pool, chosen, /)\n--\n\n"
                 "Raise if a run would not keep the value of a parameter that `chosen` names.") },
     { "derive", core_derive, METH_VARARGS,
