@@ -16,6 +16,7 @@ from distlab._base.vocabulary import METRICS
 from distlab._inputs import dotted
 from distlab._inputs import params as _params
 from distlab._inputs.model import Model
+from distlab._inputs.of_preset import PresetUse
 from distlab._outputs.data import ResultData
 from distlab._outputs.stored import Stored
 
@@ -158,6 +159,7 @@ class Rows(Stored):
     def __getstate__(self) -> dict[str, Any]:
         left_out = ("account", "threads", "workers", "omissions")
         fields = {name: value for name, value in vars(self.data).items() if name not in left_out}
+        fields["preset"] = self.data.preset and tuple(self.data.preset)  # a pickle then names no class for it
         return super().__getstate__() | {"data": fields}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
@@ -173,6 +175,7 @@ class Rows(Stored):
         fields = dict(state.pop("data"))
         origin = Origin(fields["model"], where="a pickled result", **stored).after(fields.get("origin"))
         fields["rows"], fields["pool"] = origin.settings(fields["rows"], fields["pool"], stored["version"])
+        fields["preset"] = PresetUse(*fields["preset"]) if fields.get("preset") else None
         fields["metrics"] = origin.recorded(fields["metrics"])
         for part, read in (("tables", origin.table), ("series", origin.series)):
             stored_outputs = fields.get(part, {})
