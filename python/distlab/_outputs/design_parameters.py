@@ -18,6 +18,7 @@ from distlab._inputs.distribution import Distribution
 from distlab._inputs.dotted import DESIGN
 from distlab._inputs.model import Model
 from distlab._outputs.rows import Rows
+from distlab._stored.releases import knows_defaults
 
 VARIES = "varies"
 NOT_SET = "not set"
@@ -36,7 +37,7 @@ def fit_design(result: Rows, point: int) -> FittedDesign:
     """Return the design at a point of a test bed's result, as it has run."""
     if not result.model._hosts_design:
         raise TypeError(f"only results of lab.testbed have a design, but this is one of {result.model.name}")
-    if result.origin and result.origin.version != _core.VERSION:
+    if result.origin and not knows_defaults(result.origin.version):
         raise ValueError(
             f"this result was saved by distlab {result.origin.version}, whose test bed may have chosen other "
             "defaults; run it again"

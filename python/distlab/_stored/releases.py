@@ -39,6 +39,11 @@ def split_release(version: str) -> tuple[int, ...]:
     return tuple(map(int, match.groups())) if match else ()
 
 
+def knows_defaults(version: str) -> bool:
+    """Return whether the table gives a result of this version all its defaults, also those of a host."""
+    return split_release(UNSTAMPED) <= split_release(version) <= split_release(RELEASE)
+
+
 def read_stamp(stamp: str | None, what: str) -> str:
     """Return the release whose defaults a text has. `what` is the text's name in errors."""
     if not stamp:

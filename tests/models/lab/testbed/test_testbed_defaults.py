@@ -53,9 +53,14 @@ def test_a_table_has_a_line_for_each_design() -> None:
     assert "Defaults of the test bed: " in str(sweep.sel(model="B"))
 
 
-def test_a_result_of_another_version_claims_no_defaults(monkeypatch: pytest.MonkeyPatch) -> None:
-    stored = pickle.dumps(dl.run(BED, **SHORT))
-    monkeypatch.setattr("distlab._core.VERSION", "99.0.0")
+@pytest.mark.parametrize("version", ["0.4.0", "99.0.0"])
+def test_a_result_of_a_version_with_unknown_defaults_claims_none(
+    version: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    run = dl.run(BED, **SHORT)
+    with monkeypatch.context() as patched:
+        patched.setattr("distlab._core.VERSION", version)
+        stored = pickle.dumps(run)
     run = pickle.loads(stored)
     assert "Defaults of the test bed" not in str(run)
     with pytest.raises(ValueError, match="may have chosen other defaults"):
