@@ -11,6 +11,7 @@ from stored_texts import RECORDED, recorder
 pytestmark = pytest.mark.tier("quick")
 
 DEFAULTS = {"0.5.0": RECORDED["defaults"]}  # of each release
+RESULTS_VERSIONS = {"0.5.0": RECORDED["results_versions"]}
 
 
 def list_missing_rows(release, model, then, now):
@@ -36,6 +37,20 @@ def test_the_table_has_every_new_parameter_and_changed_default(release):
         "changes a result, replace None by the text that switches it off:\n"
     )
     assert not missing, advice + ",\n".join(missing)
+
+
+@pytest.mark.parametrize("release", DEFAULTS)
+def test_a_model_with_a_changed_default_has_raised_its_results_version(release):
+    """The identity of a row leaves out defaults, so a checkpoint would reuse rows of the old default."""
+    unraised = {
+        model.name
+        for change in releases.list_changes(release)
+        for model in dl.models()
+        if change.model in (model.name, ANY_MODEL)
+        and change.name in recorder.list_defaults(model)
+        and model.results_version == RESULTS_VERSIONS[release].get(model.name)
+    }
+    assert not unraised, f"raise .results_version of {', '.join(sorted(unraised))}"
 
 
 def test_a_missing_row_is_spelled_out(monkeypatch):

@@ -240,6 +240,7 @@ def main() -> None:
     task_link = playground.link("services.graph", {"jobs": "200"}, task=json.dumps(TASK))
     recorded = {
         "defaults": {model.name: list_defaults(model) for model in dl.models()},
+        "results_versions": {model.name: model.results_version for model in dl.models()},
         "lines": [record_line(run) for run in [*runs, rare.example]],
         "links": [record_link(run) for run in runs if run.choices is None],
         "task_link": task_link,
