@@ -9,8 +9,9 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Collection, Iterable
-from typing import ParamSpec, TypeVar
+from typing import Any, ParamSpec, TypeVar
 
+from distlab import _core
 from distlab._base import notices, on_screen
 from distlab._base.checks import warn
 from distlab._base.notices import Code, Notice
@@ -26,6 +27,17 @@ class HasWarnings(on_screen.Displayed):
     """Base class of a study's result. The empty default serves old pickles that lack `warnings`."""
 
     warnings: tuple[Notice, ...] = ()
+
+    def __getstate__(self) -> dict[str, Any]:
+        return vars(self) | {"pickled_by": _core.VERSION}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        writer = state.pop("pickled_by", None)
+        vars(self).update(state)
+        if writer != _core.VERSION:
+            from distlab._stored.studies import upgrade_study
+
+            upgrade_study(self, writer)
 
 
 class HasNotices(on_screen.Displayed):

@@ -10,21 +10,26 @@ from distlab._stored.releases import read_stamp
 def convert_evidence(stored: JsonObject) -> JsonObject:
     """Return the record with one list of advice, and with the defaults of its release in each setup."""
     release = read_stamp(stored.get("version"), "the evidence")
-    designs = {
-        design: {
-            part: restore_setup(text, release, variations=_list_injections(stored, design, part))
-            for part, text in parts.items()
-        }
-        for design, parts in stored["designs"].items()
-    }
+    designs = restore_designs(stored["designs"], stored["results"], release)
     return stored | {"designs": designs, "advice": [*stored.get("advice", ()), *stored.get("longer", ())]}
 
 
-def _list_injections(stored: JsonObject, design: str, part: str) -> list[str]:
+def restore_designs(designs: JsonObject, results: list[JsonObject], release: str) -> JsonObject:
+    """Return the setups of each design's parts with the defaults of `release`."""
+    return {
+        design: {
+            part: restore_setup(text, release, variations=_list_injections(results, design, part))
+            for part, text in parts.items()
+        }
+        for design, parts in designs.items()
+    }
+
+
+def _list_injections(results: list[JsonObject], design: str, part: str) -> list[str]:
     """Return the changes with which the gate has run a part, without and with each fault."""
     return [
         changes
-        for result in stored["results"]
+        for result in results
         if (result["design"], result["part"]) == (design, part)
         for evidence in result["evidence"]
         for changes in (evidence["setting"], f"{evidence['setting']}, {evidence['fault']}")

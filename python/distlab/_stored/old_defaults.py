@@ -109,12 +109,12 @@ def describe_for_pages() -> JsonObject:
     holders = [
         {"model": model.name, "name": name, "place": find_place(field), "text": field.default}
         for model in (models() if changes else ())
-        for name, field in _list_holders(model).items()
+        for name, field in list_holders(model).items()
     ]
     return {"changes": changes, "holders": holders}
 
 
-def _list_holders(model: Model) -> dict[str, Field]:
+def list_holders(model: Model) -> dict[str, Field]:
     """Return the parameters and the columns, as "table.column", that hold a model."""
     holders = {field.name: field for field in model.fields if field.type == "model"}
     for field in model.fields:
@@ -157,7 +157,7 @@ def _leave_out(settings: Settings, names: Collection[str]) -> Settings:
 
 def _restore_value(model: Model, name: str, text: str, release: str, defaults: Mapping[str, str]) -> str:
     """Restore the defaults within a value: those of an inner model, and those of the cells of a table."""
-    holders = _list_holders(model)
+    holders = list_holders(model)
     name = name.removesuffix("+")
     if name in holders:
         return restore_setup(text, release, find_place(holders[name]))

@@ -17,6 +17,8 @@ from typing import Any
 import pytest
 
 import distlab as dl
+from distlab._base.release import RELEASE
+from distlab._stored import releases
 
 STORED = Path(__file__).resolve().parents[2] / "stored"
 sys.path.insert(0, str(STORED))
@@ -128,6 +130,26 @@ def test_code_that_0_5_0_has_pickled_runs_again(stored: Path, name: str) -> None
     sweep = pickle.loads((stored / "0.5.0" / "pickles" / f"{name}.pickle").read_bytes())
     column = sweep.main_column
     assert sweep.replay(1, 1)[column] == sweep.array[column].reshape(-1, sweep.reps)[1, 1]
+
+
+def test_a_design_of_0_5_0_still_has_the_defaults_of_the_test_bed(stored: Path) -> None:
+    run = dl.load(stored / "0.5.0" / "results" / "design.npz")
+    assert run.design_defaults()["pipeline"] == 4096 and "Defaults of the test bed" in str(run)
+
+
+@each_release
+def test_a_pickled_study_opens_after_defaults_have_changed(
+    stored: Path, release: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    pytest.importorskip("scipy")
+    old = [("queueing.station", "warmup_fraction", "0.3"), ("queueing.analytic", "servers", "2")]
+    monkeypatch.setattr(releases, "CHANGES", [releases.Change(RELEASE, *row) for row in old])
+    for path in (stored / release / "pickles").iterdir():
+        thing = pickle.loads(path.read_bytes())
+        if path.stem == "fit":
+            assert thing.settings["servers"] == "2"
+        if path.stem == "optimum":
+            assert thing.settings["warmup_fraction"] == "0.3"
 
 
 def list_saved_runs(folder: Path) -> list[Path]:

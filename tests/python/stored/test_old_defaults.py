@@ -221,3 +221,50 @@ def test_what_a_saved_result_lacks_gets_the_value_that_it_had_then():
         rows, pool = restore_defaults(*stored, lacking)
         texts = recipe.list_texts(run.model, rows.reshape(()), pool, ["workers", "faults"])
         assert texts["workers"] == str(workers) and f'"disk":"{disk}"' in texts["faults"]
+
+
+def unpickle_as_older(study, monkeypatch):
+    """Pickle a study as if release 0.5.0 had, unpickle it, and do both once more with today's version."""
+    with monkeypatch.context() as patched:
+        patched.setattr(_core, "VERSION", "0.5.0")
+        stored = pickle.dumps(study)
+    return pickle.loads(pickle.dumps(pickle.loads(stored)))
+
+
+def test_a_pickled_fit_predicts_with_the_old_defaults(monkeypatch):
+    pytest.importorskip("scipy")
+    measured = {"arrival_rate": [20, 50, 80], "latency_mean": [0.0125, 0.02, 0.05]}
+    fit = dl.fit("queueing.analytic", measured, vary={"service_rate": (85, 200)}, unit="s", system="mmc")
+    monkeypatch.setattr(releases, "CHANGES", [Change(RELEASE, "queueing.analytic", "servers", "2")])
+    old = unpickle_as_older(fit, monkeypatch)
+    assert old.settings == fit.settings | {"servers": "2"}
+    assert dict(old.predict(arrival_rate=60)) == dict(fit.predict(arrival_rate=60, servers=2))
+    assert dict(old.predict(arrival_rate=60, servers=1)) == dict(fit.predict(arrival_rate=60))
+    assert pickle.loads(pickle.dumps(fit)).settings == fit.settings
+
+
+@pytest.mark.parametrize("goal", [{"goals": "latency_mean < 1s"}, {"against": "latency_mean"}])
+def test_the_settings_of_a_pickled_optimum_get_the_old_defaults_that_apply(goal, monkeypatch):
+    pytest.importorskip("scipy")
+    fixed = {"topology": {"a": {"calls": "db"}, "db": {"model": RAFT}}, "jobs": 50}
+    best = dl.optimise(GRAPH, vary={"queue": (50, 51)}, cost="queue", runs_max=200, **goal, **fixed)
+    old = unpickle_as_older(best, monkeypatch)
+    settings = (old if "goals" in goal else old[0]).settings
+    topology = f"{SYSTEM}(batch=32, election_timeout=0.2, sector=512)"
+    meant = dl.run(GRAPH, jobs=50, queue=settings["queue"], workers=2, topology=topology)
+    assert dl.run(GRAPH, **settings).recipe == meant.recipe
+
+
+def test_a_pickled_gate_replays_with_the_old_defaults(monkeypatch):
+    gate = dl.readiness_gate(dl.setup(GRAPH, jobs=200), only=["transient_errors"], reps=2)
+    assert unpickle_as_older(gate, monkeypatch).replay("transient_errors").params["workers"] == 2
+
+
+@pytest.mark.parametrize("changes", [[], TABLE])
+def test_a_pickled_swarm_shows_its_schedule_with_the_old_defaults(changes, monkeypatch):
+    swarm = dl.search_schedules(RAFT, bug="vote_not_persisted", strategy="swarm")
+    del vars(swarm._request)["inherited"]  # 0.5.0 did not have it
+    monkeypatch.setattr(releases, "CHANGES", changes)
+    old = unpickle_as_older(swarm, monkeypatch)
+    assert old._request.inherited.get("batch") == ("32" if changes else None)
+    assert old.show()

@@ -1,0 +1,43 @@
+"""Gives the keywords of a call the defaults with which a schedule was found or a study was made."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from distlab._inputs import params
+from distlab._inputs.model import Model
+from distlab._stored.old_defaults import (
+    SUBJECT,
+    Point,
+    Settings,
+    list_holders,
+    restore_settings,
+    write_row,
+)
+from distlab._stored.old_rows import restore_rows
+
+
+def list_inherited(
+    model: Model, parameters: Mapping[str, object], release: str, place: str = SUBJECT
+) -> dict[str, str]:
+    """Return the old defaults that a call with these parameters needs to mean what it meant in `release`."""
+
+    def read(settings: Settings) -> Point:
+        return write_row(model, {**parameters, **{name: text for name, text in settings if text}})
+
+    given = [(name, "") for name in parameters]  # their values need not be text, so `read` adds them
+    restored = restore_settings(model, given, release, read, place)
+    return {name: text for name, text in restored if name not in parameters}
+
+
+def restore_inner_models(model: Model, keywords: Mapping[str, Any], release: str) -> dict[str, Any]:
+    """Return the keywords that hold a component, design or subject which needs defaults of `release`."""
+    holders = {name.partition(".")[0] for name in list_holders(model)}
+    restored = {}
+    for name in holders & keywords.keys():
+        whole, row, pool = write_row(model, {name: keywords[name]})
+        rows, new_pool = restore_rows(whole, row.reshape(1), list(pool), release, ())
+        if len(new_pool) > len(pool):  # it has gained a rewritten setup
+            restored[name] = params.decode_for_user(whole, whole.field(name), rows[0], new_pool)
+    return restored
