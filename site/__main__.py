@@ -158,11 +158,10 @@ def assemble(work: Path, cache: Path, wanted: list[str] | None, has_notebooks: b
     by_id = {entry["id"]: entry for entry in entries}
     for entry in entries:
         lesson_pages.write(lesson_cache.place(entry), entry, by_id, work, has_notebooks)
-        # The gallery shows each lesson's prediction question, and an extra notebook has none.
+        # The gallery shows the first walk of each lesson, but not the extra notebooks.
         if entry in lesson_cache.extras:
             continue
-        read_picture = shelf.cover if "teaches" in entry else shelf.picture
-        (static / "gallery" / contents.cover_of(entry)).write_bytes(read_picture(lesson_cache.place(entry)))
+        (static / "gallery" / contents.cover_of(entry)).write_bytes(shelf.cover(lesson_cache.place(entry)))
         if highlight := curriculum["highlights"].get(entry["id"]):
             result = shelf.picture(lesson_cache.place(entry), highlight["cell"])
             (static / "gallery" / f"{entry['id']}-result.png").write_bytes(result)

@@ -41,8 +41,8 @@ lesson, and lets you mark what you have completed.
 
 
 def cover_of(entry: dict[str, Any]) -> str:
-    """Return the file name of a lesson's gallery picture: an SVG of its first walk, or else a PNG."""
-    return entry["id"] + (".svg" if "teaches" in entry else ".png")
+    """Return the file name of a lesson's gallery picture: an SVG of its first walk."""
+    return f"{entry['id']}.svg"
 
 
 def page_of(entry: dict[str, Any]) -> str:

@@ -54,7 +54,7 @@ class Shelf:
         fast = os.environ.get("DISTLAB_FAST", "")
         facts = json.dumps([entry, links, fast, self.of_package, sys.version], sort_keys=True)
         notebook = self.home / entry["path"]
-        files = [notebook, notebook.with_suffix(".toml"), key_path(self.home, entry)]
+        files = [notebook, notebook.with_suffix(".toml")]
         source = b"".join(path.read_bytes() for path in files if path.is_file())
         return hashlib.sha256(source + b"\0" + self.shared + facts.encode()).hexdigest()[:32]
 
@@ -99,11 +99,8 @@ def execute(job: tuple[str, Path, Path], environment: dict[str, str]) -> str:
     return name
 
 
-def picture(path: Path, words: str = "") -> bytes:
-    """Return the first PNG of an executed lesson, starting at the first cell that contains `words`.
-
-    Without `words`, this is the picture of the prediction or the drill, which does not reveal the answer.
-    """
+def picture(path: Path, words: str) -> bytes:
+    """Return the first PNG of an executed lesson, starting at the first cell that contains `words`."""
     cells = json.loads(path.read_text(encoding="utf-8"))["cells"]
     for cell in itertools.dropwhile(lambda cell: words not in "".join(cell["source"]), cells):
         for output in cell.get("outputs", []):
@@ -112,8 +109,7 @@ def picture(path: Path, words: str = "") -> bytes:
             match = PICTURE.search("".join(output.get("data", {}).get("text/html", "")))
             if match:
                 return base64.b64decode(match[1])
-    hint = f" after {words!r}" if words else ""
-    raise ValueError(f"{path.name} has no picture{hint}")
+    raise ValueError(f"{path.name} has no picture after {words!r}")
 
 
 def cover(path: Path) -> bytes:
@@ -121,11 +117,6 @@ def cover(path: Path) -> bytes:
     cells = json.loads(path.read_text(encoding="utf-8"))["cells"]
     output_metadata = [output.get("metadata", {}) for cell in cells for output in cell.get("outputs", [])]
     return next(metadata["cover"] for metadata in output_metadata if "cover" in metadata).encode()
-
-
-def key_path(home: Path, entry: dict[str, Any]) -> Path:
-    """Where the answer key of a lesson is, if it has one."""
-    return (home / "solutions" / entry["path"]).with_suffix(".toml")
 
 
 def finish(folder: Path) -> None:
@@ -168,7 +159,4 @@ def gather(
         for suffix in (".ipynb", ".toml"):
             if (source / entry["path"]).with_suffix(suffix).is_file():
                 shutil.copy2((source / entry["path"]).with_suffix(suffix), place.with_suffix(suffix))
-        if key_path(source, entry).is_file():
-            key_path(home, entry).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy2(key_path(source, entry), key_path(home, entry))
     return ready

@@ -236,7 +236,7 @@ def test_a_highlight_is_the_first_picture_from_its_cell_on(tmp_path):
     path = tmp_path / "lesson.ipynb"
     cells = [drawn("predict", "QQ=="), {"source": "reveal"}, drawn("caption", "Qg=="), drawn("bars", "Qw==")]
     path.write_text(json.dumps({"cells": cells}), encoding="utf-8")
-    assert [shelf.picture(path, words) for words in ("", "reveal", "bars")] == [b"A", b"B", b"C"]
+    assert [shelf.picture(path, words) for words in ("predict", "reveal", "bars")] == [b"A", b"B", b"C"]
     with pytest.raises(ValueError, match="no picture after 'heat'"):
         shelf.picture(path, "heat")
 
@@ -372,7 +372,7 @@ def test_only_changed_lessons_are_executed(tmp_path, monkeypatch):
     shelf.place(entry).write_text(json.dumps({"cells": []}))
     assert shelf.fill([entry]) == 0, "it is there already"
     with pytest.raises(ValueError, match="has no picture"):
-        library.picture(shelf.place(entry))
+        library.picture(shelf.place(entry), "guess")
 
 
 @pytest.mark.browser

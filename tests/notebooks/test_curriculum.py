@@ -164,7 +164,7 @@ def test_terms_and_glossary_match():
     used: set[str] = set()
     for lesson in LESSONS:
         terms = lesson["terms"]
-        assert 2 <= len(terms) == len(set(terms)) <= (14 if "teaches" in lesson else 8), lesson["id"]
+        assert 2 <= len(terms) == len(set(terms)) <= 14, lesson["id"]
         for term in terms:
             assert term in GLOSSARY, f"{lesson['id']}: {term} is not in the glossary"
         used.update(terms)

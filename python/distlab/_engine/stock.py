@@ -73,7 +73,6 @@ class Stock:
         self._points = np.argsort(numbers, kind="stable")
         self._copies = np.bincount(numbers)
         self._starts = np.cumsum(self._copies) - self._copies
-        self.first_points = self._points[self._starts]
 
         self.offers: list[Offer] = []
         self.unsuitable: list[Offer] = []

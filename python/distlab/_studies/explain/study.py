@@ -64,12 +64,12 @@ def _name(trial: Trial) -> str:
     return trial.alternative.default.name
 
 
-def _first_of_each(effects: Iterable[Effect], most: int, per_name: int = 1) -> list[Effect]:
-    """Return the first effects, with at most `per_name` for each parameter."""
+def _first_of_each(effects: Iterable[Effect], most: int) -> list[Effect]:
+    """Return the first effects, with at most one for each parameter."""
     chosen: list[Effect] = []
     for effect in effects:
         names = [_name(earlier.trial) for earlier in chosen]
-        if len(chosen) < most and names.count(_name(effect.trial)) < per_name:
+        if len(chosen) < most and _name(effect.trial) not in names:
             chosen.append(effect)
     return chosen
 
