@@ -54,8 +54,9 @@ static int read_part(const char *name, dlab_address *address, dlab_error *why)
     else if (is_distribution)
         return dlab_fail(why, DLAB_ENAME, "%s: no distribution has the argument '%.40s'", field->name, part);
     else if (strcmp(part, MEAN) == 0)
-        return dlab_fail(why, DLAB_EINVAL, "%s is not a distribution; set %.*s", field->name,
-                         (int)(part - name - 1), name);
+        return dlab_fail(why, DLAB_EINVAL, "%s is not a distribution; set %.*s",
+                         address->alias != NULL ? address->alias->name : field->name, (int)(part - name - 1),
+                         name);
     else if (field->type == DLAB_TABLE)
         return dlab_fail(why, DLAB_ENAME, "expected table.row.column, got '%.80s'", name);
     else return dlab_fail(why, DLAB_ENAME, "%s has no part '%.40s'", field->name, part);
@@ -129,7 +130,10 @@ static int read_cell(name_search *search, const dlab_layout *columns, const char
 {
     const dlab_name_facts *facts = search->facts;
     const dlab_field *model_column = find_column_of_type(columns, DLAB_MODEL);
-    const bool only_columns = model_column != NULL && strncmp(text, ROW_PREFIX, strlen(ROW_PREFIX)) == 0;
+    /* If any row may exist, "web.row" is the name of one, unless web is known to have a model. */
+    const bool only_columns =
+        model_column != NULL && strncmp(text, ROW_PREFIX, strlen(ROW_PREFIX)) == 0 &&
+        (facts->find_row != NULL || facts->find_model(facts->values, cell, model_column, 0, search->err));
     split_first_word(only_columns ? text + strlen(ROW_PREFIX) : text, cell);
     const char *word = cell->word.text, *table = cell->tables[0]->name;
     const dlab_field *column = dlab_column_for(columns, word, search->value, table, NULL);

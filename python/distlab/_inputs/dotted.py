@@ -133,6 +133,11 @@ def is_settable(model: Model, name: str) -> bool:
     return name in model.fields and not (model.adapter and name in model.adapter.replaced)
 
 
+def _find_longest_row(rows: Iterable[str], name: str) -> str | None:
+    """Return the longest of these rows with which a dotted name begins, or None."""
+    return max((row for row in rows if name.startswith(f"{row}.")), key=len, default=None)
+
+
 def list_inner_columns(model: Model, inner: Model) -> list[str]:
     """Return the names of the columns of an inner model that its host passes on."""
     withheld = model._withheld.get(inner.name, ())
@@ -163,7 +168,7 @@ def _resolve_component_result(model: Model, name: str) -> Result | None:
 
     Return None if the name is to be resolved as a column of an output table.
     """
-    row = max((row for row in model._inner if name.startswith(f"{row}.")), key=len, default=None)
+    row = _find_longest_row(model._inner, name)
     if row is None:
         return None
     word, _, tail = name[len(row) + 1 :].partition(".")
@@ -229,7 +234,10 @@ def _resolve(model: Model, name: str) -> Setting:
         """A blank cell inherits the policy of the parameter with its name, so that policy counts too."""
         return (f"{row}.{policy}", argument) in model._arguments or (policy, argument) in model._arguments
 
-    components = {row: [inner.key for inner in models] for row, models in model.components.items()}
+    # Of the components db and db.storage, db.storage.nodes means the second, so the core is told of no other.
+    names = (name, name.removeprefix(f"{topology(model).name}.")) if model.components else ()
+    rows = filter(None, (_find_longest_row(model.components, text) for text in names))
+    components = {row: [inner.key for inner in model.components[row]] for row in rows}
     with naming(f"{model.name}: {name}"):
         kind, tables, row, key, part, value_type, unit = _core.address(
             model.key, name, components, has_argument
@@ -282,7 +290,7 @@ def describe_inner(
         raise ValueError(f"{name} differs in type or unit among {', '.join(inner.name for inner in models)}")
     if other_fields and first.choices:
         choices = (choice for source in (first, *other_fields) for choice in source.choices)
-        first |= {"choices": list(dict.fromkeys(choices))}
+        first = first | {"choices": list(dict.fromkeys(choices))}  # a copy: the model's own field stays
     target = Setting(tables, row, first, False, models[0])
     return target._replace(argument=part.argument, is_shape=part.is_shape) if part else target
 

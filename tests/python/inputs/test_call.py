@@ -117,3 +117,31 @@ def test_a_join_and_a_grown_sweep_have_what_any_part_has_chosen(tmp_path):
     grown = dl.grow(high, arrival_rate=[70], checkpoint=tmp_path / "rows.sqlite")
     assert grown.data.chosen == high.data.chosen
     assert set(dl.load(tmp_path / "rows.sqlite").data.chosen) == set(high.data.chosen)
+
+
+@pytest.mark.parametrize(
+    ("first", "name", "second", "changed"),
+    [
+        ({}, "db.row.workers", {}, {"workers": 3}),
+        ("consensus.raft", "db.storage.nodes", "consensus.raft", "consensus.raft(nodes=3)"),
+        ("consensus.raft", "topology.db.storage.nodes", "consensus.raft", "consensus.raft(nodes=3)"),
+    ],
+)
+def test_a_setting_reaches_a_service_whose_name_begins_with_that_of_another(first, name, second, changed):
+    service = name.removeprefix("topology.").rpartition(".")[0]
+    others = {"api": {"calls": f"db|{service}"}, "db": first}
+    by_name = dl.run("services.graph", topology=others | {service: second}, jobs=50, seed=1, **{name: 3})
+    in_table = dl.run("services.graph", topology=others | {service: changed}, jobs=50, seed=1)
+    assert by_name.fingerprint == in_table.fingerprint
+
+
+def test_a_setting_of_several_designs_leaves_the_choices_of_each_model_alone():
+    designs = ["consensus.raft", "replication.leaderless_quorum_kv"]
+    plan = resolve("lab.testbed", {"model": designs, "model.driver": "ideal"})
+    assert "cassandra" in plan.model.field("model.driver").choices
+    assert "cassandra" not in dl.consensus.raft.field("driver").choices
+
+
+def test_an_error_about_the_mean_of_an_alias_names_the_alias():
+    with pytest.raises(ValueError, match="nodes is not a distribution; set nodes"):
+        resolve(STATION, {"nodes.mean": 1})

@@ -128,8 +128,8 @@ def test_ranges_have_the_type_and_unit_of_their_cell(run_in_c):
 
 # Rows that are called like a policy, a distribution and their table, and rows with dots.
 AWKWARD = (
-    "name=balancer, calls=db|db.eu|service|topology|web.retry; name=db, model=consensus.raft; name=db.eu; "
-    "name=service; name=topology; name=web.retry"
+    "name=balancer, calls=db|db.eu|service|topology|web.retry|web.row; name=db, model=consensus.raft; "
+    "name=db.eu; name=service; name=topology; name=web.retry; name=web.row"
 )
 
 
@@ -143,7 +143,7 @@ def identify(text):
     [
         ("balancer.workers", 2, "topology.0.workers"),
         ("db.eu.service.mean", "2ms", "topology.2.service.mean"),
-        ("db.eu.row.delay", "2ms", "topology.2.delay"),
+        ("web.row.delay", "2ms", "topology.6.delay"),
         ("db.row.delay", "2ms", "topology.1.row.delay"),
         ("db.model.delay", "2ms", "topology.1.model.delay"),
         ("db.fsync.mean", "9ms", "topology.1.model.fsync.mean"),
@@ -179,6 +179,11 @@ def test_a_wrong_name_is_wrong_everywhere(run_in_c, name, message):
         _core.setup(f"{GRAPH}(topology=({AWKWARD}), {name}=2)")
     with pytest.raises(ValueError, match=message):
         run_in_c([("set", "topology", AWKWARD), ("set", name, 2)], "latency_mean")
+
+
+def test_a_setup_takes_the_word_row_for_a_service_without_a_model():
+    change = f"{GRAPH}(topology=({AWKWARD}), {{}}=2ms)"
+    assert identify(change.format("db.eu.row.delay")) == identify(change.format("topology.2.delay"))
 
 
 def test_only_a_setup_takes_the_cell_if_the_model_has_the_name_too(run_in_c):
