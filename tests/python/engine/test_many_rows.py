@@ -242,7 +242,6 @@ FIRST_RESULT = """
 import sys, numpy
 before = set(sys.modules)
 import distlab as dl
-from distlab._base import structs
 from distlab import _core
 from distlab._inputs import model
 {call}
