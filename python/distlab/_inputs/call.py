@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import Any
 
 import numpy as np
 
@@ -31,14 +31,6 @@ _OTHER_USES = {
     "distribution": ", or dl.empirical(...) for samples",
     "table": ", or dl.table(...) for a table",
 }
-
-
-class Parts(NamedTuple):
-    """What the settings of a call put into its model."""
-
-    model: Model  # a copy that knows the components, designs and policies
-    presets: list[of_preset.OfPreset]  # the presets of products among them
-    brought: set[str]  # the settings of components that these presets have set
 
 
 def resolve(
@@ -61,19 +53,19 @@ def resolve(
     model, given = _read_first_argument(model, dict(params), varied)
     if axes or design is not None:
         axes, design = model.prepare_axes(axes, design)
-    settings = _design.read_settings(model, given, axes, design)
+    settings = _design.Settings(model, given, axes, design)
     presets = [origin for group in settings.groups for origin in of_preset.found_in(model.name, group)]
 
-    parts = find_parts(model, settings.groups)
-    given = _with_single_tuples(parts.model, given)
+    model, presets_of_parts, brought = find_parts(model, settings.groups)
+    given = _with_single_tuples(model, given)
     if single_for:
-        given = check_one(parts.model, given, single_for)
-    given = {str(name): value for name, value in given.items()}  # results keep plain names
+        given = check_one(model, given, single_for)
+    settings.given = {str(name): value for name, value in given.items()}  # results keep plain names
 
-    plan = _make_plan(parts.model, settings._replace(given=given), check)
-    plan.presets = presets + parts.presets
+    plan = _make_plan(model, settings, check)
+    plan.presets = presets + presets_of_parts
     chosen_places = {name.replace(".model.", ".").removesuffix(dotted.MEAN) for name in plan.chosen}
-    plan.brought = parts.brought - chosen_places
+    plan.brought = brought - chosen_places
     plan.unchanged_in_preset = of_preset.list_unchanged(first_argument, params)
     return plan
 
@@ -118,7 +110,7 @@ def find_with(
     A study needs them to decide on its points. Parameters of user code take types from `given` and `varied`.
     """
     found, given = _read_first_argument(model, given, varied or {})
-    found = find_parts(found, [given]).model
+    found, _, _ = find_parts(found, [given])
     return found, _with_single_tuples(found, given)
 
 
@@ -165,8 +157,13 @@ def _as_table(model: Model, name: str, value: object) -> object:
     return value
 
 
-def find_parts(model: Model, groups: Sequence[Mapping[str, object]]) -> Parts:
-    """Find the components, designs and policies that these groups of values or axes name."""
+def find_parts(
+    model: Model, groups: Sequence[Mapping[str, object]]
+) -> tuple[Model, list[of_preset.OfPreset], set[str]]:
+    """Return the model with the components, designs and policies that these groups of values or axes name.
+
+    Also returns the presets of products among these parts, and the settings that they bring to components.
+    """
     host = model
     presets: list[of_preset.OfPreset] = []
     brought: set[str] = set()
@@ -180,7 +177,7 @@ def find_parts(model: Model, groups: Sequence[Mapping[str, object]]) -> Parts:
 
         host = designs.of_call(model, groups)
         presets = designs.list_presets(groups)
-    return Parts(axis_values.with_policies(host, groups, model), presets, brought)
+    return axis_values.with_policies(host, groups, model), presets, brought
 
 
 # Single values

@@ -88,7 +88,7 @@ def restore_setup(text: str, release: str, place: str = ALONE, variations: Seque
 def write_row(model: Model, values: Mapping[str, object]) -> Point:
     """Return the point with exactly these values. Nothing is checked, and none of them counts as chosen."""
     model, given = find_with(model, dict(values))
-    _, row, pool = design.write_rows(model, design.read_settings(model, given))
+    _, row, pool = design.write_rows(model, design.Settings(model, given))
     return model, row, pool.arrays
 
 

@@ -139,7 +139,7 @@ def _read_call(
     values_by_name = {name: values for group in groups for name, values in group.items()}
     try:
         model, with_preset = find_with(model_argument, parameters)
-        model = find_parts(model, [with_preset, *groups[1:]]).model
+        model, _, _ = find_parts(model, [with_preset, *groups[1:]])
     # The components and policies could not be resolved, so dotted names cannot be checked. Leave them out.
     except MISTAKES:
         values_by_name = {name: values for name, values in values_by_name.items() if "." not in str(name)}

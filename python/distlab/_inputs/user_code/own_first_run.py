@@ -88,7 +88,7 @@ def _remember(memory: dict[str, Any], key: str, value: object) -> None:
 
 def _run_first(model: OwnModel, code: Function, values: Mapping[str, Any]) -> Findings:
     labels = {name: model.label(name, value) for name, value in values.items() if name in model.labelled}
-    _, row, pool = design.write_rows(model, design.read_settings(model, model.prepare({**values, **labels})))
+    _, row, pool = design.write_rows(model, design.Settings(model, model.prepare({**values, **labels})))
     design.check_rows(model, row, pool)
     point = code.at(model, row, pool.arrays)
     try:
