@@ -53,7 +53,7 @@ def test_a_damaged_file_is_kept_and_a_folder_that_takes_none_is_named(here, monk
     assert len(_store.load()) == 1 and (here / ".distlab/predictions.json.damaged").is_file()
     monkeypatch.setenv("DISTLAB_PREDICTIONS", ".distlab/predictions.json/below_a_file.json")
     assert "will not be saved" in _store.remark({"lesson": "L03.02"})
-    assert guess_in_a_new_kernel("cut").open
+    assert guess_in_a_new_kernel("cut").committed["choice"] == ["cut"]
 
 
 def test_notebooks_that_save_at_the_same_time_lose_no_guess(here):
