@@ -11,14 +11,14 @@ const dlab_field dlab_service_fields[] = {
                .high = 64, .log_scale = true, .group = "Services", .label = "Workers per replica",
                .doc = "Number of calls that a replica works on at once. A worker is also busy while it waits "
                       "for other services."),
-    DLAB_FIELD(dlab_service, queue, .is_assumption = true, .dflt = 128, DLAB_QUEUE_PLACES, .max = 1e8,
-               .low = 1, .high = 1000, .log_scale = true, .label = "Queue capacity",
+    DLAB_FIELD(dlab_service, queue, .is_assumption = true, DLAB_QUEUE_PLACES, .max = 1e8, .low = 1,
+               .high = 1000, .log_scale = true, .label = "Queue capacity",
                .doc =
                    "Number of calls that can wait for a worker; further ones are rejected. None: no limit."),
     DLAB_FIELD(dlab_service, service, .is_assumption = true, DLAB_TIME, .text = "exponential(10ms)",
                .low = 1e-3, .high = 0.1, .label = "Service time",
                .doc = "Time that a call keeps a worker busy, without the time of other services."),
-    DLAB_FIELD(dlab_service, timeout, .is_assumption = true, .unit = "s", .display = "ms", .dflt = 1,
+    DLAB_FIELD(dlab_service, timeout, .is_assumption = true, .unit = "s", .display = "ms", .dflt = INFINITY,
                DLAB_OFF(INFINITY), .min = 1e-6, .max = 1e6, .low = 0.01, .high = 10, .log_scale = true,
                .doc = "Time after which a caller gives up on an attempt. Without deadline_propagation the "
                       "service finishes its work. None: callers wait."),

@@ -27,8 +27,8 @@ static const double SLACK = 1e-9;
 #define MAY_RETRY "retry = backoff and max_attempts > 1"
 
 const dlab_field dlab_retry_fields[] = {
-    DLAB_FIELD(dlab_retry, max_attempts, .is_assumption = true, .dflt = 3, .min = 1, .max = 100, .low = 1,
-               .high = 5, .group = "Retries", .when = "retry = backoff", .label = "Attempt limit",
+    DLAB_FIELD(dlab_retry, max_attempts, .is_assumption = true, .dflt = 1, .on = "3", .min = 1, .max = 100,
+               .low = 1, .high = 5, .group = "Retries", .when = "retry = backoff", .label = "Attempt limit",
                .doc = "Attempts per call, including the first; 1: no retries."),
     DLAB_FIELD(dlab_retry, backoff, .is_assumption = true, DLAB_TIME, .text = "100ms", .low = 0.001,
                .high = 10, .optional = true, .when = MAY_RETRY, .label = "First back-off",

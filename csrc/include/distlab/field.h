@@ -138,6 +138,9 @@ typedef struct dlab_field {
      * have chosen otherwise. A choice has a phrase for each of its names, where "" goes without saying. A
      * number has one phrase, with {} in its place. NULL-terminated; NULL: labels do not name the metric. */
     const char *const *phrases;
+    /* Of a parameter that switches a mechanism on: the value, as text, that it gets if the call leaves it out
+     * but sets a parameter of that mechanism. A bool needs none, nor does a choice where only one fits. */
+    const char *on;
 } dlab_field;
 
 /* A parameter applies if it can change a result. Its condition, such as "breaker != none and (faults or

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from distlab._inputs.story_presets import STORIES
 from distlab._inputs.system_presets import SYSTEMS
 from distlab._real.product import Product
 from distlab._real.products import PRODUCTS
@@ -64,7 +65,12 @@ def _incident(name: str) -> Product:
     return Product(name, "", MODEL, None, "", lambda _: {"warmup_fraction": 0} | _PRESETS[name])
 
 
-PRESETS = {name: _incident(name) for name in NAMES} | PRODUCTS
+def _story(name: str) -> Product:
+    story = STORIES[name]
+    return Product(name, "", story.model, None, story.text, lambda _: dict(story.parameters))
+
+
+PRESETS = {name: _incident(name) for name in NAMES} | {name: _story(name) for name in STORIES} | PRODUCTS
 BY_MODEL = {
     model: tuple(name for name, product in PRESETS.items() if product.model == model)
     for model in dict.fromkeys(product.model for product in PRESETS.values())

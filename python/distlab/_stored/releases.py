@@ -26,7 +26,11 @@ class Change(NamedTuple):
 
 
 # In the order of the releases. tests/python/stored/test_defaults.py says which row is missing.
-CHANGES: list[Change] = []
+CHANGES: list[Change] = [
+    Change("0.6.0", "services.graph", "queue", "128"),
+    Change("0.6.0", "services.graph", "timeout", "1"),
+    Change("0.6.0", "services.graph", "max_attempts", "3"),
+]
 
 
 class NewerReleaseError(ValueError):

@@ -351,7 +351,7 @@ const dlab_model dlab_services_graph = {
                                   .share = "rejected",
                                   .what = "calls to this service are rejected",
                                   .counted = "those that get a worker" }),
-    .results_version = 3,
+    .results_version = 4,
     .title = "Services that call each other, with timeouts, retries and circuit breakers",
     .doc =
         "Requests go through services with workers, queues and service times. Callers give up after a "
