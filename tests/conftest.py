@@ -128,3 +128,14 @@ def _in_the_background(request):
     before = signal.signal(signal.SIGINT, signal.SIG_IGN)
     yield
     signal.signal(signal.SIGINT, before)
+
+
+@pytest.fixture(autouse=True)
+def rows_of_marked_tests(request):
+    if request.node.get_closest_marker("exact_rows") is None:
+        yield
+        return
+    from exact_rows import exact_rows  # tests of C alone do not import distlab
+
+    with exact_rows():
+        yield

@@ -316,9 +316,10 @@ static int write_points(dlab_study *s, dlab_study_plan *p, size_t count)
     return dlab_study_write_dotted(s, &p->points);
 }
 
-/* Check the points against the parameters that were chosen. */
-static int check_call(dlab_study *s, dlab_study_plan *p)
+/* Switch on what the chosen parameters need, and check the points against them. */
+static int settle_call(dlab_study *s, dlab_study_plan *p)
 {
+    bool switched[DLAB_FIELDS_MAX] = { false };
     for (const dlab_dotted *dotted = p->dotted; dotted != NULL; dotted = dotted->next)
         dlab_mark_chosen(p->chosen, s->model, &p->params, dotted->setting.path);
     const dlab_call call = { .model = s->model,
@@ -327,8 +328,9 @@ static int check_call(dlab_study *s, dlab_study_plan *p)
                              .row_count = p->points.count,
                              .pool = dlab_tables_pool(&s->tables),
                              .chosen = p->chosen,
-                             .catalogue = dlab_catalogue_with(s->sweep.models) };
-    return dlab_call_check(&call, &s->err);
+                             .catalogue = dlab_catalogue_with(s->sweep.models),
+                             .switched = p->is_exact ? NULL : switched };
+    return dlab_call_settle(&call, &s->err);
 }
 
 static int write_keys(dlab_study *s, dlab_study_plan *p, size_t points)
@@ -361,7 +363,7 @@ int dlab_study_run(dlab_study *s)
     if (many || points * s->reps > DLAB_STUDY_ROWS_MAX)
         return dlab_fail(&s->err, DLAB_ELIMIT, "%s: points times %zu repetitions are more than %d rows",
                          s->model->name, s->reps, DLAB_STUDY_ROWS_MAX);
-    if (write_points(s, p, points) || check_call(s, p) || write_keys(s, p, points) ||
+    if (write_points(s, p, points) || settle_call(s, p) || write_keys(s, p, points) ||
         dlab_buffer_push(&p->metrics_rows, &p->memory, NULL, points * s->reps, &s->err))
         return s->err.code;
     p->ran = true;

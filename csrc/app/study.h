@@ -42,6 +42,7 @@ struct dlab_study_plan {
     dlab_arena arena;                            /* holds both, and the texts of values */
     dlab_names_given names_given;
     bool chosen[DLAB_FIELDS_MAX]; /* the parameters that a setting or an axis changes */
+    bool is_exact;                /* the settings are those of a form, which shows every switch */
     /* For each distribution among the parameters, the text that set it. NULL: its default; "": no text. */
     const char *distribution_texts[DLAB_FIELDS_MAX];
     bool ran;

@@ -389,12 +389,7 @@ bool dlab_study_give_warnings(dlab_study *s, size_t point, dlab_warnings *to)
     if (dlab_study_ran(s, point, 0) == NULL) return false;
     dlab_memory memory = { .budget = (size_t)1 << 30 };
     dlab_ready ready;
-    dlab_situation situation = { .pool = &ready.pool,
-                                 .wanted = &s->sweep.wanted,
-                                 .metrics = metrics_row(s, point * s->reps),
-                                 .runs = s->reps };
     const bool is_valid = make_ready(s, point, &ready, &memory);
-    situation.params = ready.row;
 
     dlab_buffer entries = { .row_size = sizeof(dlab_account_entry) };
     dlab_memory entry_memory = { 0 };
@@ -403,7 +398,7 @@ bool dlab_study_give_warnings(dlab_study *s, size_t point, dlab_warnings *to)
     dlab_warnings filtered = { pass_warning_on, &filter };
     find_backlog(&entries, &filter.backlog);
 
-    if (is_valid) dlab_model_warnings(s->model, &s->plan->params, &situation, &filtered);
+    if (is_valid) dlab_model_warnings(s->model, &s->plan->params, ready.row, &ready.pool, &filtered);
     dlab_ready_close(&ready);
     warn_from_account(s, &entries, &filtered);
     dlab_buffer_free(&entries, &entry_memory);

@@ -2,7 +2,9 @@
 #include "binding/binding.h"
 
 #include "binding/rows.h"
+#include "engine/containers/rows.h"
 #include "engine/frame/call.h"
+#include "engine/frame/warning.h"
 
 /* Mark the parameters with these names. Returns 0, or -1 with an exception. */
 static int read_chosen(const dlab_py_model_info *info, PyObject *names, bool *chosen)
@@ -15,49 +17,93 @@ static int read_chosen(const dlab_py_model_info *info, PyObject *names, bool *ch
     return 0;
 }
 
-/* Check a call without the GIL, so that Ctrl-C can stop it. Returns 0, or -1 with an exception. */
-static int check_without_gil(dlab_py_state *state, dlab_call call)
+/* The idle settings of a call. They are collected without the GIL. */
+typedef struct idle_list {
+    DLAB_TYPED_ROWS(dlab_warning) warnings;
+    dlab_memory memory;
+    dlab_error err;
+} idle_list;
+
+static void collect_idle(void *arg, const dlab_warning *warning)
+{
+    idle_list *list = arg;
+    (void)dlab_rows_push(&list->warnings, &list->memory, &list->err, *warning);
+}
+
+/* Settle a call without the GIL, so that Ctrl-C can stop it. Returns 0, or -1 with an exception. */
+static int settle_without_gil(dlab_py_state *state, dlab_call call, idle_list *idle)
 {
     dlab_py_gil gil = { 0 };
     const dlab_host host = { dlab_py_poll, &gil };
     atomic_int stop = 0;
     atomic_size_t rows_done = 0;
     struct dlab_watch watch = { .host = &host, .stop = &stop, .rows_done = &rows_done };
-    dlab_error err = { .code = DLAB_OK };
     call.watch = &watch;
+    call.idle = &(dlab_warnings){ collect_idle, idle };
     dlab_py_release_gil(&gil);
-    (void)dlab_call_check(&call, &err);
+    (void)dlab_call_settle(&call, &idle->err);
     dlab_py_acquire_gil(&gil);
-    if (err.code != DLAB_OK && !gil.raised) (void)dlab_py_raise(state, &err);
-    return err.code != DLAB_OK || gil.raised ? -1 : 0;
+    if (idle->err.code != DLAB_OK && !gil.raised) (void)dlab_py_raise(state, &idle->err);
+    return idle->err.code != DLAB_OK || gil.raised ? -1 : 0;
 }
 
-PyObject *dlab_py_check_call(PyObject *module, PyObject *args)
+static PyObject *list_switched(const dlab_layout *params, const bool *switched)
+{
+    PyObject *names = PyList_New(0);
+    for (int k = 0; names != NULL && k < params->count; k++)
+        if (switched[k] && dlab_py_append(names, PyUnicode_FromString(params->names[k])) < 0) Py_CLEAR(names);
+    return names;
+}
+
+/* A list of (setting, condition). A text that was cut within a character loses that character. */
+static PyObject *list_idle(const idle_list *idle)
+{
+    PyObject *pairs = PyList_New(0);
+    for (size_t i = 0; pairs != NULL && i < idle->warnings.count; i++) {
+        const dlab_warning *warning = &idle->warnings.rows[i];
+        PyObject *name =
+            PyUnicode_DecodeUTF8(warning->subject, (Py_ssize_t)strlen(warning->subject), "ignore");
+        if (dlab_py_append(pairs, Py_BuildValue("(Ns)", name, warning->text + warning->condition)) < 0)
+            Py_CLEAR(pairs);
+    }
+    return pairs;
+}
+
+PyObject *dlab_py_settle_call(PyObject *module, PyObject *args)
 {
     dlab_py_state *state = dlab_py_state_of(module);
     const char *model;
     PyObject *params, *tables, *names;
-    if (!PyArg_ParseTuple(args, "sOOO!:check_call", &model, &params, &tables, &PyTuple_Type, &names))
+    int is_exact;
+    if (!PyArg_ParseTuple(args, "sOOO!p:settle_call", &model, &params, &tables, &PyTuple_Type, &names,
+                          &is_exact))
         return NULL;
     const dlab_py_model_info *info = dlab_py_model_info_of(state, model);
-    bool chosen[DLAB_FIELDS_MAX] = { false };
+    bool chosen[DLAB_FIELDS_MAX] = { false }, switched[DLAB_FIELDS_MAX] = { false };
     if (info == NULL || read_chosen(info, names, chosen) < 0) return NULL;
 
-    /* Most calls are checked without a look at their rows, so these are not searched for stray padding. */
+    /* Most calls are settled without a look at their rows, so these are not searched for stray padding. */
     PyArrayObject *rows = dlab_py_structs(params, info->params_dtype, "params");
     if (rows == NULL) return NULL;
-    dlab_py_pool pool;
-    int result = dlab_py_pool_open(&pool, state, info, tables);
-    if (result == 0) {
-        result = check_without_gil(state, (dlab_call){ .model = info->model,
-                                                       .params = &info->params,
-                                                       .rows = PyArray_DATA(rows),
-                                                       .row_count = (size_t)PyArray_SIZE(rows),
-                                                       .pool = pool.pool,
-                                                       .chosen = chosen,
-                                                       .catalogue = dlab_catalogue_with(pool.models) });
+    PyObject *result = NULL;
+    dlab_py_pool pool; /* it holds copies of all structured tables */
+    if (PyArray_FailUnlessWriteable(rows, "params") == 0 &&
+        dlab_py_pool_open(&pool, state, info, tables) == 0) {
+        const dlab_call call = { .model = info->model,
+                                 .params = &info->params,
+                                 .rows = PyArray_DATA(rows),
+                                 .row_count = (size_t)PyArray_SIZE(rows),
+                                 .pool = pool.pool,
+                                 .chosen = chosen,
+                                 .catalogue = dlab_catalogue_with(pool.models),
+                                 .switched = is_exact ? NULL : switched };
+        idle_list idle = { .err.code = DLAB_OK };
+        if (settle_without_gil(state, call, &idle) == 0)
+            result = Py_BuildValue("(OONN)", rows, pool.held, list_switched(&info->params, switched),
+                                   list_idle(&idle));
+        dlab_rows_free(&idle.warnings, &idle.memory);
         dlab_py_pool_close(&pool);
     }
     Py_DECREF(rows);
-    return result < 0 ? NULL : Py_NewRef(Py_None);
+    return result;
 }

@@ -431,9 +431,9 @@ PyMethodDef dlab_py_rows_methods[] = {
       PyDoc_STR("check(model, params, pool=(), /)\n--\n\n"
                 "Every row: ranges and the model's own rules; the first bad one raises ('point 3: ...' if "
                 "several).") },
-    { "check_call", dlab_py_check_call, METH_VARARGS,
-      PyDoc_STR("check_call(model, params, pool, chosen, /)\n--\n\n"
-                "Raise if a run would not keep the value of a parameter that `chosen` names.") },
+    { "settle_call", dlab_py_settle_call, METH_VARARGS,
+      PyDoc_STR("settle_call(model, params, pool, chosen, exact, /)\n--\n\n"
+                "Switch on what `chosen` needs: (rows, tables, switches, [(idle setting, condition)]).") },
     { "derive", core_derive, METH_VARARGS,
       PyDoc_STR("derive(model, params, pool=(), /)\n--\n\n"
                 "A copy as it runs: without stored words, and with a warm-up that fits; bad rows stay.") },

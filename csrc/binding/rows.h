@@ -35,8 +35,8 @@ void dlab_py_rows_close(rows_call *call);
 /* Prepare each row and call `visit` for it. Returns 0, or -1 with an exception. */
 int dlab_py_rows_each(rows_call *call, rows_visit *visit, void *data);
 
-/* The function `check_call` of the module. */
-PyObject *dlab_py_check_call(PyObject *module, PyObject *args);
+/* The function `settle_call` of the module. */
+PyObject *dlab_py_settle_call(PyObject *module, PyObject *args);
 
 /* The function `variations` of the module. */
 PyObject *dlab_py_variations(PyObject *module, PyObject *args);

@@ -31,23 +31,7 @@ static PyObject *describe_setup(dlab_py_state *state, const dlab_setup *setup)
     return Py_BuildValue("(sNN)", info->model->name, dlab_py_scalar(info->params_dtype, row), tables);
 }
 
-/* The `names` of those rows of its adapter's `uses` that hold; None if the adapter does not say. */
-static PyObject *list_uses(dlab_py_state *state, const dlab_setup *setup)
-{
-    const dlab_adapter *adapter = dlab_model_adapter(dlab_setup_model(setup));
-    if (adapter == NULL || adapter->uses == NULL) Py_RETURN_NONE;
-    PyObject *list = PyList_New(0);
-    for (const dlab_when *row = adapter->uses; list != NULL && row->names != NULL; row++) {
-        dlab_error err = { .code = DLAB_OK };
-        bool uses = false;
-        if (dlab_setup_uses(setup, row, &uses, &err)) (void)dlab_py_raise(state, &err);
-        if (err.code || (uses && dlab_py_append(list, dlab_py_text(row->names)) < 0)) Py_CLEAR(list);
-    }
-    return list;
-}
-
-static PyObject *with_setup(PyObject *module, PyObject *args,
-                            PyObject *(*describe)(dlab_py_state *, const dlab_setup *))
+static PyObject *core_setup(PyObject *module, PyObject *args)
 {
     dlab_py_state *state = dlab_py_state_of(module);
     const char *text;
@@ -56,19 +40,10 @@ static PyObject *with_setup(PyObject *module, PyObject *args,
     const dlab_model **own = dlab_py_registered(state);
     if (own == NULL) return NULL;
     dlab_setup *setup = dlab_setup_open(text, &(dlab_catalogue){ .built_in = dlab_models, .own = own }, &err);
-    PyObject *result = setup != NULL ? describe(state, setup) : dlab_py_raise(state, &err);
+    PyObject *result = setup != NULL ? describe_setup(state, setup) : dlab_py_raise(state, &err);
     dlab_setup_close(setup);
     PyMem_Free(own);
     return result;
-}
-
-static PyObject *core_setup(PyObject *module, PyObject *args)
-{
-    return with_setup(module, args, describe_setup);
-}
-static PyObject *core_setup_uses(PyObject *module, PyObject *args)
-{
-    return with_setup(module, args, list_uses);
 }
 
 /* The names of the parameters that have this origin. */
@@ -119,9 +94,5 @@ PyMethodDef dlab_py_setup_methods[] = {
       PyDoc_STR(
           "setup(text, /)\n--\n\n"
           "Read and check a model with parameters: (model, row, [(bytes, size of a row) per table]).") },
-    { "setup_uses", core_setup_uses, METH_VARARGS,
-      PyDoc_STR(
-          "setup_uses(text, /)\n--\n\n"
-          "Settings of a graph that this component uses, with spaces between them; None if not known.") },
     { NULL, NULL, 0, NULL },
 };

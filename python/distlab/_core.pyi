@@ -122,14 +122,13 @@ def fitted_design(
 ) -> tuple[tuple[str, NDArray[Any], list[tuple[bytes, int]]], list[str], list[str]]:
     """The design that one row of lab.testbed runs: (its setup, names of defaults, names of imposed values)."""
 
-def setup_uses(text: str, /) -> list[str] | None:
-    """Settings of a graph that this component uses, with spaces between them; None if not known."""
-
 def setup(text: str, /) -> tuple[str, NDArray[Any], list[tuple[bytes, int]]]:
     """Read and check a model with parameters: (model, row, [(bytes, size of a row) per table])."""
 
-def check_call(model: str, params: NDArray[Any], pool: Pool, chosen: tuple[str, ...], /) -> None:
-    """Raise if a run would not keep the value of a parameter that `chosen` names."""
+def settle_call(
+    model: str, params: NDArray[Any], pool: Pool, chosen: tuple[str, ...], exact: bool, /
+) -> tuple[NDArray[Any], tuple[NDArray[Any], ...], list[str], list[tuple[str, str]]]:
+    """Switch on what `chosen` needs: (rows, tables, switches, [(idle setting, condition)])."""
 
 def address(
     model: str, name: str, models: dict[str, list[str]], has_argument: Callable[[str, str, str], bool], /

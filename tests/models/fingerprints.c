@@ -13,6 +13,8 @@
  *     model  setting  same             as the short run
  *     model  setting  error  text
  */
+#include <stdlib.h>
+
 #include <distlab/search.h>
 
 #include "fingerprint_cases.h"
@@ -33,7 +35,7 @@ typedef struct subject {
     line short_run;
 } subject;
 
-static void shorten(dlab_study *study, const dlab_layout *params)
+static void shorten(dlab_study *study, void *row, const dlab_layout *params)
 {
     char text[32];
     for (int i = 0; i < params->count; i++)
@@ -41,16 +43,17 @@ static void shorten(dlab_study *study, const dlab_layout *params)
             const dlab_field *f = &params->fields[i];
             if (strcmp(f->name, sizes[k].name) != 0 || !(f->dflt > sizes[k].most)) continue;
             (void)snprintf(text, sizeof text, "%g", fmax(sizes[k].most, f->min));
-            dlab_study_set(study, f->name, text);
+            (void)dlab_set(study->model, row, f->name, text, &study->tables, &study->err);
         }
 }
 
 /* "name=value name=value". The scope of a bug may ask for repetitions; a case is the first of them. */
-static void set_words(dlab_study *study, const char *words)
+static void set_words(dlab_study *study, void *row, const char *words)
 {
     char name[DLAB_NAME_MAX], value[SETTING_BYTES];
     for (int read; sscanf(words, " %47[^=]=%511s%n", name, value, &read) == 2; words += read)
-        if (strcmp(name, "reps") != 0) dlab_study_set(study, name, value);
+        if (strcmp(name, "reps") != 0)
+            (void)dlab_set(study->model, row, name, value, &study->tables, &study->err);
 }
 
 /* Some models take another path when tables are kept, so the metrics come from a run that keeps none. */
@@ -63,8 +66,14 @@ static int run_case(const subject *s, const char *setting, bool is_short, line *
         dlab_study study = { .model = s->model,
                              .seed = 1,
                              .sweep = { .steps_max = STEPS_MAX, .fingerprints = &fingerprint } };
-        if (is_short) shorten(&study, &s->params);
-        set_words(&study, setting);
+        /* A case is a whole row, so that its setting switches nothing else on. */
+        void *row = calloc(1, s->model->params_size);
+        if (row == NULL) abort();
+        (void)dlab_params_default(s->model, row, &study.err);
+        if (is_short) shorten(&study, row, &s->params);
+        set_words(&study, row, setting);
+        dlab_study_points(&study, row, 1);
+        free(row);
         if (keep) dlab_study_keep(&study, NULL);
         if (dlab_study_run(&study) == DLAB_OK && keep) {
             append_tables(l, &study);

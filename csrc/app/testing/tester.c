@@ -83,8 +83,7 @@ int dlab_tester_warn_of_unused(dlab_tester *t, const dlab_model *model, const vo
 {
     dlab_layout *layout = dlab_arena_alloc(&t->arena, 1, sizeof *layout, &t->err);
     if (layout == NULL || dlab_layout_init(layout, model->params, &t->err)) return t->err.code;
-    dlab_model_warnings(model, layout, &(dlab_situation){ .params = settings, .pool = pool },
-                        &(dlab_warnings){ print_warning, t });
+    dlab_model_warnings(model, layout, settings, pool, &(dlab_warnings){ print_warning, t });
     return DLAB_OK;
 }
 

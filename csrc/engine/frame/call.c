@@ -5,6 +5,7 @@
 
 #include "engine/containers/text.h"
 #include "engine/frame/default_warmup.h"
+#include "engine/frame/mechanisms.h"
 
 void dlab_mark_chosen(bool *chosen, const dlab_model *model, const dlab_layout *params, const char *name)
 {
@@ -34,8 +35,9 @@ static int refuse_shortening(const dlab_call *call, dlab_run_times times, dlab_e
     return err->code;
 }
 
-int dlab_call_check(const dlab_call *call, dlab_error *err)
+int dlab_call_settle(const dlab_call *call, dlab_error *err)
 {
+    if (call->switched != NULL && dlab_mechanisms_settle(call, err)) return err->code;
     const dlab_run_times times = dlab_run_times_of(call->params);
     const bool has_chosen_warmup = times.warmup != NULL && call->chosen[times.warmup - call->params->fields];
     return has_chosen_warmup ? refuse_shortening(call, times, err) : DLAB_OK;

@@ -10,18 +10,23 @@
 typedef struct dlab_call {
     const dlab_model *model;
     const dlab_layout *params;
-    const void *rows; /* they need not be valid */
+    void *rows; /* they need not be valid */
     size_t row_count;
     dlab_pool pool;
     const bool *chosen; /* for each parameter, whether the call or its preset names it */
     dlab_catalogue catalogue;
     struct dlab_watch *watch; /* may be NULL */
+    /* For each parameter, whether it was switched on, in the rows or in a cell of their tables. It begins all
+     * false. NULL: the rows are exact, as those of a recipe or a form are, and nothing is switched or idle. */
+    bool *switched;
+    struct dlab_warnings *idle; /* takes the settings that can apply to no run; NULL: they are errors */
 } dlab_call;
 
 /* Mark the parameter that a setting changes. The name can be an alias, or a path such as "service.mean". */
 void dlab_mark_chosen(bool *chosen, const dlab_model *model, const dlab_layout *params, const char *name);
 
-/* Fail if a run would not keep a chosen value. A row that is invalid for another reason is no error here. */
-int dlab_call_check(const dlab_call *call, dlab_error *err);
+/* Switch on the mechanisms of the chosen settings, see mechanisms.h. Fail if a run would not keep a chosen
+ * value. A row that is invalid for another reason is no error here. */
+int dlab_call_settle(const dlab_call *call, dlab_error *err);
 
 #endif

@@ -1,5 +1,4 @@
-/* Testing whether a parameter applies. In doubt it does, so a warning that it has no effect is always
- * true. */
+/* Testing whether a parameter applies. In doubt it does, so no setting is refused without cause. */
 #include "engine/frame/condition.h"
 
 #include <string.h>
@@ -112,6 +111,7 @@ static bool holds_in_run(const dlab_condition *c, int k, const dlab_situation *s
             if (holds_in_run(c, child, s, metrics) == decides) return decides;
         return !decides;
     }
+    if (t->is_trigger && s->expects_triggers) return true;
     switch (t->of) {
     case DLAB_OF_KEEP:
         if (s->wanted == NULL) return !s->strict;

@@ -34,6 +34,7 @@ typedef struct dlab_clause {
     dlab_clause_kind kind;
     dlab_clause_of of;
     bool negated;
+    bool is_trigger;    /* it says when a mechanism has something to do, not whether it exists */
     int child, next;    /* numbers of tests; 0: none */
     dlab_member member; /* what is tested */
     dlab_member other;  /* of a column: its table; of a parameter: the one that it is compared with */
@@ -63,6 +64,7 @@ typedef struct dlab_situation {
     const void *metrics;    /* `runs` rows, of which one has to meet the condition */
     size_t runs;            /* 0: not known */
     bool strict;            /* a test of something that is not known fails */
+    bool expects_triggers;  /* every test of a trigger holds */
 } dlab_situation;
 
 /* Find a field by its full name in a table of fields. */

@@ -221,6 +221,7 @@ static int parse_test(parser *p)
     t->negated = take(p, "not");
     take_any(p, word);
     if (!read_name(p, t, word)) return refuse(p, "has the unknown name", word);
+    t->is_trigger = !t->negated && strcmp(t->of == DLAB_OF_COLUMN ? t->other.name : word, "faults") == 0;
     for (unsigned sign = 0; sign < sizeof signs / sizeof signs[0]; sign++) {
         if (!take(p, signs[sign])) continue;
         t->kind = (dlab_clause_kind)(DLAB_CLAUSE_EQUAL + sign);
@@ -240,12 +241,16 @@ static int parse_list(parser *p, dlab_clause_kind kind, int depth)
     int list = 0;
     if (depth > DLAB_TESTS_MAX) return refuse(p, "has too many parentheses before", p->at);
     for (;;) {
+        const int first_new = p->condition->count;
+        const bool is_trigger = kind == DLAB_CLAUSE_ALL && take(p, "upon");
         int k;
         if (kind == DLAB_CLAUSE_ANY) k = parse_list(p, DLAB_CLAUSE_ALL, depth + 1);
         else if (!take(p, "(")) k = parse_test(p);
         else if ((k = parse_list(p, DLAB_CLAUSE_ANY, depth + 1)) != 0 && !take(p, ")"))
             k = refuse(p, "needs ) before", p->at);
         if (k == 0) return 0;
+        for (int i = first_new; is_trigger && i < p->condition->count; i++)
+            p->condition->tests[i].is_trigger = true;
         const bool more = take(p, kind == DLAB_CLAUSE_ANY ? "or" : "and");
         if (list == 0 && !more) return k;
         if (list == 0 && (list = new_test(p, kind)) == 0) return 0;

@@ -62,9 +62,16 @@ dlab_setup *dlab_setup_finish(dlab_setup *s, const char *changes, const dlab_dem
         (demand == NULL || dlab_setup_adapt(s, demand, err) == DLAB_OK)) {
         const dlab_pool pool = dlab_tables_pool(&s->tables);
         const dlab_model *rules = s->unchecked.name != NULL ? &s->unchecked : s->model;
-        const dlab_call call = { rules, &s->params, s->row, 1, pool, s->chosen, s->catalogue, s->watch };
+        const dlab_call call = { .model = rules,
+                                 .params = &s->params,
+                                 .rows = s->row,
+                                 .row_count = 1,
+                                 .pool = pool,
+                                 .chosen = s->chosen,
+                                 .catalogue = s->catalogue,
+                                 .watch = s->watch };
         /* A host sets the length of a run itself. */
-        if ((demand != NULL || !dlab_call_check(&call, err)) &&
+        if ((demand != NULL || !dlab_call_settle(&call, err)) &&
             !dlab_ready_open(&s->ready, rules, &s->params, &pool, s->catalogue, &s->tables.memory, err) &&
             !dlab_ready_row(&s->ready, s->row, s->watch, err))
             return s;
@@ -220,8 +227,7 @@ double dlab_setup_steps(const dlab_setup *s)
 
 void dlab_setup_warnings(const dlab_setup *s, dlab_warnings *to)
 {
-    const dlab_situation situation = { .params = s->ready.row, .pool = &s->ready.pool };
-    dlab_model_warnings(s->model, &s->params, &situation, to);
+    dlab_model_warnings(s->model, &s->params, s->ready.row, &s->ready.pool, to);
 }
 
 bool dlab_setup_warn(const dlab_setup *s, char *text, size_t size)

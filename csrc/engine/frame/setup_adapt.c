@@ -69,13 +69,3 @@ double dlab_terms_timeout(const dlab_terms *terms, const char *name, double seco
     enum { ROUND_TRIPS = 5 };
     return dlab_terms_has_chosen(terms, name) ? seconds : fmax(seconds, ROUND_TRIPS * terms->round_trip);
 }
-
-int dlab_setup_uses(const dlab_setup *s, const dlab_when *row, bool *uses, dlab_error *err)
-{
-    const dlab_situation situation = { .params = s->ready.row, .pool = &s->ready.pool };
-    dlab_condition condition;
-    if (row->when != NULL && dlab_condition_open_text(&condition, s->model, row->names, row->when, err))
-        return err->code;
-    *uses = row->when == NULL || dlab_condition_holds(&condition, 0, &situation);
-    return DLAB_OK;
-}

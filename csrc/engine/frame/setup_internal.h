@@ -57,7 +57,4 @@ int dlab_setup_adapt(dlab_setup *setup, const dlab_demand *demand, dlab_error *e
 /* Apply a list of changes to the row. */
 int dlab_setup_change(dlab_setup *setup, const char *changes, dlab_error *err);
 
-/* Whether a row of its adapter's `uses` holds for this setup. */
-int dlab_setup_uses(const dlab_setup *setup, const dlab_when *row, bool *uses, dlab_error *err);
-
 #endif

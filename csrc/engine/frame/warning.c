@@ -6,6 +6,7 @@
 #include "engine/frame/early_faults.h"
 #include "engine/frame/frame.h"
 #include "engine/frame/guarantees.h"
+#include "engine/frame/mechanisms.h"
 #include "engine/frame/load_model.h"
 
 static const char *const code_names[] = {
@@ -116,22 +117,21 @@ static bool is_derived(const dlab_model *model, const void *row, const char *nam
     return false;
 }
 
-void dlab_model_warnings(const dlab_model *model, const dlab_layout *params, const dlab_situation *s,
-                         dlab_warnings *to)
+void dlab_model_warnings(const dlab_model *model, const dlab_layout *params, const void *row,
+                         const dlab_pool *pool, dlab_warnings *to)
 {
+    const dlab_situation situation = { .params = row, .pool = pool, .expects_triggers = true };
     dlab_condition condition;
-    dlab_own_warnings(model, s->params, s->pool, to);
+    dlab_own_warnings(model, row, pool, to);
     for (int k = 0; k < params->count; k++) {
-        if (dlab_field_is_default(&params->fields[k], s->params)) continue;
-        if (is_derived(model, s->params, params->names[k])) continue;
+        const dlab_field *field = &params->fields[k];
+        if (dlab_field_is_default(field, row) || !dlab_value_is_on(field, row, pool)) continue;
+        if (is_derived(model, row, params->names[k])) continue;
         if (dlab_condition_open(&condition, model, params->names[k], NULL)) continue;
-        if (dlab_condition_holds(&condition, 0, s)) continue;
-        dlab_warning w;
-        dlab_appender text = dlab_warning_begin(&w, DLAB_WARNING_UNUSED, params->names[k]);
-        dlab_append(&text, "%s has no effect: it applies only if ", params->names[k]);
-        w.condition = strlen(w.text);
-        dlab_condition_describe(&condition, s, &text);
-        to->take(to->arg, &w);
+        if (dlab_condition_holds(&condition, 0, &situation)) continue;
+        dlab_warning idle;
+        dlab_describe_idle(&idle, params->names[k], &condition, &situation);
+        to->take(to->arg, &idle);
     }
 }
 

@@ -15,9 +15,9 @@ struct dlab_warnings {
  * the warm-up, and the void guarantees. A subject that recurs with the same code gets "#2" and so on. */
 void dlab_own_warnings(const dlab_model *model, const void *params, const dlab_pool *pool, dlab_warnings *to);
 
-/* Those, then the parameters that were changed and do not apply. */
-void dlab_model_warnings(const dlab_model *model, const dlab_layout *params, const dlab_situation *situation,
-                         dlab_warnings *to);
+/* Those, then the idle parameters of a prepared row; see mechanisms.h. */
+void dlab_model_warnings(const dlab_model *model, const dlab_layout *params, const void *row,
+                         const dlab_pool *pool, dlab_warnings *to);
 void dlab_setup_warnings(const dlab_setup *setup, dlab_warnings *to);
 
 /* Give the warnings of a component as those of the system in which it has this name. */

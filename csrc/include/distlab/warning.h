@@ -12,7 +12,7 @@
  *     guarantee    the settings break an assumption of a guarantee
  *     warmup       what was to be measured falls into the warm-up
  *     unreached    something that was asked for took no part in the runs
- *     unused       a parameter was changed, but does not apply
+ *     unused       a parameter can apply to no run; dlab_study_set refuses those that it sets
  *     event        something happened in a run; see dlab_happened
  *     omitted      the times that the subject names leave out 5 % or more of the cases; see dlab_omission */
 #define DLAB_WARNING_CODES(X) \

@@ -81,6 +81,16 @@ def warn(*statements: str | Notice, code: notices.Code = "input") -> None:
         warnings.warn(warning, stacklevel=depth)
 
 
+def refuse(*idle: Notice) -> None:
+    """Raise ValueError for settings that can apply to no run, if the user made the current call.
+
+    A study decides for itself: the calls within it only record these notices. A lesson can expect them.
+    """
+    refused = [notice for notice in notices.record(idle) if not notices.is_hidden(notice)]
+    if refused:
+        raise ValueError(f"{notices.text(refused)}; change that, or leave the setting out")
+
+
 def notices_of(warning: Warning | str) -> tuple[Notice, ...]:
     """The records of a warning that was caught; that of another library has only its text."""
     own = warning.notices if isinstance(warning, DistlabWarning) else ()

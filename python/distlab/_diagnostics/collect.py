@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from numbers import Real
 from typing import TYPE_CHECKING, cast
 
 from distlab._base import notices
-from distlab._base.checks import warn
+from distlab._base.checks import refuse, warn
+from distlab._diagnostics.flat_axes import warn_of_flat_axes
 from distlab._diagnostics.unused import Unused
 from distlab._outputs.model_warnings import of_rows
 
@@ -26,29 +27,32 @@ LOAD_SHAPES = frozenset({"profile", "period", "burst_share", "peak_factor", "arr
 class Diagnosis:
     """Issues the warnings of one call: about its settings on construction, and about its result in `finish`.
 
-    Use it within `notices.recording`. `kept` are the names of the output tables that the call keeps, or None
-    if they are not known. A point whose parameters are invalid is an error, unless `mask` is set.
+    Use it within `notices.recording`. A point whose parameters are invalid is an error, unless `mask` is set.
+    So is a setting that can apply to no run.
     """
 
-    def __init__(self, plan: Plan, kept: Collection[str] | None = None, mask: bool = False) -> None:
+    def __init__(self, plan: Plan, mask: bool = False) -> None:
         self._plan = plan
         model = plan.model
-        without_effect = check_warnings(model, plan.rows.reshape(-1), plan.pool, plan.brought, mask)
+        self._unused = Unused(plan)
+        rows = plan.rows.reshape(-1)
+        of_model = of_rows(model, rows, plan.pool, mask)
+        if not plan.is_exact:
+            self._unused.refuse_idle()
+            self._unused.named.update(_refuse_idle_parts(plan, of_model))
+        _warn_in_groups(of_model)
         if "burst_share" in model.fields and not LOAD_SHAPES.isdisjoint(plan.chosen):
             from distlab._diagnostics.arrivals import warn_of_arrivals
 
             warn_of_arrivals(plan)
         warn_of_zeros(plan)
-        self._unused = Unused(plan, kept)
-        self._unused.named.update(without_effect)
 
     def finish(self, result: Run | Sweep) -> None:
         """Issue the warnings that depend on the results of the runs.
 
         Also store in `result` all warnings of the call.
         """
-        if not result.unrecorded:  # an older checkpoint can lack the metric that a condition tests
-            self._unused.after(result.data.metrics)
+        if not result.unrecorded:  # an older checkpoint can lack the metric that a check needs
             if self._plan.presets:
                 from distlab._diagnostics.left_out import warn_about
 
@@ -59,7 +63,7 @@ class Diagnosis:
                 warn_of_unequal_clients(self._plan, result.data.metrics)
         self._unused.of_account(result, result.data.keys.shape)
         if self._plan.dims:
-            self._unused.warn_of_flat_axes(cast("Sweep", result))
+            warn_of_flat_axes(cast("Sweep", result), self._unused.named)
         result.data.warnings = notices.recorded()
         if result.data.unsettled:
             warn_of_unsettled(result.data)
@@ -99,20 +103,29 @@ def warn_of_unsettled(data: ResultData) -> None:
     warn(*unexplained)
 
 
-def check_warnings(
-    model: Model, rows: Array, pool: Sequence[Array], quiet: Collection[str] = (), mask: bool = False
-) -> list[str]:
-    """Issue the model's warnings about its parameters: one about its guarantees, and one about all else.
+def check_warnings(model: Model, rows: Array, pool: Sequence[Array]) -> None:
+    """Issue the model's warnings about its parameters."""
+    _warn_in_groups(of_rows(model, rows, pool))
 
-    Return the names of the components' settings that have no effect. Settings named in `quiet` get no such
-    warning and are not returned.
-    """
-    notices = of_rows(model, rows, pool, mask)
-    if model.components and any(notice.code == "unused" for notice in notices):
-        from distlab._diagnostics.settings import without_effect
 
-        ineffective, others = without_effect([(model, rows, pool)], quiet)
-        notices = ineffective + others
-    warn(*(notice for notice in notices if notice.code != "guarantee"))
-    warn(*(notice for notice in notices if notice.code == "guarantee"))
-    return [notice.subject for notice in notices if notice.code == "unused" and model.components]
+def _warn_in_groups(of_model: Sequence[notices.Notice]) -> None:
+    """Give one warning about the model's guarantees, and one about all else but idle settings."""
+    warn(*(notice for notice in of_model if notice.code not in ("guarantee", "unused")))
+    warn(*(notice for notice in of_model if notice.code == "guarantee"))
+
+
+def _refuse_idle_parts(plan: Plan, of_model: Sequence[notices.Notice]) -> list[str]:
+    """Refuse the settings of inner models that can apply at no point, and return their names."""
+    if not any(notice.code == "unused" for notice in of_model):
+        return []
+    from distlab._diagnostics.settings import find_idle_parts
+
+    from_presets = [
+        f"{'subject' if origin.subject else 'model'}.{name}"
+        for origin in plan.presets
+        if origin.subject or origin.design
+        for name in origin.product.parameters({})
+    ]
+    idle = find_idle_parts([(plan.model, plan.rows, plan.pool)], [*plan.brought, *from_presets])
+    refuse(*idle)
+    return [notice.subject for notice in idle]

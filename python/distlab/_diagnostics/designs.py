@@ -1,4 +1,4 @@
-"""The warnings about differences between a test bed's designs: in their settings, and in their clients."""
+"""The warning about a test bed's designs whose clients differ."""
 
 from __future__ import annotations
 
@@ -8,28 +8,10 @@ from distlab._base.aliases import Array
 from distlab._base.checks import warn
 from distlab._base.node_classes import is_node_design
 from distlab._base.notices import Notice
-from distlab._inputs import dotted, setup_text
+from distlab._inputs import setup_text
 from distlab._inputs.design import Plan
 from distlab._inputs.model import find
-from distlab._inputs.parts import design_models, design_settings
-
-
-def warn_of_skipped(plan: Plan) -> None:
-    """Warn if the call sets a parameter, such as ``model.election_timeout``, that some designs lack."""
-    for setting in plan.chosen:
-        if not dotted.is_of_design(plan.model, setting):
-            continue
-        texts, positions = design_models.read_texts(plan.model, plan.rows, plan.pool)
-        skipped = [
-            position for position, text in enumerate(texts) if not design_settings.has_setting(text, setting)
-        ]
-        if skipped:
-            models = " or ".join(
-                dict.fromkeys(design_models.model_name(texts[position]) for position in skipped)
-            )
-            sentence = f"{setting} is not a parameter of {models}, so it changes only the other designs"
-            points = tuple(np.flatnonzero(np.isin(positions, skipped)).tolist())
-            warn(Notice("unused", sentence, (setting,), source=plan.model.name, points=points))
+from distlab._inputs.parts import design_models
 
 
 def _reports_retry_timeout(text: str) -> bool:

@@ -1,4 +1,4 @@
-"""Find the settings of components that have no effect at any point."""
+"""Find the settings of inner models that can apply at no point: of components, designs and subjects."""
 
 from __future__ import annotations
 
@@ -10,39 +10,49 @@ from distlab._base.aliases import Array
 from distlab._base.notices import Notice
 from distlab._inputs import dotted
 from distlab._inputs.model import Model
+from distlab._inputs.parts import design_models
+from distlab._inputs.parts.components import stored
+from distlab._inputs.setup_text import parameters_in
 from distlab._outputs.model_warnings import of_rows
 
 
-def without_effect(
-    designs: Iterable[tuple[Model, Array, Sequence[Array]]], quiet: Collection[str]
-) -> tuple[list[Notice], list[Notice]]:
-    """Return two lists: notices of component settings without effect at any point, and all other notices.
+def find_idle_parts(
+    designs: Iterable[tuple[Model, Array, Sequence[Array]]], excused: Collection[str]
+) -> list[Notice]:
+    """Return a notice for each such setting that is idle wherever it is given, unless it is `excused`.
 
-    Each design is a tuple (model, parameter rows, pool of the tables that the rows refer to). Settings named
-    in `quiet` get no notice, even if they have no effect.
+    Each design is a tuple (model, parameter rows, pool of the tables that the rows refer to).
     """
-    ineffective: dict[str, Notice] = {}
-    other_notices = []
-    exempt_names = set(quiet)
+    idle: dict[str, Notice] = {}
+    effective = set(excused)
     for model, given_rows, pool in designs:
         rows = np.ascontiguousarray(given_rows).reshape(-1)
-        notices = of_rows(model, rows, pool, mask=True)
-        effective_points = _locate_component_settings(model, rows, pool)
-        for notice in notices:
-            if notice.code == "unused" and notice.subject in effective_points:
-                ineffective.setdefault(notice.subject, notice._replace(points=()))
-                effective_points[notice.subject].difference_update(notice.points or (0,))
-            else:
-                other_notices.append(notice)
-        exempt_names.update(name for name, points in effective_points.items() if points)
-    return [notice for name, notice in ineffective.items() if name not in exempt_names], other_notices
+        open_points = _locate_settings(model, rows, pool)
+        for notice in of_rows(model, rows, pool, mask=True):
+            if notice.code == "unused":
+                idle.setdefault(notice.subject, notice._replace(points=()))
+                points = open_points.setdefault(notice.subject, set(range(rows.size)))
+                points.difference_update(notice.points or (0,))
+        effective.update(name for name, points in open_points.items() if points)
+    return [notice for name, notice in idle.items() if name not in effective]
+
+
+def _locate_settings(model: Model, rows: Array, pool: Sequence[Array]) -> dict[str, set[int]]:
+    """Return the points at which each setting of a component or a design is given."""
+    if model.components:
+        return _locate_component_settings(model, rows, pool)
+    points_by_setting: dict[str, set[int]] = {}
+    if model._hosts_design:
+        texts, positions = design_models.read_texts(model, rows, pool)
+        for position, text in enumerate(texts):
+            points = np.flatnonzero(positions == position).tolist()
+            for name in parameters_in(text):
+                points_by_setting.setdefault(f"{dotted.DESIGN}.{name}", set()).update(points)
+    return points_by_setting
 
 
 def _locate_component_settings(model: Model, rows: Array, pool: Sequence[Array]) -> dict[str, set[int]]:
     """Return the points at which each setting of a component, such as "db.ttl", is given."""
-    from distlab._inputs.parts.components import stored
-    from distlab._inputs.setup_text import parameters_in
-
     topology = dotted.topology(model)
     points_by_table: dict[object, list[int]] = {}
     for point, table in enumerate(rows[topology.name].tolist()):

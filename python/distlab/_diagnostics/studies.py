@@ -13,7 +13,7 @@ from typing import Any, ParamSpec, TypeVar
 
 from distlab import _core
 from distlab._base import notices, on_screen
-from distlab._base.checks import warn
+from distlab._base.checks import refuse, warn
 from distlab._base.notices import Code, Notice
 from distlab._outputs.rows import Rows
 from distlab._outputs.warned import format_sentences
@@ -82,7 +82,10 @@ def pass_on(warnings: Iterable[Notice]) -> None:
         topic = notice.kind if notice.code in MERGED_CODES else (notice.code, notice.names, notice.rows)
         groups.setdefault((topic, notice.source), []).append(notice)
     for group in groups.values():
-        warn(*group)
+        if group[0].code == "unused":
+            refuse(*group)
+        else:
+            warn(*group)
 
 
 def format_warnings(warnings: Iterable[Notice], explained: Collection[Code] = ()) -> list[str]:

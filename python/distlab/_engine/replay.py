@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 from distlab import _core
 from distlab._base import notices
 from distlab._base.aliases import Traced
-from distlab._base.checks import SEED_MAX, integer, short, unknown, warn
+from distlab._base.checks import SEED_MAX, integer, short, unknown
 from distlab._base.release import STAMP
 from distlab._base.vocabulary import PARAMETERS
 from distlab._diagnostics.collect import Diagnosis
@@ -96,10 +96,7 @@ def _plan_line(model: Model, given: dict[str, str], release: str, read: FileRead
     restored = restore_settings(
         model, list(given.items()), release, lambda settings: write_row(*read_values(settings))
     )
-    if left_out := tuple(name for name in given if name not in dict(restored)):
-        sentence = f"left out, because it had no effect in distlab {release}: {', '.join(left_out)}"
-        warn(notices.Notice("unused", sentence, left_out, source=model.name))
-    return resolve(*read_values(restored))
+    return resolve(*read_values(restored), exact=True)
 
 
 def run_setup(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from contextlib import AbstractContextManager
 
 from distlab import _core
@@ -10,7 +9,6 @@ from distlab._base import notices
 from distlab._base.checks import boolean, check_seed, short, warn
 from distlab._diagnostics.collect import Diagnosis
 from distlab._inputs.call import resolve
-from distlab._inputs.model import Model
 from distlab._inputs.whole_call import names_all_unknown
 from distlab._outputs.block import run_block
 from distlab._outputs.job import job_of_row
@@ -82,7 +80,7 @@ def run(
         row, key = plan.rows.reshape(()), int(_core.row_keys(seed, 1, 1, True).flat[0])
         model = plan.model
         job = job_of_row(model, row, plan.pool, key, keep, trace, budget, token, decide)
-        diagnosis = Diagnosis(plan, _readable(model, job.keep))
+        diagnosis = Diagnosis(plan)
         result = run_of_block(Run, job, run_block(job, (0, 1, 0, 1)), row, seed, plan.mutant, (0, 0), decide)
         result.data.take_choices(plan)
         _check_series(result, keep)
@@ -95,13 +93,6 @@ def _reading_policies_once() -> AbstractContextManager[None]:
     from distlab._base import once  # a sweep, which imports this module, does not need it
 
     return once.scope()
-
-
-def _readable(model: Model, kept: Collection[str]) -> list[str]:
-    """The kept tables, and those that ``to_otlp`` gets by repeating the run: their settings do apply."""
-    from distlab._outputs.span_names import trace_tables  # a sweep does not need it
-
-    return [*kept, *trace_tables(model)]
 
 
 def _check_series(result: Run, keep: object) -> None:

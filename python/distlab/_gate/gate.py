@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from itertools import chain
 from typing import Any, NamedTuple
@@ -18,12 +18,12 @@ import numpy as np
 
 from distlab._base import intervals, notices
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import integer, naming, one_of, real, unknown, warn
+from distlab._base.checks import integer, naming, one_of, real, refuse, unknown, warn
 from distlab._base.notices import Notice
 from distlab._diagnostics import left_out
-from distlab._diagnostics.settings import without_effect
+from distlab._diagnostics.settings import find_idle_parts
 from distlab._diagnostics.studies import keeps_warnings, pass_on
-from distlab._diagnostics.unused import unmet, warn_unused
+from distlab._diagnostics.unused import Point, find_idle
 from distlab._engine.sweep import sweep
 from distlab._gate import repetitions
 from distlab._gate import system as _system
@@ -136,7 +136,7 @@ def readiness_gate(
         (label, *item) for label, design in setups.items() for item in _plan(design, selected_lines, cases_of)
     ]
     _check_coverage(planned, parts, selected_lines, bounds, only)
-    _warn_of_unused(setups, planned, parts)
+    _refuse_idle(setups, planned, parts)
     all_cases = [case for *_, cases in planned for case in cases]
     evaluate = _run_cases(all_cases, level, threads, runs=reps, seed=root_seed, progress=progress)
     results = [_line_result(*item, parts[item[1]], evaluate) for item in planned]
@@ -279,12 +279,12 @@ def _check_coverage(
             warn(Notice("study", sentence, (part,)))
 
 
-def _warn_of_unused(
+def _refuse_idle(
     setups: dict[str, dict[str, str]],
     planned: list[tuple[str, str, Line, list[Case]]],
     parts: Mapping[str, _system.Part],
 ) -> None:
-    """Warn of a part's settings that have no effect in any design or under any injection."""
+    """Refuse a part's settings that can apply in no design and under no injection."""
     designs: dict[tuple[str, str], dict[str, list[Experiment]]] = {}
     for label, part, _, cases in planned:
         text = setups[label][part]
@@ -292,22 +292,19 @@ def _warn_of_unused(
         texts.setdefault(text, []).extend(case.experiment for case in cases)
     for (part, _), texts in designs.items():
         base_points = [read(text) for text in texts]
-        names = [
-            name
-            for point in base_points
-            for name, reason in unmet(point, point[0].fields.names).items()
-            if reason
-        ]
-        injected = (
-            read(appended(experiment.subject, experiment.fault)) for experiment in chain(*texts.values())
-        )
-        warn_unused(chain(base_points, injected), names)
+        experiments = list(chain(*texts.values()))
+        from_presets = {
+            name for setup in setups.values() for origin in of_setup(setup[part]) for name in origin.product.parameters({})
+        }
+        for first in base_points:
+            points = chain([first], base_points, _read_injected(experiments))
+            refuse(*find_idle(points, excused=from_presets))
         if any(_system.model_in(text).components for text in texts):
-            injected = (
-                read(appended(experiment.subject, experiment.fault)) for experiment in chain(*texts.values())
-            )
-            for notice in without_effect(chain(base_points, injected), parts[part].brought)[0]:
-                warn(notice)
+            refuse(*find_idle_parts(chain(base_points, _read_injected(experiments)), parts[part].brought))
+
+
+def _read_injected(experiments: Iterable[Experiment]) -> Iterator[Point]:
+    return (read(appended(experiment.subject, experiment.fault)) for experiment in experiments)
 
 
 def _warn_of_omissions(cases: list[Case]) -> None:

@@ -5,7 +5,7 @@ Runs, sweeps, studies and commands take this step once, and pass its `Plan` on:
 1. The first argument gives the model: a name, a preset, or a function or cluster (the package `user_code`).
 2. The settings name its parts: components, designs and policies (the package `parts`).
 3. The module `design` writes the settings into rows.
-4. The core gets the rows with the chosen parameters; see csrc/engine/frame/call.h.
+4. The core gets the rows with the chosen parameters, and switches on the mechanisms that these need.
 """
 
 from __future__ import annotations
@@ -16,10 +16,9 @@ from typing import Any
 
 import numpy as np
 
-from distlab import _core
 from distlab._base.checks import short
 from distlab._base.descriptors import Field
-from distlab._inputs import axis_values, dotted, of_preset
+from distlab._inputs import axis_values, dotted, mechanisms, of_preset
 from distlab._inputs import design as _design
 from distlab._inputs import params as _params
 from distlab._inputs.design import Axis, Plan
@@ -41,11 +40,12 @@ def resolve(
     *,
     check: bool = True,
     single_for: str = "",
+    exact: bool = False,
 ) -> Plan:
     """Return the plan of a call with the arguments of ``dl.sweep``.
 
     With `check`, the core checks every row. `single_for` is the name of a call that takes one value for each
-    parameter, such as "dl.run".
+    parameter, such as "dl.run". With `exact`, the settings are those of an earlier run, and switch nothing on.
     """
     first_argument = model
     axes = list(axes)
@@ -62,7 +62,7 @@ def resolve(
         given = check_one(model, given, single_for)
     settings.given = {str(name): value for name, value in given.items()}  # results keep plain names
 
-    plan = _make_plan(model, settings, check)
+    plan = _make_plan(model, settings, check, exact)
     plan.presets = presets + presets_of_parts
     chosen_places = {name.replace(".model.", ".").removesuffix(dotted.MEAN) for name in plan.chosen}
     plan.brought = brought - chosen_places
@@ -70,11 +70,10 @@ def resolve(
     return plan
 
 
-def _make_plan(model: Model, settings: _design.Settings, check: bool) -> Plan:
+def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: bool) -> Plan:
     """Write the settings into rows, and hand these to the core with the chosen parameters."""
     dims, rows, pool = _design.write_rows(model, settings)
-    chosen = [name for name, value in settings.given.items() if not isinstance(value, Axis)]
-    chosen += [name for dim in dims for name in dim.columns]
+    chosen = _design.list_chosen(model, settings.given, dims)
     bug = None
     if asked := os.environ.get("DISTLAB_MUTANT"):
         from distlab._inputs.mutant import plant
@@ -84,10 +83,16 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool) -> Plan:
         from distlab._inputs.parts.policy_calls import of_plan
 
         model = of_plan(model, rows, pool.arrays, dims, chosen, check)
+    parameters = dotted.parameters(model, chosen)
+    exact = exact or len(parameters) == len(model.fields)  # as in dl.run(model, **run.params)
+    settled = mechanisms.settle(model, rows, pool.arrays, parameters, exact=exact)
+    rows, pool.arrays = settled.rows, settled.pool
     if check:
         _design.check_rows(model, rows, pool)
     plan = Plan(model, dims, rows, pool.arrays, bug, settings.given)
-    _core.check_call(model.key, rows.reshape(-1), pool.arrays, plan.chosen_parameters)
+    plan.is_exact = exact
+    plan.switched = settled.switched
+    plan.idle = settled.idle
     plan.maps = pool.tables_of("links")
     if check:
         plan.check_maps()

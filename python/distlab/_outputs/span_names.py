@@ -5,17 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from distlab._inputs.model import Model
     from distlab._outputs.run import Run
 
 
 CLIENT = "client"
 TRACE_TABLES = ("load", "spans")
-
-
-def trace_tables(model: Model) -> list[str]:
-    """Return the tables of a model from which its traces are exported."""
-    return [name for name in TRACE_TABLES if name in model.outputs] if "spans" in model.outputs else []
 
 
 def is_stored(run: Run) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from distlab._inputs import params
+from distlab._inputs import dotted, mechanisms, params
 from distlab._inputs.model import Model
 from distlab._stored.old_defaults import (
     SUBJECT,
@@ -29,6 +29,15 @@ def list_inherited(
     given = [(name, "") for name in parameters]  # their values need not be text, so `read` adds them
     restored = restore_settings(model, given, release, read, place)
     return {name: text for name, text in restored if name not in parameters}
+
+
+def list_off_switches(model: Model, keywords: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the switches that these keywords must state. In 0.5.0, no setting switched a mechanism on."""
+    if not model.built_in:
+        return {}
+    whole, row, pool = write_row(model, keywords)
+    names = mechanisms.list_off_switches(whole, row, pool, dotted.parameters(whole, keywords))
+    return {name: whole.field(name).default for name in names}
 
 
 def restore_inner_models(model: Model, keywords: Mapping[str, Any], release: str) -> dict[str, Any]:

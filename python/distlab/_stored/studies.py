@@ -11,7 +11,7 @@ from typing import Any
 from distlab._inputs.model import Model
 from distlab._stored import releases
 from distlab._stored.evidence import restore_designs
-from distlab._stored.keywords import list_inherited, restore_inner_models
+from distlab._stored.keywords import list_inherited, list_off_switches, restore_inner_models
 from distlab._stored.releases import ALONE
 
 
@@ -36,6 +36,8 @@ def _restore_fit(fit: Any, release: str) -> None:
     space.of_preset = {*getattr(space, "of_preset", ()), *inherited}  # no warning if they have no effect
     for keywords in (space.fixed, fit.settings):
         keywords.update(inherited | keywords | restore_inner_models(fit.model, keywords, release))
+        switches = list_off_switches(fit.model, keywords)
+        keywords.update({name: value for name, value in switches.items() if name not in space.names})
 
 
 def _list_inherited(model: Model, calls: Iterable[Mapping[str, Any]], release: str) -> dict[str, str]:

@@ -274,6 +274,7 @@ def enumerate(
     row, limits = plan.rows.reshape(()), check_budget(budget)
     check_warnings(model, row.reshape(1), plan.pool)
     unused = Unused(plan)
+    unused.refuse_idle()
     key = int(_core.row_keys(seed, 1, 1, True).flat[0])
     out = call_core(
         _core.enumerate,

@@ -91,7 +91,7 @@ class Adversary:
     def place(self) -> None:
         """Put the game on the page, or a list of moves where there is no kernel."""
         if not _page.attended():
-            _page.show(self._listed())
+            _page.show(self._render_winning_moves())
             return
         tools, name = _page.widgets(), twin.assigned()
 
@@ -110,7 +110,7 @@ class Adversary:
         place = self.lesson.place_when_open(tools, build, static_html)
         self._watchers.append(lambda: place.show(static_html()))
 
-    def _listed(self) -> str:
+    def _render_winning_moves(self) -> str:
         """Play the stored winning moves, and return them as HTML."""
         for move in self.moves:
             self.take(move)

@@ -19,9 +19,10 @@ from combinations.checksum import checksum
 from distlab import _core
 from distlab._base.aliases import Array, JsonObject
 from distlab._inputs import dotted
+from distlab._inputs.call import resolve
 from distlab._outputs.account import Entry
 from distlab._stage import design, recording
-from distlab._stage.source import ModelRun, model_run
+from distlab._stage.source import ModelRun
 
 SEED = 1  # unless the setting has a "seed"
 # Two keys of a setting ask for something other than a simulation.
@@ -192,6 +193,13 @@ def _observe_neighbours(run: ModelRun, neighbours: dict[str, list[object]], colu
             estimates.extend(_estimate_steps(neighbour))
             estimates.extend(_compute_closed_forms(neighbour, columns))
     return Outcome(_text_checksum(messages), estimates=checksum([estimates]))
+
+
+def model_run(model: dl.Model, seed: int, parameters: Setting) -> ModelRun:
+    """The run of exactly these parameters: none of them switches a mechanism on."""
+    plan = resolve(model, parameters, exact=True)
+    key = int(_core.row_keys(seed, 1, 1, True).flat[0])
+    return ModelRun(model, plan.rows.reshape(()), plan.pool, key, seed)
 
 
 def parameters_of(setting: Setting) -> Setting:

@@ -9,9 +9,8 @@ from conditions import hints_of
 from draw import Setting, draw, is_drawn
 
 import distlab as dl
-from combinations.outcome import REFUSALS, SEED
+from combinations.outcome import REFUSALS, SEED, model_run
 from distlab import _core
-from distlab._stage.source import model_run
 
 Option = tuple[str, str | None]  # a parameter, and its value if it is a choice
 

@@ -1,4 +1,4 @@
-"""Warnings about parameters that do not apply, and the controls that are hidden for the same reason."""
+"""Refusals of parameters that can apply to no run, and the controls that are hidden for the same reason."""
 
 import json
 import warnings
@@ -17,23 +17,49 @@ def said(call, *args, **params):
     return [str(one.message) for one in caught]
 
 
-def test_the_warning_names_the_switch_and_the_help_has_the_same_condition():
-    (text,) = said(dl.run, GRAPH, breaker_window=20, **SHORT)
-    assert text.startswith("services.graph: breaker_window has no effect: it applies only if ")
-    assert "breaker is calls" in text
+def test_the_refusal_names_the_switch_and_the_help_has_the_same_condition():
+    with pytest.raises(ValueError, match="^services.graph: breaker_window has no effect: .* breaker is calls"):
+        dl.run(GRAPH, breaker="time", breaker_window=20, **SHORT)
     assert "breaker is calls" in dl.services.graph.field("breaker_window").applies
     assert "Applies if" in dl.services.graph.__doc__
 
 
-def test_a_default_value_gets_no_warning():
-    assert not said(dl.run, GRAPH, breaker_window=dl.services.graph.field("breaker_window").default, **SHORT)
+def test_a_default_value_is_accepted():
+    window = dl.services.graph.field("breaker_window").default
+    assert not said(dl.run, GRAPH, breaker="none", breaker_window=window, **SHORT)
 
 
-def test_a_sweep_warns_once_and_only_if_the_parameter_applies_at_no_point():
-    failing = {"faults": "kind=gray, node=0, amount=0.9, time=0", "reps": 2, **SHORT}
+@pytest.mark.parametrize("errors", ["raise", "mask"])
+def test_a_sweep_is_refused_only_if_the_parameter_applies_at_no_point(errors):
+    failing = {"faults": "kind=gray, node=0, amount=0.9, time=0", "reps": 2, "errors": errors, **SHORT}
     assert not said(dl.sweep, GRAPH, breaker=["none", "calls"], breaker_window=20, **failing)
-    assert len(said(dl.sweep, GRAPH, breaker_window=[20, 30], **failing)) == 1
-    assert len(said(dl.sweep, GRAPH, breaker_window=[20, 30], errors="mask", **failing)) == 1
+    with pytest.raises(ValueError, match="breaker_window has no effect"):
+        dl.sweep(GRAPH, breaker=["none", "time"], breaker_window=[20, 30], **failing)
+
+
+def test_what_is_turned_off_with_its_mechanism_is_accepted():
+    assert not said(dl.run, GRAPH, max_attempts=1, jitter="none", backoff=None, idempotent=False, **SHORT)
+    with pytest.raises(ValueError, match="jitter has no effect"):
+        dl.run(GRAPH, max_attempts=1, jitter="narrow", **SHORT)
+
+
+@pytest.mark.parametrize("invalidate", ["none", "update"])
+def test_a_rate_of_zero_is_a_mechanism_that_never_fires(invalidate):
+    assert not said(dl.run, "caching.tier", write_rate=0, invalidate=invalidate, duration=2)
+
+
+def test_a_mechanism_that_no_run_needs_gets_no_warning_but_its_axis_does():
+    assert not said(dl.run, GRAPH, max_attempts=2, backoff="7ms", **SHORT)
+    (text,) = said(dl.sweep, GRAPH, max_attempts=[1, 3], reps=2, **SHORT)
+    assert "the axis max_attempts changed nothing" in text
+
+
+def test_an_explorer_begins_with_the_mechanisms_of_its_settings():
+    explorer = dl.explore(GRAPH, x="arrival_rate", points=2, reps=1, rate_limit=40, **SHORT)
+    try:
+        assert explorer.value["limiter"] == "token_bucket"
+    finally:
+        explorer.close()
 
 
 def test_explore_hides_a_control_until_it_applies_or_is_changed():
@@ -48,7 +74,7 @@ def test_explore_hides_a_control_until_it_applies_or_is_changed():
         explorer.set(breaker="calls", breaker_window=20)
         assert shown()
         explorer.set(breaker="none")
-        assert shown() and "breaker_window has no effect" in explorer.status.value
+        assert shown() and "breaker" not in explorer.code()
         explorer.set(breaker_window=explorer.model.field("breaker_window").default)
         assert not shown()
     finally:
@@ -91,19 +117,3 @@ def test_alternatives_share_their_predicate():
     applies = dl.models()["replication.leader_follower_store"].field("failover").applies
     chances = "crash_rate, partition_rate, pause_rate, loss, corrupt or reorder"
     assert f"there are faults, or {chances} is above 0, or " in applies
-
-
-def test_a_metric_that_an_old_checkpoint_lacks_is_not_taken_for_zero(monkeypatch):
-    calm = {"max_attempts": 2, "arrival_rate": [10, 20], "reps": 2, **SHORT}
-    assert "the measured failed_attempts" in said(dl.sweep, GRAPH, **calm)[0]
-    monkeypatch.setattr(dl.Sweep, "unrecorded", ("failed_attempts",))
-    assert not said(dl.sweep, GRAPH, **calm)
-
-
-def test_what_holds_only_for_one_seed_is_said_only_of_that_run():
-    rare = {"faults": "kind=gray, node=0, amount=0.004, time=0", "backoff": "7ms", **SHORT}
-    quiet, (text,) = sorted({tuple(said(dl.run, GRAPH, seed=seed, **rare)) for seed in range(1, 9)})
-    assert not quiet and text.startswith("services.graph: backoff has no effect: it applies only if ")
-    assert text.endswith("(not the case in this run, but it may be in others)")
-    assert "in these runs" in said(dl.sweep, GRAPH, backoff="7ms", reps=2, **SHORT)[0]
-    assert "this run" not in said(dl.run, GRAPH, breaker_window=20, **SHORT)[0]

@@ -3,20 +3,11 @@
 import pytest
 
 import distlab as dl
-from distlab import _core
 
 pytestmark = pytest.mark.filterwarnings("error::distlab.DistlabWarning")
 RAFT = "name=db, model=consensus.raft"
 LOG = "name=log, calls=db, model=messaging.partitioned_log"
 COMPONENTS = [model.name for model in dl.models() if model.adapter]
-CHANGES = {
-    "cold_start": True,
-    "drain_time": 0,
-    "users": 3,
-    "service": "1s",
-    "blocking": False,
-    "call_order": "parallel",
-}
 
 
 def run(topology, **changes):
@@ -24,15 +15,10 @@ def run(topology, **changes):
 
 
 @pytest.mark.parametrize("model", COMPONENTS)
-@pytest.mark.parametrize("name", CHANGES)
-def test_a_setting_is_used_or_named_and_then_changes_nothing(model, name):
-    topology = f"name=db, model={model}"
-    if name in " ".join(_core.setup_uses(model)).split():
-        run(topology, **{name: CHANGES[name]})
-        return
-    with pytest.warns(dl.DistlabWarning, match=f"{name} has no effect"):
-        changed = run(topology, **{name: CHANGES[name]})
-    assert changed.fingerprint == run(topology).fingerprint
+@pytest.mark.parametrize("name", ["service", "db.row.service"])
+def test_a_service_time_that_no_row_uses_is_refused(model, name):
+    with pytest.raises(ValueError, match="service has no effect"):
+        run(f"name=db, model={model}", **{name: "1s"})
 
 
 def test_settings_in_use_get_no_warning():
@@ -45,8 +31,8 @@ def test_settings_in_use_get_no_warning():
     dl.sweep("services.graph", topology=[RAFT, "name=db"], service="1ms", jobs=300, reps=1)
 
 
-def test_an_unused_axis_gets_one_warning():
-    with pytest.warns(dl.DistlabWarning, match="users has no effect") as said:
+def test_an_axis_without_effect_gets_one_warning():
+    with pytest.warns(dl.DistlabWarning, match="the axis users changed nothing") as said:
         dl.sweep("services.graph", topology=RAFT, users=[3, 5], jobs=300, reps=2)
     assert len(said) == 1
 

@@ -126,10 +126,3 @@ def remove(model: Model, name: str, points: Array, pool: params.Pool) -> None:
     )
 
 
-def unaffected(model: Model, name: str, points: Array, pool: Sequence[np.ndarray]) -> list[str]:
-    """Return the names of the user's policies at these points that lack the argument which `name` sets."""
-    key = name.rpartition(".")[2]
-    texts = {text and text.partition("(")[0]: text for text in texts_at(model, name, points, pool)}
-    policies = [policy_text.parse(text) for text in texts.values() if text]
-    names = [parts.name for parts in policies if key not in parts.arguments]
-    return list(dict.fromkeys(names))

@@ -8,7 +8,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from distlab._base import notices
 from distlab._engine.sweep import sweep
+from distlab._inputs.call import resolve
 from distlab._inputs.design import Axis
+from distlab._inputs.mechanisms import revise_names
 from distlab._studies.explore import views
 
 if TYPE_CHECKING:
@@ -51,6 +53,15 @@ class Request(NamedTuple):
         return {name: v for name, v in self.params.items() if not self.along or name != self.along.name}
 
     @property
+    def sweep_arguments(self) -> tuple[dict[str, Any], list[Axis]]:
+        """The keywords of the sweep, and its axes without a keyword."""
+        if self.along is None:
+            return self.fixed, []
+        if isinstance(self.along.values, Axis):
+            return self.fixed, [self.along.values]
+        return self.fixed | {self.along.name: self.along.values}, []
+
+    @property
     def here(self) -> float | None:
         """The value that the controls give to the parameter of the axis, if it is a number."""
         value = self.params.get(self.state["x"])
@@ -58,6 +69,25 @@ class Request(NamedTuple):
 
     def line(self, mask: bool = False) -> str:
         """Return the Python call that reproduces these numbers. `mask` adds ``errors="mask"``."""
+        return self._without_hidden()._write_line(mask)
+
+    def _without_hidden(self) -> Request:
+        """Return the request without the values of hidden controls, which a call would switch on or refuse."""
+        if not self.model.built_in:
+            return self
+        params, axes = self.sweep_arguments
+        try:
+            plan = resolve(self.model, params, axes, check=False, exact=True)
+        except (TypeError, ValueError):  # the sweep reports the mistake
+            return self
+        changed = [name for name, _ in views.arguments(self.model, self.fixed, self.subject)]
+        names = revise_names(plan.model, plan.rows, plan.pool, [*changed, *plan.varied])
+        return self._replace(
+            params={name: value for name, value in self.params.items() if name in names},
+            subject=self.subject._replace(stated=self.subject.stated.union(set(names) - set(changed))),
+        )
+
+    def _write_line(self, mask: bool) -> str:
         model, subject = self.model, self.subject
         arguments = views.arguments(model, self.fixed, subject)
         if self.state["view"] == "watch":
@@ -105,9 +135,6 @@ class Sweeps:
 
         Raises ValueError if no point can be run.
         """
-        params = request.fixed
-        along = request.along
-        axes = []
         # The code line abbreviates long tables and samples, so the parameters are part of the key too.
         key = request.line(), request.fixed
         for entry in self._known:
@@ -115,10 +142,7 @@ class Sweeps:
                 self._known.remove(entry)
                 self._known.append(entry)
                 return entry[1:]
-        if along is not None and isinstance(along.values, Axis):
-            axes.append(along.values)
-        elif along is not None:
-            params[along.name] = along.values
+        params, axes = request.sweep_arguments
         params |= {"reps": request.reps, "seed": request.seed, "threads": self._threads}
         with notices.recording(silent=True):
             result = sweep(request.model, *axes, errors="mask", progress=progress, token=token, **params)

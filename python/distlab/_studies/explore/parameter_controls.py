@@ -14,6 +14,8 @@ from distlab._base.aliases import FloatArray, JsonObject
 from distlab._base.checks import is_nan, short, unknown
 from distlab._base.descriptors import Field
 from distlab._inputs import dotted, params
+from distlab._inputs.call import resolve
+from distlab._inputs.decoded_table import make_table
 from distlab._inputs.design import check_aliases
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.literal import literal
@@ -87,6 +89,28 @@ def given_range(model: Model, field: Field, given: Iterable[object]) -> Range | 
     if not values:
         raise ValueError(f"{name}: give at least one value, or (low, high) for numbers")
     return values
+
+
+def switch_on(model: Model, given: dict[str, Any], x: str | None) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Return the settings, and the values at which the switches begin that they and the axis need.
+
+    The controls state every parameter, so the sweeps of an explorer switch nothing on by themselves.
+    """
+    values = {x: model.field(x).default} if x is not None and x in model.fields else {}
+    for name, value in given.items():
+        offered = list(value.values() if isinstance(value, dict) else value) if params.is_axis(value) else []
+        values[name] = offered[-1] if offered else value  # "none" usually comes first
+    try:
+        plan = resolve(model, values, check=False)
+    except (TypeError, ValueError, KeyError):  # the controls report the mistake
+        return given, {}
+    has_switched_cells = len(plan.switched) > len(plan.switches)
+    tables = {}
+    for field in model.fields if has_switched_cells else ():
+        if field.type == "table" and field.name in given and not params.is_axis(given[field.name]):
+            rows = params.decode(model, field, plan.rows.reshape(-1)[0], plan.pool)
+            tables[field.name] = None if rows is None else make_table(field, rows)
+    return given | tables, plan.switches
 
 
 def with_parts(model: Model, given: Mapping[str, Any], x: str | None) -> tuple[list[Field], dict[str, Any]]:

@@ -21,10 +21,11 @@ from distlab._base.files import check_ending, write_text
 from distlab._base.intervals import EXTREMES
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import keeps_warnings, pass_on
-from distlab._diagnostics.unused import standing
 from distlab._engine.sweep import sweep
 from distlab._inputs import dotted
+from distlab._inputs.call import resolve
 from distlab._inputs.design import axis
+from distlab._inputs.model import Model
 from distlab._inputs.model_cells import is_model
 from distlab._inputs.of_preset import treating_as_untouched
 from distlab._inputs.parts import designs, system
@@ -476,12 +477,23 @@ def _label(changes: object) -> str:
     return ", ".join(f"{k}={policies.label(k, v)}" for k, v in changes.items())
 
 
+def _find_switches(model: Model, point: Mapping[str, Any]) -> dict[str, Any]:
+    try:
+        return resolve(model, point, check=False).switches
+    except (TypeError, ValueError):  # the sweep reports the mistake, with its variant
+        return {}
+
+
 def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> Sweep:
     """Run the sweep over the variants, and pass on its warnings."""
     model = base.model
     changed = (policies.place_of(n) if n in base.arguments else n for some in changes.values() for n in some)
     changed = (dotted.DESIGN if dotted.is_of_design(model, name) else name for name in changed)
     names = list(dict.fromkeys(name for name in changed if "." not in name))
+    # A variant is a system of its own, so the mechanisms that it brings are not those of the others.
+    switches = {label: _find_switches(model, point) for label, point in points.items()} if changes else {}
+    points = {label: point | switches.get(label, {}) for label, point in points.items()}
+    names += [name for brought in switches.values() for name in brought]
     replaced = (name for name in points[BASE] if any(name not in point for point in points.values()))
     names = list(dict.fromkeys([*names, *replaced]))
     if base.graph and changes:
@@ -489,7 +501,7 @@ def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> S
     fixed = {k: v for k, v in points[BASE].items() if k not in names}
     points = {label: {n: p.get(n, model.field(n).default) for n in names} for label, p in points.items()}
     call = {k: v for k, v in call.items() if v is not None}
-    with standing(fixed), treating_as_untouched(base.preset_cells.difference(*changes.values())):
+    with treating_as_untouched(base.preset_cells.difference(*changes.values())):
         try:
             axes = [axis("variant", list(points), points.__getitem__)] if changes else []
             swept: Sweep = sweep(model, *axes, **fixed, **call)
