@@ -21,7 +21,8 @@ capped = dl.sweep(GRAPH, **layers, **budget, jobs=2000, reps=1, seed=1)
 def claim_twice():
     """A retry after a timeout can do the work twice"""
     assert one_call.duplicates == 1 and one_call.success_ratio == 1
-    lossy = dl.sweep(GRAPH, loss=0.05, idempotent=[True, False], jobs=2000, reps=4, seed=1)
+    retries = dict(timeout="1s", max_attempts=3, idempotent=[True, False])
+    lossy = dl.sweep(GRAPH, loss=0.05, **retries, jobs=2000, reps=4, seed=1)
     repeated, careful = lossy.mean("duplicates")
     assert careful == 0 < repeated
 

@@ -83,7 +83,7 @@ def claim_slow():
 
 
 def check_pages_in_a_long_hang():
-    endless = dict(faults=dl.faults(dl.fault("pause", node=1, at=0, lasts=1000)), jobs=15_000)
+    endless = dict(faults=dl.faults(dl.fault("pause", node=1, at=0, lasts=1000)), timeout=1, jobs=15_000)
     rows = dl.run(GRAPH, **unguarded | endless, keep="service_load", seed=1).table("service_load")
     finished = rows["calls"][(rows["service"] == 1) & (rows["time"] > 20) & (rows["time"] < 140)].mean()
     check("pages a second that Web finishes without a breaker", 40 / 1.02, finished, tolerance=0.005)

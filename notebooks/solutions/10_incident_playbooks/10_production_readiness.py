@@ -35,6 +35,12 @@ def claim_gaps():
         assert {gate.verdicts(design)[line] for line in ("replica_hang", "cold_cache")} == {"fail"}
 
 
+def claim_both_ways():
+    """the boxes mend some lines and break others"""
+    without_boxes, with_boxes = (set(gate.open_lines(design)) for design in ("base", "ticked"))
+    assert without_boxes - with_boxes and with_boxes - without_boxes
+
+
 def claim_wait():
     """Only a wait that outlasts the cut saves the writes, and a longer cut would beat that too."""
     lost = losses.mean("lost")
@@ -84,4 +90,4 @@ def check_a_majority_loses_nothing():
 
 def numbers():
     says("the site passes # of 20", 20 - len(gate.open_lines("ticked")))
-    says("With the defaults, it passes #.", 20 - len(gate.open_lines("base")))
+    says("With none, it passes #:", 20 - len(gate.open_lines("base")))

@@ -25,7 +25,7 @@ GROUPS = (
     "name=Reviews-A, service=40ms, optional=true;"
     "name=Reviews-B, service=40ms, optional=true"
 )
-SHOP = "name=Shop, service=exponential(200ms), timeout=1s, workers={workers}, calls={calls};"
+SHOP = "name=Shop, service=exponential(200ms), timeout=1s, workers={workers}, queue=128, calls={calls};"
 REVIEWS = "name={name}, timeout=200ms, optional=true, workers={workers}, service={service}"
 PLAIN = {"max_attempts": 1, "warmup_fraction": 0}
 TRAFFIC, SLICE, ABORT_DELAY, EXPERIMENTS = 200, 100, 30, 60

@@ -20,7 +20,7 @@ Settings = dict[str, object]
 SAVING_MIN = 100  # ms
 PAGE: dict[str, Settings] = {
     "page": {"calls": ["stock", "item", "reviews", "gallery"], "service": "5ms", "timeout": None},
-    "stock": {"service": "10ms", "delay": "5ms", "timeout": "300ms", "backoff": None},
+    "stock": {"service": "10ms", "delay": "5ms", "timeout": "300ms", "max_attempts": 3, "backoff": None},
     "item": {"service": "4ms", "delay": "20ms", "fanout": 6},
     "reviews": {"service": "220ms", "delay": "5ms"},
     "gallery": {"calls": "image", "service": "5ms", "call_order": "parallel"},

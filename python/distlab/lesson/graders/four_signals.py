@@ -24,7 +24,7 @@ SIGNALS = (
 SERVICE: dict[str, Any] = {"workers": 64, "service": "exponential(200ms)", "arrival_rate": 100}
 FAULTS: dict[str, tuple[str, dict[str, Any]]] = {
     "slow": ("a slow dependency", {"faults": "kind=slow, node=0, amount=2.4, at=90s"}),
-    "release": ("a bad release", {"faults": "kind=gray, node=0, amount=0.2, at=90s", "max_attempts": 1}),
+    "release": ("a bad release", {"faults": "kind=gray, node=0, amount=0.2, at=90s"}),
     "leak": ("a leak of workers", {"leak_probability": 0.0015}),
     "crowd": ("more users", {"profile": "ramp", "peak_factor": 2.5, "period": 200, "jobs": 35_000}),
 }

@@ -30,7 +30,7 @@ BUDGET = 1800  # dollars a month
 WAIT_MAX = 4  # seconds from the confirmation to the booking
 CONFIRMED_MIN = 90  # per cent of the payments of a run
 ROUNDS = 3  # runs of each fault that is not a disaster
-LOAD = {"arrival_rate": 20, "jobs": 160, "delay": "1ms", "workers": 32, "warmup_fraction": 0}
+LOAD = {"arrival_rate": 20, "jobs": 160, "delay": "1ms", "workers": 32, "queue": 128, "warmup_fraction": 0}
 # Defaults for the calls to each part, unless the design overrides them.
 CALLS = {"timeout": None, "max_attempts": 1}
 GIVEN = "The review sets the load, the faults and the speed of the machines."
