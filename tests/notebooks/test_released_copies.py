@@ -1,6 +1,7 @@
 """Learners' copies of the lessons of 0.5.0 still run.
 
 While a lesson's code is unchanged, its own tests run it. It becomes a case here once it changes.
+A copy that lacks a correction must say so in its first cell. Its walks and its key may then no longer fit.
 """
 
 import json
@@ -12,10 +13,12 @@ from nbclient import NotebookClient
 import stored_lessons
 from distlab._base import editions
 from distlab._grading import edition_tasks
+from distlab.lesson._corrections import CORRECTIONS
 from kernels import environment
 
 RELEASED = json.loads(stored_lessons.read("hand_ins")["0.5.0/code.json"])
 ALWAYS_TESTED = "L01.06"
+NOTICE = "has been corrected since this copy was made"
 WITHOUT_LESSONS = "from distlab._base import curriculum as _curriculum\n_curriculum.places = list"
 CHECK_WALKS_AND_KEYS = """
 import ast as _ast
@@ -33,12 +36,21 @@ for _task in lesson.tasks.values():
             _last = _last.names[-1]
         _answer = _scope[getattr(_last, "asname", None) or _last.name]
     assert _task.answer(_answer).ok, f"the key of {_task.name} fails"
-print(sorted(lesson.tasks))
 """
+LIST_TASKS = "print(sorted(lesson.tasks))"
 
 
 def is_installed(name):
     return [list(edition.code) for edition in editions.installed(name)[:1]] == [RELEASED[name]]
+
+
+def lacks_a_correction(name):
+    copied_edition = editions.number_in(RELEASED[name])
+    return any(copied_edition < edition for edition in CORRECTIONS.get(name, {}))
+
+
+def shown_by(cell):
+    return "".join(output.get("data", {}).get("text/html", "") for output in cell.outputs)
 
 
 @pytest.mark.long_walk(every=10)
@@ -47,7 +59,8 @@ def is_installed(name):
 )
 def test_a_released_copy_runs_and_can_grade_its_tasks(nursery, name, tmp_path):
     code = RELEASED[name]
-    cells = [nbformat.v4.new_code_cell(source) for source in (WITHOUT_LESSONS, *code, CHECK_WALKS_AND_KEYS)]
+    checks = [] if lacks_a_correction(name) else [CHECK_WALKS_AND_KEYS]
+    cells = [nbformat.v4.new_code_cell(source) for source in (WITHOUT_LESSONS, *code, *checks, LIST_TASKS)]
     notebook = nbformat.v4.new_notebook(cells=cells)
     client = NotebookClient(
         notebook,
@@ -57,6 +70,8 @@ def test_a_released_copy_runs_and_can_grade_its_tasks(nursery, name, tmp_path):
         resources={"metadata": {"path": str(tmp_path)}},
     )
     client.execute(env=environment(DISTLAB_FAST="0"), cleanup_kc=True)
+    first_cell = notebook.cells[1]
+    assert (NOTICE in shown_by(first_cell)) == lacks_a_correction(name)
     printed = "".join(output.text for output in notebook.cells[-1].outputs if output.get("name") == "stdout")
 
     handed_out = editions.Edition({"id": name}, tuple(code))

@@ -1,8 +1,11 @@
 """A copy of an open lesson says so if a correction of the simulator has outdated its text."""
 
+import re
+
 import pytest
 
 from distlab._base import editions
+from distlab._grading import trusted_notebook
 from distlab.lesson import start
 from distlab.lesson._corrections import CORRECTIONS
 from notebook_stand_in import Notebook
@@ -17,6 +20,22 @@ def test_only_earlier_editions_show_a_correction(name, monkeypatch):
     for first in CORRECTIONS[name]:
         start(name, edition=first - 1)
         assert "has been corrected since this copy was made" in notebook.read()
+
+
+@pytest.mark.parametrize("name", CORRECTIONS)
+def test_a_higher_edition_alone_stops_no_grading(name):
+    installed = editions.installed(name)
+    earlier = [re.sub(r"\bedition=\d+", "edition=1", source) for source in installed[0].code]
+    assert earlier != list(installed[0].code)
+    match = trusted_notebook._best_match(installed, earlier)
+    assert match.refusals and not any(match.refusals.values()) and not match.notes
+
+
+def test_a_changed_default_is_named_with_its_model(monkeypatch):
+    notebook = Notebook(monkeypatch)
+    start("L06.10", edition=2)
+    shown = notebook.read()
+    assert "services.graph" in shown and 'timeout="1s", max_attempts=3' in shown
 
 
 def test_a_correction_says_how_to_mend_the_copy(monkeypatch):
