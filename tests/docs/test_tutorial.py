@@ -38,20 +38,20 @@ def test_the_story(tmp_path, monkeypatch, capsys):
 
 
 def check_the_promise(api):
-    load = dl.sweep(GRAPH, **api, arrival_rate=[325, 350], timeout=None, reps=20)
+    load = dl.sweep(GRAPH, **api, arrival_rate=[325, 350], reps=20)
     holds, fails = load.mean("latency_p99")
     assert holds < 0.08 < fails and (load.mean("success_ratio") == 1).all()
 
 
 def check_the_storm(incident):
-    course = dl.run(GRAPH, **incident, keep="series").series["series"]
+    course = dl.run(GRAPH, **incident, max_attempts=3, keep="series").series["series"]
     late = course[(course["time"] > 20) & (course["time"] < 55)]
     assert not late["goodput"]["num"].any()
     assert late["attempts"]["num"].sum() / late["attempts"]["den"].sum() == approx(750, rel=0.05)
 
 
 def check_the_remedies(incident, policy):
-    budgets = dl.sweep(GRAPH, **incident, retry_budget=["none", "throttle"])
+    budgets = dl.sweep(GRAPH, **incident, max_attempts=3, retry_budget=["none", "throttle"])
     assert budgets.mean("success_ratio").round(2).tolist() == [0.17, 0.9]
     assert budgets.mean("recovered").tolist() == [0, 1]
     mine = dl.sweep(GRAPH, **incident, retry=policy)
