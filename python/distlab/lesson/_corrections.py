@@ -12,12 +12,27 @@ from distlab.lesson import _page
 
 HEADING = "**The simulator has been corrected since this copy was made.**"
 NEWER = "`python -m distlab notebooks NEW_FOLDER` copies the corrected lesson."
+
+
+def former_defaults(model: str, settings: str) -> str:
+    """Return the correction for a lesson whose figures rest on `settings`, once the defaults of `model`."""
+    return (
+        f"The defaults of `{model}` have changed, so results may differ from the text. For its figures,"
+        f" give that model `{settings}` wherever the code sets no other value."
+    )
+
+
 # For each lesson: the first edition that has a correction, and what earlier editions get wrong.
 CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L02.01": {
         3: "In etcd, other readers at most double the time of a read, also at a follower. The text says that"
         " it can grow more there."
     },
+    "L06.02": {3: former_defaults("services.graph", "queue=128")},
+    "L06.04": {3: former_defaults("services.graph", "queue=128")},
+    "L06.09": {3: former_defaults("services.graph", 'timeout="1s", queue=128')},
+    "L06.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3')},
+    "L10.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3, queue=128')},
     "L17.02": {
         2: "Clients now need a timeout to notice a crash. A failover therefore takes longer than the text"
         " says, and the plot may not judge your guess. The answer is the same."
