@@ -12,7 +12,8 @@ typedef struct dlab_trouble_params {
     dlab_distribution length;
 } dlab_trouble_params;
 
-/* The two fields for member m of struct S, with their group, defaults and descriptions. */
+/* The two fields for member m of struct S, with their group and descriptions. The rate is 0 by default;
+ * `usual_rate` is its text if the call names only the length, or NULL. */
 #define DLAB_TROUBLE(S, m, noun, heading, usual_rate, usual_length, rate_doc, length_doc)                \
     { .name = #m "_rate",                                                                                \
       .offset = offsetof(S, m.rate),                                                                     \
@@ -21,7 +22,7 @@ typedef struct dlab_trouble_params {
       .max = 1000,                                                                                       \
       .high = 0.1,                                                                                       \
       .group = (heading),                                                                                \
-      .dflt = (usual_rate),                                                                              \
+      .on = (usual_rate),                                                                                \
       .label = noun " rate",                                                                             \
       .doc = (rate_doc) },                                                                               \
     {                                                                                                    \

@@ -3,11 +3,13 @@
 
 #include <distlab/vocabulary.h>
 
+#include "components/scaler/limit.h"
+
 enum { PERIODS_MAX = 100000 }; /* that an autoscaler looks back */
 
 #define AUTOSCALED "autoscaler != none"
 
-static const dlab_field settings[] = {
+static const dlab_field targets[] = {
     DLAB_FIELD(
         dlab_scaler, scale_signal, .choices = DLAB_NAMES(DLAB_SCALE_SIGNALS), .dflt = 1u << DLAB_SCALE_CPU,
         .when = DLAB_SCALER_BUILT_IN, .label = "Scaling signal",
@@ -23,12 +25,18 @@ static const dlab_field settings[] = {
                .log_scale = true, .when = DLAB_SCALER_BUILT_IN " and scale_signal = concurrency",
                .label = "Target concurrency per replica",
                .doc = "Requests in progress per replica that the autoscaler aims for."),
-    DLAB_FIELD(dlab_scaler, min_replicas, .is_assumption = true, .dflt = 2, .min = 0, .max = 1e6, .low = 0,
-               .high = 20, .when = AUTOSCALED, .label = "Minimum replicas",
-               .doc = "Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA."),
-    DLAB_FIELD(dlab_scaler, max_replicas, .is_assumption = true, .dflt = 100, .min = 1, .max = 1e6, .low = 20,
-               .high = 200, .when = AUTOSCALED, .label = "Maximum replicas",
-               .doc = "Most replicas that the autoscaler asks for."),
+    DLAB_END,
+};
+
+#define MIN_REPLICAS(fewest)                                                                             \
+    DLAB_FIELD(dlab_scaler, min_replicas, .is_assumption = true, .dflt = (fewest), .min = 0, .max = 1e6, \
+               .low = 0, .high = 20, .when = AUTOSCALED, .label = "Minimum replicas",                    \
+               .doc = "Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA.")
+#define MAX_REPLICAS(...)                                                                                   \
+    DLAB_FIELD(dlab_scaler, max_replicas, .is_assumption = true, .min = 1, .max = DLAB_SCALER_REPLICAS_MAX, \
+               .low = 20, .high = 200, .when = AUTOSCALED, .label = "Maximum replicas", __VA_ARGS__)
+
+static const dlab_field pace[] = {
     DLAB_FIELD(dlab_scaler, startup_time, .is_assumption = true, DLAB_SIMULATED, .dflt = 120, .low = 10,
                .high = 600, .when = AUTOSCALED, .label = "Start-up time",
                .doc = "Time from the decision to add a replica until it serves requests."),
@@ -78,20 +86,36 @@ static const dlab_field settings[] = {
                .doc = "Rule for the number of replicas. target: in proportion to the signal (Kubernetes); " \
                       "step: a fixed number at a time; integral: a share of the shortfall each period; "    \
                       "predictive: target, and ahead of a forecast.")
-#define SETTINGS                                                       \
-    {                                                                  \
-        .name = "settings", .type = DLAB_COMPONENT, .fields = settings \
+#define SPLICE(table)                                           \
+    {                                                           \
+        .name = #table, .type = DLAB_COMPONENT, .fields = table \
     }
 
-const dlab_field dlab_scaler_fields[] = { POLICY(DLAB_SCALER_NONE), SETTINGS, DLAB_END };
-const dlab_field dlab_active_scaler_fields[] = { POLICY(DLAB_SCALER_TARGET), SETTINGS, DLAB_END };
+/* A graph allocates all replicas before it runs, so its autoscaler needs an upper limit. */
+const dlab_field dlab_scaler_fields[] = {
+    POLICY(DLAB_SCALER_NONE),
+    SPLICE(targets),
+    MIN_REPLICAS(2),
+    MAX_REPLICAS(.dflt = 100, .doc = "Most replicas that the autoscaler asks for."),
+    SPLICE(pace),
+    DLAB_END,
+};
+
+const dlab_field dlab_active_scaler_fields[] = {
+    POLICY(DLAB_SCALER_TARGET),
+    SPLICE(targets),
+    MIN_REPLICAS(1),
+    MAX_REPLICAS(DLAB_OFF(0), .doc = "Most replicas that the autoscaler asks for. None: no limit."),
+    SPLICE(pace),
+    DLAB_END,
+};
 
 int dlab_scaler_check(const dlab_scaler *rule, dlab_error *err)
 {
     if (rule->autoscaler == DLAB_SCALER_NONE) return DLAB_OK;
     if (rule->scale_signal == 0 && !dlab_policy_is_own(rule->autoscaler))
         return dlab_fail(err, DLAB_ERANGE, "scale_signal is empty: choose cpu, queue or concurrency");
-    if (rule->min_replicas > rule->max_replicas)
+    if (rule->min_replicas > dlab_scaler_most(rule))
         return dlab_fail(err, DLAB_ERANGE, "min_replicas = %lld must not exceed max_replicas = %lld",
                          (long long)rule->min_replicas, (long long)rule->max_replicas);
 

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "components/scaler/limit.h"
 #include "engine/containers/ring.h"
 #include "engine/frame/policy.h"
 
@@ -150,7 +151,8 @@ static int64_t forecast(past *p, int64_t now)
     }
     const double work = known->served > 0 ? known->busy / known->served : 0;
     const int64_t wanted = round_up(rate * work / p->workers / p->rule->target_utilisation);
-    return running_max(&p->forecasts, now, p->lead * p->period_ns, smaller(wanted, p->rule->max_replicas));
+    return running_max(&p->forecasts, now, p->lead * p->period_ns,
+                       smaller(wanted, dlab_scaler_most(p->rule)));
 }
 
 static int64_t recommend(const dlab_scaling *s, int64_t now)
@@ -176,7 +178,7 @@ static int64_t recommend(const dlab_scaling *s, int64_t now)
 
 static int64_t in_bounds(const dlab_scaler *rule, int64_t replicas)
 {
-    return smaller(larger(replicas, larger(rule->min_replicas, 1)), rule->max_replicas);
+    return smaller(larger(replicas, larger(rule->min_replicas, 1)), dlab_scaler_most(rule));
 }
 
 /* Apply the two stabilisation windows and the growth limit to a recommendation. */
@@ -198,7 +200,7 @@ static dlab_autoscaler_inputs fleet_inputs(const dlab_scaling *s, int64_t now)
     return (dlab_autoscaler_inputs){ .now = dlab_policy_seconds(now),
                                      .replicas = s->ready + s->starting,
                                      .min_replicas = rule->min_replicas,
-                                     .max_replicas = rule->max_replicas,
+                                     .max_replicas = dlab_scaler_most(rule),
                                      .workers = (int64_t)s->past->workers,
                                      .startup_time = rule->startup_time,
                                      .scale_period = rule->scale_period,
@@ -242,7 +244,7 @@ static __attribute__((noinline)) int64_t decide_by_policy(dlab_scaling *s, int64
     const bool has_reading = p->tick > p->delay;
     const double answer = has_reading ? ask_policy(s, now) : DLAB_POLICY_NONE;
     s->recommended = answer < 0 ? s->ready + s->starting : (int64_t)answer;
-    const int64_t allowed = smaller(larger(s->recommended, p->rule->min_replicas), p->rule->max_replicas);
+    const int64_t allowed = smaller(larger(s->recommended, p->rule->min_replicas), dlab_scaler_most(p->rule));
     if (!has_reading) s->recommended = allowed;
     if (allowed != s->recommended) warn_overruled(s->policy, now, s->recommended, allowed);
     return allowed;
@@ -318,7 +320,7 @@ void dlab_scaling_wake(dlab_scaling *s, const dlab_scaler_totals *totals)
  * entries than there can be replicas. */
 static bool open_queue(entry_queue *q, const dlab_scaler *rule, double span, dlab_ctx *ctx)
 {
-    const int64_t most = smaller(dlab_ns(span) / dlab_ns(rule->scale_period), rule->max_replicas) + 4;
+    const int64_t most = smaller(dlab_ns(span) / dlab_ns(rule->scale_period), dlab_scaler_most(rule)) + 4;
     q->capacity = 4;
     while (q->capacity < (size_t)most) q->capacity *= 2;
     q->items = dlab_alloc(ctx, q->capacity, sizeof(entry));

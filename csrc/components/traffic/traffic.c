@@ -22,7 +22,7 @@ const dlab_field dlab_traffic_fields[] = {
                .label = "Service time", .doc = "Time that a server takes for a request."),
     DLAB_FIELD(dlab_traffic, servers, .dflt = 10, .min = 1, .max = 10000, .low = 1, .high = 100,
                .log_scale = true, .doc = "Number of servers, which get the requests in turn."),
-    DLAB_FIELD(dlab_traffic, slow_servers, .is_assumption = true, .dflt = 1, .min = 0, .max = 10000, .low = 0,
+    DLAB_FIELD(dlab_traffic, slow_servers, .is_assumption = true, .on = "1", .min = 0, .max = 10000, .low = 0,
                .high = 5, .when = "slow_factor > 1", .doc = "Number of these servers that are slower."),
     DLAB_FIELD(dlab_traffic, slow_factor, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 20,
                .log_scale = true, .when = "slow_servers", .label = "Slowdown of slow servers",

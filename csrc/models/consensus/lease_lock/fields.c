@@ -70,9 +70,8 @@ const dlab_field dlab_lease_lock_driver_fields[] = {
                .doc = "Time a client works between reading the resource and writing it. It then checks "
                       "its lease, and does not write if that has expired."),
     DLAB_FIELD(
-        dlab_lease_lock_driver_params, pause, .is_assumption = true, DURATION,
-        .text = "lognormal(median=100ms, sigma=1.5)", .optional = true, .low = 0.01, .high = 10,
-        .label = "Pause before every write",
+        dlab_lease_lock_driver_params, pause, .is_assumption = true, DURATION, .optional = true, .low = 0.01,
+        .high = 10, .label = "Pause before every write",
         .doc = "Pause of the client between its last check of the lease and its write, as caused by "
                "garbage collection. Every write has one; for rare pauses, give a distribution with a long "
                "tail, or a fault of the kind pause with a rate. None: no pauses."),

@@ -15,16 +15,17 @@
 #include "models/consensus/lease_lock/outputs.h"
 #include "models/consensus/lease_lock/run.h"
 
+#define LONG_TAILED_PAUSE "pause=lognormal(median=100ms,sigma=1.5)"
 #define BUGS(X)                                                                                          \
     X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                         \
     X(NO_FENCING, "no_fencing", "The resource ignores the tokens it is given.", "no_lost_update",        \
-      "fencing=resource lease=1 renew=0.3 hold=1 reps=5")                                                \
+      "fencing=resource lease=1 renew=0.3 hold=1 " LONG_TAILED_PAUSE " reps=5")                          \
     X(TOKEN_CHECKED_BY_CLIENT, "token_checked_by_client",                                                \
       "The client compares tokens before it writes, instead of the resource.", "no_lost_update",         \
-      "fencing=resource lease=1 renew=0.3 hold=1 reps=5")                                                \
+      "fencing=resource lease=1 renew=0.3 hold=1 " LONG_TAILED_PAUSE " reps=5")                          \
     X(RELEASE_WITHOUT_OWNER_CHECK, "release_without_owner_check",                                        \
       "A client that is late frees the lock of the next one: the store does not look whose lock it is.", \
-      "lease_kept", "fencing=resource lease=1 renew=0.3 hold=1 reps=5")                                  \
+      "lease_kept", "fencing=resource lease=1 renew=0.3 hold=1 " LONG_TAILED_PAUSE " reps=5")            \
     X(EXPIRY_ON_WALL_CLOCK, "expiry_on_wall_clock",                                                      \
       "The store ends leases by its wall clock, which may be set forward.", "lease_kept",                \
       "fencing=resource sync_interval=20 clock_error=20 reps=5")
@@ -300,7 +301,7 @@ const dlab_model dlab_consensus_lease_lock = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "consensus.lease_lock",
-    .results_version = 1,
+    .results_version = 2,
     .headline = "x=lease:1:20 y=corrupted by=fencing:off|client|resource renew=None hold=0.1 "
                 "pause=lognormal(median=500ms,sigma=1.5) duration=2000 reps=5",
     .failures = "corrupted violations overlaps overruns given_up",

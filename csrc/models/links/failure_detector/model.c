@@ -23,10 +23,10 @@
     X(NONE, "none", "Detectors as they should be.", NULL, NULL)                                    \
     X(TIMER_FROM_LAST_ARRIVAL, "timer_from_last_arrival",                                          \
       "The timeout counts from the last arrival although timer_from = send.", "theory.accuracy",   \
-      "timeout=0.2 pause_rate=0 duration=500")                                                     \
+      "timeout=0.2 loss=0.01 duration=500")                                                        \
     X(OLD_HEARTBEAT_REVIVES, "old_heartbeat_revives",                                              \
       "A heartbeat that arrives too late still renews trust for one interval.", "theory.accuracy", \
-      "heartbeat_interval=0.1 timeout=0.05 delay=exponential(100ms) pause_rate=0 duration=200")
+      "heartbeat_interval=0.1 timeout=0.05 delay=exponential(100ms) duration=200")
 
 DLAB_DEFINE_BUGS(BUGS);
 
@@ -36,8 +36,8 @@ static const dlab_field param_fields[] = {
                .doc = "Time between heartbeats."),
     DLAB_FIELD(params, delay, DLAB_TIME, .text = "lognormal(median=20ms, sigma=1)", .low = 1e-3, .high = 5,
                .label = "Network delay", .doc = "One-way delay of a heartbeat."),
-    DLAB_FIELD(params, loss, .is_assumption = true, DLAB_SHARE, .dflt = 0.01, .high = 0.2,
-               .label = "Message loss", .doc = "Probability that a heartbeat is lost."),
+    DLAB_FIELD(params, loss, .is_assumption = true, DLAB_SHARE, .high = 0.2, .label = "Message loss",
+               .doc = "Probability that a heartbeat is lost."),
     DLAB_FIELD(params, observers, .dflt = 3, .min = 1, .max = OBSERVERS_MAX, .high = 5, .low = 1,
                .doc = "Number of observers, each with its own link and detector."),
     DLAB_FIELD(params, client_observers, .max = OBSERVERS_MAX, .high = 3, .when = "gray_rate",
@@ -45,13 +45,13 @@ static const dlab_field param_fields[] = {
                .doc =
                    "Number of observers that monitor replies to their own requests instead of heartbeats."),
     DLAB_GROUP(params, detector, dlab_detector_fields, .group = "Detector"),
-    DLAB_TROUBLE(params, pause, "Pause", "Faults", 3e-5, "pareto(alpha=1.5, low=1s, high=600s)",
+    DLAB_TROUBLE(params, pause, "Pause", "Faults", "3e-5", "pareto(alpha=1.5, low=1s, high=600s)",
                  "Pauses of the process per second of running time.",
                  "Length of a pause; heartbeats that are due in it are not sent."),
-    DLAB_TROUBLE(params, link_cut, "Link cut", NULL, 0, "exponential(10s)",
+    DLAB_TROUBLE(params, link_cut, "Link cut", NULL, NULL, "exponential(10s)",
                  "Cuts per second of the link to an observer; each link is cut independently.",
                  "Length of a cut."),
-    DLAB_TROUBLE(params, gray, "Gray failure", NULL, 0, "exponential(60s)",
+    DLAB_TROUBLE(params, gray, "Gray failure", NULL, NULL, "exponential(60s)",
                  "Gray failures per second of healthy time.",
                  "Length of a gray failure: heartbeats continue, requests go unanswered."),
     DLAB_FIELD(params, gray_loss, DLAB_SHARE, .dflt = 1, .low = 0.5, .high = 1,
@@ -222,6 +222,7 @@ static const dlab_when varying[] = {
 const dlab_model dlab_links_failure_detector = {
     DLAB_DESCRIPTOR,
     .name = "links.failure_detector",
+    .results_version = 1,
     .headline = "x=timeout:0.04:3 y=mistake_rate by=loss:0.01|0.05|0.2 duration=5000 reps=5",
     .essentials = "detector timeout heartbeat_interval loss delay pause_rate",
     .conditions = conditions,

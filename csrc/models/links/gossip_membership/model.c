@@ -14,11 +14,12 @@
     X(NONE, "none", "The rules as they should be.", NULL, NULL)                                             \
     X(REFUTATION_KEEPS_INCARNATION, "refutation_keeps_incarnation",                                         \
       "A suspected member says that it is alive, but does not start a new incarnation.", "refutations_win", \
-      "simulate=membership nodes=32 loss=0.3 reps=5")                                                       \
+      "simulate=membership nodes=32 crashes=1 loss=0.3 reps=5")                                             \
     X(DEAD_OVERRIDES_NEWER_ALIVE, "dead_overrides_newer_alive",                                             \
       "An update that declares a member dead is applied without a check of its incarnation.",               \
       "incarnations_grow",                                                                                  \
-      "simulate=membership nodes=32 slow_nodes=4 slow_rate=0.2 slow=exponential(20s) duration=120 reps=5")
+      "simulate=membership nodes=32 crashes=1 slow_nodes=4 slow_rate=0.2 slow=exponential(20s) "            \
+      "duration=120 reps=5")
 DLAB_DEFINE_BUGS(BUGS);
 
 #define INVARIANTS(X) X(INCARNATIONS_GROW, "incarnations_grow") X(REFUTATIONS_WIN, "refutations_win")
@@ -183,6 +184,7 @@ const dlab_model dlab_links_gossip_membership = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "links.gossip_membership",
+    .results_version = 1,
     .headline = "x=nodes:10:10000 y=rounds_mean by=mode:push|pull|push_pull simulate=rumour reps=20",
     .essentials = "nodes mode fanout loss probe_interval suspicion_mult",
     .main_results = "detection_time_mean",

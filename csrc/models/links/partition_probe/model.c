@@ -260,6 +260,7 @@ static const dlab_when varying[] = {
 const dlab_model dlab_links_partition_probe = {
     DLAB_DESCRIPTOR,
     .name = "links.partition_probe",
+    .results_version = 1,
     .headline = "x=probe_loss y=false_cut by=probes_per_verdict:1|2|3 reps=3",
     .essentials = "kind nodes cut_links probe_loss probes_per_verdict probe_interval",
     .varying = varying,

@@ -12,7 +12,7 @@ const dlab_field dlab_probe_fields[] = {
     DLAB_FIELD(dlab_probe_params, probe_interval, .is_assumption = true, .unit = "s", .dflt = 1, .min = 1e-3,
                .max = 1e6, .low = 0.1, .high = 30, .log_scale = true,
                .doc = "Time between probes of one direction of a link."),
-    DLAB_FIELD(dlab_probe_params, probe_loss, .is_assumption = true, DLAB_SHARE, .dflt = 0.01, .high = 0.3,
+    DLAB_FIELD(dlab_probe_params, probe_loss, .is_assumption = true, DLAB_SHARE, .high = 0.3,
                .doc = "Probability that a probe is lost on a working link."),
     DLAB_FIELD(dlab_probe_params, probe_size, .unit = "byte", .dflt = 64, .min = 1, .max = 1e9, .low = 64,
                .high = 9000, .when = "kind = mtu", .doc = "Size of a probe."),

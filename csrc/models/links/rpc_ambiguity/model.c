@@ -199,7 +199,7 @@ static const dlab_when varying[] = {
 const dlab_model dlab_links_rpc_ambiguity = {
     DLAB_DESCRIPTOR,
     .name = "links.rpc_ambiguity",
-    .results_version = 1,
+    .results_version = 2,
     .headline = "x=request_loss y=executed_given_timeout by=reply_loss:0.01|0.05|0.2 reps=10",
     .essentials = "request_loss reply_loss timeout retries dedup medium",
     .conditions = conditions,
@@ -208,7 +208,7 @@ const dlab_model dlab_links_rpc_ambiguity = {
     .omissions = DLAB_OMISSIONS({ .times = "latency", .what = "calls fail" }),
     .title = "What really happened behind ok, error and timeout",
     .doc =
-        "One client calls one server over links that lose messages; the server crashes now and then. A call "
+        "One client calls one server over links that can lose messages, and the server can crash. A call "
         "ends ok, in an error or in a timeout. The model counts how often its operation was really carried "
         "out, with and without retries and keys, directly or through a queue or a log.",
     .leaves_out = "the load of many clients: one client calls one server",

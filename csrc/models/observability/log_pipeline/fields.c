@@ -43,7 +43,7 @@ const dlab_field dlab_log_pipeline_fields[] = {
     FIELD(error_ratio, DLAB_SHARE, .high = 0.01, .label = "Baseline error ratio",
           .doc = "Probability that a request fails without an incident. Rows of `feed` with a higher share "
                  "of failures count as an incident."),
-    FIELD(incident_start, DLAB_SIMULATED, NEVER, .dflt = 10, .high = 60, .when = GENERATED,
+    FIELD(incident_start, DLAB_SIMULATED, NEVER, .dflt = INFINITY, .on = "10s", .high = 60, .when = GENERATED,
           .doc = "Start of the incident. None: there is none."),
     FIELD(incident_length, DLAB_SIMULATED, .dflt = LOG_INCIDENT_LENGTH, .low = 5, .high = 60,
           .when = GENERATED " and incident_start", .doc = "Length of the incident."),

@@ -10,10 +10,10 @@
     X(NONE, "none", "The pipeline as it should be.", NULL, NULL)                                        \
     X(DROPPED_COUNTED_AS_SENT, "dropped_counted_as_sent",                                               \
       "The agent counts the lines that it loses as sent, and so reports no loss.", "conservation",      \
-      "log_source=socket agent_buffer=1e6 duration=20 reps=2")                                          \
+      "incident_start=10 log_source=socket agent_buffer=1e6 duration=20 reps=2")                        \
     X(SAMPLED_PER_LINE_NOT_PER_REQUEST, "sampled_per_line_not_per_request",                             \
       "The sampler decides for each line, so hardly any request is kept whole.", "theory.errors_whole", \
-      "keep_share=0.1 duration=20 reps=10")
+      "incident_start=10 keep_share=0.1 duration=20 reps=10")
 
 DLAB_DEFINE_BUGS(BUGS);
 
@@ -91,7 +91,8 @@ static const dlab_when varying[] = {
 const dlab_model dlab_observability_log_pipeline = {
     DLAB_DESCRIPTOR,
     .name = "observability.log_pipeline",
-    .headline = "x=incident_error_ratio y=incident_loss by=keep_share:1|0.6|0.3 reps=5",
+    .results_version = 1,
+    .headline = "x=incident_error_ratio y=incident_loss by=keep_share:1|0.6|0.3 incident_start=10 reps=5",
     .essentials = "traffic keep_share incident_error_ratio agent_buffer agent_bandwidth store_layout",
     .varying = varying,
     .title = "Logs: what they cost and which lines go missing",

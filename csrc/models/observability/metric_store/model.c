@@ -19,7 +19,7 @@
       "reset_rate=0.002 jobs=100")                                                                   \
     X(HISTOGRAMS_AVERAGED, "histograms_averaged",                                                    \
       "The quantiles of the servers' histograms are averaged instead of adding their buckets.",      \
-      "quantile_in_its_bucket", "jobs=5000 scrapes=10")                                              \
+      "quantile_in_its_bucket", "slow_servers=1 jobs=5000 scrapes=10")                               \
     X(LABEL_VALUES_ADDED, "label_values_added",                                                      \
       "The guards identify a label set by the sum of its values, so a user label adds and does not " \
       "multiply.",                                                                                   \
@@ -146,6 +146,7 @@ const dlab_model dlab_observability_metric_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "observability.metric_store",
+    .results_version = 1,
     .headline = "x=users:1:10000 y=memory by=metric_type:counter|classic jobs=100 scrapes=10 reps=2",
     .essentials = "users labels metric_type rollout_rate scrape_interval retention",
     .varying = varying,

@@ -15,7 +15,7 @@
     X(NONE, "none", "The pipeline as it should be.", NULL, NULL)                                             \
     X(NEW_TRACE_ID_PER_HOP, "new_trace_id_per_hop",                                                          \
       "Every service makes a new trace id, not only a new span id.", "theory.intact_ratio",                  \
-      "jobs=500 reps=10")                                                                                    \
+      "propagate=0.98 jobs=500 reps=10")                                                                     \
     X(ZERO_ID_ACCEPTED, "zero_id_accepted", "Services continue a trace whose id is all zeros.", "valid_ids", \
       "old_services=1 old_library=zero_id jobs=100")
 
@@ -177,6 +177,7 @@ static double count_jobs(const void *params_, const dlab_pool *pool, dlab_error 
 const dlab_model dlab_observability_trace_pipeline = {
     DLAB_DESCRIPTOR,
     .name = "observability.trace_pipeline",
+    .results_version = 1,
     .headline = "x=propagate:0.9:1 y=intact_ratio by=depth:2|6|20 jobs=3000 reps=3",
     .essentials = "propagate sampling sample_rate depth fanout topology",
     .conditions = DLAB_WHENS(DLAB_WHEN_INSTEAD(

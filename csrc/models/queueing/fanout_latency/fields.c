@@ -45,7 +45,7 @@ const dlab_field dlab_fanout_fields[] = {
         .low = 0.5, .high = 0.99, .label = "Latency quantile for hedging",
         .doc = "Send a copy of a call that has taken longer than this share of the latest calls, instead of "
                "a fixed hedge_after. None: no copies."),
-    DLAB_FIELD(dlab_fanout_params, hedge_budget, .is_assumption = true, .dflt = 0.05, DLAB_OFF(INFINITY),
+    DLAB_FIELD(dlab_fanout_params, hedge_budget, .is_assumption = true, .dflt = INFINITY, DLAB_OFF(INFINITY),
                .min = 0, .max = 1, .low = 0.01, .high = 1, .when = HEDGES,
                .doc = "Largest number of copies, as a share of the calls. None: no limit."),
     DLAB_FIELD(dlab_fanout_params, cancel, .is_assumption = true, .choices = DLAB_NAMES(DLAB_FANOUT_CANCELS),

@@ -25,7 +25,7 @@
       "theory.latency_mean", "correlation=0.8 fanout=10 service=exponential(10ms) jobs=2000 reps=20") \
     X(HEDGE_NOT_COUNTED_AS_LOAD, "hedge_not_counted_as_load",                                         \
       "Copies take no server time, as if they were free.", "theory.server_time",                      \
-      "hedge_after=5ms hedge_budget=None service=exponential(10ms) fanout=10 jobs=2000 reps=20")
+      "hedge_after=5ms service=exponential(10ms) fanout=10 jobs=2000 reps=20")
 
 DLAB_DEFINE_BUGS(BUGS);
 
@@ -223,6 +223,7 @@ const dlab_model dlab_queueing_fanout_latency = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "queueing.fanout_latency",
+    .results_version = 1,
     .headline = "x=fanout:1:300 y=latency_mean by=hedge_after:None|50ms jobs=2000 reps=3",
     .essentials = "fanout service wait_for hedge_after utilisation deadline",
     .varying = varying,

@@ -22,7 +22,7 @@
     X(NONE, "none", "Monitoring as it should be.", NULL, NULL)                                               \
     X(AVERAGE_OF_PERCENTILES, "average_of_percentiles",                                                      \
       "With aggregation=merge, the quantiles of the servers are averaged instead.", "theory.shown_quantile", \
-      "sketch=exact scrape_interval=none jobs=20000 reps=20")                                                \
+      "slow_servers=1 sketch=exact scrape_interval=none jobs=20000 reps=20")                                 \
     X(MEASURE_FROM_SERVICE_START, "measure_from_service_start",                                              \
       "The clock starts when a server begins to work on a request, not when it was due.",                    \
       "theory.latency_mean", "stall=10 jobs=20000 reps=20")
@@ -222,6 +222,7 @@ const dlab_model dlab_queueing_quantile_pipeline = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "queueing.quantile_pipeline",
+    .results_version = 1,
     .headline = "x=slow_servers:0:10 y=shown_quantile by=aggregation:merge|average|max jobs=30000 reps=3",
     .essentials = "quantile aggregation sketch slow_servers stall load",
     .varying = varying,

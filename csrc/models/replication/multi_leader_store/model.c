@@ -82,7 +82,7 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
 
     DLAB_FIELD(params, partition, .is_assumption = true, .unit = "s", .min = 0, .max = 1e6, .low = 0,
-               .high = 300, .text = "30s", .group = "Faults", .label = "Length of a partition",
+               .high = 300, .text = "0s", .on = "30s", .group = "Faults", .label = "Length of a partition",
                .doc = "Duration of a partition. 0: there is none."),
     DLAB_FIELD(params, partition_start, DLAB_SIMULATED, .dflt = 10, .low = 0, .high = 30,
                .doc = "Time at which the first partition begins."),
@@ -481,7 +481,7 @@ const dlab_model dlab_replication_multi_leader_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.multi_leader_store",
-    .results_version = 1,
+    .results_version = 2,
     .headline = "x=partition:0:30 y=conflict_keys by=write_rate:10|30|100 read_rate=0 duration=45 reps=3",
     .failures = "violations lost stuck 1-success_ratio",
     .essentials = "sites resolution partition arrival_rate keys home_fraction",

@@ -27,7 +27,7 @@
       "A region that comes back takes its keys before it has copied the writes that it missed.",           \
       "caught_up_at_failback", "failover_success=1 detect=5 duration=120 outage=30 failback_delay=5")      \
     X(HALF_IS_A_MAJORITY, "half_is_a_majority", "Half of the regions, rounded down, count as a majority.", \
-      "on_a_majority", "pattern=quorum outage=0 duration=10")
+      "on_a_majority", "pattern=quorum duration=10")
 
 DLAB_DEFINE_BUGS(BUGS);
 DLAB_DEFINE_VIOLATION_FIELDS(DLAB_MULTI_REGION_INVARIANTS);
@@ -94,8 +94,8 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, network, dlab_network_trouble_fields),
     DLAB_GROUP(params, clocks, dlab_clock_fields, .group = "Clocks"),
 
-    DLAB_FIELD(params, outage, .is_assumption = true, DLAB_SIMULATED, .text = "300s", .low = 0, .high = 3600,
-               .group = "Loss of a region", .label = "Length of the outage",
+    DLAB_FIELD(params, outage, .is_assumption = true, DLAB_SIMULATED, .text = "0s", .on = "300s", .low = 0,
+               .high = 3600, .group = "Loss of a region", .label = "Length of the outage",
                .doc = "Time for which a region is lost. 0: none is."),
     DLAB_FIELD(params, outage_start, DLAB_SIMULATED, .dflt = 60, .low = 0, .high = 300,
                .doc = "Time at which the region is lost."),
@@ -470,7 +470,7 @@ const dlab_model dlab_replication_multi_region = {
     .name = "replication.multi_region",
     .headline = "x=rtt_scale:0.5:2 y=latency_mean "
                 "by=pattern:single_home|read_local|home_per_key|active_active|quorum write_fraction=0.4 "
-                "outage=0 duration=30 reps=5",
+                "duration=30 reps=5",
     .failures = "violations lost 1-success_ratio downtime conflicts",
     .essentials = "pattern regions write_fraction outage detect dns_ttl",
     .conditions = conditions,
@@ -499,7 +499,7 @@ const dlab_model dlab_replication_multi_region = {
     .bugs = bugs,
     .trace = &dlab_multi_region_schema,
     .check = check,
-    .results_version = 2,
+    .results_version = 3,
     .warn_all = warn,
     .fault_times = DLAB_FAULT_TIMES({ .time = "outage_start", .length = "outage" }),
     .steps = steps,

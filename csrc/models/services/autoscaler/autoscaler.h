@@ -8,12 +8,12 @@
 #include <distlab/workload.h>
 
 #include "components/fault_timeline/fault_timeline.h"
+#include "components/scaler/limit.h"
 #include "engine/containers/ring.h"
 #include "engine/scene/scene.h"
 
 #define DLAB_AUTOSCALER_METHODS(X) X(DLAB_AUTOSCALER_FLUID, "fluid") X(DLAB_AUTOSCALER_EVENTS, "events")
 enum { DLAB_AUTOSCALER_METHODS(DLAB_CODE) };
-enum { DLAB_AUTOSCALER_REPLICAS_MAX = 1000000 };
 
 /* The profiles of a workload, plus rush_hour. */
 #define DLAB_AUTOSCALER_PROFILES(X) DLAB_PROFILES(X) X(RUSH_HOUR, "rush_hour")

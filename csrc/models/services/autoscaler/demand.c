@@ -109,7 +109,7 @@ int64_t dlab_autoscaler_first(const dlab_autoscaler *f, const dlab_pool *pool, d
     if (f->replicas > 0) return f->replicas;
     if (f->scaler.autoscaler == DLAB_SCALER_NONE)
         return (int64_t)fmin(dlab_autoscaler_needed(f, pool, dlab_autoscaler_peak(f, pool)),
-                             DLAB_AUTOSCALER_REPLICAS_MAX);
+                             DLAB_SCALER_REPLICAS_MAX);
     const double wanted = fmax(dlab_autoscaler_needed(f, pool, rate), (double)f->scaler.min_replicas);
-    return (int64_t)fmin(wanted, (double)f->scaler.max_replicas);
+    return (int64_t)fmin(wanted, (double)dlab_scaler_most(&f->scaler));
 }

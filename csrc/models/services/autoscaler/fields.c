@@ -49,7 +49,7 @@ const dlab_field dlab_autoscaler_fields[] = {
     F(rate_curve, .table = &curve_table,
       .doc =
           "Recorded or planned arrival rates, which replace `arrival_rate` and `profile`. None: not used."),
-    F(replicas, DLAB_OFF(0), .min = 1, .max = DLAB_AUTOSCALER_REPLICAS_MAX, .low = 2, .high = 40,
+    F(replicas, DLAB_OFF(0), .min = 1, .max = DLAB_SCALER_REPLICAS_MAX, .low = 2, .high = 40,
       .group = "Service", .label = "Replicas at the start",
       .doc = "Number of replicas of the service at the start. None: enough for the first arrival rate at "
              "`target_utilisation`, within the autoscaler's limits; without an autoscaler, enough for the "
@@ -81,7 +81,7 @@ const dlab_field dlab_autoscaler_fields[] = {
     F(interval, .unit = "s", .dflt = 15, .min = 1e-3, .max = 1e6, .low = 1, .high = 60, .log_scale = true,
       .label = "Series interval",
       .doc = "Length of the intervals in the output table and in `slo_miss_time`."),
-    F(deadline, DLAB_TIMER, DLAB_OFF(INFINITY), .dflt = 1, .low = 0.1, .high = 60,
+    F(deadline, DLAB_TIMER, DLAB_OFF(INFINITY), .dflt = INFINITY, .on = "1s", .low = 0.1, .high = 60,
       .doc = "Requests that take longer are late; they are still served. None: no limit."),
     F(late_limit, DLAB_SHARE, .dflt = 0.01, .low = 0, .high = 0.6, .when = "deadline or queue",
       .label = "Late or rejected requests allowed",

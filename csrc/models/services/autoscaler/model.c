@@ -133,13 +133,13 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
             "without a waiting room, chance alone rejects requests, which a fluid leaves out: use "
             "method=events");
     const dlab_queue_load queue = { .subject = "max_replicas",
-                                    .utilisation = busy / (double)a->max_replicas,
+                                    .utilisation = busy / (double)dlab_scaler_most(a),
                                     .is_regular = true };
     if (a->autoscaler != DLAB_SCALER_NONE && f->rate_curve.count == 0 && f->queue == 0)
         dlab_warn_of_load(to, &queue,
                           "arrival_rate is work for %g replicas, so the backlog grows with duration; raise "
                           "max_replicas = %lld",
-                          busy, (long long)a->max_replicas);
+                          busy, (long long)dlab_scaler_most(a));
     if (a->autoscaler == DLAB_SCALER_NONE || a->autoscaler == DLAB_SCALER_PREDICTIVE ||
         dlab_policy_is_own(a->autoscaler) || a->scale_signal != 1u << DLAB_SCALE_CPU ||
         a->target_utilisation * (1 + a->scale_tolerance) < 1)
@@ -197,6 +197,7 @@ const dlab_model dlab_services_autoscaler = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "services.autoscaler",
+    .results_version = 1,
     .headline = "x=startup_time:10:300 y=queue_length by=target_utilisation:0.55|0.7|0.85 reps=2",
     .failures = "1-success_ratio rejected slo_miss_time",
     .essentials = "autoscaler startup_time target_utilisation peak_factor profile arrival_rate",

@@ -32,8 +32,10 @@ static int64_t count_down(const loop *l, double *slow)
     double speeds = 0;
     for (uint32_t node = 0; node < l->nodes && node < l->scaling.ready; node++) {
         const dlab_node_state state = dlab_cursor_state(&l->faults, node);
-        if (dlab_node_is_up(state)) speeds += 1 / state.slow;
-        else down++;
+        /* If a fleet without a limit outgrows the plan, the last node stands for all younger replicas. */
+        const int64_t replicas = node + 1 == l->nodes ? l->scaling.ready - node : 1;
+        if (dlab_node_is_up(state)) speeds += (double)replicas / state.slow;
+        else down += replicas;
     }
     *slow = speeds > 0 ? (double)(l->scaling.ready - down) / speeds : 1;
     return down;
@@ -180,6 +182,20 @@ static int control(loop *l, dlab_autoscaler_bugs bugs, dlab_ctx *ctx)
     return ctx->err.code ? ctx->err.code : dlab_intervals_close(&l->intervals, last);
 }
 
+/* The number of nodes in the fault plan: one for each replica that the fleet can have. A fleet without a
+ * limit gets several times as many as its highest arrival rate needs, see count_down. */
+static int64_t count_fault_nodes(const dlab_autoscaler *f, const dlab_pool *pool, int64_t first)
+{
+    enum { NODES_MIN = 100, NODES_MAX = 50000, RESERVE = 4 };
+    if (f->scaler.autoscaler == DLAB_SCALER_NONE) return first;
+    int64_t most = f->scaler.max_replicas;
+    if (most == 0) {
+        const double needed = dlab_autoscaler_needed(f, pool, dlab_autoscaler_peak(f, pool));
+        most = (int64_t)fmin(fmax(RESERVE * needed, NODES_MIN), NODES_MAX);
+    }
+    return most > first ? most : first;
+}
+
 int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dlab_autoscaler_metrics *m,
                         dlab_ctx *ctx)
 {
@@ -187,9 +203,8 @@ int dlab_autoscaler_run(const dlab_autoscaler *f, dlab_autoscaler_bugs bugs, dla
     dlab_autoscaler_demand_open(&l.demand, f, ctx);
     const double first_rate = dlab_autoscaler_demand_rate(&l.demand, 0, &(int64_t){ 0 });
     const int64_t first = dlab_autoscaler_first(f, ctx->pool, first_rate);
-    const bool grows = f->scaler.autoscaler != DLAB_SCALER_NONE && f->scaler.max_replicas > first;
     const dlab_timeline_plan plan = { .faults = f->faults,
-                                      .nodes = grows ? f->scaler.max_replicas : first,
+                                      .nodes = count_fault_nodes(f, ctx->pool, first),
                                       .kinds = DLAB_KINDS_NODE,
                                       .until = dlab_ns(f->duration) };
     l.nodes = f->faults.count > 0 ? (uint32_t)plan.nodes : 0;

@@ -17,7 +17,8 @@ static bool reacts_plainly(const dlab_scaler *a, double replicas, double utilisa
            a->scale_up_window == 0 && a->metric_window <= a->scale_period && a->metric_delay == 0 &&
            a->scale_down_window >= 2 * a->scale_period && dlab_ns(start) % dlab_ns(a->scale_period) == 0 &&
            ceil(replicas * ratio - 1e-7) == replicas && replicas >= (double)a->min_replicas &&
-           replicas < (double)a->max_replicas && a->target_utilisation * (1 + a->scale_tolerance) < 1 - 1e-6;
+           replicas < (double)dlab_scaler_most(a) &&
+           a->target_utilisation * (1 + a->scale_tolerance) < 1 - 1e-6;
 }
 
 dlab_autoscaler_spike dlab_autoscaler_theory(const dlab_autoscaler *f, const dlab_pool *pool)
@@ -40,7 +41,7 @@ dlab_autoscaler_spike dlab_autoscaler_theory(const dlab_autoscaler *f, const dla
     if (!reacts_plainly(a, n, w->arrival_rate / (n * speed), start) || length < a->scale_period)
         return unknown;
 
-    const double next = fmin(ceil(n / a->target_utilisation - 1e-7), (double)a->max_replicas);
+    const double next = fmin(ceil(n / a->target_utilisation - 1e-7), (double)dlab_scaler_most(a));
     if (a->scale_growth >= 0 && next - n > fmax((double)a->scale_step, n * a->scale_growth)) return unknown;
     const double reaction = a->scale_period + a->startup_time;
     const double backlog = (peak - n * speed) * fmin(reaction, length), spare = next * speed - peak;

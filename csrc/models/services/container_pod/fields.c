@@ -11,6 +11,7 @@
 #define PROXY "pattern != library"
 #define AMBASSADOR "pattern = ambassador"
 #define LIMITED "cpu_quota or proxy_quota or pod_quota"
+#define MEMORY_LIMITED "memory_limit or proxy_memory_limit or pod_memory_limit"
 #define RESTARTS "container_mttf or leak_rate or request_memory"
 #define GROWS "(leak_rate or request_memory)"
 #define AMOUNT .max = INFINITY, .may_be_nan = true
@@ -36,9 +37,9 @@ const dlab_field dlab_container_pod_fields[] = {
     DLAB_GROUP(dlab_container_pod_params, workload, dlab_open_workload_fields),
     PARAM(jobs, .dflt = 2000, .min = 1, .max = 1e8, .low = 1000, .high = 1e5, .log_scale = true,
           .label = "Requests", .doc = "Number of simulated requests; the pods are empty at the start."),
-    PARAM(cpu_quota, .is_assumption = true, CORES, .dflt = 1, .group = "CPU limits",
+    PARAM(cpu_quota, .is_assumption = true, CORES, .dflt = INFINITY, .on = "1", .group = "CPU limits",
           .label = "Cores allowed for the application",
-          .doc = "CPU limit of the application's container, in cores."),
+          .doc = "CPU limit of the application's container, in cores. None: no limit."),
     PARAM(proxy_quota, CORES, .dflt = INFINITY, .when = PROXY, .label = "Cores allowed for the proxy",
           .doc = "CPU limit of the proxy's container, in cores."),
     PARAM(pod_quota, CORES, .dflt = INFINITY, .label = "Cores allowed for the pod",
@@ -57,20 +58,21 @@ const dlab_field dlab_container_pod_fields[] = {
           .doc = "Memory of the proxy after its start."),
     PARAM(request_memory, .unit = "byte", .max = 1e12, .low = 0, .high = 2e7, .label = "Memory per request",
           .doc = "Memory of a request, in the container where it waits or runs."),
-    PARAM(memory_limit, MEMORY_LIMIT, .dflt = 512 * MIB, .when = GROWS, .label = "Application memory limit",
-          .doc = "Memory above which the application is killed."),
+    PARAM(memory_limit, MEMORY_LIMIT, .dflt = INFINITY, .on = "512MiB", .when = GROWS,
+          .label = "Application memory limit",
+          .doc = "Memory above which the application is killed. None: no limit."),
     PARAM(proxy_memory_limit, MEMORY_LIMIT, .dflt = INFINITY, .when = PROXY " and " GROWS,
           .doc = "Memory above which the proxy is killed."),
     PARAM(pod_memory_limit, MEMORY_LIMIT, .dflt = INFINITY, .when = GROWS,
           .doc = "Memory of both containers together above which the larger one is killed."),
-    PARAM(leak_rate, .unit = "byte/s", .max = 1e12, .low = 0, .high = 1e5, .label = "Memory leak rate",
-          .doc = "Rate at which the memory of the leaking container grows."),
+    PARAM(leak_rate, .unit = "byte/s", .max = 1e12, .low = 0, .high = 1e5, .when = MEMORY_LIMITED,
+          .label = "Memory leak rate", .doc = "Rate at which the memory of the leaking container grows."),
     PARAM(leaking, .choices = DLAB_NAMES(POD_CONTAINERS), .when = "leak_rate", .label = "Leaking container",
           .doc = "Container that leaks memory."),
-    PARAM(container_mttf, .unit = "s", DLAB_OFF(INFINITY), .dflt = 86400, .min = 1e-3, .max = 1e10,
-          .low = 600, .high = 1e6, .log_scale = true, .group = "Restarts",
+    PARAM(container_mttf, .unit = "s", DLAB_OFF(INFINITY), .dflt = INFINITY, .on = "1d", .min = 1e-3,
+          .max = 1e10, .low = 600, .high = 1e6, .log_scale = true, .group = "Restarts",
           .label = "Mean time to a container's crash",
-          .doc = "Mean running time of a container until it crashes."),
+          .doc = "Mean running time of a container until it crashes. None: it never does."),
     PARAM(restart_scope, .choices = DLAB_NAMES(POD_SCOPES), .when = PROXY " and (" RESTARTS ")",
           .doc = "What restarts after a crash or a kill: that container, or all of the pod in turn."),
     PARAM(startup_time, DLAB_SIMULATED, .dflt = 5, .low = 1, .high = 120, .when = RESTARTS,

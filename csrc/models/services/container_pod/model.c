@@ -16,9 +16,10 @@
     X(NONE, "none", "The pods as they should be.", NULL, NULL)                                              \
     X(UNUSED_QUOTA_ACCUMULATES, "unused_quota_accumulates",                                                 \
       "Unused quota is saved without limit, so only the average use matters.", "within_quota",              \
-      "arrival_rate=170 hops=1 jobs=1000 reps=3")                                                           \
+      "cpu_quota=1 arrival_rate=170 hops=1 jobs=1000 reps=3")                                               \
     X(POD_RESTART_COUNTS_ONCE, "pod_restart_counts_once",                                                   \
-      "A pod fails as often as one container, however many it has.", "theory.availability", "jobs=10")      \
+      "A pod fails as often as one container, however many it has.", "theory.availability",                 \
+      "container_mttf=1d jobs=10")                                                                          \
     X(STICKY_BY_REQUEST_ID, "sticky_by_request_id",                                                         \
       "A sticky split hashes the id of the request instead of that of the user.", "theory.measured_effect", \
       "pattern=ambassador jobs=10")
@@ -191,6 +192,7 @@ static const dlab_when varying[] = {
 const dlab_model dlab_services_container_pod = {
     DLAB_DESCRIPTOR,
     .name = "services.container_pod",
+    .results_version = 1,
     .headline = "x=arrival_rate:20:160 y=latency_p99 by=cpu_quota:1|2 reps=10",
     .failures = "violations 1-success_ratio overload_kills oom_kills",
     .essentials = "pattern arrival_rate app_cpu cpu_quota hops memory_limit",
@@ -198,8 +200,9 @@ const dlab_model dlab_services_container_pod = {
     .transients = DLAB_WHENS(DLAB_WHEN("latency added_latency", DLAB_LOAD_CHANGES)),
     .omissions = DLAB_OMISSIONS({ .times = "latency added_latency" }),
     .title = "Pods with a sidecar, an ambassador or an adapter",
-    .doc = "Requests pass a chain of pods whose containers have CPU quotas, enforced as by Linux, and memory "
-           "limits. Over a longer time, the containers crash, leak memory and restart with a back-off. An "
+    .doc = "Requests pass a chain of pods whose containers can have CPU quotas, enforced as by Linux, and "
+           "memory "
+           "limits. Over a longer time, they can crash, leak memory and restart with a back-off. An "
            "ambassador finds shards that move, and splits the traffic between two versions for a test. "
            "A sidecar retries errors, and an adapter answers scrapes.",
     .leaves_out = "competition for the cores of a node, threads that move between CPUs, threads that overrun "
