@@ -214,9 +214,6 @@ int dlab_load_balancer_check(const dlab_load_balancer *p, const dlab_pool *pool,
     if (!isinf(p->rollout_at) && p->max_surge == 0 && p->max_unavailable == 0)
         return dlab_fail(err, DLAB_EINVAL,
                          "max_surge or max_unavailable must be above 0 for a rolling update");
-    if (isinf(p->timeout) && dlab_faults_has(p->faults, pool, 1u << DLAB_FAULT_PAUSE))
-        return dlab_fail(err, DLAB_EINVAL,
-                         "a pause in faults needs a timeout: a paused server does not reply");
     const dlab_workload open = dlab_open_workload(&p->workload, dlab_load_balancer_rate(p, pool));
     return dlab_workload_check(&open, pool, err);
 }

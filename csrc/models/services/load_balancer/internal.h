@@ -89,6 +89,7 @@ typedef struct job {
 typedef struct server {
     job *first, *waiting, *last; /* in order of arrival; those before `waiting` have a worker */
     int64_t busy, busy_since;
+    int64_t written_off; /* requests that it will never answer */
     int32_t phase;
     dlab_node_faults faults;               /* counts its crashes and pauses */
     double slow, failing;                  /* from its parameters and its faults together */
@@ -228,6 +229,7 @@ void dlab_load_balancer_connect(simulation *sim, int32_t number, int32_t avoid, 
 void dlab_load_balancer_attempt(simulation *sim, request r);
 void dlab_load_balancer_reply(simulation *sim, request r, int64_t sent, int32_t outcome);
 void dlab_load_balancer_time_out(simulation *sim, job *j);
+void dlab_load_balancer_write_off(simulation *sim);
 
 /* retries.c: whether, where and when a request is tried again. */
 static inline bool retryable(const simulation *sim, const request *r, int32_t outcome)

@@ -193,6 +193,26 @@ void dlab_load_balancer_time_out(simulation *sim, job *j)
     dlab_load_balancer_reply(sim, r, j->sent, DLAB_LOAD_BALANCER_TIMEOUT);
 }
 
+/* Count the requests at servers whose pause never ends as failed. Without a timeout, nothing else would end
+ * them. They are not retried, because their callers still wait. */
+void dlab_load_balancer_write_off(simulation *sim)
+{
+    for (size_t k = 0; k < sim->faults.count; k++) {
+        const dlab_fault *fault = &sim->faults.processes[k];
+        if (!fault->active || fault->blow.kind != DLAB_FAULT_PAUSE || fault->ends_at < DLAB_TIME_MAX)
+            continue;
+        for (job *j = sim->servers[fault->blow.victim].last; j != NULL; j = j->previous) {
+            const request *r = &j->request;
+            if (r->probe) continue;
+            if (j->orphan) break; /* an earlier call has written off this job and all before it */
+            j->orphan = true;
+            dlab_ratio_add(&sim->totals[r->server].errors, 1, r->arrival >= sim->from);
+            sim->servers[r->server].written_off++;
+            finish(sim, r, false);
+        }
+    }
+}
+
 /* Queue a request for the processor of its balancer, which handles requests in order of arrival. */
 static void pass_proxy(simulation *sim, const request *r)
 {

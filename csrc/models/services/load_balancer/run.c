@@ -117,6 +117,7 @@ static int simulate(simulation *sim)
         const int64_t pending = dlab_peek_inline(&sim->scheduler);
         const int64_t time = sim->next_arrival < pending ? sim->next_arrival : pending;
         dlab_event e;
+        if (time > sim->until && isinf(sim->p->timeout)) dlab_load_balancer_write_off(sim);
         if (time > sim->until && sim->unanswered == 0) break;
         if (time >= DLAB_TIME_MAX)
             return dlab_fail(&sim->ctx->err, DLAB_ELIMIT,
@@ -243,6 +244,7 @@ static void report(simulation *sim)
         servers_row *row = &sim->totals[i];
         int64_t active = 0;
         for (int32_t k = 0; k < sim->p->balancers; k++) active += sim->balancers[k].hosts[i].active;
+        if (sim->connections == NULL) active -= sim->servers[i].written_off; /* their callers still wait */
         if (active != row->connections || row->errors.den != row->calls.num)
             dlab_break(&out->invariants, REQUESTS_CONSERVED);
         dlab_load_balancer_add_busy(sim, i, 0);

@@ -273,7 +273,6 @@ def test_requests_are_conserved_and_tables_change_nothing_whatever_is_combined()
         ({"layer": "l4", "balancer": "peak_ewma"}, "needs layer = l7"),
         ({"rollout_at": 1, "max_surge": 0, "max_unavailable": 0}, "must be above 0"),
         ({"rollout_at": 1, "servers": 6000}, "at most 10000 together"),
-        ({"faults": "time=1, kind=pause, node=0"}, "needs a timeout"),
         ({"faults": "time=1, kind=disk_full, node=0"}, "disk_full"),
         ({"health_check": "deep", "health_timeout": 6}, "at most health_interval"),
         ({"balancer": "ring", "servers": 1000, "balancers": 1000}, "balancers must be at most 40"),
