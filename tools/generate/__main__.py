@@ -7,7 +7,7 @@
     docs/reference/c_api.md                  functions of the C library, from the comments of its headers
     docs/reference/policies.md               methods and inputs of the decisions that a policy can make
     docs/real.md, real.svg                   the models beside the measurements of real programs
-    docs/reference/presets.md                the settings that the presets of products take
+    docs/reference/presets.md                the stories, and the settings that the presets of products take
     docs/reference/python.md, commands.md    the Python interface and the commands
 
 Beside each folder stands the file that brings its parts together: models.h, __init__.pyi, models.md. Nothing

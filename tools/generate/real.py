@@ -9,6 +9,7 @@ from typing import Any
 import distlab as dl
 from distlab._base import units
 from distlab._base.aliases import JsonObject
+from distlab._inputs.story_presets import STORIES
 from distlab._real import records, testbed_scores, witness_scores
 from distlab._real.products import PRODUCTS
 from generate import markdown, real_picture, witnesses
@@ -71,7 +72,7 @@ fit = dl.fit("services.graph", load_test, vary={"service.mean": ("10ms", "1s")},
 fit.load_at("latency_p99", times=2)     # the load at which p99 doubles
 ```
 
-[Presets of products](reference/presets.md) lists the settings that each preset takes. `make real
+[Presets](reference/presets.md#products) lists the settings that each preset takes. `make real
 SYSTEM=etcd` repeats the experiments on your machine; `tests/real/README.md` has the details. `make test`
 holds the models against the stored measurements."""
 NOT_MEASURED = """\
@@ -83,6 +84,14 @@ one machine, with relays as slow or cut links. They ran without fsync or, [on th
 bed](#on-the-test-bed), with fsyncs that were delayed to a set time; no physical disk was measured.
 Prometheus's rules ran in `promtool`, on simulated time.
 Only the load test depends on the speed of a loaded server."""
+INTRODUCTION = """\
+A preset is a set of parameters that knows its model. This page lists the [stories](#stories) and the
+[products](#products). The incidents of `services.graph` are in
+[Services and systems](../services.md#start-from-a-known-incident)."""
+STORIES_TEXT = """\
+A plain call has no faults or safeguards that it does not name. A story names those under which its model
+shows a well-known problem: `dl.run(dl.preset("region_loss"))`, or `distlab run replication.multi_region
+--preset region_loss`. Further keywords change its parameters, or add to them."""
 PRESETS = """\
 `dl.preset(NAME, settings={...})` takes a product's own settings, with its names and units, and returns
 the parameters of its model. `dl.run`, `dl.sweep` and `dl.show` take it in the place of the model; in a
@@ -339,9 +348,18 @@ def report() -> str:
 
 
 def presets() -> str:
+    stories = [
+        (f"`{name}`", f"`{story.model}`", story.text, f"`{story.arguments}`")
+        for name, story in sorted(STORIES.items(), key=lambda item: item[1].model)
+    ]
     parts = [
         NOTICE,
-        "# Presets of products",
+        "# Presets",
+        INTRODUCTION,
+        "## Stories",
+        STORIES_TEXT,
+        table(("preset", "model", "what happens", "parameters"), stories),
+        "## Products",
         PRESETS,
     ]
     groups: dict[object, list[str]] = {}
@@ -351,7 +369,7 @@ def presets() -> str:
     for names in groups.values():
         product, versions = PRODUCTS[names[0]], dl.preset(names[0]).versions
         measured = witness_scores.describe_evidence(names[0], versions) or "**Not measured.**"
-        parts += [f"## {', '.join(names)}", f"Model `{product.model}`. {measured}"]
+        parts += [f"### {', '.join(names)}", f"Model `{product.model}`. {measured}"]
         parts.append("\n".join(f"- `{name}`: {_escaped(PRODUCTS[name].text)}" for name in names))
         if left_out := dict.fromkeys(text for name in names for text in PRODUCTS[name].left_out):
             parts.append(f"Left out: {_escaped(' '.join(left_out))}")

@@ -12,6 +12,7 @@ from distlab._base import guarantees, shared_words, units
 from distlab._base.descriptors import Column, Field, ModelDescriptor, sections
 from distlab._base.vocabulary import caution, over_runs
 from distlab._inputs import dotted, example
+from distlab._inputs.story_presets import stories_of
 from distlab.cli.new_model import FAMILIES
 from distlab.lesson import _sources
 from generate.witnesses import describe_evidence
@@ -146,6 +147,8 @@ def _model(model: ModelDescriptor, links: str, level: int = 2) -> str:
         parts.append(f"\n{links}")
     if example_code := example.code(model):
         parts.append(f"\nFor a first look:\n\n```python\n{example_code}\n```\n")
+    for name, story in stories_of(model.name).items():
+        parts.append(f'\n`dl.preset("{name}")`: {story.text}\n')
     if words := shared_words.describe_words(model, "`"):
         parts.append(f"\n{words}\n")
     parts.append("\n### Parameters\n")

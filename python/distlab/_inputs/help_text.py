@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from distlab._base import guarantees, shared_words, units
 from distlab._base.descriptors import Adapter, Field, accepted, sections
 from distlab._base.vocabulary import caution, over_runs
+from distlab._inputs.story_presets import stories_of
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
@@ -106,6 +107,8 @@ def docstring(model: Model) -> str:
 
     missing = f" Leaves out {model.leaves_out}." if model.leaves_out else ""
     lines = [*_first_screen(model), "", "Description", "-----------", *wrap(model.doc + missing, "", "")]
+    for name, story in stories_of(model.name).items():
+        lines += ["", *wrap(f'dl.preset("{name}"): {story.text}', "", "    ")]
     if model.adapter:
         lines += ["", *wrap(_as_component(model.adapter), "", "")]
     for group, fields in sections(model.fields, model.essentials):

@@ -1,4 +1,4 @@
-"""All presets by name: the incidents of ``services.graph``, whole systems, and real products."""
+"""All presets by name: the incidents of ``services.graph``, whole systems, stories, and real products."""
 
 from __future__ import annotations
 

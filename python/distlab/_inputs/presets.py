@@ -1,4 +1,4 @@
-"""Presets: well-known incidents for ``services.graph``, and real products for their models."""
+"""Presets: well-known incidents for ``services.graph``, and stories and real products for their models."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from distlab._inputs import params
 from distlab._inputs.design import axis
 from distlab._inputs.model import find
 from distlab._inputs.preset_table import PRESETS, find_equal_names
+from distlab._inputs.story_presets import STORIES
 from distlab._inputs.whole_call import names_all_unknown
 from distlab._markup import markup
 from distlab._real import witness_scores
@@ -80,9 +81,14 @@ class Preset(dict[str, Any]):
     def _notes(self) -> list[str]:
         product = PRESETS[self.name]
         measured = witness_scores.describe_evidence(self.name, self.versions) or "Not measured."
-        head = [f"Preset {self.name} of {self.model}.", *([product.text, measured] if product.title else [])]
+        head = [f"Preset {self.name} of {self.model}.", product.text, measured if product.title else ""]
         differences = [f"Differs: {text}" for text in self.measurements.differences]
-        return [" ".join(head), *self._read, *(f"Left out: {text}" for text in self.left_out), *differences]
+        return [
+            " ".join(filter(None, head)),
+            *self._read,
+            *(f"Left out: {text}" for text in self.left_out),
+            *differences,
+        ]
 
     def _settings(self) -> list[tuple[str, ...]]:
         return [
@@ -159,14 +165,18 @@ def preset(
         ``"scaling_consumers"``, ``"lagging_replicas"``, ``"double_write"`` and ``"order_pipeline"``. The page
         "Services and systems" of the manual has the failure and the remedy of each.
 
+        Stories of other models, which name the faults and safeguards that a plain call leaves out:
+
+        {stories}
+
         Isolation levels, for ``transactions.engine``: ``"postgresql_read_committed"``,
         ``"postgresql_repeatable_read"``, ``"postgresql_serializable"``, the four levels of MySQL and MariaDB,
         such as ``"mysql_repeatable_read"``, and ``"oracle_read_committed"`` and ``"oracle_serializable"``.
         They set the mechanisms and the timeouts, not the speed. MariaDB's follow 10.11; for the default since
         11.6.2, pass ``settings={"innodb_snapshot_isolation": "ON"}``.
 
-        Other products, such as ``"etcd"``, ``"kafka"`` or ``"haproxy"``. The page "Presets of products" of
-        the manual lists them all.
+        Other products, such as ``"etcd"``, ``"kafka"`` or ``"haproxy"``. The page "Presets" of the manual
+        lists them all.
     settings : dict, path or list of these, optional
         Settings of the product, with its own names and units, or its whole configuration. The preset uses
         what it models and lists the rest. A dict overrides the files. In a sweep, its lists become axes.
@@ -193,6 +203,21 @@ def preset(
     if settings is None and instance is None:
         return _apply_configuration(product, Configuration({}, {}), changes)
     return _read_configuration(product, {} if settings is None else settings, instance, changes)
+
+
+def _insert_stories(doc: str) -> str:
+    """Return the docstring of `preset` with a paragraph for each story, indented like its placeholder."""
+    before, _, after = doc.partition("{stories}")
+    indent = before.rpartition("\n")[2]
+    paragraphs = (
+        f'``"{name}"``, for ``{story.model}``: {story.text[0].lower()}{story.text[1:]}'
+        for name, story in sorted(STORIES.items(), key=lambda item: item[1].model)
+    )
+    text = "\n\n".join(textwrap.fill(paragraph, 100) for paragraph in paragraphs)
+    return before + textwrap.indent(text, indent).lstrip() + after
+
+
+preset.__doc__ = _insert_stories(preset.__doc__ or "")
 
 
 def _read_configuration(

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from distlab._base import guarantees, units
 from distlab._base.descriptors import Field, sections
 from distlab._base.vocabulary import caution, over_runs
+from distlab._inputs.story_presets import stories_of
 from distlab._markup.markup import Number, block, code, escape, fit, prose, quiet, statement, table, unit_note
 
 if TYPE_CHECKING:
@@ -93,6 +94,7 @@ def model_html(model: Model) -> str:
             _metrics(model, docs if level == 0 else 0),
             _extras(model, docs if level == 0 else 0),
             quiet(f"for a first look: {statement(model.example)}") if model.example else "",
+            *_stories(model),
             quiet(
                 f"full description: <code>help(dl.{escape(model.name)})</code>"
                 + (f" · source: {escape(model.source, 300)}" if model.source and level < 5 else "")
@@ -100,6 +102,14 @@ def model_html(model: Model) -> str:
         )
 
     return fit(build, range(9))
+
+
+def _stories(model: Model) -> list[str]:
+    """A line for each story preset of the model."""
+    return [
+        quiet(code(f'dl.preset("{name}")') + f": {escape(story.text, 200)}")
+        for name, story in stories_of(model.name).items()
+    ]
 
 
 def _closed(text: str) -> str:
