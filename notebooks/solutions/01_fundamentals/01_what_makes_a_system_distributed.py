@@ -21,7 +21,7 @@ def claim_unknown():
     A better network has fewer timeouts, but each of them is just as uncertain.
     """
     assert charged[0] > 90 and (charged > 40).all()
-    usual = dl.sweep(RPC, **STEADY, timeout=[1, 1000])
+    usual = dl.sweep(RPC, **STEADY, timeout=[1, 1000], request_loss=0.01, reply_loss=0.01)
     assert (abs(usual.mean(CHARGED) - 99 / 199) < 0.05).all()
     better = dl.sweep(RPC, **STEADY | dict(reps=20), timeout=1, request_loss=0.002, reply_loss=0.002)
     assert abs(better.mean(CHARGED) - 0.5) < 0.06 and better.mean("timeout_ratio") < 0.005
@@ -37,7 +37,7 @@ def claim_keys():
     """A retry can do the work twice. With an idempotency key, the work is done at most once."""
     assert twice.executions_max == 2 and once.executions_max == 1
     rough = dict(request_loss=0.2, reply_loss=0.2, delay="lognormal(median=50ms, sigma=2)", crash_after=0.05)
-    runs = dl.sweep(RPC, **rough, timeout=2, retries=5, dedup=["none", "key"], reps=10, seed=2)
+    runs = dl.sweep(RPC, **rough, crash_before=0.001, timeout=2, retries=5, dedup=["none", "key"], reps=10, seed=2)
     without, with_keys = runs.mean("duplicated")
     assert with_keys == 0 < without
 

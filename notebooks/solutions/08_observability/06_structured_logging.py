@@ -53,10 +53,10 @@ def claim_overflow():
     It loses none if the agent can send the burst, or a buffer on disk holds it.
     """
     assert usual.mean("incident_loss")[0] == 0 and usual.mean("incident_loss")[3:].min() > 0.5
-    long = dl.run(LOGS, incident_length=800, duration=900, agent_bandwidth=4e6, seed=1)
+    long = dl.run(LOGS, incident_start=10, incident_length=800, duration=900, agent_bandwidth=4e6, seed=1)
     assert abs(long.incident_loss - (1 - 4 / 5.5)) < 0.03
     for seed in range(3):
-        burst = dict(incident_length=160, duration=200, seed=seed)
+        burst = dict(incident_start=10, incident_length=160, duration=200, seed=seed)
         lost = [
             dl.run(LOGS, **burst, agent_buffer=size, keep="timeline").table("timeline")["lost"]
             for size in ("64MiB", "256MiB")

@@ -67,7 +67,7 @@ def claim_cooldown():
     """shorter than the gap between sudden peaks removes replicas that the next peak needs"""
     assert late[0] == 0 and late[1] > 10 and paid[1] < paid[0]
     around = dict(rate_curve=waves, startup_time=165, scale_down_window=[210, 270], duration="1h", reps=1)
-    shorter, longer = dl.sweep(SCALER, **around).mean("slo_miss_time")
+    shorter, longer = dl.sweep(SCALER, **around, deadline="1s").mean("slo_miss_time")
     assert longer == 0 < shorter
 
 

@@ -55,10 +55,11 @@ def claim_common_cause():
     how = dict(**hundred, service=calls(), correlation=0.5)
     plain = dl.sweep(FANOUT, **how)
     assert plain.mean("slow") < 0.5 and plain.mean("latency_p50") < 0.05
-    hedged = dl.sweep(FANOUT, **how, hedge_after="30ms")
+    hedged = dl.sweep(FANOUT, **how, hedge_after="30ms", hedge_budget=0.05)
     assert hedged.mean("call_latency_p999") > 3 * after["hedge"].mean("call_latency_p999")
     assert hedged.mean("slow") < plain.mean("slow") / 3
-    off, on = dl.sweep(FANOUT, **how | dict(correlation=1), hedge_after=[None, "30ms"]).mean("slow")
+    how |= dict(correlation=1, hedge_budget=0.05)
+    off, on = dl.sweep(FANOUT, **how, hedge_after=[None, "30ms"]).mean("slow")
     assert off == on > 0
 
 

@@ -32,7 +32,7 @@ def claim_walks():
     """
     assert (ranked <= 100).sum() == 84 and (ranked <= 200).sum() == 94
     assert np.isclose(small.shown_quantile, 0.16)
-    rows = dl.run(MONITOR, servers=3, jobs=900, keep="events", seed=1).tables["events"]
+    rows = dl.run(MONITOR, servers=3, slow_servers=1, jobs=900, keep="events", seed=1).tables["events"]
     assert not rows["server"][rows["latency"] > 0.1].any()
 
 
@@ -41,7 +41,7 @@ def claim_averages():
 
     The average can also be too high, when a slow server has under 1 % of the requests.
     """
-    how = dict(sketch="exact", scrape_interval=None, jobs=40_000, reps=3, seed=2)
+    how = dict(slow_servers=1, sketch="exact", scrape_interval=None, jobs=40_000, reps=3, seed=2)
     low = dl.sweep(MONITOR, servers=3, aggregation="average", **how)
     high = dl.sweep(MONITOR, servers=200, slow_factor=100, aggregation="average", **how)
     merged = dl.sweep(MONITOR, servers=3, **how)

@@ -31,7 +31,7 @@ def claim_missed():
 
     Even slow flapping shows only half of the time
     """
-    flaps = faults["fast flapping"] | dict(nodes=5, zones=None, trials=100, reps=3, seed=2)
+    flaps = faults["fast flapping"] | cluster | dict(trials=100, reps=3, seed=2)
     seldom, often = dl.sweep(PROBES, **flaps, probe_interval=[1.1, 0.2]).mean("cuts_found")
     assert seldom < 0.01 and often > 0.5
     found = {name: made.mean("cuts_found") for name, made in hard.items()}

@@ -37,7 +37,7 @@ def claim_shared_bounds():
     """Doubled bounds share some with the old ones, and give a smaller error"""
     for seed in 2, 3, 4:
         given = dict(servers=8, drifted_servers=4, drift_factor=2, scrapes=2, jobs=30_000, seed=seed)
-        doubled = dl.run("observability.metric_store", **given)
+        doubled = dl.run("observability.metric_store", slow_servers=1, **given)
         assert 1.5 < doubled.classic_quantile / doubled.true_quantile < 2
 
 

@@ -37,6 +37,7 @@ def log(culprit: str) -> list[Line]:
     params = {
         "topology": TOPOLOGY, "jobs": 3, "arrival_rate": 14, "interarrival": 1, "propagate": 1,
         "old_services": 1, "old_first": SERVICES.index(culprit), "old_library": "restart",
+        "clock_skew": "5ms",
     }  # fmt: skip
     source = model_run(Model("observability.trace_pipeline"), SEED, params)
     texts = source.record(Request((0, math.inf), 10_000, None)).recording.texts

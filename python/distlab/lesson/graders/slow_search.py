@@ -37,6 +37,7 @@ def _search(change: str = "") -> Run:
         slow_replicas=int(change != "remove"),
         slow_factor=10 if change == "remove" else 3,  # 10 is the default, for runs without a slow rack
         hedge_quantile=0.95 if change == "hedge" else None,
+        hedge_budget=0.05 if change == "hedge" else None,
         jobs=2000,
         keep="calls",
         seed=1,
