@@ -1,4 +1,4 @@
-"""The costliest models at their defaults, each against a loop in plain C that does the same work.
+"""The costliest models with defaults or a preset, each against a loop in plain C that does the same work.
 
 `loops/FAMILY.NAME.c` takes a seed and prints lines "name value": `seconds` of processor time for one warm
 run, and results under the names of the model's columns. The results must match the model's.
@@ -17,16 +17,23 @@ import distlab as dl
 
 MODELS = sorted(path.stem for path in (HERE / "loops").glob("*.c"))
 REPS = 3
+# The presets of the loops that simulate faults.
+PRESETS = {
+    "observability.trace_pipeline": "broken_traces",
+    "replication.multi_leader_store": "conflicting_sites",
+    "replication.multi_region": "region_loss",
+}
 
 
 def against_loop(model: str, rounds: int) -> float:
     """Print and return the ratio of the processor times; end the program if the results differ."""
     program, seeds = built(f"loops/{model}"), itertools.count(1)
+    subject = dl.preset(PRESETS[model]) if model in PRESETS else model
     sweeps, printed = [], []
 
     def ours() -> float:
         start = time.process_time()
-        sweeps.append(dl.sweep(model, reps=REPS, seed=next(seeds), threads=1, progress=False))
+        sweeps.append(dl.sweep(subject, reps=REPS, seed=next(seeds), threads=1, progress=False))
         return (time.process_time() - start) / REPS
 
     def theirs() -> float:

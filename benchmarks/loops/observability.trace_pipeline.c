@@ -1,4 +1,4 @@
-/* The default run of observability.trace_pipeline: 20 000 requests at 80 a second each pass a chain of six
+/* The preset broken_traces of the trace pipeline: 20 000 requests at 80 a second each pass a chain of six
  * services with 10 ms of exponential work. A hop loses the context with probability 0.02, and the service
  * then begins a new trace; 1 % of the traces are sampled. Clocks are off by up to 5 ms. What is stored of a
  * request is compared with the truth, and its critical path with the true one.

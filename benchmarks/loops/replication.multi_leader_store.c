@@ -1,4 +1,4 @@
-/* replication.multi_leader_store at its defaults: 60 clients read and write 1000 Zipf keys at three sites,
+/* The preset conflicting_sites: 60 clients read and write 1000 Zipf keys at three sites,
  * which send each other their changes and let the last writer win. The last site is cut off from 10 s to 40
  * s. All delays are constant, so messages wait in two queues. Left out: the clients' timeouts, which never
  * fire, disks, the count of bytes, and the fingerprint of the events. Invariants are checked when a cell

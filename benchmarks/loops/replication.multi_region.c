@@ -1,4 +1,4 @@
-/* replication.multi_region at its defaults: 300 users in three regions ask a store whose home is region 0,
+/* The preset region_loss of multi_region: 300 users in three regions ask a store whose home is region 0,
  * which crashes from 60 s to 360 s. Leases, failover, DNS answers, capacity, catching up and failback are as
  * in the model. Left out: disks, the count of bytes, and the fingerprint of the events. The two messages of a
  * copy travel as one, which reads the cells when it arrives. */

@@ -17,6 +17,7 @@ static const char *const fault_plans[] = {
 #define TWO_SERVICES "topology=name=api,calls=db;name=db,workers=2"
 #define SYSTEM "topology=name=api,calls=db;name=db,model=consensus.raft jobs=2000"
 #define NETWORK_CLASSES "method=simulation classes=clients=50;clients=50"
+#define LOSSY_CALLS "request_loss=0.01 reply_loss=0.01 crash_before=0.01 crash_after=0.01"
 #define TWO_CLASSES "classes=share=1;share=2"
 
 /* Values that a model refuses unless other parameters are set as well. `setting` is a parameter, or a
@@ -32,6 +33,7 @@ static const struct {
     { "check.linearizability", "specification=list_append", "generator=list_append" },
     { "check.linearizability", "specification=user", NULL }, /* a function of the caller */
     { "consensus.coordination_service", "read=linearizable", "system=etcd" },
+    { "consensus.lease_lock", "fencing", "pause=2s lease=1 renew=none hold=0.1 think_time=0.1" },
     { "lab.fault_campaign", "test=requests", "control=equal" },
     { "lab.fault_campaign", "gate=cluster", "subject=consensus.raft(duration=2) duration=none runs=3" },
     { "lab.schedule_explorer", "system=raft", "timeouts=1" },
@@ -48,6 +50,10 @@ static const struct {
     { "lab.schedule_explorer", "strategy", "runs_max=200" },
     { "lab.schedule_explorer", "liveness", "system=philosophers" },
     { "lab.testbed", "read_path=quorum", "model=replication.leaderless_quorum_kv" },
+    { "links.rpc_ambiguity", "retries", LOSSY_CALLS },
+    { "links.rpc_ambiguity", "dedup", LOSSY_CALLS " retries=2" },
+    { "links.rpc_ambiguity", "medium", LOSSY_CALLS },
+    { "links.rpc_ambiguity", "crash_visible", LOSSY_CALLS },
     { "messaging.event_store", "aggregates_per_read=7", "read_source=stream" },
     { "messaging.outbox_relay", "snapshot_mode", "pattern=log_tailing" },
     { "messaging.outbox_relay", "on_purge=snapshot", "pattern=log_tailing snapshot_mode=initial" },
@@ -64,6 +70,8 @@ static const struct {
     { "observability.alert_policy", "signal=gauge", "policy=threshold" },
     { "observability.trace_pipeline", "load", TWO_SERVICES },
     { "observability.trace_pipeline", "faults", TWO_SERVICES },
+    { "observability.trace_pipeline", "restart_policy", "propagate=0.98" },
+    { "observability.trace_pipeline", "skew_adjustment", "clock_skew=5ms" },
     { "queueing.fanout_latency", "faults", "utilisation=0.5" },
     { "queueing.network", "faults", "method=simulation" },
     { "queueing.network", "load=skipping", "method=simulation" },
@@ -77,6 +85,13 @@ static const struct {
     { "queueing.station", "discipline=priority", TWO_CLASSES },
     { "queueing.station", "discipline=priority_preemptive", TWO_CLASSES },
     { "queueing.station", "drop_late", "deadline=30ms" },
+    { "replication.multi_leader_store", "partition", "partition_start=1" },
+    { "replication.multi_leader_store", "cut", "partition=1s partition_start=1" },
+    { "replication.multi_region", "outage", "outage_start=0.5 detect=0.5 dns_ttl=0.5" },
+    { "services.container_pod", "quota_burst", "cpu_quota=1" },
+    { "services.container_pod", "request_memory", "memory_limit=512MiB" },
+    { "services.container_pod", "leak_rate", "memory_limit=512MiB" },
+    { "services.container_pod", "restart_scope", "container_mttf=1d" },
     { "services.graph", "called_for=reads", SYSTEM },
     { "services.graph", "called_for=writes", SYSTEM },
     { "services.graph", "faults", TWO_SERVICES " timeout=200ms" },
@@ -96,6 +111,8 @@ static const struct {
     { "messaging.event_store", "aggregates_per_read", "30" },
     { "messaging.event_store", "aggregates_per_read", "7" },
     { "queueing.network", "stations", "name=cpu,service=5ms,servers=2;name=disk,service=8ms,visits=2" },
+    { "replication.multi_leader_store", "partition", "1s" },
+    { "replication.multi_region", "outage", "2s" },
     { "services.graph", "interventions", "time=1s,setting=queue,value=1" },
     { "services.graph", "topology", "name=api,calls=cache|db;name=cache;name=db,workers=2" },
     { "services.graph", "topology", "name=db,model=consensus.raft" },

@@ -102,7 +102,7 @@ LASTING_SLOWNESS = [
     ("sharding.partitioned_store", {"zipf": 0, "duration": 10}, "node=3", 20, 100),
     ("messaging.queue", {"duration": 30}, "target=each", 1.2, 3),
     ("queueing.flow_control_pipeline", {"duration": 40}, "node=2", 1.1, 2),
-    ("services.container_pod", {"duration": 20}, "node=1", 1.3, 4),
+    ("services.container_pod", {"duration": 20, "cpu_quota": 1}, "node=1", 1.3, 4),
     ("transactions.atomic_commit", {"duration": 10, "timeout": 1000}, "node=1", 3, 15),
     ("transactions.atomic_commit", {"duration": 10, "timeout": 1000}, "node=0", 15, 60),
 ]

@@ -56,7 +56,7 @@ CASES = [
     case(GRAPH, RATE, 50, 150, "db", "db.wait_p50", **system(model=QUEUE)),
     case("observability.trace_pipeline", RATE, 50, 150, "db", **system(**PATIENT, workers=1)),
     case("services.load_balancer", "offered_load", 0.5, 1.5, "offered_load", servers=2, warmup=0, duration=5),
-    case("services.container_pod", RATE, 20, 400, "cpu_quota", jobs=1000),
+    case("services.container_pod", RATE, 20, 400, "cpu_quota", cpu_quota=1, jobs=1000),
     case("services.autoscaler", RATE, 100, 1000, "max_replicas", max_replicas=3, **FLEET),
     case("services.autoscaler", RATE, 100, 1000, "replicas", autoscaler="none", replicas=3, **FLEET),
     case("services.autoscaler", RATE, 100, 1000, "dependency_capacity", dependency_capacity=500, **FLEET),

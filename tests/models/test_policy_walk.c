@@ -29,7 +29,7 @@ static const char *const cases[] = {
     "observability.trace_pipeline(jobs=60, topology=(name=a, calls=b; name=b, " GUARDED "timeout=50ms))",
     "services.load_balancer(duration=0.6, warmup=0, balancer=$, retry=$, balancers=2, " CRASH ")",
     "services.rate_limiter(duration=1, warmup=0, limiter=$, coordination=gossip, nodes=3, " CRASH ")",
-    "services.autoscaler(duration=300, autoscaler=$, " CRASH ")",
+    "services.autoscaler(duration=300, autoscaler=$, min_replicas=2, max_replicas=100, " CRASH ")",
     "services.container_pod(jobs=100, retry=$, app_error_probability=0.4, hops=2, " CRASH ")",
     "queueing.station(jobs=100, shed=$, " CRASH ")",
     "queueing.station(jobs=100, arrival_rate=95, discipline=$, " CRASH ")",

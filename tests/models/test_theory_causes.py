@@ -12,7 +12,7 @@ CASES = [
     ("services.rate_limiter", "admitted", {"limiter": "sliding_log", "warmup": 0}, "warmup of one"),
     ("services.rate_limiter", "admitted", {"rate_burst": 63.1}, "rate_burst"),
     ("services.load_balancer", "picks_to_cover", {"profile": "ramp"}, "steady"),
-    ("observability.trace_pipeline", "complete_ratio", {"profile": "ramp"}, "steady"),
+    ("observability.trace_pipeline", "complete_ratio", {"profile": "ramp", "export_queue": 2048}, "steady"),
     ("sharding.partitioned_store", "top_key_share", {"layout": "document"}, "layout"),
     ("sharding.partitioned_store", "scan_width", {"assignment": "jump"}, "assignment"),
     ("clocks.id_generator", "throughput", {"drift": 600}, "perfect clocks"),
@@ -21,6 +21,8 @@ CASES = [
 
 
 @pytest.mark.parametrize(("model", "column", "setting", "word"), CASES)
-@pytest.mark.may_warn("input: gaps are scaled", "setting: fanout", "setting: outage_start")
+@pytest.mark.may_warn(
+    "input: gaps are scaled", "setting: fanout", "setting: outage_start", "unused: export_queue"
+)
 def test_the_reason_names_the_cause(model, column, setting, word):
     assert word in dl.run(model, **setting).why_no_theory(column)

@@ -25,6 +25,8 @@ OWN_TIMES = {
     "lab.incident_drill": "the times of its playbooks",
     "lab.testbed": "the timers of its design",
 }
+# The buckets of a classic histogram do not scale, and suit the latencies of a fleet with a slow server.
+SETTINGS = {"observability.metric_store": {"slow_servers": 1}}
 
 
 def slowed(model: dl.Model) -> dict[str, Any]:
@@ -43,7 +45,9 @@ def slowed(model: dl.Model) -> dict[str, Any]:
 
 def differing(model: dl.Model, reps: int) -> dict[str, str]:
     usual, slow = (
-        dl.sweep(model, reps=reps, seed=1, threads=1, progress=False, **setting)
+        dl.sweep(
+            model, reps=reps, seed=1, threads=1, progress=False, **SETTINGS.get(model.name, {}) | setting
+        )
         for setting in ({}, slowed(model))
     )
     found = {}

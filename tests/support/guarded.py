@@ -51,6 +51,8 @@ def assert_same_traces(built_in: Mapping[str, object], own: Mapping[str, object]
         "service": "exponential(10ms)",
         "timeout": 0.1,
         "error_probability": 0.3,
+        "max_attempts": 3,
+        "queue": 128,
     }
     theirs, mine = ({"topology": dl.table([{**service, **one}])} for one in (built_in, own))
     assert_same("observability.trace_pipeline", theirs, mine, jobs=400, arrival_rate=250)

@@ -139,7 +139,7 @@ def test_a_line_over_time_has_gaps_and_a_plain_axis():
 
 
 def test_a_closed_form_at_one_point_is_no_line():
-    calls = {"crash_before": 0, "crash_after": 0, "calls": 1000, "reps": 2, "seed": 1, "progress": False}
+    calls = {"request_loss": 0.01, "reply_loss": 0.01, "calls": 1000, "reps": 2, "seed": 1, "progress": False}
     timed_out = dl.sweep("links.rpc_ambiguity", timeout=["50ms", "1s"], **calls)
     assert np.isfinite(timed_out.theory("executed_given_timeout")).tolist() == [False, True]
     (one,) = overlays.series_of((timed_out, "executed_given_timeout"))

@@ -125,7 +125,8 @@ def test_no_window_or_growth_limit_acts_on_an_answer():
 def test_a_bound_that_overrules_an_answer_warns(answer, limit, size):
     said = f"{limit}_replicas = {size} overruled the autoscaler .* wanted {answer} at 15 s"
     with pytest.warns(dl.DistlabWarning, match=said):
-        assert dl.run(FLEET, autoscaler=lambda: answer).replicas_final == size
+        run = dl.run(FLEET, autoscaler=lambda: answer, min_replicas=2, max_replicas=100)
+    assert run.replicas_final == size
 
 
 @pytest.mark.parametrize(("model", "settings"), [(FLEET, {}), (GRAPH, BUSY), (LOG, LAGGING)])

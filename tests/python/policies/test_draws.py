@@ -70,7 +70,8 @@ def stored_call() -> dict[str, object]:
     names: dict[str, Callable[..., object] | str] = {"__name__": "stored"}
     source = "def rarely(random, extra=1):\n    return 30 + extra * (random.random() < 1e-9)\n"
     exec(source, names)  # noqa: S102
-    return SHORT | {"autoscaler": dl.policy(names["rarely"]), "autoscaler.extra": [1, 2]}
+    limits = {"min_replicas": 2, "max_replicas": 100, "deadline": 1}
+    return SHORT | limits | {"autoscaler": dl.policy(names["rarely"]), "autoscaler.extra": [1, 2]}
 
 
 @pytest.mark.filterwarnings("error:.*has changed")
@@ -83,7 +84,10 @@ def test_a_file_with_a_digest_of_nine_characters_finds_its_policy(stored_call: d
     assert "Code of" not in str(dl.compare(stored, dl.sweep(FLEET, **stored_call)))
 
 
-def test_such_a_checkpoint_is_continued(stored_call: dict[str, object], tmp_path: Path) -> None:
+def test_such_a_checkpoint_is_continued(
+    stored_call: dict[str, object], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(dl.services.autoscaler, "results_version", 0)  # that of the stored rows
     path = shutil.copy(ROOT / "tests/stored/random_policy.sqlite", tmp_path)
     for reps in (2, 3):
         assert exact(dl.sweep(FLEET, **stored_call | {"reps": reps}, checkpoint=path)) == [False, False]

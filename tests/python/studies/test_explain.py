@@ -60,10 +60,6 @@ GUILTY = {
         "messaging.queue",
         {"consumers": 4, "service": "exponential(10min)", "arrival_rate": 1 / 200, "duration": "20h"},
     ),
-    "hedge_budget": (
-        "queueing.fanout_latency",
-        {"fanout": 1, "service": "bimodal(5ms, 100ms, 0.09)", "hedge_after": "10ms"},
-    ),
     "election_spread": ("consensus.raft", SLOW_DISK | {"fsync": "600ms"}),
     "storage": ("consensus.raft", SLOW_DISK | {"election_spread": "1s", "fsync": "300ms"}),
     "producer_backoff": ("messaging.partitioned_log", {"produce_errors": 0.05}),

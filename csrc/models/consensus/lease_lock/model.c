@@ -325,6 +325,8 @@ const dlab_model dlab_consensus_lease_lock = {
                   "sessions find another server",
     .rules = DLAB_RULES(
         { .text = "All clients want the same lock, and a client writes once each time that it holds it." },
+        { .text = "A client checks its lease just before it writes, and does not stall between the two.",
+          .when = "not pause and not faults" },
         { .text = "Each holder is paused between its last check and its write, and renews nothing meanwhile.",
           .when = "pause" }),
     .source = "Kleppmann, How to do distributed locking (2016); Distributed Locks with Redis (Redis "

@@ -486,8 +486,7 @@ const dlab_model dlab_replication_multi_region = {
     .title = "Data in several regions: latency by place, and the loss of a region",
     .doc =
         "Users in several regions read and write data that has one home, a home for each key, a home in "
-        "every "
-        "region, or a quorum. Your matrix of round trips says how long they wait. Then a region is lost: "
+        "every region, or a quorum. Your matrix of round trips says how long they wait. If a region is lost, "
         "leases, failover, DNS answers and the capacity of the other regions decide who is served, when, and "
         "which acknowledged writes are gone.",
     .leaves_out = "servers within a region, transactions, and what regions and traffic between them cost",

@@ -64,6 +64,8 @@ def _derive_storage(values: Values) -> dict[str, Any]:
         "scrape_interval": values["scrape_interval"],
         "retention": values["storage.tsdb.retention.time"],
         "rate_window": values["range"],
+        "rollout_rate": "5/d",
+        "slow_servers": 1,
     }
 
 

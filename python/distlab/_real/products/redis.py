@@ -157,6 +157,7 @@ def _derive_lock(values: Values) -> dict[str, Any]:
         "lease": values["PX"],
         "renew": None,
         "fencing": "off",
+        "pause": "lognormal(median=100ms, sigma=1.5)",
         "recovery": "deadline" if durable else "empty",
     }
 

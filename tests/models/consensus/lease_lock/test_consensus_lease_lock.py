@@ -12,7 +12,8 @@ MODEL = "consensus.lease_lock"
 ERRORS = 4  # standard errors between a simulation and the truth
 FENCED = {"fencing": "resource"}
 # Short leases and long pauses, so that overlaps are common.
-ROUGH = {"lease": 1, "renew": 0.3, "hold": "exponential(1s)", "clients": 4, "duration": 2000}
+PAUSING = {"pause": "lognormal(median=100ms, sigma=1.5)"}
+ROUGH = {"lease": 1, "renew": 0.3, "hold": "exponential(1s)", "clients": 4, "duration": 2000, **PAUSING}
 
 
 def tail(seconds, median=0.1, sigma=1.5):
@@ -22,6 +23,7 @@ def tail(seconds, median=0.1, sigma=1.5):
 
 def theory(**setting):
     """The closed form without the delays of the network."""
+    setting = PAUSING | setting
     return dl.run(MODEL, duration=1, delay="1ns", resource_delay="1ns", **setting).theory["overruns"]
 
 
@@ -63,7 +65,7 @@ def test_simulation_meets_theory(algorithm, setting):
 
 def test_who_asks_a_store_without_the_lock_does_not_write():
     """The holder of a session learns of its end only by asking: work longer than the lease is given up."""
-    setting = {"algorithm": "session", "fencing": "client", "renew": None}
+    setting = {"algorithm": "session", "fencing": "client", "renew": None, **PAUSING}
     work = (np.arange(100_000) + 0.5) / 10_000  # up to the lease of 10 s
     weights = np.exp(-work / 5)
     exact = np.average([tail(10 - h) for h in work], weights=weights)
@@ -82,13 +84,17 @@ def test_the_first_look_shows_that_only_the_resource_can_fence():
 
 
 def test_the_risk_meets_its_closed_form_for_every_lease():
-    sweep = dl.sweep(MODEL, lease=[5, 8.2, 14, 22, 37, 60], clients=2, reps=20, seed=1, progress=False)
+    sweep = dl.sweep(
+        MODEL, lease=[5, 8.2, 14, 22, 37, 60], clients=2, **PAUSING, reps=20, seed=1, progress=False
+    )
     far = np.abs(sweep.mean("overrun_risk") - sweep.theory("overrun_risk"))
     assert len(far) == 6 and np.all(far <= ERRORS * sweep.stats("overrun_risk")["se"])
 
 
 def test_the_risk_measures_what_is_too_rare_to_count():
-    run = dl.run(MODEL, lease=100, renew=None, hold="10ms", clients=2, think_time="10ms", duration=2000)
+    run = dl.run(
+        MODEL, lease=100, renew=None, hold="10ms", clients=2, **PAUSING, think_time="10ms", duration=2000
+    )
     assert run.overruns == 0 and run.holds > 5000
     assert run.overrun_risk == pytest.approx(run.theory["overrun_risk"], rel=0.01)
     assert 0 < run.overrun_risk < 3 / run.holds  # what a count of 0 cannot exclude
@@ -273,7 +279,7 @@ def test_renewals_that_overtake_their_answers_are_reported():
 def test_work_that_outlasts_its_lease_is_said_to_be_noticed():
     settings = {"lease": "15min", "renew": None, "clients": 2, "duration": "24h"}
     with pytest.warns(dl.DistlabWarning, match="for clients that do not check, give the work as pause"):
-        checking = dl.run("consensus.lease_lock", hold="exponential(10min)", **settings)
+        checking = dl.run("consensus.lease_lock", hold="exponential(10min)", **PAUSING, **settings)
     unaware = dl.run("consensus.lease_lock", hold="1s", pause="exponential(10min)", **settings)
     assert checking.corrupted == 0 < unaware.corrupted
     assert not unaware.warnings

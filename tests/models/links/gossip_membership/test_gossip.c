@@ -27,6 +27,7 @@ static dlab_gossip_params defaults(void)
     dlab_gossip_params p;
     dlab_error err = { 0 };
     assert_int_equal(dlab_params_default(dlab_model_find("links.gossip_membership", &err), &p, &err), 0);
+    p.crashes = 1;
     return p;
 }
 

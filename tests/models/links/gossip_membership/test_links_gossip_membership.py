@@ -21,7 +21,7 @@ def rumour(**setting):
 
 
 def members(**setting):
-    return dl.sweep(MODEL, simulate="membership", seed=1, **setting)
+    return dl.sweep(MODEL, simulate="membership", seed=1, **{"crashes": 1} | setting)
 
 
 def mean(sweep, column):
@@ -174,7 +174,7 @@ def test_without_new_attempts_a_partition_never_ends():
 
 
 def test_nodes_that_return_are_believed():
-    setting = {"simulate": "membership", "churn": "10/min", "restart": "20s", "duration": 300}
+    setting = {"simulate": "membership", "crashes": 1, "churn": "10/min", "restart": "20s", "duration": 300}
     run = dl.run(MODEL, **setting, keep="views", seed=1)
     assert run.wrong_views < 0.05 and run.violations == 0
     assert run.series["views"]["running"].min() < 128
@@ -243,8 +243,8 @@ def test_what_cannot_be_is_refused(setting, message):
 
 
 def test_a_result_shows_first_what_was_simulated():
-    assert dl.run(MODEL, seed=1).main_column == "rounds_mean"
-    run = dl.run(MODEL, simulate="membership", seed=1, keep=True)
+    assert dl.run(MODEL, crashes=1, seed=1).main_column == "rounds_mean"
+    run = dl.run(MODEL, simulate="membership", crashes=1, seed=1, keep=True)
     assert run.main_column == "detection_time_mean"
     assert run.plot(tail=True).axes.get_xlabel() == "Crash detection time (s)"
     assert any(text.get_text().endswith("crash") for text in run.plot().axes.texts)

@@ -33,9 +33,8 @@ def test_a_timeout_is_a_coin_toss(by_loss):
 
 def test_keys_make_retries_harmless():
     """The same losses and crashes with and without keys: paired differences."""
-    s = dl.sweep(
-        RPC, dedup=["none", "key"], retries=3, request_loss=0.1, reply_loss=0.1, calls=2000, reps=10, seed=2
-    )
+    faults = {"request_loss": 0.1, "reply_loss": 0.1, "crash_before": 0.001, "crash_after": 0.001}
+    s = dl.sweep(RPC, dedup=["none", "key"], retries=3, **faults, calls=2000, reps=10, seed=2)
     stats = s.stats("duplicated")
     assert stats["mean"][0] > 0.1 and stats["mean"][1] == 0
     assert dl.compare(s, over="dedup").difference("duplicated")["high"][0] < 0
@@ -101,7 +100,7 @@ def test_the_family_is_not_hidden():
 
 
 def test_a_long_trace_still_knows_who_is_who():
-    trace = dl.run("links.rpc_ambiguity", calls=20_000, seed=1, trace=True).trace
+    trace = dl.run(dl.preset("ambiguous_timeouts"), calls=20_000, seed=1, trace=True).trace
     assert trace.nodes == ("client 0", "server 1")
     assert trace.text(node="client 0")
 

@@ -10,7 +10,7 @@ COUNTS = ["lines_sent", "lines_abandoned", "lines_rotated", "lines_dropped"]
 
 
 def counts(**params):
-    run = dl.run(MODEL, **params)
+    run = dl.run(MODEL, **{"incident_start": 10} | params)
     assert run.violations == 0
     return [run.metrics[name] for name in COUNTS]
 
@@ -35,5 +35,5 @@ def test_a_crashed_agent_loses_the_lines_of_a_socket_but_reads_a_file_later():
 
 def test_every_line_is_accounted_for_under_random_faults():
     harsh = {"faults": "kind=crash, target=each, rate=0.3, duration=exponential(3s)", "flush_retry_wait": 1}
-    sweep = dl.sweep(MODEL, log_source=["file", "socket"], duration=30, reps=5, **harsh)
+    sweep = dl.sweep(MODEL, log_source=["file", "socket"], incident_start=10, duration=30, reps=5, **harsh)
     assert not sweep.array["violations"].any() and sweep.array["lines_abandoned"].any()

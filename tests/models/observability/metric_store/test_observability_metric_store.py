@@ -12,6 +12,7 @@ from distlab import cli
 pytestmark = pytest.mark.may_warn("unused: scrapes")
 STORE = "observability.metric_store"
 SMALL = {"jobs": 10, "scrapes": 2}
+CHURN = {"rollout_rate": "5/d"}
 HOUR = 3600
 
 
@@ -68,7 +69,7 @@ def test_churn_against_a_store_that_keeps_every_series():
 
 
 def test_dead_series_use_up_the_limit():
-    got = run(series_limit=100_000)
+    got = run(series_limit=100_000, **CHURN)
     assert got.head_series == 100_000 and got.dropped_series == pytest.approx(20_000)
     assert run(series_limit=100_000, rollout_rate=0).dropped_series == 0
 
@@ -91,7 +92,9 @@ def test_cost_and_roll_ups_by_hand():
 
 
 def test_a_query_reads_only_what_is_kept():
-    kept, year = (run(query_range=days, rollup="1h", rollup_retention="30d") for days in ("15d", "365d"))
+    kept, year = (
+        run(**CHURN, query_range=days, rollup="1h", rollup_retention="30d") for days in ("15d", "365d")
+    )
     assert year.query_time == kept.query_time
     assert year.rollup_query_time == pytest.approx(2 * kept.rollup_query_time, rel=0.01)
 
@@ -178,7 +181,7 @@ def test_the_guards_find_label_sets_and_heavy_users():
 
 
 def test_averaged_and_merged_quantiles_of_the_known_example():
-    got = run(jobs=400_000, seed=1)
+    got = run(slow_servers=1, jobs=400_000, seed=1)
     assert got.averaged_quantile == pytest.approx(0.019 * np.log(100), rel=0.03)
     assert got.true_quantile == pytest.approx(0.1 * np.log(10), rel=0.03)
     assert got.native_quantile == pytest.approx(got.true_quantile, rel=0.005)
@@ -215,7 +218,7 @@ def test_planted_bugs():
         < 0
         < run(counter_samples=reset).shown_rate
     )
-    wrong = run(jobs=20_000, bug="histograms_averaged")
+    wrong = run(slow_servers=1, jobs=20_000, bug="histograms_averaged")
     assert wrong.violations == 1 and wrong.native_quantile < wrong.true_quantile / 2
     assert run(labels=labels(10), users=10, jobs=5000, bug="label_values_added").seen_label_sets == 19
 

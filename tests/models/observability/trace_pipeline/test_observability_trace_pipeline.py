@@ -20,9 +20,11 @@ MODEL = "observability.trace_pipeline"
 CSRC = Path(__file__).resolve().parents[4] / "csrc"
 HEADER = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 ALL = {"propagate": 1, "sample_rate": 1}
+GUARDS = "max_attempts=3, queue=128"
 SHOP = (
-    "name=web, calls=cart|stock, call_order=parallel; name=cart, calls=db, replicas=2, delay=1ms;"
-    "name=stock, error_probability=0.1; name=db, workers=2, timeout=30ms"
+    f"name=web, calls=cart|stock, call_order=parallel, timeout=1s, {GUARDS};"
+    f"name=cart, calls=db, replicas=2, delay=1ms, timeout=1s, {GUARDS};"
+    f"name=stock, error_probability=0.1, timeout=1s, {GUARDS}; name=db, workers=2, timeout=30ms, {GUARDS}"
 )
 run = functools.partial(dl.run, MODEL, jobs=2000, seed=1)
 
@@ -34,8 +36,8 @@ def near(share, expected, n):
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        ({"depth": 10, "sample_rate": 1}, 0.98**10),
-        ({"depth": 4, "fanout": 2, "sample_rate": 0.5}, 0.5 * 0.98**30),
+        ({"propagate": 0.98, "depth": 10, "sample_rate": 1}, 0.98**10),
+        ({"propagate": 0.98, "depth": 4, "fanout": 2, "sample_rate": 0.5}, 0.5 * 0.98**30),
         (dict(ALL, async_share=0.5, async_propagate=0.8), 0.9**6),
         (dict(ALL, flag_loss=0.1), 0.9**6),
         (
@@ -178,6 +180,7 @@ def test_the_critical_path_of_services_that_queue_and_retry(order):
         f"name=web, calls=cart|stock, call_order={order}; name=cart, calls=db, delay=1ms;"
         "name=stock, error_probability=0.4; name=db, workers=1"
     )
+    shop = ";".join(f"{row}, timeout=1s, {GUARDS}" for row in shop.split(";"))
     rows = run(**ALL, topology=shop, jobs=100, arrival_rate=20, clock_skew=0, keep="spans").tables["spans"]
 
     def longest(call):
@@ -287,7 +290,7 @@ def test_settings_that_do_not_fit():
 
 @pytest.mark.parametrize("system", [{"jobs": 25_000}, {"topology": SHOP}])  # the first has several batches
 def test_the_series_adds_up_to_the_metrics(system):
-    made = run(keep="series", interval=2, sample_rate=0.9, **system)
+    made = run(keep="series", interval=2, propagate=0.98, sample_rate=0.9, **system)
     rows, jobs = made.table("series"), made.params["jobs"]
     requests = np.round(2 * rows["offered"])
     requests[-1] = jobs - requests[:-1].sum()  # the last interval is shorter
@@ -303,7 +306,7 @@ def test_the_series_adds_up_to_the_metrics(system):
 @pytest.mark.may_warn("input: gives a single pulse")
 def test_the_series_shows_when_spans_are_dropped():
     pulse = {"profile": "pulse", "period": 20, "burst_share": 0.25, "peak_factor": 10, "jobs": 8000}
-    rows = run(keep="series", export_time=1, **ALL | pulse).table("series")
+    rows = run(keep="series", export_time=1, export_queue=2048, **ALL | pulse).table("series")
     assert list(rows["time"][rows["dropped_spans"] > 0]) == [15, 20]  # the queues are still full at 20 s
 
 
@@ -327,6 +330,7 @@ def test_spans_wait_for_the_timer_or_for_a_full_batch():
 )
 def test_requests_that_are_only_counted_give_the_results_of_whole_trees(given):
     """With this bug every request takes the long way, and without old services it changes nothing."""
+    given = {"propagate": 0.98, "clock_skew": "5ms"} | given
     counted, whole = (run(keep=["spans", "series"], bug=bug, **given) for bug in ("none", "zero_id_accepted"))
     np.testing.assert_equal(dict(counted.metrics), dict(whole.metrics))
     for name in ("spans", "series"):

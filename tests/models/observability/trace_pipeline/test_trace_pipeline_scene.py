@@ -11,8 +11,9 @@ from staging import Staged, example, variations
 NAME = "observability.trace_pipeline"
 CLIENT, BOTH = 0, 2  # in the column `side`
 BUSY = {
-    "topology": "name=web, calls=cart, workers=50, timeout=2s; name=cart, calls=db, workers=50, timeout=1s;"
-    " name=db, workers=50, service=exponential(100ms), timeout=500ms, max_attempts=2",
+    "topology": "name=web, calls=cart, workers=50, timeout=2s, max_attempts=3, queue=128;"
+    " name=cart, calls=db, workers=50, timeout=1s, max_attempts=3, queue=128;"
+    " name=db, workers=50, service=exponential(100ms), timeout=500ms, max_attempts=2, queue=128",
     "arrival_rate": 100, "jobs": 400, "propagate": 0.8, "sample_rate": 0.5, "async_share": 0.3,
     "clock_skew": 0,
 }  # fmt: skip

@@ -13,9 +13,11 @@
 
 static const dlab_catalogue all = { .built_in = dlab_models };
 static const char SHOP[] =
-    "observability.trace_pipeline(jobs=60, arrival_rate=100, sample_rate=0.7, propagate=0.8, topology=("
-    "name=web, calls=cart|stock, call_order=parallel; name=cart, calls=db, replicas=2, delay=1ms; "
-    "name=stock, error_probability=0.3; name=db, workers=1, timeout=30ms))";
+    "observability.trace_pipeline(jobs=60, arrival_rate=100, sample_rate=0.7, propagate=0.8, "
+    "clock_skew=5ms, topology=(name=web, calls=cart|stock, call_order=parallel, timeout=1s, max_attempts=3; "
+    "name=cart, calls=db, replicas=2, delay=1ms, timeout=1s, max_attempts=3; "
+    "name=stock, error_probability=0.3, timeout=1s, max_attempts=3; "
+    "name=db, workers=1, timeout=30ms, max_attempts=3))";
 
 static outcome run_with(const dlab_setup *base, const char *changes, dlab_sweep like)
 {

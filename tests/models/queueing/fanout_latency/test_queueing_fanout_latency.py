@@ -115,7 +115,7 @@ def test_hedging_reproduces_the_published_benchmark() -> None:
         "0.00319: pareto(1.7, 70ms, 1800ms), 0.00001: constant(1801ms))"
     )
     plain = law(service=reads)
-    hedged = law(service=reads, hedge_after="10ms")
+    hedged = law(service=reads, hedge_after="10ms", hedge_budget=0.05)
     assert plain.latency_p999 == pytest.approx(1.8, rel=0.02)
     assert hedged.latency_p999 == pytest.approx(0.074, rel=0.01)
     assert hedged.extra_load == pytest.approx(0.02, rel=0.01)
@@ -156,7 +156,7 @@ def test_a_request_with_enough_replies_sends_no_copies() -> None:
 
 def test_the_budget_limits_copies() -> None:
     with pytest.warns(dl.DistlabWarning, match="hedge_budget allows 5 %"):
-        run = dl.run(MODEL, hedge_after="1ms", jobs=20_000)
+        run = dl.run(MODEL, hedge_after="1ms", hedge_budget=0.05, jobs=20_000)
     assert run.extra_load == pytest.approx(0.05, rel=0.01)
 
 

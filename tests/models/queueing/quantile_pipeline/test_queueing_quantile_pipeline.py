@@ -32,7 +32,7 @@ def far(sweep: Any, column: str) -> Any:
 
 def test_the_average_of_ten_p99s() -> None:
     """Exponential latencies of mean 10 ms, one of ten servers is ten times slower: 87.5, not 230.3 ms."""
-    ten = {"jobs": 1_000_000, "sketch": "exact", "scrape_interval": None}
+    ten = {"slow_servers": 1, "jobs": 1_000_000, "sketch": "exact", "scrape_interval": None}
     average = dl.run(MODEL, aggregation="average", **ten).theory
     merged = dl.run(MODEL, **ten).theory
     assert average["shown_quantile"] == pytest.approx(0.001 * (9 * 10 + 100) * math.log(100) / 10, rel=1e-3)
@@ -142,13 +142,18 @@ def test_a_dashboard_shows_a_freeze_in_the_window_after_it() -> None:
 
 def test_sketches_err_as_much_as_they_promise() -> None:
     points = {"relative_accuracy": [0.001, 0.01, 0.1], "quantile": [0.5, 0.99, 0.9999]}
-    sweep = dl.sweep(MODEL, **points, bins=100_000, jobs=20_000, reps=20, seed=4)
+    sweep = dl.sweep(MODEL, **points, bins=100_000, slow_servers=1, jobs=20_000, reps=20, seed=4)
     error = np.abs(sweep.array["quantile_error"])
     assert (error.reshape(3, 3, -1).max(axis=(1, 2)) <= np.array([0.001, 0.01, 0.1]) * (1 + 1e-9)).all()
-    hdr = dl.sweep(MODEL, sketch="hdr", quantile=[0.5, 0.99], jobs=20_000, reps=20, seed=4)
+    hdr = dl.sweep(MODEL, sketch="hdr", quantile=[0.5, 0.99], slow_servers=1, jobs=20_000, reps=20, seed=4)
     assert np.abs(hdr.array["quantile_error"]).max() <= 1 / 128
     merged = dl.sweep(
-        MODEL, sketch=["ddsketch", "hdr", "buckets", "exact"], scrape_interval=5, reps=5, seed=5
+        MODEL,
+        sketch=["ddsketch", "hdr", "buckets", "exact"],
+        slow_servers=1,
+        scrape_interval=5,
+        reps=5,
+        seed=5,
     )
     assert (merged.array["merge_error"] == 0).all()
 
@@ -158,7 +163,7 @@ def test_bounds_with_a_ratio_of_121_percent_are_ten_percent_right() -> None:
     quantiles = [0.1, 0.3, 0.5, 0.7, 0.9, 0.99, 0.999]
     points = {"bucket_ratio": [1.21, 1.5], "quantile": quantiles}
     buckets = {"sketch": "buckets", "interpolation": "middle"}
-    sweep = dl.sweep(MODEL, **points, **buckets, jobs=20_000, reps=10, seed=6)
+    sweep = dl.sweep(MODEL, **points, **buckets, slow_servers=1, jobs=20_000, reps=10, seed=6)
     worst = np.abs(sweep.array["quantile_error"]).reshape(2, -1).max(axis=1)
     assert worst[0] <= 0.1
     assert 0.15 < worst[1] <= math.sqrt(1.5) - 1

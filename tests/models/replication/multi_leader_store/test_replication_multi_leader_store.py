@@ -231,7 +231,7 @@ def test_a_search_finds_each_bug_and_nothing_else(bug: str, broken: str, scope: 
     ("params", "reason"),
     [
         ({"clients": 1, "write_rate": 1e5}, "need clients >"),
-        ({"sites": 2, "cut_sites": 2}, "cut_sites = 2 must be below sites = 2"),
+        ({"sites": 2, "cut_sites": 2, "partition": 30}, "cut_sites = 2 must be below sites = 2"),
         ({"faults": dl.table([{"time": 1, "kind": "crash", "node": 0, "disk": "lost"}])}, "lose disks"),
     ],
 )

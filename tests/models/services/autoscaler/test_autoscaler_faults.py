@@ -28,7 +28,7 @@ def test_slow_replicas_have_a_longer_service(method):
 def test_crashed_replicas_give_no_reading(rule, grows):
     """Kubernetes counts them as idle and adds none. `integral` sees only that the others are busier."""
     plan = "; ".join(f"kind=crash, node={node}, time=100s" for node in range(5))
-    run = dl.run(MODEL, autoscaler=rule, profile="steady", target_utilisation=0.3, faults=plan)
+    run = dl.run(MODEL, autoscaler=rule, profile="steady", target_utilisation=0.3, deadline=1, faults=plan)
     assert (run.replicas_max > 20) == grows and run.success_ratio == 1
 
 

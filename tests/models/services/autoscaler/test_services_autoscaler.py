@@ -9,15 +9,21 @@ import distlab as dl
 
 MODEL = "services.autoscaler"
 ERRORS = 4  # standard errors between a simulation and the truth
+LIMITS = {"deadline": 1, "min_replicas": 2, "max_replicas": 100}
 PULSE = 60  # the interval in which the default pulse begins
 
 
+def limited(params):
+    """The parameters with a deadline and, if they have an autoscaler, with limits on the fleet."""
+    return ({"deadline": 1} if params.get("autoscaler") == "none" else LIMITS) | params
+
+
 def metrics(**params):
-    return dl.run(MODEL, **params).metrics
+    return dl.run(MODEL, **limited(params)).metrics
 
 
 def fleet(**params):
-    rows = dl.run(MODEL, **params, keep="fleet").series["fleet"]
+    rows = dl.run(MODEL, **limited(params), keep="fleet").series["fleet"]
     with np.errstate(invalid="ignore"):
         ratios = {name: rows[name]["num"] / rows[name]["den"] for name in ("utilisation", "throughput")}
     return {name: rows[name] for name in ("replicas", "starting", "backlog")} | ratios
@@ -189,7 +195,7 @@ def test_a_full_queue_rejects():
 
 
 def test_events_follow_the_fluid():
-    spike = {"period": 240, "burst_share": 15 / 16, "duration": 240}
+    spike = {"period": 240, "burst_share": 15 / 16, "duration": 240, **LIMITS}
     events, fluid = dl.sweep(MODEL, **spike, method="events", reps=8, seed=1), metrics(**spike)
     for column in ("backlog_max", "drain_time", "latency_mean", "latency_p99", "success_ratio"):
         agrees(events, column, fluid[column])

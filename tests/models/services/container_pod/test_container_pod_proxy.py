@@ -30,7 +30,7 @@ def test_errors_change_the_share_of_the_proxy_as_the_closed_form_says(pattern, m
 
 def test_the_warning_of_overload_counts_the_retries():
     with pytest.warns(dl.DistlabWarning, match=r"the load needs 1\.31 cores"):
-        dl.run(NAME, app_error_probability=0.5, max_attempts=3, arrival_rate=150, jobs=100)
+        dl.run(NAME, cpu_quota=1, app_error_probability=0.5, max_attempts=3, arrival_rate=150, jobs=100)
 
 
 def test_the_parameters_of_the_proxy_come_after_the_released_ones():

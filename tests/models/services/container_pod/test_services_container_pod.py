@@ -32,7 +32,7 @@ def table(name: str, **how: Any) -> Any:
 
 @overloaded
 def test_four_busy_threads_run_25_ms_and_stop_75_ms() -> None:
-    run = dl.run(MODEL, keep="periods", app_cpu="10s", jobs=4, arrival_rate=1e6, **ALONE)
+    run = dl.run(MODEL, keep="periods", cpu_quota=1, app_cpu="10s", jobs=4, arrival_rate=1e6, **ALONE)
     periods = run.tables["periods"][2:-1]
     assert periods["throttled"].all() and np.allclose(periods["cpu_time"], 0.1)
     assert run["stopped_threads"] == pytest.approx(4 * 0.75, rel=0.01)
@@ -41,7 +41,7 @@ def test_four_busy_threads_run_25_ms_and_stop_75_ms() -> None:
 
 @overloaded
 def test_one_thread_is_never_throttled_at_one_core() -> None:
-    run = dl.run(MODEL, app_threads=1, app_cpu="exponential(7ms)", arrival_rate=150, **ALONE)
+    run = dl.run(MODEL, cpu_quota=1, app_threads=1, app_cpu="exponential(7ms)", arrival_rate=150, **ALONE)
     assert run["throttled_fraction"] == 0 and run["stopped_threads"] == 0
 
 
@@ -92,7 +92,7 @@ def replay(arrivals: list[int], work: int, threads: int, quota: int, burst: int,
 @pytest.mark.parametrize("burst", [0, 0.5])
 def test_small_slices_give_the_latency_of_one_shared_pool(burst: float) -> None:
     how = {"app_cpu": "20ms", "arrival_rate": 46, "jobs": 400, "quota_slice": "0.1ms", "quota_burst": burst}
-    tables = dl.run(MODEL, keep=["latencies", "periods"], **how, **ALONE).tables
+    tables = dl.run(MODEL, keep=["latencies", "periods"], cpu_quota=1, **how, **ALONE).tables
     arrivals = sorted(round(1e4 * time) for time in tables["latencies"]["time"])
     phase = round(1e4 * tables["periods"]["time"][0]) % 1000
     ends = replay(arrivals, 200, 4, 1000, int(1000 * burst), phase)
@@ -110,7 +110,7 @@ def test_a_pod_limit_lends_what_container_limits_strand() -> None:
 @overloaded
 @pytest.mark.parametrize(("limits", "rate"), [({"pod_quota": 0.3}, 50), ({"proxy_quota": 0.04}, 40)])
 def test_the_tightest_limit_sets_the_throughput(limits: dict[str, float], rate: float) -> None:
-    run = dl.run(MODEL, hops=1, arrival_rate=1000, seed=1, **limits)
+    run = dl.run(MODEL, hops=1, cpu_quota=1, arrival_rate=1000, seed=1, **limits)
     assert run["throughput"] == pytest.approx(rate, rel=0.01) and run["violations"] == 0
 
 
@@ -133,6 +133,7 @@ def test_without_limits_the_chain_is_a_product_form_network() -> None:
 def test_a_throttled_queue_gets_its_container_killed() -> None:
     """Each life lasts until 33 requests wait; the back-off is 10, 20, 40 s, and the start takes 5 s."""
     how = {"request_memory": 8 * MIB, "cpu_quota": 0.1, "interarrival": "1", "jobs": 8000} | ALONE
+    how |= {"memory_limit": 512 * MIB}
     run = dl.run(MODEL, keep="latencies", **how)
     rows = run.tables["latencies"]
     gaps = np.diff(np.sort(rows["time"][~np.isnan(rows["latency"])]))
@@ -144,7 +145,7 @@ def test_a_throttled_queue_gets_its_container_killed() -> None:
 @pytest.mark.parametrize("scope", ["container", "pod"])
 def test_every_request_ends_once_among_kills(scope: str) -> None:
     how = {"request_memory": 20 * MIB, "pod_memory_limit": 500 * MIB, "pod_quota": 0.6, "proxy_quota": 0.1}
-    how |= {"restart_backoff_max": 0.01, "startup_time": 0, "restart_scope": scope}
+    how |= {"restart_backoff_max": 0.01, "startup_time": 0, "restart_scope": scope, "memory_limit": 512 * MIB}
     run = dl.run(MODEL, keep="latencies", seed=1, **how)
     assert len(set(run.tables["latencies"]["time"])) == len(run.tables["latencies"]) == 2000
     assert run["overload_kills"] > 10 and run["violations"] == 0
@@ -152,7 +153,9 @@ def test_every_request_ends_once_among_kills(scope: str) -> None:
 
 @pytest.mark.parametrize(("uptime", "waits"), [(599, [10, 20, 40, 80, 160, 300, 300]), (601, [10] * 7)])
 def test_the_back_off_doubles_unless_the_container_ran_ten_minutes(uptime: int, waits: list[int]) -> None:
-    rows = table("failures", leak_rate=256 * MIB / uptime, jobs=1, lifetime=1e4, **ALONE)
+    rows = table(
+        "failures", memory_limit=512 * MIB, leak_rate=256 * MIB / uptime, jobs=1, lifetime=1e4, **ALONE
+    )
     assert list(rows["wait"][:7]) == waits and rows["out_of_memory"].all()
     assert np.diff(rows["time"])[:7] == pytest.approx(np.array(waits) + 5 + uptime)
 

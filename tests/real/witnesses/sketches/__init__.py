@@ -30,7 +30,7 @@ def draw(rng: random.Random, kind: str) -> tuple[Settings, Faults]:
 
 
 def setup(settings: Settings) -> tuple[str, dict[str, Any]]:
-    return MODEL, settings | {"jobs": 10_000, "scrape_interval": None}
+    return MODEL, settings | {"slow_servers": 1, "jobs": 10_000, "scrape_interval": None}
 
 
 def replay(settings: Settings, run: dl.Run) -> Replay:
