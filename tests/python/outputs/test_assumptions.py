@@ -1,5 +1,6 @@
 """A result names the defaults that took part."""
 
+import functools
 import itertools
 import pickle
 import re
@@ -208,6 +209,12 @@ def test_the_line_is_short_and_true(model):
 @pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 @pytest.mark.parametrize("model", [model for model in dl.models() if model.built_in], ids=lambda m: m.name)
 def test_each_named_default_has_an_effect(model):
+    # The suspicion timeout and the agent's buffer act only when something goes wrong.
+    trouble = {
+        "links.gossip_membership": {"crashes": 1},
+        "observability.log_pipeline": {"incident_start": 10},
+    }
+    model = functools.partial(model, **trouble.get(model.name, {}))
     run = model()
     for name in assumptions.find_assumed(run):
         trials = itertools.product(range(1, 21), _list_other_values(run, name))
@@ -218,6 +225,8 @@ def _list_other_values(run, name):
     field, default = run.model.field(name), run.params[name]
     if field.type == "choice":
         return [choice for choice in field.choices if choice != default]
+    if default is None:
+        return [field.low, field.high]
     mean = getattr(default, "mean", default)
     values = [mean / 2, mean * 2, field.low, field.high, mean / 1000]
     return [round(value) for value in values] if field.type == "int" else values
