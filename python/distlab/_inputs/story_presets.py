@@ -12,5 +12,80 @@ class Story(NamedTuple):
     text: str  # one sentence that says what happens
     parameters: dict[str, object]
 
+    @property
+    def arguments(self) -> str:
+        """The parameters as they are written in a call."""
+        return ", ".join(f"{name}={_literal(value)}" for name, value in self.parameters.items())
 
-STORIES: dict[str, Story] = {}
+
+def _literal(value: object) -> str:
+    return f'"{value}"' if isinstance(value, str) else repr(value)
+
+
+def stories_of(model: str) -> dict[str, Story]:
+    """Return the stories of one model by name."""
+    return {name: story for name, story in STORIES.items() if story.model == model}
+
+
+STORIES: dict[str, Story] = {
+    "paused_lock_holder": Story(
+        "consensus.lease_lock",
+        "Clients pause before they write, and a rare pause outlasts the lease, so that an update is lost.",
+        {"pause": "lognormal(median=100ms, sigma=1.5)"},
+    ),
+    "false_suspicions": Story(
+        "links.failure_detector",
+        "In two days, lost heartbeats and rare long pauses make observers suspect a live process.",
+        {"loss": 0.01, "pause_rate": 3e-5, "duration": "2d"},
+    ),
+    "crashed_member": Story(
+        "links.gossip_membership",
+        "One of 128 members crashes, and the others need seconds to declare it dead.",
+        {"crashes": 1},
+    ),
+    "ambiguous_timeouts": Story(
+        "links.rpc_ambiguity",
+        "Messages are lost and the server crashes, so a call that timed out may have been carried out.",
+        {"request_loss": 0.01, "reply_loss": 0.01, "crash_before": 0.001, "crash_after": 0.001},
+    ),
+    "log_flood": Story(
+        "observability.log_pipeline",
+        "Failing requests write so many lines that the agents lose those of the incident.",
+        {"incident_start": "10s"},
+    ),
+    "series_churn": Story(
+        "observability.metric_store",
+        "Five roll-outs a day leave dead series in memory, and one slow server distorts averaged quantiles.",
+        {"rollout_rate": "5/d", "slow_servers": 1},
+    ),
+    "broken_traces": Story(
+        "observability.trace_pipeline",
+        "One hop in 50 drops the trace headers, and the clocks of the hosts disagree.",
+        {"propagate": 0.98, "clock_skew": "5ms", "export_queue": 2048, "buffer_traces": 50_000},
+    ),
+    "slow_server": Story(
+        "queueing.quantile_pipeline",
+        "One of ten servers is ten times as slow, and decides the 99th percentile of all requests.",
+        {"slow_servers": 1},
+    ),
+    "conflicting_sites": Story(
+        "replication.multi_leader_store",
+        "A site is cut off for 30 s and goes on taking writes, which conflict with those of the others.",
+        {"partition": "30s"},
+    ),
+    "region_loss": Story(
+        "replication.multi_region",
+        "The home region is down for 5 minutes, and users fail until the failover and DNS have followed.",
+        {"outage": "300s"},
+    ),
+    "late_scale_up": Story(
+        "services.autoscaler",
+        "The load doubles, and requests miss their deadline of 1 s while the new replicas start.",
+        {"deadline": "1s", "min_replicas": 2, "max_replicas": 100},
+    ),
+    "crashing_containers": Story(
+        "services.container_pod",
+        "Each container crashes once a day, and a chain of pods is down whenever one of them restarts.",
+        {"cpu_quota": 1, "memory_limit": "512MiB", "container_mttf": "1d"},
+    ),
+}

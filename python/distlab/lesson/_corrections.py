@@ -12,12 +12,28 @@ from distlab.lesson import _page
 
 HEADING = "**The simulator has been corrected since this copy was made.**"
 NEWER = "`python -m distlab notebooks NEW_FOLDER` copies the corrected lesson."
+
+
+def former_defaults(model: str, settings: str) -> str:
+    """Return the correction for a lesson whose figures rest on `settings`, once the defaults of `model`."""
+    return (
+        f"The defaults of `{model}` have changed, so results may differ from the text. For its figures,"
+        f" give that model `{settings}` wherever the code sets no other value."
+    )
+
+
 # For each lesson: the first edition that has a correction, and what earlier editions get wrong.
 CORRECTIONS: Mapping[str, Mapping[int, str]] = {
+    "L01.01": {
+        3: former_defaults("links.rpc_ambiguity", "request_loss=0.01, reply_loss=0.01, crash_before=0.001")
+    },
     "L02.01": {
         3: "In etcd, other readers at most double the time of a read, also at a follower. The text says that"
         " it can grow more there."
     },
+    "L09.03": {3: former_defaults("services.autoscaler", 'deadline="1s", min_replicas=2, max_replicas=100')},
+    "L09.04": {3: former_defaults("queueing.fanout_latency", "hedge_budget=0.05")},
+    "L10.01": {3: former_defaults("links.partition_probe", "probe_loss=0.01")},
     "L17.02": {
         2: "Clients now need a timeout to notice a crash. A failover therefore takes longer than the text"
         " says, and the plot may not judge your guess. The answer is the same."
