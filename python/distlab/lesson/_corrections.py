@@ -24,6 +24,9 @@ def former_defaults(model: str, settings: str) -> str:
 
 # For each lesson: the first edition that has a correction, and what earlier editions get wrong.
 CORRECTIONS: Mapping[str, Mapping[int, str]] = {
+    "L01.01": {
+        3: former_defaults("links.rpc_ambiguity", "request_loss=0.01, reply_loss=0.01, crash_before=0.001")
+    },
     "L02.01": {
         3: "In etcd, other readers at most double the time of a read, also at a follower. The text says that"
         " it can grow more there."
@@ -32,6 +35,9 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L06.04": {3: former_defaults("services.graph", "queue=128")},
     "L06.09": {3: former_defaults("services.graph", 'timeout="1s", queue=128')},
     "L06.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3')},
+    "L09.03": {3: former_defaults("services.autoscaler", 'deadline="1s", min_replicas=2, max_replicas=100')},
+    "L09.04": {3: former_defaults("queueing.fanout_latency", "hedge_budget=0.05")},
+    "L10.01": {3: former_defaults("links.partition_probe", "probe_loss=0.01")},
     "L10.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3, queue=128')},
     "L17.02": {
         2: "Clients now need a timeout to notice a crash. A failover therefore takes longer than the text"
