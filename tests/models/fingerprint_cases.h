@@ -55,6 +55,10 @@ static const struct {
     { "messaging.partitioned_log", "sink", "scenario=processor" },
     { "messaging.partitioned_log", "crash_point", "scenario=processor" },
     { "messaging.partitioned_log", "zombie", "scenario=processor" },
+    { "messaging.queue", "on_failure", "poison=0.05 max_deliveries=5 visibility_timeout=1" },
+    { "messaging.queue", "dead_letter", "poison=0.05 max_deliveries=2 redelivery_delay=0.1" },
+    { "messaging.queue", "late_ack", "visibility_timeout=0.2" },
+    { "messaging.queue", "dispatch", "prefetch=10" },
     { "messaging.schema_evolution", "schema_change=reuse_name",
       "changes=schema_change=remove_field;schema_change=reuse_name" },
     { "messaging.stream_processor", "idle_partition", "partitions=2" },
@@ -82,8 +86,9 @@ static const struct {
     { "services.graph", "faults", TWO_SERVICES " timeout=200ms" },
     { "services.load_balancer", "faults", "timeout=200ms" },
     { "sharding.hash_placement", "failure_domain=zone", "zones=4" },
+    { "transactions.saga", "faults", "timeout=30 retries=3" },
     { "transactions.saga", "isolation=reread", "update=overwrite" },
-    { "transactions.saga", "update=restore", "keys=2" },
+    { "transactions.saga", "update=restore", "keys=2 step_failure=0.02" },
 };
 
 /* Cases with a table or a text as a parameter. */

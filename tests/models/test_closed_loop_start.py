@@ -53,7 +53,8 @@ def test_the_first_second_has_the_rate_of_any_other(think_time: str) -> None:
 
 def test_transactions_that_are_far_apart_do_not_meet() -> None:
     """20 clients that are busy for a thousandth of the time: in step, nearly all would wait."""
-    run = dl.run("transactions.engine", concurrency=20, think_time="20s", keys=5, transaction_count=100)
+    clients = {"concurrency": 20, "think_time": "20s", "max_attempts": 10}
+    run = dl.run("transactions.engine", **clients, keys=5, transaction_count=100)
     assert run.wait_fraction < 0.2
 
 

@@ -28,15 +28,15 @@ def test_the_example_is_no_flat_line(name):
         assert np.isfinite(found["low"][drawn]).all() and np.isfinite(found["high"][drawn]).all(), found
 
 
-@pytest.mark.parametrize("name", [name for name in NAMES if name != "transactions.engine"])
+@pytest.mark.parametrize("name", NAMES)
 def test_the_defaults_have_settled(name):
     with warnings.catch_warnings(action="error"):
         assert not dl.sweep(name, seed=1, progress=False).data.unsettled
 
 
-def test_the_database_says_that_its_default_run_is_too_short():
+def test_the_database_says_that_its_default_run_is_too_short_for_retries():
     """Its 1000 transactions take less time than the retries of one can."""
-    how = {"check_history": False, "seed": 1, "progress": False}
+    how = {"max_attempts": 10, "check_history": False, "seed": 1, "progress": False}
     with pytest.warns(dl.DistlabWarning, match="latency has not settled.*raise transaction_count"):
         short = dl.sweep("transactions.engine", **how)
     with warnings.catch_warnings(action="error"):

@@ -127,7 +127,7 @@ def test_overload_is_reported_where_times_grow(model, load, values, subject, col
         ("messaging.queue", {RATE: 200, "queue": 50, "duration": 5}),
         ("messaging.queue", {RATE: 10, "initial_messages": 1000, "duration": 5}),
         ("messaging.queue", {RATE: 97}),
-        ("messaging.queue", {"ack_loss": 0.03, "prefetch": 100}),
+        ("messaging.queue", {"ack_loss": 0.03, "prefetch": 100, "visibility_timeout": 30}),
         ("messaging.partitioned_log", {"bandwidth": 1e6, "linger": 1, "duration": 3}),
         ("batch.dag", {RATE: 9.7, "graph": STAGES, "task_time": 1}),
         ("caching.tier", {"capacity": 10, "workers": 20, "queue": 50, "duration": 2}),

@@ -42,7 +42,7 @@ static const char *const cases[] = {
     "messaging.event_store(commands=100, retry=$, aggregates=1, command_rate=200, " CRASH ")",
     "messaging.outbox_relay(events=60, retry=$, pattern=database_first, broker_error=0.4, step_crash=0.1)",
     "transactions.engine(transaction_count=60, retry=$, keys=10, concurrency=6, isolation=snapshot)",
-    "transactions.saga(sagas=40, retry=$, loss=0.25, timeout=1, crash_rate=0.2)",
+    "transactions.saga(sagas=40, retry=$, loss=0.25, timeout=1, crash_rate=0.2, step_failure=0.02)",
     "links.rpc_ambiguity(calls=60, retry=$, reply_loss=0.4, " CRASH ")",
     "batch.dag(jobs=2, tasks=20, retry=$, error_probability=0.2, crash_rate=0.05)",
 };

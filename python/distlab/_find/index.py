@@ -130,7 +130,7 @@ class Index:
     def _presets(self) -> Iterator[tuple[Entry, Texts]]:
         for model, names in preset_table.BY_MODEL.items():
             for name in names:
-                text = self.data["presets"].get(name) or PRODUCTS[name].text
+                text = self.data["presets"].get(name) or preset_table.PRESETS[name].text
                 settings = " ".join(presets.preset(name).settings)
                 yield (
                     Entry("preset", name, (model,), text),

@@ -159,6 +159,9 @@ def preset(
         ``"scaling_consumers"``, ``"lagging_replicas"``, ``"double_write"`` and ``"order_pipeline"``. The page
         "Services and systems" of the manual has the failure and the remedy of each.
 
+        Failures and retries in one model: ``"poison_messages"``, ``"unreliable_pipeline"``,
+        ``"conflicting_commands"``, ``"retried_transactions"``, ``"failing_sagas"`` and ``"vetoed_commits"``.
+
         Isolation levels, for ``transactions.engine``: ``"postgresql_read_committed"``,
         ``"postgresql_repeatable_read"``, ``"postgresql_serializable"``, the four levels of MySQL and MariaDB,
         such as ``"mysql_repeatable_read"``, and ``"oracle_read_committed"`` and ``"oracle_serializable"``.

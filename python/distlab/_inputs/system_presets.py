@@ -29,6 +29,7 @@ SYSTEMS: dict[str, dict[str, object]] = {
     "scaling_consumers": {
         "topology": "name=log, calls=store, workers=64, model=messaging.partitioned_log(partitions=32,"
         " consumers=1, service=1ms, poll_records=10, commit=after, max_deliveries=none,"
+        " assignor=cooperative_sticky,"
         " redelivery_delay=10ms, heartbeat_interval=500ms, autoscaler=target, target_lag=10,"
         " scale_period=2s, startup_time=2s, scale_growth=none, max_replicas=32);"
         "name=store, workers=2, service=exponential(10ms), timeout=100ms, max_attempts=1",
@@ -58,9 +59,11 @@ SYSTEMS: dict[str, dict[str, object]] = {
     "order_pipeline": {
         "topology": "name=api, calls=db, service=1ms;"
         "name=db, calls=log,"
-        " model=messaging.outbox_relay(pattern=database_first, step_crash=0.01, crashing=writer);"
+        " model=messaging.outbox_relay(pattern=database_first, step_crash=0.01, crashing=writer,"
+        " crash_rate=1/h);"
         "name=log, calls=consumer,"
-        " model=messaging.partitioned_log(consumers=3, service=1ms, commit=after, max_deliveries=none);"
+        " model=messaging.partitioned_log(consumers=3, service=1ms, commit=after,"
+        " assignor=cooperative_sticky);"
         "name=consumer, calls=store, model=messaging.idempotent_consumer(store=none, crash_probability=0.01);"
         "name=store, service=2ms",
         "workers": 32,

@@ -11,6 +11,7 @@ from distlab._diagnostics.studies import HasWarnings, format_warnings, keeps_war
 from distlab._engine.run import run
 from distlab._inputs import preset_table, presets
 from distlab._inputs.model import models
+from distlab._inputs.story_presets import STORIES
 from distlab._markup.report import Report, Table
 from distlab._outputs.run import Run
 
@@ -82,7 +83,9 @@ class AnomalyMatrix(HasWarnings):
         return bool(result.array[metric] > 0)
 
     def _run(self, level: str, script: str, **options: Any) -> Run:
-        return run(presets.ENGINE, **self._levels[level], script=script, interleave="written", **options)
+        settings = dict(self._levels[level])
+        settings.pop("max_attempts", None)  # presets name it, but a script repeats no transaction
+        return run(presets.ENGINE, **settings, script=script, interleave="written", **options)
 
     def _cell(self, level: str, anomaly: str) -> str:
         shown = len(self._shown[level, anomaly])
@@ -145,7 +148,7 @@ def anomaly_matrix(
         return AnomalyMatrix(levels)
     if levels is not None and not isinstance(levels, Iterable):
         raise TypeError(f"levels must be a list of names or a dict of parameters, not {short(levels)}")
-    databases = preset_table.BY_MODEL[presets.ENGINE]
+    databases = [name for name in preset_table.BY_MODEL[presets.ENGINE] if name not in STORIES]
     known = (*databases, *models()[presets.ENGINE].field("isolation").choices)
     requested = databases if levels is None else [levels] if isinstance(levels, str) else levels
     names = [one_of("level", name, known) for name in requested]

@@ -218,7 +218,7 @@ def test_what_happened_is_told_for_each_point_with_its_first_run() -> None:
 
 def test_the_result_and_the_command_line_say_it(capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.warns(dl.DistlabWarning) as said:
-        run = dl.run("transactions.engine", faults=f"{CRASH}, at=5s")
+        run = dl.run("transactions.engine", max_attempts=10, faults=f"{CRASH}, at=5s")
     assert run.remarks == [str(said[0].message)]
     assert cli.main(["run", "transactions.engine", "--faults", f"{CRASH}, at=5s"]) == 0
     assert "".join(capsys.readouterr()).count("comes too late") == 1

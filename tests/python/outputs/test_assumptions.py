@@ -218,6 +218,8 @@ def _list_other_values(run, name):
     field, default = run.model.field(name), run.params[name]
     if field.type == "choice":
         return [choice for choice in field.choices if choice != default]
+    if default is None:
+        return [field.low, field.high]
     mean = getattr(default, "mean", default)
     values = [mean / 2, mean * 2, field.low, field.high, mean / 1000]
     return [round(value) for value in values] if field.type == "int" else values
@@ -305,7 +307,7 @@ def test_a_setting_in_the_words_of_the_product_needs_no_remark():
 
 def test_a_marked_switch_is_named_although_it_is_off():
     slow = {"arrival_rate": 0.05, "service": "45s", "visibility_timeout": "30s", "duration": "20min"}
-    assert "late_ack=False" in str(dl.run("messaging.queue", **slow, prefetch=1))
+    assert "late_ack=False" in str(dl.run("messaging.queue", **slow, max_deliveries=5))
 
 
 def test_a_default_that_some_services_replace_says_so():
@@ -351,7 +353,7 @@ def test_a_default_that_decides_what_survives_a_write_or_a_crash_is_named():
     assert "min_insync" in assumed(dl.run("messaging.partitioned_log", faults=crash, duration=20))
     assert "coordinators" in assumed(dl.run("transactions.atomic_commit"))
     assert "conflict" in assumed(dl.run("replication.leaderless_quorum_kv"))
-    assert "on_failure" in assumed(dl.run("messaging.queue"))
+    assert "on_failure" in assumed(dl.run("messaging.queue", poison=0.001, max_deliveries=5))
 
 
 def test_a_generator_says_that_it_waits_out_a_step_back_of_its_clock():

@@ -31,7 +31,8 @@ FAILING = {
     QUEUE: {"duration": 5, "confirm_loss": 0.4, "producers": 3, "timeout": 0.2},
     LOG: {"duration": 2, "arrival_rate": 100, "produce_errors": 0.4, "producers": 2, "max_in_flight": 1},
     ENGINE: {"transaction_count": 150, "keys": 10, "concurrency": 6, "isolation": "snapshot"},
-    SAGA: {"sagas": 100, "loss": 0.25, "timeout": 1},
+    SAGA: {"sagas": 100, "loss": 0.25, "timeout": 1, "step_failure": 0.02}
+    | {"compensation_failure": 0.05, "compensation_retries": 3},
     RPC: {"calls": 150, "reply_loss": 0.4},
     STORE: {"commands": 200, "aggregates": 1, "command_rate": 200},
     OUTBOX: {"events": 150, "pattern": "database_first", "broker_error": 0.4},
@@ -62,7 +63,7 @@ COPIES = {
         ],
     ),
     ENGINE: (
-        {},
+        {"max_attempts": 10},
         Backoff(10, 0.002, backoff_max=1.0),
         [{"isolation": "two_phase_locking"}, {"shards": 2, "faults": crash(0.02, 0.05)}],
     ),
@@ -72,7 +73,7 @@ COPIES = {
         [
             {"crash_rate": 0.2},
             {"crash_rate": 0.2, "persistence": "full"},
-            {"isolation": "semantic_lock", "keys": 5},
+            {"isolation": "semantic_lock", "keys": 5, "retries": 3},
             {"pivot": 2, "duplicate": 0.2, "step_failure": 0.2},
         ],
     ),
@@ -85,7 +86,7 @@ COPIES = {
             {"service": "exponential(1s)"},
         ],
     ),
-    STORE: ({}, Retries, [{"reply_loss": 0.2, "faults": crash(0.2, 0.1)}]),
+    STORE: ({"retries": 3}, Retries, [{"reply_loss": 0.2, "faults": crash(0.2, 0.1)}]),
     OUTBOX: (
         {"retries": 2},
         STEADY,
@@ -93,7 +94,7 @@ COPIES = {
     ),
     POD: ({"max_attempts": 4}, Retries, [{"pattern": "library"}, {"faults": crash(0.2, 0.2)}]),
     DAG: (
-        {},
+        {"max_attempts": 4},
         Retries,
         [{"crash_rate": 0.05, "speculate_at": 0.5}, {"wait_for": 20}, {"lease": 1, "renew_lease": False}],
     ),
@@ -120,11 +121,11 @@ def test_the_examples_equal_the_built_in_rule(model: str, more: dict[str, object
         "backoff_max": 0.2,
         "jitter": "narrow",
     }
-    assert_same(model, {}, {"retry": Backoff}, **common)
+    three = {"max_attempts": 3}
+    assert_same(model, three, {"retry": Backoff}, **common)
     assert_same(model, narrow, {"retry": dl.policy(Backoff, **narrow)}, **common)
-    run = assert_same(
-        model, {"retry_budget": "quota", "retry_tokens": 2}, {"retry": Quota(retry_tokens=2.0)}, **common
-    )
+    quota = three | {"retry_budget": "quota", "retry_tokens": 2}
+    run = assert_same(model, quota, {"retry": Quota(retry_tokens=2.0)}, **common)
     assert run["denied"] > 0
 
 
@@ -242,7 +243,7 @@ def test_open_calls_agree_with_the_policys_own_count(model: str) -> None:
     ],
 )
 def test_a_component_of_a_system_has_its_own_policy(model: str, written: str) -> None:
-    built_in, copy, _ = COPIES.get(model, ({}, Backoff, []))
+    built_in, copy, _ = COPIES.get(model, ({"max_attempts": 3}, Backoff, []))
     topology = [{"name": "app", "calls": "bus"}, {"name": "bus", "model": f"{model}({written})"}]
     theirs = {f"bus.model.{name}": value for name, value in built_in.items()}
     assert_same(GRAPH, theirs, {"bus.model.retry": copy}, topology=dl.table(topology), jobs=200)

@@ -208,6 +208,7 @@ static const dlab_when transients[] = {
 const dlab_model dlab_batch_dag = {
     DLAB_DESCRIPTOR,
     .name = "batch.dag",
+    .results_version = 1,
     .headline = "x=workers y=speedup by=assignment:queue|static jobs=10 reps=10",
     .essentials = "workers tasks task_time slowdown speculate_at crash_rate",
     .varying = varying,

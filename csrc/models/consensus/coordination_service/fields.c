@@ -76,13 +76,14 @@ const dlab_field dlab_coordination_service_fields[] = {
     DLAB_FIELD(dlab_coordination_service_params, retry_timeout, PERIOD, .display = "ms", .dflt = 0.3,
                .low = 0.05, .high = 10,
                .doc = "Time without a reply after which a client sends its request again."),
-    DLAB_FIELD(
-        dlab_coordination_service_params, election_timeout, PERIOD, .display = "ms", .dflt = 1, .low = 0.1,
-        .high = 5,
-        .doc =
-            "Shortest election timeout of the servers. With failover=raft, the longest one is twice that."),
-    DLAB_FIELD(dlab_coordination_service_params, heartbeat_interval, PERIOD, .display = "ms", .dflt = 0.1,
-               .low = 0.01, .high = 1, .doc = "Time between heartbeats of the leading server."),
+    DLAB_FIELD(dlab_coordination_service_params, election_timeout, PERIOD, .display = "ms", DLAB_OFF(0),
+               .low = 0.1, .high = 5,
+               .doc = "Shortest election timeout of the servers. With failover=raft, the longest one is "
+                      "twice that. None: 5 ticks with ZooKeeper's failover=zab, otherwise 1 s, as in etcd."),
+    DLAB_FIELD(dlab_coordination_service_params, heartbeat_interval, PERIOD, .display = "ms", DLAB_OFF(0),
+               .low = 0.01, .high = 1,
+               .doc = "Time between heartbeats of the leading server. None: half a tick with ZooKeeper's "
+                      "failover=zab, otherwise 100 ms, as in etcd."),
     DLAB_FIELD(dlab_coordination_service_params, compaction, PERIOD, DLAB_OFF(INFINITY), .dflt = 300,
                .low = 10, .high = 3600, .group = "History", .when = "system = etcd",
                .label = "Time between compactions",
@@ -107,7 +108,8 @@ const dlab_field dlab_coordination_service_fields[] = {
                .doc = "Longest session timeout that the servers grant. None: 20 ticks."),
     DLAB_FIELD(
         dlab_coordination_service_params, failover,
-        .choices = DLAB_NAMES(DLAB_COORDINATION_SERVICE_FAILOVERS), .when = "system = zookeeper",
+        .choices = DLAB_NAMES(DLAB_COORDINATION_SERVICE_FAILOVERS),
+        .dflt = DLAB_COORDINATION_SERVICE_FAILOVER_ZAB, .when = "system = zookeeper",
         .doc = "How a failed server is replaced. raft: after random election timeouts; zab: as in "
                "ZooKeeper, where a crash closes connections at once, a silent leader is given up after "
                "election_timeout, an election takes 0.2 s, and clients reconnect as the Java client does."),
@@ -125,8 +127,9 @@ static double shortest_session(const dlab_coordination_service_params *settings)
 {
     if (settings->system == DLAB_COORDINATION_SERVICE_ZOOKEEPER)
         return settings->min_session_timeout > 0 ? settings->min_session_timeout : 2 * settings->tick_time;
-    const double ticks = floor(settings->election_timeout / settings->heartbeat_interval + 1e-9);
-    return fmax(ceil(floor(1.5 * ticks) * settings->heartbeat_interval - 1e-9), 1);
+    const double heartbeat = dlab_coordination_service_heartbeat_interval(settings);
+    const double ticks = floor(dlab_coordination_service_election_timeout(settings) / heartbeat + 1e-9);
+    return fmax(ceil(floor(1.5 * ticks) * heartbeat - 1e-9), 1);
 }
 
 static double longest_session(const dlab_coordination_service_params *settings)
@@ -156,6 +159,19 @@ bool dlab_coordination_service_is_zab(const dlab_coordination_service_params *se
 {
     return settings->system == DLAB_COORDINATION_SERVICE_ZOOKEEPER &&
            settings->failover == DLAB_COORDINATION_SERVICE_FAILOVER_ZAB;
+}
+
+/* ZooKeeper's sample configuration has syncLimit=5, and its leader pings twice a tick. */
+double dlab_coordination_service_election_timeout(const dlab_coordination_service_params *settings)
+{
+    if (settings->election_timeout > 0) return settings->election_timeout;
+    return dlab_coordination_service_is_zab(settings) ? 5 * settings->tick_time : 1;
+}
+
+double dlab_coordination_service_heartbeat_interval(const dlab_coordination_service_params *settings)
+{
+    if (settings->heartbeat_interval > 0) return settings->heartbeat_interval;
+    return dlab_coordination_service_is_zab(settings) ? settings->tick_time / 2 : 0.1;
 }
 
 int32_t dlab_coordination_service_read_mode(const dlab_coordination_service_params *settings)

@@ -57,6 +57,10 @@ int32_t dlab_coordination_service_read_mode(const dlab_coordination_service_para
 /* Do servers and clients fail over as ZooKeeper's do (failover.c)? */
 bool dlab_coordination_service_is_zab(const dlab_coordination_service_params *settings);
 
+/* The servers' timers in seconds, with the defaults of their system filled in. */
+double dlab_coordination_service_election_timeout(const dlab_coordination_service_params *settings);
+double dlab_coordination_service_heartbeat_interval(const dlab_coordination_service_params *settings);
+
 /* The session timeout that the servers grant, in seconds. */
 double dlab_coordination_service_granted_timeout(const dlab_coordination_service_params *settings);
 /* The time between the leader's checks for expired sessions, in seconds. */

@@ -190,11 +190,13 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *warn
         dlab_warn_about(warnings, DLAB_WARNING_SETTING, "session_timeout",
                         "the servers grant a session_timeout of %g s instead of %g s", granted,
                         settings->service.session_timeout);
-    if (settings->service.heartbeat_interval >= settings->service.election_timeout)
+    const double heartbeat_interval = dlab_coordination_service_heartbeat_interval(&settings->service);
+    const double election_timeout = dlab_coordination_service_election_timeout(&settings->service);
+    if (heartbeat_interval >= election_timeout)
         dlab_warn_about(warnings, DLAB_WARNING_SETTING, "heartbeat_interval",
                         "heartbeat_interval = %g s is not below election_timeout = %g s: no leader can stay "
                         "elected",
-                        settings->service.heartbeat_interval, settings->service.election_timeout);
+                        heartbeat_interval, election_timeout);
     const dlab_queue_load queue = { .subject = "notify_time",
                                     .utilisation = notify_time / settings->service.interval,
                                     .is_regular = true };
@@ -226,7 +228,7 @@ static double steps(const void *params_, const dlab_pool *pool)
     const double round_time =
         service->recipe <= DLAB_COORDINATION_SERVICE_RECIPE_LEADER ? hold : service->interval;
     const double rounds = active_time / fmax(round_time, 1e-3);
-    return time * (servers * 3 / service->heartbeat_interval +
+    return time * (servers * 3 / dlab_coordination_service_heartbeat_interval(service) +
                    12 * clients / dlab_coordination_service_granted_timeout(service)) +
            rounds * (12 + (wakes_all_clients ? 3 * clients : 0));
 }
@@ -279,7 +281,7 @@ const dlab_model dlab_consensus_coordination_service = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "consensus.coordination_service",
-    .results_version = 1,
+    .results_version = 2,
     .headline = "x=clients:2:50 y=notifications by=recipe:lock|herd_lock reps=2",
     .failures = "violations lost two_holders torn_reads false_expiries refused_writes 1-success_ratio",
     .essentials = "recipe clients system session_timeout hold client_pause_rate",
@@ -309,7 +311,7 @@ const dlab_model dlab_consensus_coordination_service = {
     .warn_all = warn,
     .steps = steps,
     .target = target,
-    .small = "nodes=1 clients=1 session_timeout=2 tick_time=1",
+    .small = "nodes=1 clients=1 session_timeout=2 tick_time=1 failover=raft",
     .recipes = recipes,
     .course = "series.acquire_rate series.holders series.expiry_rate",
 };

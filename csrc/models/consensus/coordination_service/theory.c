@@ -85,7 +85,7 @@ int dlab_coordination_service_theory(const dlab_coordination_service_model_param
         settings->warmup - (dlab_coordination_service_is_zab(service) ? service->sync_time : 0);
     const double election = dlab_coordination_service_is_zab(service)
                                 ? DLAB_COORDINATION_SERVICE_ELECTION_WAIT
-                                : service->election_timeout;
+                                : dlab_coordination_service_election_timeout(service);
     const bool is_undisturbed =
         settings->pauses.client_pause_rate + settings->pauses.client_partition_rate == 0 &&
         settings->faults.count == 0 &&

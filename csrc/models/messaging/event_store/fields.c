@@ -22,8 +22,8 @@ const dlab_field dlab_event_store_fields[] = {
                .label = "Service time", .doc = "Time to decide on a command once its aggregate is loaded."),
     DLAB_FIELD(fields_params, store_delay, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1,
                .label = "Time per store call", .doc = "Time of one call to the store or to a projection."),
-    DLAB_FIELD(fields_params, retries, .is_assumption = true, .when = "retry = backoff", .dflt = 3,
-               .max = 1000, .high = 10, .label = "Retries after a conflict",
+    DLAB_FIELD(fields_params, retries, .is_assumption = true, .when = "retry = backoff", .max = 1000,
+               .high = 10, .label = "Retries after a conflict",
                .doc = "Number of times that a command loads its aggregate again after a conflict."),
     DLAB_RETRY_FIELD(
         fields_params,

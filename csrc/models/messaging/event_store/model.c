@@ -126,6 +126,7 @@ const dlab_model dlab_messaging_event_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "messaging.event_store",
+    .results_version = 1,
     .headline = "x=snapshot_every:10:3000 y=load_latency_mean by=upcasters:0|2|5 "
                 "initial_events=uniform(0,30000) commands=2000 aggregates=2000 zipf=0 crashes=0 reps=3",
     .essentials = "snapshot_every command_rate aggregates projection_lag read_source initial_events",

@@ -378,7 +378,11 @@ static int fit_pipeline(void *settings, const dlab_demand *demand, dlab_error *e
     p->events = (int64_t)fmin(fmax(demand->write_rate * demand->duration, 1000), 1e6);
     p->event_rate = (double)p->events / 1e6;
     p->drain_limit = 1;
-    if (demand->has_callees) p->broker_delay = (dlab_distribution){ .kind = DLAB_DIST_CONSTANT };
+    if (!demand->has_callees) return DLAB_OK;
+    p->broker_delay = (dlab_distribution){ .kind = DLAB_DIST_CONSTANT };
+
+    /* Calls can fail, so the settings of retries apply. The value is not used. */
+    p->broker_error = 1e-4;
     return DLAB_OK;
 }
 

@@ -72,7 +72,7 @@ static bool crashes_miss_the_gap(const dlab_outbox_params *p, const dlab_pool *p
 {
     const bool of_writers = (p->crashing >> OUTBOX_WRITER & 1u) != 0;
     if (p->pattern != OUTBOX_DATABASE_FIRST || (of_writers && p->step_crash > 0)) return false;
-    bool crashes = of_writers && p->crash_rate > OUTBOX_CRASH_RATE;
+    bool crashes = of_writers && p->crash_rate > 0;
     for (uint32_t k = 0; k < p->faults.count; k++) {
         const dlab_fault_row *rows = pool->tables[p->faults.table].rows;
         crashes |= rows[p->faults.first + k].kind == DLAB_FAULT_CRASH;
@@ -165,8 +165,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 
 #define DUAL_WRITE "pattern != polling|log_tailing"
 
-/* The default crash_rate and broker_error are so low that most runs have no fault. What acts only on a fault
- * therefore tests the metrics. A value that can prevent what the default would have met must apply anyway. */
+/* At a low crash_rate or broker_error, most runs have no fault. What acts only on a fault therefore tests the
+ * metrics. A value that can prevent a fault must apply anyway. */
 #define HAD_FAULT "result.crashes or result.failed_requests"
 
 static const dlab_when conditions[] = {
@@ -199,10 +199,9 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("tombstones", "delete_fraction"),
     DLAB_WHEN("crashing", "step_crash or crash_rate"),
     DLAB_WHEN("crash_rate step_crash", "crashing"),
-    DLAB_WHEN("restart", "result.crashes"),
+    DLAB_WHEN("restart", "(crash_rate or step_crash or faults) and result.crashes"),
     DLAB_WHEN("stall_time", "step_stall"),
-    DLAB_WHEN("fault_limit", "step_crash or step_stall or reply_loss or broker_error > 0.0001 or "
-                             "fault_limit = 0 or " HAD_FAULT),
+    DLAB_WHEN("fault_limit", "step_crash or step_stall or reply_loss or broker_error"),
     DLAB_WHEN("progress_interval", "keep = progress"),
     DLAB_WHEN_END,
 };
@@ -239,6 +238,7 @@ static const dlab_when varying[] = {
 const dlab_model dlab_messaging_outbox_relay = {
     DLAB_DESCRIPTOR,
     .name = "messaging.outbox_relay",
+    .results_version = 1,
     .headline = "x=step_crash:0:0.05 y=divergent_fraction by=pattern:database_first|broker_first|polling "
                 "crashing=writer reps=10",
     .essentials = "pattern broker_error step_crash poll_interval sink event_rate",

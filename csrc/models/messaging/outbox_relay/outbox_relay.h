@@ -63,8 +63,7 @@ enum { OUTBOX_PROCESSES(DLAB_CODE) OUTBOX_DATABASE, OUTBOX_BROKER };
 enum { OUTBOX_HOLDS, OUTBOX_INVARIANTS(DLAB_CODE) };
 enum { OUTBOX_STEPS(DLAB_CODE) STEP_COUNT };
 enum { OUTBOX_TRACE_TABLE, OUTBOX_PROGRESS_TABLE, OUTBOX_CHANGES_TABLE };
-enum { OUTBOX_OFFSET_INTERVAL = 60 };  /* s; the default */
-#define OUTBOX_CRASH_RATE (1.0 / 3600) /* 1/s; the default */
+enum { OUTBOX_OFFSET_INTERVAL = 60 }; /* s; the default */
 
 typedef struct dlab_outbox_params {
     int32_t pattern, snapshot_mode, on_purge, sink;

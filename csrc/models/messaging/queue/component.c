@@ -277,6 +277,8 @@ static int fit_queue(void *settings, const dlab_demand *demand, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL,
                          "mode = pubsub cannot be a component, because all its subscriptions would make the "
                          "same calls: call one queue for each subscription");
+    /* Calls can fail, so the settings of redelivery apply. The value is not used. */
+    if (demand->has_callees) p->poison = 0.001;
     p->arrival_rate = p->heal_time = 0;
     p->initial_messages = (int64_t)fmin(demand->write_rate * demand->duration, 1e6);
     p->duration = demand->duration;

@@ -40,7 +40,7 @@ const dlab_field dlab_queue_fields[] = {
                .label = "Dispatch mode",
                .doc = "pull: a consumer fetches a batch when it has finished the last one; push: the "
                       "broker sends messages in turn to all consumers that have spare capacity."),
-    DLAB_FIELD(dlab_queue_settings, prefetch, .is_assumption = true, .dflt = 10, .min = 1, .max = 1e6,
+    DLAB_FIELD(dlab_queue_settings, prefetch, .is_assumption = true, .dflt = 1, .min = 1, .max = 1e6,
                .low = 1, .high = 1000, .log_scale = true, DLAB_OFF(0), .label = "Prefetch limit",
                .doc = "Largest number of messages at a consumer, including the one it works on. None: no "
                       "limit."),
@@ -64,8 +64,8 @@ const dlab_field dlab_queue_fields[] = {
     DLAB_FIELD(dlab_queue_settings, match_share, DLAB_SHARE, .dflt = 1,
                .label = "Messages that match a filter",
                .doc = "Probability that a message passes the filter of a subscription."),
-    DLAB_FIELD(dlab_queue_settings, visibility_timeout, .is_assumption = true, LIMIT, .dflt = 30, .low = 0.3,
-               .high = 60,
+    DLAB_FIELD(dlab_queue_settings, visibility_timeout, .is_assumption = true, LIMIT, .dflt = INFINITY,
+               .on = "30", .low = 0.3, .high = 60,
                .doc = "Time from a delivery until its lock expires and the message can be delivered "
                       "again. None: until the connection closes, as in RabbitMQ."),
     DLAB_FIELD(dlab_queue_settings, late_ack, .is_assumption = true,
@@ -91,7 +91,7 @@ const dlab_field dlab_queue_fields[] = {
     DLAB_FIELD(dlab_queue_settings, duplicate_window, SPAN, .low = 0, .high = 600,
                .label = "Deduplication window",
                .doc = "Time for which the broker recognises a message that its producer sends again."),
-    DLAB_FIELD(dlab_queue_settings, max_deliveries, .dflt = 5, .min = 1, .max = 1e6, .low = 1, .high = 20,
+    DLAB_FIELD(dlab_queue_settings, max_deliveries, .on = "5", .min = 1, .max = 1e6, .low = 1, .high = 20,
                DLAB_OFF(0), .group = "Redelivery and dead letters", .label = "Delivery limit",
                .doc = "Number of unsuccessful deliveries after which a message leaves the queue: "
                       "RabbitMQ's delivery limit plus 1. None: no limit."),
@@ -117,10 +117,12 @@ const dlab_field dlab_queue_fields[] = {
                .doc = "Dead letters that return per second. None: all at once."),
     DLAB_FIELD(dlab_queue_settings, producers, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 100,
                .group = "Producers", .doc = "Number of producers. Each session belongs to one of them."),
-    DLAB_FIELD(dlab_queue_settings, timeout, DLAB_TIMER, .dflt = 5, .low = 0.1, .high = 30,
-               .label = "Producer timeout",
-               .doc = "Time that a producer waits for the broker's confirmation, or for the reply (rpc). "
-                      "The work goes on after it."),
+    DLAB_FIELD(
+        dlab_queue_settings, timeout, DLAB_TIMER, DLAB_OFF(INFINITY), .dflt = INFINITY, .on = "5", .low = 0.1,
+        .high = 30, .label = "Producer timeout",
+        .doc =
+            "Time that a producer waits for the broker's confirmation, or for the reply (rpc). "
+            "The work goes on after it. None: no limit, and a send whose answer is lost stays unanswered."),
     DLAB_GROUP(dlab_queue_settings, retry, dlab_retry_fields),
     DLAB_FIELD(dlab_queue_settings, delay, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.01,
                .group = "Network", .label = "Network delay",
@@ -136,8 +138,7 @@ const dlab_field dlab_queue_fields[] = {
                .doc =
                    "Crashes, pauses and slowness of the consumers, numbered from 0, one subscription after "
                    "the other. The broker has broker_crash_at and broker_crash_rate."),
-    DLAB_FIELD(dlab_queue_settings, poison, .is_assumption = true, DLAB_SHARE, .dflt = 0.001, .low = 0,
-               .high = 0.05, .label = "Poison messages",
+    DLAB_FIELD(dlab_queue_settings, poison, DLAB_SHARE, .low = 0, .high = 0.05, .label = "Poison messages",
                .doc = "Share of the messages for which every attempt fails."),
     DLAB_FIELD(dlab_queue_settings, error_probability, CHANCE, .label = "Attempt failure probability",
                .doc = "Probability that an attempt at any other message fails."),

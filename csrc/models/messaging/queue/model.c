@@ -10,15 +10,15 @@
 #include "engine/sim/whens.h"
 #include "models/messaging/queue/queue.h"
 
-#define BUGS(X)                                                                                          \
-    X(NONE, "none", "Broker and consumers as they should be.", NULL, NULL)                               \
-    X(ACK_ON_RECEIVE, "ack_on_receive", "A message is acknowledged on delivery although ack=after.",     \
-      "at_least_once", "crash_rate=0.2 duration=5 reps=3")                                               \
-    X(LOCK_STARTS_WITH_WORK, "lock_starts_with_work",                                                    \
-      "The visibility timeout starts again when a message leaves the consumer's buffer.",                \
-      "theory.duplicated", "arrival_rate=0 initial_messages=100 poison=0 visibility_timeout=1 reps=100") \
-    X(SESSION_NOT_LOCKED, "session_not_locked",                                                          \
-      "A message is delivered while an earlier one of its session is in flight.", "session_order",       \
+#define BUGS(X)                                                                                             \
+    X(NONE, "none", "Broker and consumers as they should be.", NULL, NULL)                                  \
+    X(ACK_ON_RECEIVE, "ack_on_receive", "A message is acknowledged on delivery although ack=after.",        \
+      "at_least_once", "crash_rate=0.2 duration=5 reps=3")                                                  \
+    X(LOCK_STARTS_WITH_WORK, "lock_starts_with_work",                                                       \
+      "The visibility timeout starts again when a message leaves the consumer's buffer.",                   \
+      "theory.duplicated", "arrival_rate=0 initial_messages=100 prefetch=10 visibility_timeout=1 reps=100") \
+    X(SESSION_NOT_LOCKED, "session_not_locked",                                                             \
+      "A message is delivered while an earlier one of its session is in flight.", "session_order",          \
       "sessions=20 duration=5 reps=3")
 
 DLAB_DEFINE_BUGS(BUGS);
@@ -132,8 +132,9 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("dead_letter_retention redrive_*", "dead_letter"),
     DLAB_WHEN("redrive_rate", "redrive_at"),
     DLAB_WHEN("timeout duplicate_window", ANSWERS_WAIT),
-    DLAB_WHEN("duplicate_window", "max_attempts > 1 or retry = own"),
-    DLAB_WHEN("max_attempts backoff* jitter retry*", "queue or " ANSWERS_WAIT),
+    DLAB_WHEN("duplicate_window", "timeout and (max_attempts > 1 or retry = own)"),
+    DLAB_WHEN("max_attempts backoff* jitter retry*",
+              "queue or mode = rpc or (timeout and (" ANSWERS_WAIT "))"),
     DLAB_WHEN("stuck_at", "stuck_time"),
     DLAB_WHEN("dependency_fails_at", "dependency_outage"),
     DLAB_WHEN("crash_visible", "(crash_rate or crash_probability or faults.kind = crash) and "
@@ -171,9 +172,9 @@ static const dlab_when varying[] = {
 
 const dlab_model dlab_messaging_queue = {
     .name = "messaging.queue",
-    .results_version = 1,
+    .results_version = 2,
     .headline = "x=visibility_timeout:0.2:2 y=duplicated by=prefetch:1|3|10 arrival_rate=0 "
-                "initial_messages=500 poison=0 reps=5",
+                "initial_messages=500 reps=5",
     .essentials = "arrival_rate consumers service visibility_timeout ack prefetch",
     .main_results = "latency_max",
     .conditions = conditions,

@@ -187,8 +187,9 @@ static const dlab_when varying[] = {
 const dlab_model dlab_transactions_atomic_commit = {
     DLAB_DESCRIPTOR,
     .name = "transactions.atomic_commit",
+    .results_version = 1,
     .headline = "x=restart:2:60 y=doubt_time_mean by=protocol:two_phase|three_phase|paxos_commit "
-                "crash_role=coordinator crash_step=send_commit transaction_count=20 vote_no=0 reps=3",
+                "crash_role=coordinator crash_step=send_commit transaction_count=20 reps=3",
     .essentials = "protocol participants crash_rate restart timeout vote_no",
     .varying = varying,
     .transients = DLAB_WHENS(DLAB_WHEN("*", "crash_step != none")),
@@ -232,7 +233,7 @@ const dlab_model dlab_transactions_atomic_commit = {
     .warn_all = warn,
     .steps = steps,
     .target = target,
-    .small = "participants=2 transaction_count=1 operations=1 timeouts=2 crashes=1",
+    .small = "participants=2 transaction_count=1 vote_no=0.01 operations=1 timeouts=2 crashes=1",
     .recipes = recipes,
     .course = "series.arrival_rate|throughput series.in_doubt series.nodes_up",
     .shared_words = DLAB_SHARED_WORDS(DLAB_DURATION_COUNTS("transaction_count", "arrival_rate"),

@@ -29,6 +29,23 @@ static int32_t system_of(const dlab_db_params *p, int32_t system)
                                                                                              : DB_TEXTBOOK;
 }
 
+dlab_db_params dlab_db_fill_in_defaults(const dlab_db_params *p, int32_t product)
+{
+    dlab_db_params filled = *p;
+    filled.deadlock_timeout = fmax(p->deadlock_timeout, 0);
+    const int32_t system = system_of(&filled, product);
+    if (p->write_conflict == DB_SYSTEMS_RULE)
+        filled.write_conflict =
+            system == DB_MYSQL && p->isolation == DB_SNAPSHOT ? DB_OVERWRITE : DB_FIRST_UPDATER;
+    if (p->deadlock_timeout < 0 && system == DB_POSTGRESQL) filled.deadlock_timeout = 1;
+    if (isfinite(p->lock_timeout)) return filled;
+
+    /* InnoDB always has its innodb_lock_wait_timeout. Without detection, only a limit ends a deadlock. */
+    if (system == DB_MYSQL || system == DB_MARIADB) filled.lock_timeout = 50;
+    else if (p->deadlock == DB_TIMEOUT) filled.lock_timeout = 1;
+    return filled;
+}
+
 int dlab_db_open(dlab_db *db, uint32_t keys, uint32_t sessions)
 {
     dlab_ctx *ctx = db->ctx;

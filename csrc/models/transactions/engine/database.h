@@ -35,7 +35,8 @@
 #define DB_WRITE_CONFLICTS(X)                \
     X(DB_FIRST_UPDATER, "first_updater")     \
     X(DB_FIRST_COMMITTER, "first_committer") \
-    X(DB_OVERWRITE, "overwrite")
+    X(DB_OVERWRITE, "overwrite")             \
+    X(DB_SYSTEMS_RULE, "auto")
 #define DB_DEADLOCK_RULES(X)   \
     X(DB_DETECT, "detect")     \
     X(DB_TIMEOUT, "timeout")   \
@@ -270,6 +271,9 @@ static inline bool dlab_db_has_row(const dlab_db *db, uint32_t key)
 {
     return db->rows[key].newest != 0 || dlab_db_is_preloaded(db, key);
 }
+
+/* Return the parameters with the defaults of `product`, one of DB_SYSTEMS, in place of `auto` and None. */
+dlab_db_params dlab_db_fill_in_defaults(const dlab_db_params *p, int32_t product);
 
 /* Open an empty database; p, product, bugs, preloaded, slot and ctx are set, the rest is zero. Close it even
  * if this fails. */

@@ -13,12 +13,14 @@ const dlab_field dlab_db_fields[] = {
            "lock rows and gaps; optimistic: reads are validated at the commit; timestamp_order: an "
            "operation that comes after a conflicting one with a later timestamp aborts. snapshot and ssi "
            "keep their levels only if timestamps follow the order of events, which wrong clocks do not."),
-    DB(write_conflict, .choices = DLAB_NAMES(DB_WRITE_CONFLICTS), .label = "Write conflict rule",
+    DB(write_conflict, .choices = DLAB_NAMES(DB_WRITE_CONFLICTS), .dflt = DB_SYSTEMS_RULE,
+       .label = "Write conflict rule",
        .doc =
            "What happens when a snapshot transaction writes a row that has changed since its snapshot. "
            "first_updater: it waits for the lock, then aborts; first_committer: it takes no locks and aborts "
-           "at its commit; overwrite: writes and reads for update act on the newest row. With "
-           "system=mariadb, two_phase_locking has such a snapshot too."),
+           "at its commit; overwrite: writes and reads for update act on the newest row; auto: overwrite "
+           "with system=mysql, otherwise first_updater. With system=mariadb, two_phase_locking has "
+           "such a snapshot too."),
     DB(page_rows, .dflt = 1, .min = 1, .max = 1e6, .low = 1, .high = 100, .log_scale = true,
        .label = "Rows per page",
        .doc = "Number of adjacent rows that share a page, and so a shard. ssi tracks reads by page, and "
@@ -28,11 +30,13 @@ const dlab_field dlab_db_fields[] = {
            "How deadlocks end. detect: a transaction that waits in a circle aborts; timeout: only by "
            "lock_timeout; wait_die: a transaction aborts rather than wait for an older one; wound_wait: it "
            "aborts the younger ones in its way."),
-    DB(deadlock_timeout, DLAB_TIME, .dflt = 0, .low = 0, .high = 1,
-       .doc = "Time a transaction waits before it looks for a deadlock."),
-    DB(lock_timeout, DLAB_TIMER, .dflt = 1, DLAB_OFF(INFINITY), .low = 0.01, .high = 50,
-       .doc = "Time after which a transaction that waits for a lock aborts. None: no limit. In a script "
-              "it expires only after the last step, however long it is. With system=postgresql it "
+    DB(deadlock_timeout, DLAB_TIME, DLAB_OFF(-1), .dflt = -1, .low = 0, .high = 1,
+       .doc = "Time a transaction waits before it looks for a deadlock. None: 1 s with system=postgresql, "
+              "otherwise 0."),
+    DB(lock_timeout, DLAB_TIMER, .dflt = INFINITY, DLAB_OFF(INFINITY), .low = 0.01, .high = 50,
+       .doc = "Time after which a transaction that waits for a lock aborts. None: 50 s with system=mysql or "
+              "mariadb, which always have a limit; otherwise no limit, or 1 s with deadlock=timeout. In a "
+              "script it expires only after the last step, however long it is. With system=postgresql it "
               "starts again when the row has a new holder; with mysql it expires up to a second late."),
     DB(shards, .dflt = 1, .min = 1, .max = 10000, .low = 1, .high = 16, .group = "Shards and clocks",
        .doc = "Number of shards. Each has a clock, and coordinates the transactions of some clients."),
@@ -62,7 +66,8 @@ const dlab_field dlab_db_fields[] = {
 #define PRODUCT(...) DLAB_FIELD(dlab_db_product, __VA_ARGS__)
 const dlab_field dlab_db_product_fields[] = {
     PRODUCT(system, .choices = DLAB_NAMES(DB_SYSTEMS), .group = "Products", .label = "Database system",
-            .doc = "Whose rules the level follows in detail. postgresql: reads for update skip the rows that "
+            .doc = "Whose rules the level follows in detail, and whose defaults write_conflict, "
+                   "deadlock_timeout and lock_timeout have. postgresql: reads for update skip the rows that "
                    "they cannot see, and ssi uses predicate locks and aborts as soon as it can; mysql and "
                    "mariadb: InnoDB's locks on rows and gaps, a snapshot at the first plain read, and the "
                    "smallest transaction as the victim of a deadlock."),
@@ -142,9 +147,9 @@ const dlab_field dlab_engine_workload_fields[] = {
          .doc = "One-way delay of a message between two shards."),
     LOAD(think_time, .is_assumption = true, DLAB_TIME, .text = "0",
          .doc = "Time between two transactions of a client."),
-    LOAD(max_attempts, .is_assumption = true, .dflt = 10, .min = 1, .max = 1000, .low = 1, .high = 20,
-         .group = "Retries", .label = "Attempt limit",
-         .doc = "Number of attempts at a transaction, the first one included."),
+    LOAD(max_attempts, .is_assumption = true, .dflt = 1, .on = "10", .min = 1, .max = 1000, .low = 1,
+         .high = 20, .group = "Retries", .label = "Attempt limit",
+         .doc = "Number of attempts at a transaction, the first one included; 1: no retries."),
     LOAD(
         backoff, .is_assumption = true, DLAB_TIME, .text = "2ms", .low = 1e-4, .high = 0.1,
         .label = "Initial backoff",

@@ -13,7 +13,7 @@
 
 #include "models/transactions/engine/engine.h"
 
-#define SMALL " transaction_count=200 concurrency=8 keys=50 reps=3"
+#define SMALL " transaction_count=200 concurrency=8 keys=50 max_attempts=10 reps=3"
 #define BUGS(X)                                                                                              \
     X(NONE, "none", "The database as it should be.", NULL, NULL)                                             \
     X(DIRTY_READ_LEAK, "dirty_read_leak", "Reads return versions that are not committed yet.", "isolation",  \
@@ -99,7 +99,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
     dlab_engine_metrics *m = &((metrics *)metrics_)->engine;
-    dlab_db db = { .p = &p->db,
+    const dlab_db_params filled = dlab_db_fill_in_defaults(&p->db, p->product.system);
+    dlab_db db = { .p = &filled,
                    .product = &p->product,
                    .ctx = ctx,
                    .bugs = { .leaks_dirty_reads = p->bug == BUG_DIRTY_READ_LEAK,
@@ -136,8 +137,6 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *p = params_;
     dlab_script script;
-    if (p->db.deadlock == DB_TIMEOUT && isinf(p->db.lock_timeout))
-        return dlab_fail(err, DLAB_EINVAL, "deadlock = timeout needs a lock_timeout, or deadlocks never end");
     if (p->db.isolation == DB_SSI && p->db.write_conflict == DB_OVERWRITE)
         return dlab_fail(err, DLAB_EINVAL,
                          "isolation = ssi needs write_conflict = first_updater or first_committer");
@@ -235,10 +234,10 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("system", "isolation != repeatable_read|timestamp_order"),
     DLAB_WHEN("system", "system != postgresql or isolation = read_committed|snapshot|ssi"),
     DLAB_WHEN("system", "system != mysql|mariadb or (isolation != ssi and (deadlock = timeout or "
-                        "(deadlock = detect and not deadlock_timeout)))"),
+                        "(deadlock = detect and not deadlock_timeout > 0)))"),
     DLAB_WHEN(
         "seq_scan_rows row_bytes fillfactor index_page_rows max_page_locks max_table_locks",
-        "system = postgresql and isolation = ssi and write_conflict = first_updater and shards <= 1 and "
+        "system = postgresql and isolation = ssi and write_conflict = first_updater|auto and shards <= 1 and "
         "page_rows <= 1"),
     DLAB_WHEN(
         "timestamps skew drift clock_spread jump",
@@ -265,6 +264,7 @@ static const dlab_guarantee guarantees[] = {
     DLAB_NEEDS(
         "isolation",
         "isolation != snapshot or write_conflict != overwrite and (system != mariadb or snapshot_isolation)"),
+    DLAB_NEEDS("isolation", "isolation != snapshot or system != mysql or write_conflict != auto"),
     DLAB_ASSUMES(
         "isolation",
         "isolation != snapshot|ssi or timestamps != clock or shards = 1 or "
@@ -274,7 +274,7 @@ static const dlab_guarantee guarantees[] = {
 
 static const dlab_when varying[] = {
     DLAB_WHEN("deadlocks", "deadlock = detect or system != textbook"),
-    DLAB_WHEN("lock_timeouts", "lock_timeout"),
+    DLAB_WHEN("lock_timeouts", "lock_timeout or deadlock = timeout or system = mysql|mariadb"),
     DLAB_WHEN("prevention_aborts", "deadlock = wait_die|wound_wait"),
     DLAB_WHEN("validation_aborts", "isolation = ssi|optimistic"),
     DLAB_WHEN("timestamp_aborts", "isolation = timestamp_order"),
@@ -287,8 +287,10 @@ static const dlab_when varying[] = {
 const dlab_model dlab_transactions_engine = {
     DLAB_DESCRIPTOR,
     .name = "transactions.engine",
+    .results_version = 1,
     .headline = "x=concurrency:1:50 y=throughput by=isolation:read_committed|snapshot|two_phase_locking "
-                "keys=1000 zipf=0.6 backoff_max=0.01 transaction_count=4000 check_history=false reps=6",
+                "keys=1000 zipf=0.6 max_attempts=10 backoff_max=0.01 transaction_count=4000 "
+                "check_history=false reps=6",
     .essentials = "isolation concurrency keys zipf read_fraction ops",
     .main_results = "abort_fraction",
     .conditions = conditions,

@@ -34,7 +34,8 @@ void dlab_saga_caller_event(saga_run *e, const dlab_event *event)
     const uint32_t n = event->node;
     const bool polls = event->kind == EVENT_POLL;
     job *j = &e->jobs[n];
-    if (j->known_ns >= 0 || now(e) - j->started_ns > dlab_ns(p->caller_timeout)) return;
+    if (j->known_ns >= 0) return;
+    if (isfinite(p->caller_timeout) && now(e) - j->started_ns > dlab_ns(p->caller_timeout)) return;
     if (e->down) {
         const int64_t wait_ns = spread(e, polls ? p->poll_interval : p->retry_delay);
         postpone(e, dlab_later(e->up_ns - now(e), wait_ns), event);

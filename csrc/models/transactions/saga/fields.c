@@ -41,8 +41,7 @@ const dlab_field dlab_saga_fields[] = {
                .label = "Steps per saga", .doc = "Number of steps in a saga."),
     DLAB_FIELD(fields_params, step_time, DLAB_TIME, .text = "exponential(200ms)", .low = 0.01, .high = 10,
                .doc = "Time that a step or a compensation takes. It takes effect at the end."),
-    DLAB_FIELD(fields_params, step_failure, .is_assumption = true, DLAB_SHARE, .dflt = 0.02, .high = 0.2,
-               .label = "Step failure probability",
+    DLAB_FIELD(fields_params, step_failure, DLAB_SHARE, .high = 0.2, .label = "Step failure probability",
                .doc =
                    "Probability that a service refuses a step. After the pivot, an attempt fails with this "
                    "probability and is repeated."),
@@ -50,14 +49,14 @@ const dlab_field dlab_saga_fields[] = {
                .doc = "One row for each step, if the steps differ. The number of rows replaces `steps`."),
     DLAB_FIELD(fields_params, pivot, A_STEP, .label = "Pivot step",
                .doc = "First step that cannot be compensated. Later steps are repeated until they succeed."),
-    DLAB_FIELD(fields_params, compensation_failure, .is_assumption = true, DLAB_SHARE, .dflt = 0.05,
-               .high = 0.5, .label = "Compensation failure probability",
+    DLAB_FIELD(fields_params, compensation_failure, DLAB_SHARE, .high = 0.5,
+               .label = "Compensation failure probability",
                .doc = "Probability that an attempt to compensate a step fails."),
-    DLAB_FIELD(fields_params, compensation_retries, .is_assumption = true, .dflt = 3, .max = 1000, .high = 8,
+    DLAB_FIELD(fields_params, compensation_retries, .is_assumption = true, .max = 1000, .high = 8,
                .doc = "How often a failed compensation is repeated before the saga is parked for an "
                       "operator. A compensation that gets no reply is repeated without limit."),
     DLAB_FIELD(
-        fields_params, retries, .dflt = 3, .max = 1000, .high = 5, .label = "Step retries",
+        fields_params, retries, .max = 1000, .high = 5, .label = "Step retries",
         .doc = "How often a step is repeated after a timeout, or because its key is locked, before the saga "
                "compensates. Also how often a watchdog repeats the first event before it parks the saga."),
     DLAB_RETRY_FIELD(fields_params, .when = "style = orchestration and timeout",
@@ -97,9 +96,10 @@ const dlab_field dlab_saga_fields[] = {
     DLAB_FIELD(fields_params, fsync, DLAB_TIME, .text = "1ms", .low = 1e-4, .high = 0.1,
                .label = "Fsync time",
                .doc = "Time of one write to the log. A step needs one, or two with a full log."),
-    DLAB_FIELD(fields_params, timeout, .is_assumption = true, DLAB_TIMER, DLAB_OFF(INFINITY), .dflt = 30,
-               .low = 0.1, .high = 300, .label = "Reply timeout",
-               .doc = "Time that the orchestrator waits for a reply."),
+    DLAB_FIELD(fields_params, timeout, .is_assumption = true, DLAB_TIMER, NEVER, .on = "30", .low = 0.1,
+               .high = 300, .label = "Reply timeout",
+               .doc = "Time that the orchestrator waits for a reply. None: no limit, and a saga that loses a "
+                      "message is stuck."),
     DLAB_FIELD(fields_params, crash_rate, DLAB_RATE, .high = 0.1, .label = "Orchestrator crash rate",
                .doc = "Crashes of the orchestrator per second of running time."),
     DLAB_FIELD(fields_params, crash_at, DLAB_SIMULATED, NEVER, .low = 1, .high = 100,
@@ -137,8 +137,8 @@ const dlab_field dlab_saga_fields[] = {
                .doc = "Probability that a callback is lost."),
     DLAB_FIELD(fields_params, callback_retries, .max = 1000, .high = 5,
                .doc = "How often a lost callback is repeated."),
-    DLAB_FIELD(fields_params, caller_timeout, LONG_TIMER, .dflt = 3600, .low = 10, .high = 86400,
-               .doc = "Time from the start of a saga until its caller gives up."),
+    DLAB_FIELD(fields_params, caller_timeout, LONG_TIMER, NEVER, .low = 10, .high = 86400,
+               .doc = "Time from the start of a saga until its caller gives up. None: no limit."),
     DLAB_FIELD(
         fields_params, timer_jitter, DLAB_SHARE,
         .doc =

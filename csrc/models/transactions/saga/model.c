@@ -19,7 +19,7 @@
       "all_or_none", "duplicate=0.2 step_failure=0.2 sagas=100 reps=3")                                    \
     X(TIMER_NOT_DURABLE, "timer_not_durable",                                                              \
       "The orchestrator does not set its timers again after a restart.", "saga_ends",                      \
-      "persistence=full step_crash=0.02 sagas=100 reps=3")                                                 \
+      "persistence=full timeout=30 retries=3 step_crash=0.02 sagas=100 reps=3")                            \
     X(UNEXECUTED, "compensate_unexecuted_step",                                                            \
       "A step that was refused or never arrived is compensated as if it had run.", "all_or_none",          \
       "step_failure=0.2 sagas=100 reps=3")
@@ -140,7 +140,7 @@ static const dlab_recipe recipes[] = {
 static const dlab_when conditions[] = {
     DLAB_WHEN("steps", "not plan"),
     DLAB_WHEN("compensation_retries", "compensation_failure"),
-    DLAB_WHEN("retries", "isolation = semantic_lock or watchdog or " TIMED_OUT),
+    DLAB_WHEN("retries", "isolation = semantic_lock or watchdog or (timeout and (" TIMED_OUT "))"),
     DLAB_WHEN("retries", "retry = backoff or isolation = semantic_lock or style = choreography"),
     DLAB_WHEN("idempotent", "duplicate or result.repeats or " TIMED_OUT),
     DLAB_WHEN("update", "keys or services or not idempotent or bug != none"),
@@ -185,6 +185,7 @@ const dlab_model dlab_transactions_saga = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "transactions.saga",
+    .results_version = 1,
     .headline = "x=steps y=compensated_fraction by=step_failure:0.01|0.05|0.1 sagas=500 reps=4",
     .essentials = "style steps step_failure compensation_failure loss timeout",
     .conditions = conditions,
@@ -226,7 +227,8 @@ const dlab_model dlab_transactions_saga = {
     .warn_all = warn,
     .steps = steps,
     .target = target,
-    .small = "sagas=1 steps=3 retries=1 compensation_retries=1 loss=0.01 duplicates=1 crashes=1 timeouts=2",
+    .small = "sagas=1 steps=3 step_failure=0.02 compensation_failure=0.05 timeout=30 retries=1 "
+             "compensation_retries=1 loss=0.01 duplicates=1 crashes=1 timeouts=2",
     .recipes = recipes,
     .course = "progress.open_sagas progress.queue_length progress.message_rate crash@crash_at",
     .shared_words = DLAB_SHARED_WORDS(DLAB_DURATION_COUNTS("sagas", "arrival_rate"), DLAB_ATTEMPTS_ALIAS,

@@ -63,6 +63,7 @@ def _make_preset(title: str, level: str) -> Product:
     def derive(values: Values) -> dict[str, Any]:
         timeout = min(max(values["innodb_lock_wait_timeout"], SHORTEST), LONGEST)
         parameters: dict[str, Any] = {"isolation": isolation, "lock_timeout": timeout, "system": system}
+        parameters["max_attempts"] = 10  # of the application
         if SNAPSHOT_ISOLATION.name in values:
             parameters["snapshot_isolation"] = values[SNAPSHOT_ISOLATION.name]
         elif isolation == "snapshot":

@@ -6,7 +6,7 @@ from distlab._real.omissions import Omission, chosen, given, result
 from distlab._real.product import Product
 
 MODEL = "transactions.engine"
-LOCKS = {"deadlock_timeout": 3, "lock_timeout": None}
+LOCKS = {"deadlock_timeout": 3, "lock_timeout": None, "max_attempts": 10}
 
 PRODUCTS = (
     Product(

@@ -61,6 +61,7 @@ def _derive_locks(values: Values) -> dict[str, Any]:
         "deadlock_timeout": values["deadlock_timeout"],
         "lock_timeout": values["lock_timeout"] or None,
         "system": "postgresql",
+        "max_attempts": 10,  # of the application
     }
 
 

@@ -94,6 +94,10 @@ def _queue_capacity(values: Values, prefetch: int | None, quorum: bool) -> int |
     return length + int(quorum) + int(values["consumers"]) * prefetch
 
 
+# What the preset assumes about the programs that use the queue.
+APPLICATION = {"timeout": 5, "max_attempts": 3, "poison": 0.001}
+
+
 def _derive_queue(values: Values) -> dict[str, Any]:
     limit, ttl = values["x-delivery-limit"], values["x-message-ttl"]
     quorum = values["x-queue-type"] == "quorum" if values["x-queue-type"] else limit is not None
@@ -116,6 +120,7 @@ def _derive_queue(values: Values) -> dict[str, Any]:
         "retention": None if ttl is None else max(ttl, INSTANT),
         "queue": _queue_capacity(values, prefetch, quorum),
         "durable": quorum or values["delivery_mode"] == 2,
+        **APPLICATION,
     } | ({} if values["consumers"] is None else {"consumers": values["consumers"]})
 
 

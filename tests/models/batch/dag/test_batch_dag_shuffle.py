@@ -63,7 +63,8 @@ def test_the_stages_add_up(arity, depth):
 
 def test_copies_and_retries_keep_the_result_unless_both_commit():
     rough = {"slowdown": "pareto(1.5, 1)", "speculate_at": 0.5, "speculate_factor": 1, "jobs": 5}
-    rough |= {"error_probability": 0.05, "crash_rate": 0.1, "hot_keys": 5, "salt": 4, "arity": 3}
+    rough |= {"error_probability": 0.05, "max_attempts": 4, "crash_rate": 0.1}
+    rough |= {"hot_keys": 5, "salt": 4, "arity": 3}
     right = dl.run(MODEL, **JOB, **rough)
     wrong = dl.run(MODEL, **JOB, **rough, bug="speculative_double_commit")
     assert right.extra_load > 0 and right.wrong_keys == right.violations == 0

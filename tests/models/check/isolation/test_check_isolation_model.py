@@ -78,7 +78,7 @@ def test_a_recorded_history_gets_the_same_verdicts(generator):
 @pytest.mark.parametrize("isolation", ["read_committed", "snapshot"])
 def test_the_history_of_the_engine_gets_the_same_counts(isolation):
     options = {"transaction_count": 150, "keys": 10, "concurrency": 6, "seed": 1, "keep": "history"}
-    made = dl.run("transactions.engine", isolation=isolation, **options)
+    made = dl.run("transactions.engine", isolation=isolation, max_attempts=10, **options)
     again = dl.run(MODEL, history=dl.table(made.history))
     assert (again.g_single, again.g2_item) == (made.g_single, made.g2_item) != (0, 0)
 

@@ -14,6 +14,11 @@ MODEL = "consensus.coordination_service"
 YES, NO = 0, 1  # verdicts
 
 
+def with_raft(system: str) -> dict[str, Any]:
+    """The settings of a system whose servers fail over as in Raft. Those of etcd always do."""
+    return {"system": system} | ({"failover": "raft"} if system == "zookeeper" else {})
+
+
 def column(name: str, **params: Any) -> np.ndarray:
     return np.asarray(dl.sweep(MODEL, **{"seed": 1, **params}).array[name])
 
@@ -120,7 +125,7 @@ def test_compare_and_set_in_lockstep_takes_n_squared_attempts(n: int) -> None:
 @pytest.mark.may_warn("unused: compaction", "unused: hold", "unused: read", "unused: rounds")
 def test_invariants_hold_while_servers_and_clients_fail(recipe: str, system: str, read: str) -> None:
     runs = dl.sweep(
-        MODEL, recipe=recipe, system=system, read=read, clients=8, rounds=None, hold=0.2, duration=60,
+        MODEL, recipe=recipe, **with_raft(system), read=read, clients=8, rounds=None, hold=0.2, duration=60,
         crash_rate=0.1, partition_rate=0.1, pause_rate=0.1, client_pause="exponential(5s)",
         client_pause_rate=0.1, delay="exponential(2ms)", session_timeout=4, compaction=5, seed=2, reps=4,
     ).array  # fmt: skip
@@ -142,7 +147,7 @@ def test_everybody_gets_a_turn_in_every_round_although_servers_fail(recipe: str,
     )
     acquired = column(
         "acquired", recipe=recipe, clients=4, rounds=40, duration=400, faults=faults, reps=5,
-        notify_time=notify_time,
+        notify_time=notify_time, failover="raft",
     )  # fmt: skip
     assert np.all(acquired == 4 * 40)
 
@@ -180,7 +185,7 @@ def test_reads_that_a_system_does_not_offer_are_refused(system: str, read: str) 
 def test_nobody_sees_half_of_a_transaction(system: str) -> None:
     """Both keys change in one step of the log; reading them one after the other still shows halves."""
     busy: dict[str, Any] = {
-        "recipe": "transfer", "system": system, "clients": 10, "rounds": 20, "interval": 0.05,
+        "recipe": "transfer", **with_raft(system), "clients": 10, "rounds": 20, "interval": 0.05,
         "crash_rate": 0.2, "partition_rate": 0.2, "delay": "exponential(1ms)", "seed": 1, "reps": 10,
     }  # fmt: skip
     runs = {kind: dl.sweep(MODEL, transactions=kind, **busy).array for kind in ("all", "writes", "none")}
@@ -209,7 +214,7 @@ def test_a_deposed_leader_can_confirm_old_data_but_a_majority_cannot() -> None:
     }  # fmt: skip
     systems = {"serializable": "zookeeper", "sync": "zookeeper", "linearizable": "etcd"}
     stale = {
-        read: dl.sweep(MODEL, system=system, read=read, seed=1, **cut).array
+        read: dl.sweep(MODEL, **with_raft(system), read=read, seed=1, **cut).array
         for read, system in systems.items()
     }
     often = {read: int((runs["stale_fraction"] > 0).sum()) for read, runs in stale.items()}

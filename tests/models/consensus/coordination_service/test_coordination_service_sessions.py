@@ -43,7 +43,7 @@ def test_a_new_leader_restarts_sessions_and_etcd_extends_them(
     system: str, extension: int, check: float
 ) -> None:
     """The first of two timeouts between 1 and 2 s ends after 4/3 s, counted from the last heartbeat."""
-    ticks = {"tick_time": check} if system == "zookeeper" else {}
+    ticks = {"tick_time": check, "failover": "raft"} if system == "zookeeper" else {}
     waits = rows(
         system=system, recipe="leader", clients=3, session_timeout=3, hold=10, client_restart=60, duration=25,
         faults="kind=crash, target=leader, time=15.5s", reps=60, **ticks,
@@ -88,7 +88,8 @@ def test_a_holder_that_is_cut_off_goes_on_beside_the_next_one() -> None:
 
 def test_a_client_leaves_a_silent_server_in_time_to_keep_its_session() -> None:
     stop = dl.faults(dl.fault("pause", node="follower", at=20))
-    runs = rows(recipe="leader", clients=9, hold=100, tick_time=0.1, session_timeout=2, faults=stop, reps=10)
+    servers = {"failover": "raft", "tick_time": 0.1, "faults": stop}
+    runs = rows(recipe="leader", clients=9, hold=100, session_timeout=2, **servers, reps=10)
     assert runs["expired_sessions"].sum() == 0
 
 

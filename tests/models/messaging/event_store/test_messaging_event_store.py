@@ -9,7 +9,7 @@ import pytest
 import distlab as dl
 
 pytestmark = pytest.mark.may_warn("unsettled", "unused: zipf")
-MODEL = "messaging.event_store"
+RETRYING = dl.preset("conflicting_commands")
 NO_COMMANDS = {"commands": 1, "aggregates": 1}
 HOT = {"aggregates": 5, "commands": 1500, "snapshot_every": 7, "crashes": 0}
 UNCHECKED = "append_without_expected_version"
@@ -17,14 +17,14 @@ UNCHECKED = "append_without_expected_version"
 
 def near(column: str, expected: float, reps: int = 20, **params: Any) -> None:
     """The mean over repetitions is within four standard errors, and these are small."""
-    values = dl.sweep(MODEL, **params, reps=reps, seed=1).array[column].ravel()
+    values = dl.sweep(RETRYING, **params, reps=reps, seed=1).array[column].ravel()
     error = values.std(ddof=1) / math.sqrt(reps)
     assert abs(values.mean() - expected) <= 4 * error
     assert error < 0.03 * expected
 
 
 def theory(column: str, **params: Any) -> float:
-    return float(dl.run(MODEL, **params, seed=1).theory[column])
+    return float(dl.run(RETRYING, **params, seed=1).theory[column])
 
 
 def broken(run: Any) -> str:
@@ -38,7 +38,7 @@ def streams(run: Any) -> list[Any]:
 
 @pytest.mark.parametrize("more", [{}, {"reply_loss": 0.3}, {"snapshot_every": None, "upcasters": 2}])
 def test_the_fold_of_the_events_is_the_state_at_every_version(more: dict[str, Any]) -> None:
-    run = dl.run(MODEL, **HOT | more, keep="events", seed=2)
+    run = dl.run(RETRYING, **HOT | more, keep="events", seed=2)
     assert run.conflicts > 100 and run.violations == run.overdrafts == run.duplicates == 0
     assert len(run.table("events")) == run.committed == round(1500 * run.success_ratio)
     for stream in streams(run):
@@ -48,7 +48,7 @@ def test_the_fold_of_the_events_is_the_state_at_every_version(more: dict[str, An
 
 
 def test_without_an_expected_version_accounts_are_overdrawn() -> None:
-    run = dl.run(MODEL, **HOT, bug=UNCHECKED, keep="events", seed=2)
+    run = dl.run(RETRYING, **HOT, bug=UNCHECKED, keep="events", seed=2)
     folds = [(np.cumsum(stream["amount"]), stream) for stream in streams(run)]
     wrong = sum((fold != stream["balance"]).sum() for fold, stream in folds)
     assert run.conflicts == 0 and broken(run) == "fold_equals_state"
@@ -65,7 +65,7 @@ def test_a_repeated_append_conflicts_with_itself_unless_its_id_is_known() -> Non
         "retries": 100,
         "crashes": 0,
     }
-    run = dl.run(MODEL, **quiet, seed=1)
+    run = dl.run(RETRYING, **quiet, seed=1)
     assert (run.committed, run.conflicts, run.success_ratio) == (2000, 0, 1)
     near("duplicates", 2000 * 0.2 / 0.8, **quiet, deduplicate=False)
 
@@ -87,12 +87,12 @@ def test_a_load_replays_half_of_the_snapshot_interval(k: int) -> None:
     ],
 )
 def test_load_time_of_a_million_events(more: dict[str, Any], seconds: float) -> None:
-    run = dl.run(MODEL, **NO_COMMANDS, initial_events=1_000_050, store_delay=0, **more)
+    run = dl.run(RETRYING, **NO_COMMANDS, initial_events=1_000_050, store_delay=0, **more)
     assert run.load_latency_mean == pytest.approx(seconds)
 
 
 def test_storage_holds_every_event_and_the_latest_snapshot() -> None:
-    run = dl.run(MODEL, aggregates=1, commands=200, command_rate=0.01, initial_events=1000, seed=1)
+    run = dl.run(RETRYING, aggregates=1, commands=200, command_rate=0.01, initial_events=1000, seed=1)
     assert (run.snapshots, run.storage_bytes) == (2, 1200 * 200 + 4000)
     assert run.written_bytes == pytest.approx(200 + 4000 / 100)
 
@@ -113,7 +113,7 @@ def test_conflict_rate_is_exact_and_below_the_birthday_bound(aggregates: int, zi
     exact = shares @ (rivals / (1 + rivals))
     near("conflict_fraction", exact, **setting)
     assert theory("conflict_fraction", **setting) == pytest.approx(exact)
-    assert dl.sweep(MODEL, **setting, reps=3).mean("conflict_fraction") < 1.1 * shares @ -np.expm1(-rivals)
+    assert dl.sweep(RETRYING, **setting, reps=3).mean("conflict_fraction") < 1.1 * shares @ -np.expm1(-rivals)
 
 
 @pytest.mark.parametrize(("order", "rate"), [("aggregate", 20 / 10_000), ("global", 20)])
@@ -141,7 +141,7 @@ def test_the_session_checker_finds_the_same_missed_writes(source: str) -> None:
         "store_delay": "1us",
         "replay_rate": 1e9,
     }
-    run = dl.run(MODEL, **setting, read_source=source, keep="history", seed=3)
+    run = dl.run(RETRYING, **setting, read_source=source, keep="history", seed=3)
     verdict = dl.check_session(run, guarantees="read_your_writes")
     assert len(verdict.violations("read_your_writes")) == round(400 * run.read_your_writes)
     assert verdict.valid == (source != "projection")
@@ -161,14 +161,14 @@ def test_waiting_for_the_version_costs_the_rest_of_the_lag() -> None:
     }
     near("read_latency_mean", 0.1 * math.exp(-1), **setting)
     near("read_your_writes", math.exp(-2), **setting, wait_limit=0.1)
-    assert broken(dl.run(MODEL, **setting, bug="wait_for_loaded_version")) == "read_your_writes"
+    assert broken(dl.run(RETRYING, **setting, bug="wait_for_loaded_version")) == "read_your_writes"
 
 
 def test_a_faulty_projection_diverges() -> None:
     setting = {"aggregates": 2000, "commands": 1000, "zipf": 0, "projections": 4, "crashes": 0}
     near("divergent_fraction", math.expm1(-0.5 * 0.1) / math.expm1(-0.5), **setting, skip_probability=0.1)
-    assert dl.run(MODEL, **setting).divergent_fraction == 0
-    skipping = dl.run(MODEL, **setting, skip_probability=1, projection_lag=0, seed=1)
+    assert dl.run(RETRYING, **setting).divergent_fraction == 0
+    skipping = dl.run(RETRYING, **setting, skip_probability=1, projection_lag=0, seed=1)
     assert skipping.divergent_fraction > 0.9 and skipping.read_your_writes == 0
 
 
@@ -176,13 +176,13 @@ def test_a_faulty_projection_diverges() -> None:
 def test_a_rebuild_chases_the_end_of_the_log(length: int) -> None:
     setting = {"aggregates": 1000, "zipf": 0, "initial_events": length, "snapshot_every": 1, "commands": 3000}
     near("rebuild_time", 1000 * length / (1000 - 500), **setting, replay_rate=1000)
-    assert math.isnan(dl.run(MODEL, **setting, replay_rate=400).rebuild_time)
+    assert math.isnan(dl.run(RETRYING, **setting, replay_rate=400).rebuild_time)
 
 
 def test_a_projection_that_is_rebuilt_in_place_misses_every_write() -> None:
     setting = {"commands": 2000, "projection_lag": 0, "projections": 4}
     near("read_your_writes", 1 / 4, **setting, rebuild_in_place=True)
-    assert dl.run(MODEL, **setting).read_your_writes == 0
+    assert dl.run(RETRYING, **setting).read_your_writes == 0
 
 
 @pytest.mark.parametrize(
@@ -208,7 +208,7 @@ def test_recovery_begins_again_when_it_crashes() -> None:
 
 @pytest.mark.parametrize(("mttf", "young"), [(3600, 120), (4 * 3600, 240), (1, 2)])
 def test_youngs_interval_is_a_little_above_the_best(mttf: int, young: int) -> None:
-    run = dl.run(MODEL, **NO_COMMANDS, crash_mttf=mttf)
+    run = dl.run(RETRYING, **NO_COMMANDS, crash_mttf=mttf)
     intervals = np.linspace(young / 10, young, 100_000)
     best = intervals[np.argmin(np.expm1((intervals + 2) / mttf) / intervals)]
     assert run.young_interval == young
@@ -225,21 +225,21 @@ def test_settings_without_effect_are_warned_of() -> None:
         {"upcast_time": 1},
     ):
         with pytest.warns(dl.DistlabWarning, match="has no effect"):
-            dl.run(MODEL, **NO_COMMANDS, **unused)
+            dl.run(RETRYING, **NO_COMMANDS, **unused)
 
 
 @pytest.mark.parametrize("size", [1, 5, 40])
 def test_a_read_of_the_streams_takes_one_load_for_each_aggregate(size):
     given = {"aggregates": 2000, "zipf": 0, "commands": 300, "crashes": 0, "aggregates_per_read": size}
     near("read_latency_mean", size * (0.001 + 49.5 / 50_000), **given, read_source="stream")
-    assert dl.run(MODEL, **given, read_source="stream", seed=1).stale_fraction == 0
-    assert dl.run(MODEL, **given, seed=1).read_latency_max == pytest.approx(0.001)
+    assert dl.run(RETRYING, **given, read_source="stream", seed=1).stale_fraction == 0
+    assert dl.run(RETRYING, **given, seed=1).read_latency_max == pytest.approx(0.001)
 
 
 def test_a_total_is_stale_if_any_of_its_aggregates_has_an_event_on_its_way():
     """Seven aggregates make groups of 3, 3 and 1. A read begins 50 ms after its append, and takes 1 ms."""
     given = {"aggregates": 7, "aggregates_per_read": 3, "command_rate": 50, "commands": 500, "crashes": 0}
-    run = dl.run(MODEL, **given, projection_lag="30ms", think_time="50ms", keep="events", seed=1)
+    run = dl.run(RETRYING, **given, projection_lag="30ms", think_time="50ms", keep="events", seed=1)
     time, group = run.tables["events"]["time"], run.tables["events"]["aggregate"] // 3
     age = time[:, None] + 0.05 - time[None, :]
     stale = ((age > 0) & (age < 0.029) & (group[:, None] == group[None, :])).any(axis=1)

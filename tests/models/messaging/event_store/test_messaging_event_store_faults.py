@@ -7,7 +7,8 @@ import distlab as dl
 
 
 def run(**params):
-    return dl.run("messaging.event_store", **{"commands": 2000, "crashes": 0, "seed": 1} | params)
+    usual = {"commands": 2000, "crashes": 0, "retries": 3, "seed": 1}
+    return dl.run("messaging.event_store", **usual | params)
 
 
 def test_the_series_adds_up_to_the_events():

@@ -10,7 +10,6 @@ import pytest
 import distlab as dl
 
 MODEL = "messaging.outbox_relay"
-CALM = {"crash_rate": 0, "broker_error": 0}
 DUAL = ["database_first", "broker_first", "in_transaction"]
 RELAYED = ["polling", "log_tailing"]
 COPY = {"pattern": "log_tailing", "snapshot_mode": "initial"}
@@ -19,15 +18,15 @@ ALL_FAULTS = {"step_crash": 0.1, "step_stall": 0.1, "broker_error": 0.1, "reply_
 
 
 def runs(reps=20, **params):
-    return dl.sweep(MODEL, **CALM | params, reps=reps, seed=1).array.ravel()
+    return dl.sweep(MODEL, **params, reps=reps, seed=1).array.ravel()
 
 
 def every(**params):
-    return dl.enumerate(MODEL, **CALM | params)
+    return dl.enumerate(MODEL, **params)
 
 
 def theory(column, **params):
-    return dl.run(MODEL, **CALM | params).theory[column]
+    return dl.run(MODEL, **params).theory[column]
 
 
 def agrees(values, expected):
@@ -281,7 +280,7 @@ def test_what_does_not_fit_is_refused(params, words):
 
 @pytest.mark.may_warn("event: when a run ended", "overload")
 def test_a_run_that_ends_early_has_no_closed_form_and_loses_nothing_that_is_still_retried():
-    short = CALM | {"pattern": "database_first", "drain_limit": 60}
+    short = {"pattern": "database_first", "drain_limit": 60}
     assert "divergent_fraction" not in dl.run(MODEL, **short, writers=2, sink_time=1).theory
     run = dl.run(MODEL, **short | {"broker_error": 0.5}, retries=20, retry_delay=40, seed=1)
     assert "lost_events" not in run.theory
@@ -302,7 +301,7 @@ def test_a_day_of_futile_retries_is_refused(params):
     ("params", "words"),
     [
         (COPY | {"snapshot_rate": 1}, "takes at least"),
-        (COPY | {"snapshot_rate": 70}, "each crash restarts"),
+        (COPY | {"snapshot_rate": 70, "crash_rate": "1/h"}, "each crash restarts"),
         ({"pattern": "log_tailing", "relay_workers": 2}, "relay_workers has no effect"),
         ({"log_retention": 60}, "only if pattern is log_tailing"),
     ],

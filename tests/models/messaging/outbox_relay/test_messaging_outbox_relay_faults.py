@@ -9,11 +9,10 @@ STORM = "; ".join(
     f"kind={kind}, target=each, rate=0.5, duration=exponential(300ms)"
     for kind in ("crash", "pause", "slow, amount=5")
 )
-CALM = {"crash_rate": 0, "broker_error": 0}
 
 
 def run(**params):
-    return dl.run("messaging.outbox_relay", **CALM, seed=1, keep="events", **params)
+    return dl.run("messaging.outbox_relay", seed=1, keep="events", **params)
 
 
 def between(times):
@@ -51,7 +50,7 @@ def test_a_slow_broker_takes_as_many_times_as_long():
 def test_a_connector_loses_nothing_under_faults(faults, snapshot):
     table = {} if snapshot == "never" else {"snapshot_mode": snapshot, "snapshot_rows": 20_000}
     rows = dl.sweep(
-        "messaging.outbox_relay", **CALM, **table, pattern="log_tailing", keys=20, tasks=2, faults=faults,
+        "messaging.outbox_relay", **table, pattern="log_tailing", keys=20, tasks=2, faults=faults,
         reps=10, seed=1,
     ).array  # fmt: skip
     assert not rows["violations"].any() and not rows["divergent_keys"].any() and rows["settled"].all()

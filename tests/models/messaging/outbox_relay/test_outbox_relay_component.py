@@ -152,7 +152,7 @@ def test_an_order_takes_effect_once_only_with_outbox_and_idempotent_consumer(pat
     found = run(
         "name=api, calls=db, service=1ms; "
         f"name=db, calls=q, model={MODEL}(pattern={pattern}, step_crash=0.02, crashing=writer); "
-        "name=q, calls=inbox, model=messaging.queue(max_deliveries=none); "
+        "name=q, calls=inbox, model=messaging.queue(prefetch=10, visibility_timeout=30); "
         "name=inbox, calls=store, "
         f"model=messaging.idempotent_consumer(store={inbox}, crash_probability=0.02); {STORE}"
     )

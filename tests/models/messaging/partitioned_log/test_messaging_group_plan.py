@@ -19,6 +19,7 @@ BASE |= {
     "arrival_rate": 40,
     "interarrival": "constant(1)",
     "consumers": 2,
+    "assignor": "cooperative_sticky",
     "service": 0.025,
     "poll_records": 10,
 }
@@ -49,8 +50,10 @@ def test_consumers_beyond_the_partitions_add_nothing(consumers):
 )
 @pytest.mark.may_warn("unused: max_deliveries")
 def test_lag_grows_by_the_difference_of_the_rates_and_not_before_the_step(step, growth):
-    case = {"max_deliveries": None, "retry_blocks": "partition", "service": 0.05 if "hot" in step else 0.025}
-    calm, r = run(None, **case).tables["group_series"], run(f"time=20, {step}", **case).tables["group_series"]
+    case = {"service": 0.05 if "hot" in step else 0.025}
+    stuck = {"retry_blocks": "partition"} if "poison" in step else {}
+    calm = run(None, **case).tables["group_series"]
+    r = run(f"time=20, {step}", **case, **stuck).tables["group_series"]
     assert np.array_equal(calm[:20], r[:20])
     assert (r["unprocessed"][90] - r["unprocessed"][30]) / 60 == pytest.approx(growth, abs=0.5)
 

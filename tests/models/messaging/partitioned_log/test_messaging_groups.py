@@ -147,6 +147,7 @@ def test_every_record_has_one_fate_and_each_commit_mode_keeps_its_invariant(how)
         "consumer_restart": 1,
         "redelivery_delay": 0.01,
         "poison": 0.01,
+        "max_deliveries": 5,
         "reps": 4,
         "retry_blocks": ["consumer", "partition"],
         "static_members": [False, True],
@@ -250,7 +251,7 @@ def test_late_polls_are_the_tail_of_a_sum():
 
 @pytest.mark.may_warn("event: when a run ended")
 def test_poison_costs_its_waits():
-    case = {"arrival_rate": 50, "duration": 100, "poison": 0.02, "service": 0}
+    case = {"arrival_rate": 50, "duration": 100, "poison": 0.02, "max_deliveries": 5, "service": 0}
     assert_mean(rows(ALONE, case, duration=400, arrival_rate=25, reps=10)["consumer_throughput"], 0.98 / 0.08)
     kept, dropped = (run(ALONE, case, heal_time=2000, dead_letter=on) for on in (True, False))
     assert kept.failed_attempts == 5 * kept.dead_letters == 5 * dropped.discarded > 0

@@ -43,7 +43,7 @@ def test_a_crash_loop_must_take_time():
 @pytest.mark.parametrize(("time", "words"), [(50, "hits no record"), (500, "end")])
 def test_a_poison_row_without_a_record_warns_once(time, words):
     plan = f"time=3.5, change=poison; time={time}, change=poison"
-    caught_errors = BAD | {"group_plan": plan, "uncaught_errors": False}
+    caught_errors = BAD | {"group_plan": plan, "uncaught_errors": False, "max_deliveries": 5}
     with pytest.warns(dl.DistlabWarning, match=f"row 1.*{words}") as caught:
         assert dl.run(LOG, **caught_errors).dead_letters == 1
     assert " ".join(str(one.message) for one in caught).count("group_plan") == 1

@@ -52,14 +52,14 @@ def test_a_key_that_moves_keeps_a_value_in_each_partition():
 @pytest.mark.may_warn("unused: tombstone_retention")
 def test_a_record_does_not_inherit_the_failures_of_a_compacted_one(blocks):
     """Each record is replaced within about a second, long before its fifth attempt."""
-    run = dl.run(LOG, seed=1, keys=1, poison=1, heal_time=0, retry_blocks=blocks, **COMPACT)
+    run = dl.run(LOG, seed=1, keys=1, poison=1, max_deliveries=5, heal_time=0, retry_blocks=blocks, **COMPACT)
     assert run["failed_attempts"] > 5
     assert run["dead_letters"] == 0
 
 
 def test_added_partitions_count_in_the_closed_form_of_moves():
     p = {"partitions_added": 12, "change_at": 6, "group_change": "leave", "duration": 20}
-    run = dl.run(LOG, seed=1, **p)
+    run = dl.run(LOG, seed=1, assignor="cooperative_sticky", **p)
     assert run.theory["partitions_moved"] == run["partitions_moved"] == 6
 
 

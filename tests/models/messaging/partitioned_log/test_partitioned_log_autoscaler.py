@@ -7,6 +7,7 @@ import distlab as dl
 
 LOG = "messaging.partitioned_log"
 GROUP = {"consumers": 1, "service": "20ms", "commit": "after", "poll_records": 10, "heartbeat_interval": 0.5}
+GROUP |= {"assignor": "cooperative_sticky"}
 SCALED = GROUP | {"autoscaler": "target", "scale_period": 1, "startup_time": 2, "duration": 30}
 
 

@@ -138,7 +138,7 @@ def test_failed_calls_are_failed_attempts():
 
 
 def test_poison_never_reaches_the_store():
-    run, own = system("poison=0.02, redelivery_delay=1ms, dead_letter=false", store=STORE)
+    run, own = system("poison=0.02, max_deliveries=5, redelivery_delay=1ms, dead_letter=false", store=STORE)
     assert run["effects_lost"] == own["discarded"] == own["failed_attempts"] / 5 > 0
     assert run["effects_duplicated"] == 0
 

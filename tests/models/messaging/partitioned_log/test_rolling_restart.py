@@ -10,13 +10,15 @@ pytestmark = pytest.mark.filterwarnings("error")
 
 LOG = "messaging.partitioned_log"
 ROLL = {"consumers": 6, "partitions": 6, "arrival_rate": 5, "group_change": "rolling_restart"}
+ROLL |= {"assignor": "cooperative_sticky"}
 
 
 @pytest.mark.parametrize("assignor", ["range", "cooperative_sticky"])
 def test_the_named_duration_covers_all_consumers(assignor: str) -> None:
+    roll = ROLL | {"assignor": assignor, "change_at": 10}
     with pytest.warns(dl.DistlabWarning, match="restarted 2 of 6 consumers: raise duration to 174 s"):
-        dl.run(LOG, **ROLL, assignor=assignor, change_at=10, duration=60)
-    enough, long = (dl.run(LOG, **ROLL, assignor=assignor, change_at=10, duration=t) for t in (174, 400))
+        dl.run(LOG, **roll, duration=60)
+    enough, long = (dl.run(LOG, **roll, duration=t) for t in (174, 400))
     assert enough["partitions_moved"] == long["partitions_moved"]
 
 

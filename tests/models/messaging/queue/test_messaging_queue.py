@@ -9,7 +9,7 @@ import pytest
 
 import distlab as dl
 
-MODEL = "messaging.queue"
+BROKER = dl.preset("poison_messages")
 ONE = {"arrival_rate": 0, "initial_messages": 1, "producers": 1, "consumers": 1, "service": "1s"}
 STEADY = {"prefetch": 1, "warmup": 20, "duration": 200}
 ACCOUNTS = "acknowledged dead_letters redriven waiting delayed in_flight expired dropped"
@@ -17,11 +17,11 @@ DAY = 86_400
 
 
 def sweep(base: dict[str, Any] | None = None, /, **params: Any) -> Any:
-    return dl.sweep(MODEL, **{"reps": 16, "seed": 1, "poison": 0} | (base or {}) | params)
+    return dl.sweep(BROKER, **{"reps": 16, "seed": 1, "poison": 0} | (base or {}) | params)
 
 
 def run(base: dict[str, Any] | None = None, /, **params: Any) -> Any:
-    return dl.run(MODEL, **{"seed": 1, "poison": 0} | (base or {}) | params)
+    return dl.run(BROKER, **{"seed": 1, "poison": 0} | (base or {}) | params)
 
 
 def attempts(base: dict[str, Any] | None = None, /, **params: Any) -> Any:
@@ -30,7 +30,7 @@ def attempts(base: dict[str, Any] | None = None, /, **params: Any) -> Any:
 
 def every_crash(**params: Any) -> Any:
     scope: dict[str, Any] = ONE | {"consumers": 2, "poison": 0, "crash_probability": 0.1, "duration": 300}
-    return dl.enumerate(MODEL, **scope | params)
+    return dl.enumerate(BROKER, **scope | params)
 
 
 def agrees(made: Any, column: str, want: float) -> None:

@@ -28,7 +28,10 @@ def before_store(row=STORE, **params):
             {"prefetch": 1, "delay": "exponential(2ms)", "consumers": 20, "idle_wait": 0.2},
             ["utilisation", "goodput", "queue_length"],
         ),
-        ({"ack_loss": 0.05, "visibility_timeout": 2, "poison": 0.02}, ["duplicated", "dead_letter_share"]),
+        (
+            {"ack_loss": 0.05, "visibility_timeout": 2, "poison": 0.02, "max_deliveries": 5, "prefetch": 10},
+            ["duplicated", "dead_letter_share"],
+        ),
         ({"crash_rate": 0.2, "restart": "0.2s", "ack": "before", "prefetch": 1}, ["lost_share"]),
         ({"mode": "rpc", "error_probability": 0.1}, ["utilisation", "wasted_work"]),
     ],
@@ -68,15 +71,16 @@ def test_what_the_drain_leaves_is_pending():
 @pytest.mark.parametrize("system", [alone, before_store])
 @pytest.mark.parametrize(("ack", "damage"), [("after", "duplicates"), ("before", "lost")])
 def test_the_graph_counts_the_same_effects_as_the_model(system, ack, damage):
-    clean = {"poison": 0} if system is alone else {}
-    crashes = {"crash_probability": 0.01, "crashes": 1000, "restart": "20ms", "ack": ack, **clean}
-    found = run(system(**crashes), arrival_rate=40, faults="kind=crash, node=q.random, rate=2, lasts=0.1s")
+    locks = {"visibility_timeout": 30, "max_deliveries": 5} if ack == "after" else {}
+    crashes = {"crash_probability": 0.01, "crashes": 1000, "restart": "20ms", "ack": ack}
+    topology = system(**crashes, **locks, prefetch=10, timeout=5, max_attempts=3)
+    found = run(topology, arrival_rate=40, faults="kind=crash, node=q.random, rate=2, lasts=0.1s")
     assert own(found, damage) > 10 and found.violations == 0
     assert (found.effects_duplicated, found.effects_lost) == (own(found, "duplicates"), own(found, "lost"))
 
 
 def test_a_call_takes_effect_although_its_consumer_has_crashed():
-    system = before_store("name=store, service=1s", consumers=1, crash_visible=True)
+    system = before_store("name=store, service=1s", consumers=1)
     found = run(system, jobs=1, arrival_rate=1e6, faults="kind=crash, node=q, at=0.5s, lasts=0.1s")
     assert (found.effects_duplicated, own(found, "duplicates")) == (1, 1)
 
@@ -96,7 +100,9 @@ def test_failed_calls_make_dead_letters_and_a_redrive_returns_them():
     found = run(before_store(failing, max_deliveries=2))
     assert own(found, "dead_letter_share") == pytest.approx(0.25, abs=0.04)
     outage = {"faults": "kind=crash, node=store, at=5s, lasts=10s"}
-    kept, redriven = (run(before_store(**more), **outage) for more in ({}, {"redrive_at": 40}))
+    kept, redriven = (
+        run(before_store(max_deliveries=5, **more), **outage) for more in ({}, {"redrive_at": 40})
+    )
     assert kept.effects_lost == own(kept, "dead_letters") == own(redriven, "redriven") > 300
     assert (redriven.effects_lost, redriven.effects_pending) == (0, 0)
 
@@ -125,7 +131,7 @@ def test_a_full_queue_refuses_and_nothing_acknowledged_is_lost():
 
 @pytest.mark.parametrize(("propagation", "copies"), [("none", 3), ("check", 1), ("cancel", 1)])
 def test_a_producer_does_not_retry_after_the_deadline(propagation, copies):
-    system = alone(confirm_loss=1, timeout="0.2s", poison=0)
+    system = alone(confirm_loss=1, timeout="0.2s", max_attempts=3)
     found = run(system, jobs=50, arrival_rate=5, timeout=0.1, deadline_propagation=propagation)
     assert own(found, "stored") == 50 * copies
 

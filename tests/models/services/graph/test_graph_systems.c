@@ -16,7 +16,8 @@ static const char *const topologies[] = {
     "name=api, calls=a; name=a, model=replication.leaderless_quorum_kv",
     "name=api, calls=a; name=a, model=caching.tier, calls=b; name=b, model=replication.leader_follower_store",
     "name=api, calls=a; name=a, model=messaging.partitioned_log(consumers=2), calls=b; name=b",
-    "name=api, calls=a; name=a, model=messaging.outbox_relay, calls=b; name=b, model=messaging.queue, "
+    "name=api, calls=a; name=a, model=messaging.outbox_relay, calls=b; name=b, "
+    "model=messaging.queue(prefetch=10, visibility_timeout=30, max_deliveries=5, timeout=5, max_attempts=3), "
     "calls=c;"
     "name=c, model=messaging.idempotent_consumer, calls=d; name=d, error_probability=0.3",
     "name=api, calls=a, replicas=3, state_per=caller, breaker=time, breaker_scope=replica, throttle=google;"

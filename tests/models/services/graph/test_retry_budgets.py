@@ -72,6 +72,7 @@ def test_a_full_hedging_budget_warns() -> None:
 @pytest.mark.filterwarnings("error")
 def test_the_full_budget_of_a_producer_warns() -> None:
     lossy: Any = {"confirm_loss": FAILS, "retry_budget": "throttle", "retry_tokens": 1000, "arrival_rate": 20}
+    lossy |= {"timeout": 5, "max_attempts": 3}
     with pytest.warns(dl.DistlabWarning, match="starts full.*raise warmup and duration"):
         dl.run("messaging.queue", **lossy, warmup=5, duration=60)
     dl.run("messaging.queue", **lossy, warmup=2000, duration=2100)

@@ -9,6 +9,7 @@ import distlab as dl
 
 pytestmark = pytest.mark.may_warn("unused: partition")
 MODEL = "transactions.atomic_commit"
+VETOED = dl.preset("vetoed_commits")
 TWO_PHASE = ["two_phase", "presumed_abort", "presumed_commit"]
 PROTOCOLS = [*TWO_PHASE, "three_phase", "paxos_commit"]
 ONE = {"transaction_count": 1, "vote_no": 0}
@@ -17,12 +18,12 @@ ONE = {"transaction_count": 1, "vote_no": 0}
 def every(**params):
     """The metrics of one transaction with every single fault, unless the parameters ask for more."""
     return dl.enumerate(
-        MODEL, **ONE | {"fault_limit": 1, "restart": "20s", "partition": "20s"} | params
+        VETOED, **ONE | {"fault_limit": 1, "restart": "20s", "partition": "20s"} | params
     ).metrics
 
 
 def points(rows):
-    names = dl.run(MODEL, **ONE).model.column("crash_point")["choices"]
+    names = dl.run(VETOED, **ONE).model.column("crash_point")["choices"]
     return [(int(r["fault_node"]), names[int(r["crash_point"])], int(r["fault_peer"])) for r in rows]
 
 
@@ -35,7 +36,7 @@ def test_a_commit_costs_what_the_textbook_says(protocol, n):
         "three_phase": (6 * n, 3 * n + 2),
         "paxos_commit": ((n + 1) * (1 + 3) - 4 + 1, n + 1 + 1),
     }.get(protocol, (4 * n, 2 * n + 1))
-    run = dl.run(MODEL, **ONE, protocol=protocol, participants=n, delay="7ms")
+    run = dl.run(VETOED, **ONE, protocol=protocol, participants=n, delay="7ms")
     assert (run["messages"], run["forced_writes"], run["committed"]) == (messages, writes, 1)
     for column in ("messages", "forced_writes", "latency_mean", "doubt_time_mean"):
         assert run[column] == pytest.approx(run.theory[column])
@@ -44,7 +45,7 @@ def test_a_commit_costs_what_the_textbook_says(protocol, n):
 
 def test_presumed_abort_saves_the_acks_and_writes_of_an_abort():
     for protocol, cost in {"two_phase": (10, 6), "presumed_abort": (8, 2)}.items():
-        found = dl.enumerate(MODEL, transaction_count=1, vote_no=0.25, protocol=protocol)
+        found = dl.enumerate(VETOED, transaction_count=1, vote_no=0.25, protocol=protocol)
         assert found.expect("success_ratio") == pytest.approx(0.75**3)
         one_no = found.metrics[np.isclose(found.weights, 0.25 * 0.75**2)]
         assert [(row["messages"], row["forced_writes"]) for row in one_no] == [cost] * 3
@@ -111,10 +112,10 @@ def test_lost_messages_are_made_up_for(protocol):
 
 def test_without_termination_a_forgotten_transaction_stays_locked():
     crash = ONE | {"termination": "none", "crash_role": "coordinator", "drain_limit": 1000}
-    orphan = dl.run(MODEL, **crash, crash_step="log_commit")
+    orphan = dl.run(VETOED, **crash, crash_step="log_commit")
     assert (orphan["unresolved"], orphan["blocked_transactions"]) == (1, 1)
     assert orphan["doubt_time_max"] == pytest.approx(1000, abs=0.01)
-    assert dl.run(MODEL, **crash, crash_step="send_commit")["unresolved"] == 0
+    assert dl.run(VETOED, **crash, crash_step="send_commit")["unresolved"] == 0
 
 
 HOT = {
@@ -130,7 +131,7 @@ HOT |= {"arrival_rate": 50, "transaction_count": 1500, "restart": "20s", "seed":
 @pytest.mark.parametrize("reboot", [False, True])
 def test_the_hot_row_is_locked_until_the_repair_also_across_a_restart(reboot):
     faults = dl.table([{"time": 5, "kind": "crash", "node": 1, "duration": "1s"}]) if reboot else None
-    run = dl.run(MODEL, **HOT, faults=faults, keep="timeline")
+    run = dl.run(VETOED, **HOT, faults=faults, keep="timeline")
     assert 20 <= run["hot_outage"] < 21.5
     assert run["violations"] == run["unresolved"] == 0
     line = run.tables["timeline"]
@@ -142,27 +143,27 @@ def test_the_hot_row_is_locked_until_the_repair_also_across_a_restart(reboot):
 @pytest.mark.filterwarnings("error:.*only a lower bound")
 def test_a_hot_row_that_stays_locked_warns():
     with pytest.warns(dl.DistlabWarning, match="hot_outage is only a lower bound"):
-        assert dl.run(MODEL, **HOT, termination="none")["unresolved"] > 0
-    assert dl.run(MODEL, **HOT)["unresolved"] == 0
-    assert dl.run(MODEL, **HOT | {"hot_fraction": 0}, termination="none")["unresolved"] > 0
+        assert dl.run(VETOED, **HOT, termination="none")["unresolved"] > 0
+    assert dl.run(VETOED, **HOT)["unresolved"] == 0
+    assert dl.run(VETOED, **HOT | {"hot_fraction": 0}, termination="none")["unresolved"] > 0
 
 
 def test_an_idle_hot_row_is_no_outage():
     rare = {"hot_fraction": 0.5, "arrival_rate": 0.01, "transaction_count": 100, "vote_no": 0.1}
-    calm = dl.run(MODEL, **rare)
+    calm = dl.run(VETOED, **rare)
     assert 0 < calm["hot_outage"] <= calm["completion_time_max"]
     for step in ("log_commit", "send_commit"):
-        assert 20 <= dl.run(MODEL, **HOT | rare | {"crash_step": step, "vote_no": 0})["hot_outage"] < 21.5
+        assert 20 <= dl.run(VETOED, **HOT | rare | {"crash_step": step, "vote_no": 0})["hot_outage"] < 21.5
 
 
 @pytest.mark.parametrize("protocol", ["three_phase", "paxos_commit"])
 def test_the_others_free_the_hot_row_after_a_timeout(protocol):
     crash = {"crash_step": "send_commit", "protocol": protocol, "thrifty": protocol != "paxos_commit"}
-    assert 1 <= dl.run(MODEL, **HOT | crash)["hot_outage"] < 1.5
+    assert 1 <= dl.run(VETOED, **HOT | crash)["hot_outage"] < 1.5
 
 
 def test_transactions_in_doubt_follow_littles_law():
-    run = dl.run(MODEL, transaction_count=10_000, vote_no=0, delay="10ms", fsync="0.1ms", seed=1)
+    run = dl.run(VETOED, transaction_count=10_000, vote_no=0, delay="10ms", fsync="0.1ms", seed=1)
     assert run["in_doubt"] == pytest.approx(100 * 0.0201, rel=0.04)  # four standard errors of the rate
     assert run["in_doubt"] == pytest.approx(run["throughput"] * run["doubt_time_mean"])
 
@@ -192,13 +193,13 @@ def test_all_faults_together(design):
         "duplicate": 0.1,
         "partition_rate": 0.5,
     }
-    rows = dl.sweep(MODEL, **STORM, **network, **design, partition="500ms").array
+    rows = dl.sweep(VETOED, **STORM, **network, **design, partition="500ms").array
     assert rows["violations"].sum() == rows["unresolved"].sum() == 0
     assert rows["committed"].sum() > 50
 
 
 def test_three_phase_commit_survives_any_number_of_crashes():
-    rows = dl.sweep(MODEL, **STORM | {"step_crash": 0.03}, protocol="three_phase").array
+    rows = dl.sweep(VETOED, **STORM | {"step_crash": 0.03}, protocol="three_phase").array
     assert rows["violations"].sum() == rows["unresolved"].sum() == 0
     assert rows["committed"].sum() > 10
 
@@ -217,20 +218,20 @@ def test_only_three_phase_commit_depends_on_timing(protocol):
 
 
 def test_the_trace_tells_who_is_blocked():
-    run = dl.run(MODEL, **ONE, crash_role="coordinator", crash_step="log_commit", restart="3s", trace=True)
+    run = dl.run(VETOED, **ONE, crash_role="coordinator", crash_step="log_commit", restart="3s", trace=True)
     assert "is blocked" in run.trace.text()
 
 
 def test_a_setting_without_effect_is_warned_of():
     with pytest.warns(dl.DistlabWarning, match="termination has no effect: .* protocol is two_phase"):
-        dl.run(MODEL, **ONE, protocol="three_phase", termination="none")
+        dl.run(VETOED, **ONE, protocol="three_phase", termination="none")
     with pytest.warns(dl.DistlabWarning, match="no such step"):
-        dl.run(MODEL, **ONE, crash_step="send_precommit")
+        dl.run(VETOED, **ONE, crash_step="send_precommit")
 
 
 def test_a_rotting_log_is_refused():
     with pytest.raises(ValueError, match="disk_rot"):
-        dl.run(MODEL, faults=dl.table([{"time": 1, "kind": "disk_rot", "node": 1, "amount": 1}]))
+        dl.run(VETOED, faults=dl.table([{"time": 1, "kind": "disk_rot", "node": 1, "amount": 1}]))
 
 
 @pytest.mark.parametrize("protocol", ["two_phase", "presumed_abort"])
@@ -239,17 +240,17 @@ def test_a_crash_between_prepare_and_commit_blocks(protocol: str) -> None:
     one = {"transaction_count": 1, "vote_no": 0, "crash_role": "coordinator", "protocol": protocol}
     one |= {"crash_rate": 10, "delay": "20ms", "fsync": "10ms", "restart": 4, "drain_limit": 3.5}
     expected = 1 - math.exp(-10 * 0.06)
-    assert dl.run(MODEL, **one).theory["blocked_transactions"] == pytest.approx(expected)
-    measured = dl.sweep(MODEL, **one, reps=4000, seed=1).mean("blocked_transactions")
+    assert dl.run(VETOED, **one).theory["blocked_transactions"] == pytest.approx(expected)
+    measured = dl.sweep(VETOED, **one, reps=4000, seed=1).mean("blocked_transactions")
     assert measured == pytest.approx(expected, abs=4 * math.sqrt(0.25 / 4000))
 
 
 def test_the_series_adds_up_to_the_metrics():
-    run = dl.run(MODEL, transaction_count=200, crash_step="send_commit", restart=3, keep="series")
+    run = dl.run(VETOED, transaction_count=200, crash_step="send_commit", restart=3, keep="series")
     series = run.table("series")
     lengths = np.diff(series["time"], append=run.committed / run.throughput)
     assert lengths @ series["arrival_rate"] == pytest.approx(200)
     assert lengths @ series["throughput"] == pytest.approx(run.committed)
     assert np.average(series["in_doubt"], weights=lengths) == pytest.approx(run.in_doubt)
     assert lengths @ (6 - series["nodes_up"]) == pytest.approx(3)
-    assert run.timeouts > 0 == dl.run(MODEL, **ONE).timeouts
+    assert run.timeouts > 0 == dl.run(VETOED, **ONE).timeouts

@@ -75,7 +75,7 @@ def test_innodb_takes_its_snapshot_at_the_first_plain_read() -> None:
 @pytest.mark.may_warn("left_out")
 def test_the_victim_is_the_first_waiter_in_postgresql_and_the_smallest_in_innodb() -> None:
     def victim(preset: str, script: str, **settings: Any) -> tuple[int, str]:
-        ends = outcomes(script, **dl.preset(preset, settings=settings))
+        ends = outcomes(script, **dl.preset(preset, settings=settings, max_attempts=1))
         (found,) = ((k, end) for k, end in ends.items() if end != "committed")
         return found
 
@@ -117,6 +117,7 @@ def test_the_waiters_of_postgresql_race_once_the_row_is_updated() -> None:
 )
 def test_no_race_leaves_a_deadlock_to_the_timeout(rule: dict[str, str]) -> None:
     busy = ONE_ROW | {"transaction_count": 400, "concurrency": 12, "keys": 6, "ops": 2}
+    busy |= {"lock_timeout": 1} | ({} if rule else {"deadlock_timeout": 0})
     runs = dl.sweep(MODEL, **busy, **rule, system="postgresql", reps=10, seed=1)
     assert runs.mean("lock_timeouts") == runs.mean("violations") == 0 < runs.mean("aborts")
 

@@ -13,6 +13,7 @@ import pytest
 import distlab as dl
 
 MODEL = "transactions.engine"
+RETRYING = dl.preset("retried_transactions")
 WRITE_SKEW = "r1[x] r1[y] w1[x] r2[x] r2[y] w2[y]"
 LOST_UPDATE = "r1[x] w1[x] r2[x] w2[x]"
 CROSSED = "w1[x] w2[y] w1[y] w2[x] c1 c2"
@@ -36,7 +37,7 @@ HERMITAGE = {
 
 
 def run(**params: Any) -> Any:
-    return dl.run(MODEL, **params)
+    return dl.run(RETRYING, **params)
 
 
 def outcomes(script: str, **params: Any) -> dict[int, str]:
@@ -169,7 +170,7 @@ def test_the_verdict_is_that_of_a_search_for_a_serial_order(isolation: str) -> N
 @pytest.mark.may_warn("left_out")
 def test_a_level_keeps_its_invariant_under_load(settings: dict[str, Any]) -> None:
     mixed = {"scan_fraction": 0.3, "long_fraction": 0.03, "long_ops": 20, "hot_fraction": 0.1}
-    made = dl.sweep(MODEL, **BUSY, **mixed, **settings, reps=2, seed=1)
+    made = dl.sweep(RETRYING, **BUSY, **mixed, **settings, reps=2, seed=1)
     assert made.mean("violations") == 0
     assert made.mean("committed") > 150
     assert (made.mean("anomalies") == 0) == (settings["isolation"] in SERIALIZABLE)
@@ -224,7 +225,7 @@ def test_ssi_aborts_harmless_transactions_and_more_with_larger_pages() -> None:
     assert (chain.validation_aborts, chain.false_aborts) == (1, 1)  # 1, 2, 3 is a serial order
     assert run(script=WRITE_SKEW, isolation="ssi").false_aborts == 0
     quiet = {"transaction_count": 1000, "keys": 2000, "zipf": 0, "check_history": False}
-    aborts = dl.sweep(MODEL, **quiet, isolation="ssi", page_rows=[1, 10, 100], reps=2).mean(
+    aborts = dl.sweep(RETRYING, **quiet, isolation="ssi", page_rows=[1, 10, 100], reps=2).mean(
         "validation_aborts"
     )
     assert 0 < 5 * aborts[0] < aborts[1] < aborts[2]
@@ -241,7 +242,7 @@ def test_waits_follow_the_birthday_estimate() -> None:
         "modify_fraction": 0,
     }
     made = dl.sweep(
-        MODEL, **rare, isolation="two_phase_locking", fsync=0, check_history=False, reps=4, seed=1
+        RETRYING, **rare, isolation="two_phase_locking", fsync=0, check_history=False, reps=4, seed=1
     )
     expected = 10 * 8 * 9 / (2 * 20_000)  # (clients - 1) k (k + 1) / 2D
     assert abs(made.mean("wait_fraction") - expected) < 4 * math.sqrt(expected / 40_000)
@@ -261,7 +262,7 @@ def test_shards_add_workers_and_two_phase_commit() -> None:
         "service": "1ms",
         "check_history": False,
     }
-    reads = dl.sweep(MODEL, **base, read_fraction=1, workers=1, shards=[1, 2], concurrency=64, reps=1)
+    reads = dl.sweep(RETRYING, **base, read_fraction=1, workers=1, shards=[1, 2], concurrency=64, reps=1)
     assert reads.mean("throughput") == pytest.approx([250, 500], rel=0.04)
     writes = run(**base, read_fraction=0, modify_fraction=0, ops=2, shards=5000, delay="5ms")
     assert writes.latency_p50 == pytest.approx(2 * 0.011 + 3 * 0.005 + 2 * 0.001, rel=0.01)
@@ -312,7 +313,6 @@ def test_a_planted_bug_shows_as_its_anomaly(bug: str, isolation: str, script: st
         ({"script": " ; "}, "no steps"),
         ({"script": "r1[x] " * 40}, "at most 39 steps"),
         ({"script": "r1[x] r2[x] r3[x] " * 8}, "interleave = written"),
-        ({"deadlock": "timeout", "lock_timeout": None}, "needs a lock_timeout"),
         ({"isolation": "ssi", "write_conflict": "overwrite"}, "needs write_conflict"),
     ],
 )

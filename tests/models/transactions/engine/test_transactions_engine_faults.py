@@ -8,6 +8,7 @@ import pytest
 import distlab as dl
 
 MODEL = "transactions.engine"
+RETRYING = dl.preset("retried_transactions")
 ALONE = {
     "concurrency": 1,
     "transaction_count": 100,
@@ -23,7 +24,7 @@ ENDS = next(c for c in dl.models()[MODEL].outputs["attempts"].columns if c.name 
 
 
 def run(**params):
-    return dl.run(MODEL, seed=1, **params)
+    return dl.run(RETRYING, seed=1, **params)
 
 
 def ending(found, how):
@@ -76,7 +77,7 @@ def test_an_isolated_shard_serves_only_its_own_clients():
 @pytest.mark.parametrize("isolation", dl.models()[MODEL].field("isolation").choices)
 def test_each_level_keeps_its_guarantee_under_faults(isolation):
     busy = {"transaction_count": 300, "concurrency": 8, "keys": 40, "shards": 3, "scan_fraction": 0.2}
-    rows = dl.sweep(MODEL, **busy, isolation=isolation, faults=STORM, reps=5, seed=1).array
+    rows = dl.sweep(RETRYING, **busy, isolation=isolation, faults=STORM, reps=5, seed=1).array
     assert not rows["violations"].any() and (rows["committed"] > 100).all()
 
 

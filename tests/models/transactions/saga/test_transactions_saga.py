@@ -9,6 +9,7 @@ import distlab as dl
 from trace_maker import SCHEMA
 
 MODEL = "transactions.saga"
+FAILING = dl.preset("failing_sagas")
 BUGS = {
     "compensate_in_forward_order": "right balance",
     "compensation_not_idempotent": "all or none",
@@ -21,7 +22,7 @@ JOBS = {"steps": 1, "step_failure": 0, "step_time": "exponential(20s)", "timeout
 
 
 def run(**params):
-    return dl.run(MODEL, seed=1, **params)
+    return dl.run(FAILING, seed=1, **params)
 
 
 def near(sweep, column, expected):
@@ -51,14 +52,14 @@ def test_the_numbers_of_the_defaults():
 @pytest.mark.may_warn("unused: steps")
 def test_all_coins_add_up_to_the_closed_form(design):
     params = EXACT | {"steps": 4} | design
-    every, theory = dl.enumerate(MODEL, **params), run(**params).theory
+    every, theory = dl.enumerate(FAILING, **params), run(**params).theory
     for column in ("success_ratio", "compensated_fraction", "stuck_fraction", "messages_per_saga"):
         assert every.expect(column) == pytest.approx(theory[column], rel=1e-10)
     assert np.nanmax(every.metrics["completion_time_mean"]) == pytest.approx(theory["completion_time_mean"])
 
 
 def test_steps_after_the_pivot_are_repeated_and_never_compensated():
-    sweep = dl.sweep(MODEL, pivot=2, step_failure=0.3, sagas=300, reps=20, seed=1)
+    sweep = dl.sweep(FAILING, pivot=2, step_failure=0.3, sagas=300, reps=20, seed=1)
     near(sweep, "success_ratio", 0.7**2)
     near(sweep, "completion_time_mean", 5 * 0.203 + 3 * 0.3 / 0.7 * 1.202)
 
@@ -66,18 +67,18 @@ def test_steps_after_the_pivot_are_repeated_and_never_compensated():
 @pytest.mark.parametrize("persistence", ["none", "step", "full"])
 def test_every_crash_point(persistence):
     crashes = EXACT | {"steps": 3, "compensation_failure": 0, "step_crash": 0.1, "persistence": persistence}
-    once = dl.enumerate(MODEL, **crashes | {"step_failure": 0}, fault_limit=1)
+    once = dl.enumerate(FAILING, **crashes | {"step_failure": 0}, fault_limit=1)
     assert len(once) == 1 + 3 * 3 + 1  # no crash; three points for each command; the last reply
     assert once.metrics["repeats"].max() == (persistence != "none")
     assert once.metrics["unnoticed"].sum() == (9 if persistence == "none" else 0)
     if persistence != "none":
-        assert dl.enumerate(MODEL, **crashes, fault_limit=2).expect("violations") == 0
-        assert dl.enumerate(MODEL, **crashes, fault_limit=1, idempotent=False).expect("torn") > 0
+        assert dl.enumerate(FAILING, **crashes, fault_limit=2).expect("violations") == 0
+        assert dl.enumerate(FAILING, **crashes, fault_limit=1, idempotent=False).expect("torn") > 0
 
 
 def test_a_crash_hits_as_many_sagas_as_little_s_law_says():
     crash = {"step_failure": 0, "delay": 0, "fsync": 0, "crash_at": 8, "sagas": 150, "reps": 100, "seed": 1}
-    lost, step, full = (dl.sweep(MODEL, persistence=log, **crash) for log in ("none", "step", "full"))
+    lost, step, full = (dl.sweep(FAILING, persistence=log, **crash) for log in ("none", "step", "full"))
     near(lost, "stuck_sagas", 10)
     assert (lost.array["stuck_sagas"] == step.array["repeats"]).all()
     assert not step.array["stuck_sagas"].any() and not full.array["repeats"].any()
@@ -158,7 +159,7 @@ def test_the_checker_finds_the_aborted_reads_that_the_model_counts():
 
 def test_only_a_watchdog_notices_a_lost_event():
     lossy = {"style": "choreography", "loss": 0.02, "step_failure": 0, "step_time": "200ms", "delay": 0}
-    near(dl.sweep(MODEL, **lossy, reps=10, seed=1), "unnoticed", 1000 * (1 - 0.98**5))
+    near(dl.sweep(FAILING, **lossy, reps=10, seed=1), "unnoticed", 1000 * (1 - 0.98**5))
     watched = run(**lossy, watchdog=30, retries=0)
     assert watched["unnoticed"] == 0 < watched["parked"]
     assert 29.2 < watched["detection_time_mean"] < 30
@@ -167,7 +168,7 @@ def test_only_a_watchdog_notices_a_lost_event():
 
 def test_cycles_and_couplings():
     events = {"style": "choreography", "step_failure": 0, "sagas": 100}
-    damped = dl.sweep(MODEL, **events, cycle=3, cycle_probability=0.5, reps=20, seed=1)
+    damped = dl.sweep(FAILING, **events, cycle=3, cycle_probability=0.5, reps=20, seed=1)
     near(damped, "messages_per_saga", 5 + 3)
     storm = run(**events, cycle=3, event_limit=50)
     assert (storm["storms"], storm["messages"], storm["torn"]) == (100, 5000, 0)
@@ -176,7 +177,7 @@ def test_cycles_and_couplings():
 
 def test_workers_queue_like_an_m_m_1_station():
     sweep = dl.sweep(
-        MODEL, steps=1, workers=1, arrival_rate=2.5, delay=0, fsync=0, sagas=4000, reps=10, seed=1
+        FAILING, steps=1, workers=1, arrival_rate=2.5, delay=0, fsync=0, sagas=4000, reps=10, seed=1
     )
     near(sweep, "latency_mean", 1 / (5 - 2.5))
 
@@ -185,9 +186,9 @@ def test_polls_and_callbacks():
     polled = JOBS | {"notify": "poll", "poll_interval": 10, "delay": 0, "fsync": 0}
     polls = 1 / (1 - math.exp(-0.5))
     assert run(**polled).theory["polls_per_saga"] == pytest.approx(polls)
-    near(dl.sweep(MODEL, **polled, reps=10, seed=1), "result_delay_mean", 10 * polls - 20)
+    near(dl.sweep(FAILING, **polled, reps=10, seed=1), "result_delay_mean", 10 * polls - 20)
     called = dl.sweep(
-        MODEL, **JOBS, notify="callback", callback_loss=0.3, callback_retries=1, reps=10, seed=1
+        FAILING, **JOBS, notify="callback", callback_loss=0.3, callback_retries=1, reps=10, seed=1
     )
     near(called, "uninformed_fraction", 0.09)
     assert run(**JOBS, notify="both", callback_loss=0.3)["uninformed_fraction"] == 0

@@ -5,12 +5,13 @@ import pytest
 import distlab as dl
 
 MODEL = "transactions.saga"
+FAILING = dl.preset("failing_sagas")
 ONE = {"sagas": 1, "steps": 3, "step_time": "1s", "step_failure": 0, "delay": 0, "fsync": 0}
 EVENTS = {"style": "choreography"}
 
 
 def run(*faults, **params):
-    return dl.run(MODEL, seed=1, **params, **({"faults": dl.table(list(faults))} if faults else {}))
+    return dl.run(FAILING, seed=1, **params, **({"faults": dl.table(list(faults))} if faults else {}))
 
 
 @pytest.mark.parametrize(
@@ -54,7 +55,8 @@ def test_a_planned_crash_equals_crash_at(persistence):
 @pytest.mark.may_warn("unused: fsync")
 def test_degraded_links_equal_loss():
     lossy = dl.table([{"kind": "degrade", "target": "each", "time": 0, "amount": 0.1}])
-    assert dl.enumerate(MODEL, **ONE, **EVENTS, faults=lossy).expect("success_ratio") == pytest.approx(0.9**3)
+    ways = dl.enumerate(FAILING, **ONE, **EVENTS, faults=lossy)
+    assert ways.expect("success_ratio") == pytest.approx(0.9**3)
 
 
 @pytest.mark.may_warn("event: when a run ended", "unused: fsync")
@@ -82,7 +84,7 @@ def test_a_campaign_tells_designs_apart():
     changes = ["persistence=step", "persistence=none", "idempotent=false"]
     cells = dl.run(
         "lab.fault_campaign",
-        subject=f"{MODEL}(sagas=60)",
+        subject=f"{MODEL}(sagas=60, step_failure=0.02, timeout=30, retries=3)",
         designs=dl.table([{"changes": change} for change in changes]),
         fault="faults+=(time=2s, duration=2s, node=0, kind=crash)",
         metric="violations",
@@ -96,7 +98,8 @@ def test_a_campaign_tells_designs_apart():
 
 @pytest.mark.parametrize("gate", ["service", "cluster"])
 def test_the_preset_gates_run(gate):
-    how = {"subject": f"{MODEL}(sagas=60)", "metric": "violations", "worse": "higher", "runs": 4}
+    subject = f"{MODEL}(sagas=60, step_failure=0.02, timeout=30, retries=3)"
+    how = {"subject": subject, "metric": "violations", "worse": "higher", "runs": 4}
     assert dl.run("lab.fault_campaign", **how, gate=gate)["gate_score"] == 1
 
 

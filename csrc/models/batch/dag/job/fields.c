@@ -129,7 +129,7 @@ const dlab_field dlab_dag_fields[] = {
     DLAB_FIELD(params, renew_lease, .dflt = 1,
                .when = "lease and (crash_rate or faults or result.expired_fraction)",
                .label = "Lease renewal", .doc = "Whether workers renew a lease after each third of it."),
-    DLAB_FIELD(params, max_attempts, .dflt = 4, .min = 1, .max = 100, .low = 1, .high = 6,
+    DLAB_FIELD(params, max_attempts, .dflt = 1, .min = 1, .max = 100, .low = 1, .high = 6,
                .when = "error_probability and retry = backoff", .label = "Attempt limit",
                .doc = "Attempts of a task that may fail before it is given up; crashes do not count."),
     DLAB_RETRY_FIELD(

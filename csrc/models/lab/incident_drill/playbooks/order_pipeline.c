@@ -113,13 +113,12 @@ static void write_topology(dlab_drill *d)
     dlab_drill_write(
         d,
         ", keys=%d, workers=64, max_attempts=1, topology=(name=api, calls=db, service=5ms; "
-        "name=db, calls=log, model=messaging.outbox_relay(pattern=polling, poll_interval=0.5, batch=50, "
-        "crash_rate=0); "
+        "name=db, calls=log, model=messaging.outbox_relay(pattern=polling, poll_interval=0.5, batch=50); "
         "name=log, calls=store, timeout=none, queue=none, model=messaging.partitioned_log(brokers=%d, "
         "partitions=%d, replication_factor=2, min_insync=2, partitioner=round_robin, replica_fetch_wait=5, "
         "delivery_timeout=1000, crash_kind=process, consumers=%d, service=uniform(0.25, 0.35), commit=after, "
         "poll_records=5, max_deliveries=none, redelivery_delay=0.2, session_timeout=%d, "
-        "consumer_restart=none, "
+        "consumer_restart=none, assignor=cooperative_sticky, "
         "interval=%d",
         ORDERS_KEYS, ORDERS_BROKERS, ORDERS_PARTITIONS, ORDERS_CONSUMERS, SESSION, ORDERS_INTERVAL);
     if (d->cause == CRASHED_CONSUMER)

@@ -7,11 +7,12 @@
 #define DISTLAB_MESSAGING_PARTITIONED_LOG_GROUP_ASSIGNOR_H
 #include <distlab/field.h>
 
-#define DLAB_ASSIGNORS(X)                     \
-    X(DLAB_ASSIGN_RANGE, "range")             \
-    X(DLAB_ASSIGN_ROUND_ROBIN, "round_robin") \
-    X(DLAB_ASSIGN_STICKY, "sticky")           \
-    X(DLAB_ASSIGN_COOPERATIVE, "cooperative_sticky")
+#define DLAB_ASSIGNORS(X)                            \
+    X(DLAB_ASSIGN_RANGE, "range")                    \
+    X(DLAB_ASSIGN_ROUND_ROBIN, "round_robin")        \
+    X(DLAB_ASSIGN_STICKY, "sticky")                  \
+    X(DLAB_ASSIGN_COOPERATIVE, "cooperative_sticky") \
+    X(DLAB_ASSIGN_AUTO, "auto") /* stands for one of the others, see dlab_consumers_assignor */
 enum { DLAB_ASSIGNORS(DLAB_CODE) };
 enum { DLAB_ASSIGN_MEMBERS_MAX = 2048, DLAB_UNASSIGNED = DLAB_ASSIGN_MEMBERS_MAX };
 

@@ -149,6 +149,8 @@ int dlab_consumers_check(const dlab_consumers_params *p, bool uncaught_errors, d
 
 /* The time between heartbeats in seconds, with its default filled in. */
 double dlab_consumers_heartbeat(const dlab_consumers_params *p);
+/* The assignor in effect, with `auto` resolved. */
+int32_t dlab_consumers_assignor(const dlab_consumers_params *p);
 
 /* The rules of the protocol for these parameters and this planted bug. */
 dlab_group_rules dlab_consumers_rules(const dlab_consumers_params *p, uint32_t partitions, int32_t bug);

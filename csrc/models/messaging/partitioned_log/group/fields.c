@@ -75,9 +75,10 @@ const dlab_field dlab_consumers_fields[] = {
     PARAM(group_protocol, .choices = DLAB_NAMES(DLAB_GROUP_PROTOCOLS), .label = "Rebalance protocol",
           .doc = "Rebalance protocol: classic waits for all members, server_side (KIP-848) moves partitions "
                  "member by member."),
-    PARAM(assignor, .choices = DLAB_NAMES(DLAB_ASSIGNORS), .dflt = DLAB_ASSIGN_COOPERATIVE,
+    PARAM(assignor, .choices = DLAB_NAMES(DLAB_ASSIGNORS), .dflt = DLAB_ASSIGN_AUTO,
           .label = "Partition assignor",
-          .doc = "How partitions are divided; Kafka's default is range. In the classic protocol, all but "
+          .doc = "How partitions are divided. auto: as Kafka does by default, range in the classic protocol "
+                 "and sticky in server_side. In the classic protocol, all but "
                  "cooperative_sticky revoke every partition in a rebalance."),
     PARAM(static_members, .label = "Static membership",
           .doc = "A consumer keeps its identity and its partitions if it restarts within its session."),
@@ -126,7 +127,7 @@ const dlab_field dlab_consumers_fields[] = {
           .doc = "Start of an outage during which every attempt fails."),
     PARAM(dependency_outage, SECONDS, .high = 600, .label = "Length of the dependency outage",
           .doc = "Length of that outage."),
-    PARAM(max_deliveries, .dflt = 5, DLAB_OFF(-1), .min = 1, .max = 1e6, .low = 1, .high = 20,
+    PARAM(max_deliveries, .dflt = -1, .on = "5", DLAB_OFF(-1), .min = 1, .max = 1e6, .low = 1, .high = 20,
           .label = "Attempt limit per record",
           .doc = "Number of attempts after which a consumer gives a record up; a new owner counts from 0. "
                  "None: no limit."),
@@ -277,12 +278,18 @@ double dlab_consumers_heartbeat(const dlab_consumers_params *p)
     return fmin(p->group_protocol == DLAB_GROUP_CLASSIC ? 3 : 5, p->session_timeout / 3);
 }
 
+int32_t dlab_consumers_assignor(const dlab_consumers_params *p)
+{
+    if (p->assignor != DLAB_ASSIGN_AUTO) return p->assignor;
+    return p->group_protocol == DLAB_GROUP_CLASSIC ? DLAB_ASSIGN_RANGE : DLAB_ASSIGN_STICKY;
+}
+
 dlab_group_rules dlab_consumers_rules(const dlab_consumers_params *p, uint32_t partitions, int32_t bug)
 {
     return (dlab_group_rules){ .consumers = (uint32_t)p->consumers,
                                .partitions = partitions,
                                .protocol = p->group_protocol,
-                               .assignor = p->assignor,
+                               .assignor = dlab_consumers_assignor(p),
                                .commit =
                                    bug == DLAB_LOG_BUG_COMMIT_BEFORE_PROCESS ? DLAB_COMMIT_BEFORE : p->commit,
                                .static_members = p->static_members,

@@ -12,9 +12,10 @@ static int64_t place(int32_t assignor, int64_t partition, int64_t partitions, in
 static double moves(const dlab_consumers_params *p, int64_t partitions)
 {
     const int64_t n = p->consumers, gone = p->changed_consumer;
+    const int32_t assignor = dlab_consumers_assignor(p);
     const bool joins = p->group_change == DLAB_CHANGE_JOIN;
     if (!joins && n == 1) return 0;
-    if (p->assignor >= DLAB_ASSIGN_STICKY) {
+    if (assignor >= DLAB_ASSIGN_STICKY) {
         if (!joins && gone < 0) return (double)partitions / (double)n;
         const int64_t share = joins ? partitions / (n + 1) : partitions / n + (gone < partitions % n);
         return (double)share;
@@ -23,8 +24,8 @@ static double moves(const dlab_consumers_params *p, int64_t partitions)
      * A dynamic member joins at any of n + 1 places, and a static one at the last. */
     double stay = 0;
     for (int64_t k = 0; k < partitions; k++) {
-        const int64_t from = place(p->assignor, k, partitions, n);
-        const int64_t to = place(p->assignor, k, partitions, joins ? n + 1 : n - 1);
+        const int64_t from = place(assignor, k, partitions, n);
+        const int64_t to = place(assignor, k, partitions, joins ? n + 1 : n - 1);
         if (joins && p->static_members) stay += from == to;
         else if (joins) stay += (double)(to == from ? n - from : to == from + 1 ? to : 0) / (double)(n + 1);
         else if (gone >= 0) stay += from == to + (to >= gone);

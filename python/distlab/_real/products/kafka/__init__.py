@@ -169,7 +169,7 @@ def _derive(values: Values) -> dict[str, Any]:
     cleanup = "compact_delete" if len(policy) == 2 else "compact" if "compact" in policy else "delete"
     return (
         config.parameters
-        | {"cleanup": cleanup}
+        | {"cleanup": cleanup, "max_deliveries": 5}
         | {setting.parameters[0]: values[setting.name] for setting in APPLICATION_SETTINGS}
     )
 
