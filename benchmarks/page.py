@@ -31,7 +31,7 @@ SWEEPS = {
     "Raft": ("consensus.raft", {"loss": [0, 0.1], "duration": 10}),
     "service graph": ("services.graph", {}),
     "cache eviction": ("caching.eviction", {}),
-    "transaction engine": ("transactions.engine", {}),
+    "transaction engine": ("transactions.engine", {"max_attempts": 10}),
 }
 
 

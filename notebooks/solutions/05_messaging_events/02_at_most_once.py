@@ -43,7 +43,7 @@ def claim_never_twice():
     scope |= dict(crash_probability=0.1, crashes=2)
     ways = dl.enumerate(QUEUE, **ONCE, **scope)
     assert ways.expect("duplicates") == 0 < ways.expect("lost")
-    assert dl.enumerate(QUEUE, **ONCE | dict(max_attempts=2), **scope).expect("duplicates") > 0
+    assert dl.enumerate(QUEUE, **ONCE | dict(timeout=5, max_attempts=2), **scope).expect("duplicates") > 0
 
 
 def claim_batch():

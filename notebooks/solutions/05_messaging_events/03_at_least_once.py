@@ -2,7 +2,7 @@
 
 from math import exp, factorial
 
-HUNDRED = emails | dict(consumers=100)
+HUNDRED = emails | dict(consumers=100, prefetch=10, visibility_timeout=30, timeout=5, max_attempts=3)
 
 
 def claim_slow():
@@ -34,7 +34,7 @@ def claim_any_timeout():
     assert twice.duplicates == 1
     for harm in {"ack_loss": 0.05}, {"confirm_loss": 0.05}, {"broker_crash_at": 1}:
         patient = dict(initial_messages=300, visibility_timeout=1000, heal_time=5000, reps=4, seed=1)
-        assert dl.sweep(QUEUE, **HUNDRED, **patient, **harm).mean("duplicates") > 0
+        assert dl.sweep(QUEUE, **HUNDRED | patient, **harm).mean("duplicates") > 0
 
 
 def claim_log():

@@ -1,6 +1,7 @@
 """The conclusions of L07.03. The tests run them with the notebook's variables."""
 
 SAGA = "transactions.saga"
+FAILING = dl.preset("failing_sagas")
 STYLES = ["orchestration", "choreography"]
 central, events = (styles.sel(style=style) for style in STYLES)
 
@@ -13,7 +14,7 @@ def claim_reverse_order():
     told = [[e.text for e in shown.events if "puts change" in e.text] for shown in lesson.walks[:2]]
     assert told[0] == told[1] and len(told[0]) == 5
     rough = dict(step_failure=0.2, delay="exponential(300ms)", duplicate=0.1, sagas=500, reps=5, seed=2)
-    runs = dl.sweep(SAGA, style=STYLES, **rough)
+    runs = dl.sweep(FAILING, style=STYLES, **rough)
     assert not runs.array["misordered"].any() and not runs.array["torn"].any()
 
 
@@ -29,7 +30,7 @@ def claim_same_share():
 
     Compensation is an everyday path in either style
     """
-    runs = dl.sweep(SAGA, style=STYLES, delay="exponential(50ms)", sagas=10_000, reps=5, seed=2)
+    runs = dl.sweep(FAILING, style=STYLES, delay="exponential(50ms)", sagas=10_000, reps=5, seed=2)
     assert abs(runs.mean("compensated_fraction") - (1 - 0.98**5)).max() < 0.005
     commands, published = runs.mean("messages_per_saga")
     assert abs(published / commands - 0.5) < 0.01
@@ -38,14 +39,14 @@ def claim_same_share():
 def claim_last_event():
     """that takes one more event, which is not counted here"""
     one = dict(sagas=1, steps=1, step_failure=0, step_time=1, delay=1, seed=2)
-    assert dl.run(SAGA, **one, fsync=0, style="orchestration").completion_time_mean == 3
-    assert dl.run(SAGA, **one, style="choreography").completion_time_mean == 2
+    assert dl.run(FAILING, **one, fsync=0, style="orchestration").completion_time_mean == 3
+    assert dl.run(FAILING, **one, style="choreography").completion_time_mean == 2
 
 
 def claim_noticing():
     """An orchestrator with a timeout notices a lost message, and a plain choreography does not."""
     assert lossy.mean("unnoticed")[0] == 0 < lossy.sel(style="choreography").array["unnoticed"].min()
-    assert dl.run(SAGA, loss=0.01, timeout=None, seed=2).unnoticed > 0
+    assert dl.run(FAILING, loss=0.01, timeout=None, seed=2).unnoticed > 0
 
 
 def claim_isolation():
@@ -57,7 +58,8 @@ def claim_isolation():
     free, locked = (locks.replay(k, 0, keep="history").history for k in (0, 1))
     assert not dl.check_isolation(free, "read_committed").valid
     assert dl.check_isolation(locked, "serializable").valid
-    runs = dl.sweep(SAGA, style="choreography", keys=30, isolation=["none", "semantic_lock"], reps=5, seed=2)
+    guards = ["none", "semantic_lock"]
+    runs = dl.sweep(FAILING, style="choreography", keys=30, isolation=guards, reps=5, seed=2)
     without, with_lock = runs.mean("dirty_reads")
     assert with_lock == 0 < without
 
@@ -71,7 +73,7 @@ def check_share_refused():
 
 
 def check_compensations_run_in_reverse():
-    piled = dl.sweep(SAGA, step_failure=0.2, sagas=200, reps=5, seed=1)
+    piled = dl.sweep(FAILING, step_failure=0.2, sagas=200, reps=5, seed=1)
     check("compensations out of reverse order", 0, piled, column="misordered")
 
 

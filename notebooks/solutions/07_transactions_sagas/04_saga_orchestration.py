@@ -1,15 +1,16 @@
 """The conclusions of L07.04. The tests run them with the notebook's variables."""
 
 SAGA = "transactions.saga"
+FAILING = dl.preset("failing_sagas")
 ONE = dict(sagas=1, step_failure=0, step_crash=0.1, fault_limit=1)
 log_alone, with_queue = (crashes.sel(persistence=log) for log in ("saga log", "log and reply queue"))
-every_crash = {log: dl.enumerate(SAGA, **ONE, persistence=log).metrics for log in ("step", "full")}
+every_crash = {log: dl.enumerate(FAILING, **ONE, persistence=log).metrics for log in ("step", "full")}
 
 
 def claim_repeats():
     """a crash repeats one step of nearly every running saga"""
     for delay in ("1ms", "exponential(50ms)"):
-        runs = dl.sweep(SAGA, **shop, **load(20), delay=delay, reps=30, seed=2)
+        runs = dl.sweep(FAILING, **shop, **load(20), delay=delay, reps=30, seed=2)
         assert 0.95 < runs.mean("repeats") / runs.mean("interrupted") <= 1
     assert with_queue.mean("repeats").max() < 0.1
 
@@ -34,9 +35,9 @@ def claim_idempotence():
     A better log makes repeats rare, but not impossible.
     """
     for log in ("step", "full"):
-        assert dl.enumerate(SAGA, **ONE, persistence=log, idempotent=False).metrics["torn"].any()
-        assert dl.run(SAGA, persistence=log, timeout="0.5s", seed=2).repeats > 0
-        assert dl.run(SAGA, persistence=log, loss=0.01, seed=2).repeats > 0
+        assert dl.enumerate(FAILING, **ONE, persistence=log, idempotent=False).metrics["torn"].any()
+        assert dl.run(FAILING, persistence=log, timeout="0.5s", seed=2).repeats > 0
+        assert dl.run(FAILING, persistence=log, loss=0.01, seed=2).repeats > 0
 
 
 def claim_timers():
@@ -47,9 +48,9 @@ def claim_timers():
     assert lost.success_ratio == 1 == lost.repeats and lost.torn == 0
     assert frozen.compensated_fraction == 1 and frozen.torn == 0
     lossy = dict(loss=0.05, delay="exponential(200ms)", compensation_failure=0, reps=5, seed=2)
-    timed = dl.sweep(SAGA, **lossy, timeout=1, retries=0)
+    timed = dl.sweep(FAILING, **lossy, timeout=1, retries=0)
     assert timed.mean("stuck_sagas") == timed.mean("torn") == 0
-    assert dl.sweep(SAGA, **lossy, timeout=None).mean("unnoticed") > 0
+    assert dl.sweep(FAILING, **lossy, timeout=None).mean("unnoticed") > 0
 
 
 def check_repeats_by_littles_law():

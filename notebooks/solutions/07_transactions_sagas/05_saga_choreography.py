@@ -1,6 +1,7 @@
 """The conclusions of L07.05. The tests run them with the notebook's variables."""
 
 SAGA = "transactions.saga"
+FAILING = dl.preset("failing_sagas")
 plain, guarded = (losses.sel(watchdog=name) for name in ("no watchdog", "watchdog"))
 stuck = plain.sel(loss=0.001).mean("stuck_fraction")
 broken_traces = 1 - traces.sel(propagate=0.98).mean("intact_ratio")
@@ -19,7 +20,7 @@ def claim_silence():
     """
     assert not plain.array["parked"].any()
     lossy = dict(style="choreography", loss=0.005, step_failure=0, delay="exponential(1s)")
-    chains = dl.sweep(SAGA, **lossy, steps=[2, 4, 8], sagas=10_000, reps=5, seed=2)
+    chains = dl.sweep(FAILING, **lossy, steps=[2, 4, 8], sagas=10_000, reps=5, seed=2)
     assert abs(chains.mean("unnoticed") / [100, 200, 400] - 1).max() < 0.15
 
 
@@ -39,7 +40,7 @@ def claim_watchdog():
 def claim_decisions_stand():
     """A refusal stands, and so does a compensation."""
     hasty = dict(style="choreography", watchdog=1, delay="exponential(300ms)", step_failure=0.3, loss=0.02)
-    runs = dl.sweep(SAGA, **hasty, compensation_failure=0, sagas=500, reps=4, seed=2)
+    runs = dl.sweep(FAILING, **hasty, compensation_failure=0, sagas=500, reps=4, seed=2)
     assert runs.mean("repeats") > 0 and not runs.array["torn"].any()
 
 

@@ -3,6 +3,7 @@
 from distlab.lesson import walk
 
 SAGA = "transactions.saga"
+FAILING = dl.preset("failing_sagas")
 errors, subtracted = undo.mean("imbalance").T
 rarely, often = (per_million for _, per_million in parked.values())
 
@@ -15,7 +16,7 @@ def claim_restoring():
     assert library.imbalance == 1 and (errors[1:] > errors[:-1]).all()
     plan = "step_time=50ms, step_failure=0; step_time=exponential(2s), step_failure=0.05"
     long = dict(plan=plan, keys=1, compensation_failure=0, sagas=10_000, reps=5, seed=2)
-    error = dl.sweep(SAGA, **long, update="restore", arrival_rate=0.5).mean("imbalance")
+    error = dl.sweep(FAILING, **long, update="restore", arrival_rate=0.5).mean("imbalance")
     assert 0.75 < error / (500 * 0.5 * 2.05) < 1
 
 
@@ -31,7 +32,7 @@ def claim_subtracting():
     """
     rough = dict(keys=1, step_failure=0.1, delay="exponential(1s)", duplicate=0.1)
     for rate in 1, 1000:
-        assert not any(dl.run(SAGA, **rough, arrival_rate=rate, seed=seed).imbalance for seed in range(5))
+        assert not any(dl.run(FAILING, **rough, arrival_rate=rate, seed=seed).imbalance for seed in range(5))
     assert [row["subtract"] == ["holds"] for row in verdicts.values()] == [True] * 3 + [False] * 2
 
 
@@ -43,10 +44,10 @@ def claim_restoring_alone():
 def claim_memory():
     """a compensation can arrive twice, without its step, or before it"""
     hasty = dict(timeout=1, retries=0, loss=0.02, delay="exponential(400ms)", compensation_failure=0)
-    forgetful, careful = dl.sweep(SAGA, **hasty, idempotent=[False, True], reps=5, seed=2).mean("torn")
+    forgetful, careful = dl.sweep(FAILING, **hasty, idempotent=[False, True], reps=5, seed=2).mean("torn")
     assert careful == 0 < forgetful
     arrivals = {}
-    shown = dl.run(SAGA, **hasty | dict(loss=0.1), sagas=150, seed=2).show(window=(0, 100))
+    shown = dl.run(FAILING, **hasty | dict(loss=0.1), sagas=150, seed=2).show(window=(0, 100))
     for event in walk(shown).events:
         if event.text.split()[1:3] in (["receives", "do"], ["receives", "undo"]):
             arrivals.setdefault((event.fields["saga"], event.fields["step"]), []).append(
@@ -57,7 +58,7 @@ def claim_memory():
 
 def claim_pivot():
     """After the pivot, steps are repeated instead of compensated."""
-    late = dl.sweep(SAGA, plan="step_failure=0; step_failure=0; step_failure=0.5", pivot=2, reps=5, seed=2)
+    late = dl.sweep(FAILING, plan="step_failure=0; step_failure=0; step_failure=0.5", pivot=2, reps=5, seed=2)
     assert late.mean("success_ratio") == 1
 
 
@@ -68,7 +69,7 @@ def claim_parked():
     """
     assert rarely[-1] > 0 and all(18 < rarely[n] / rarely[n + 1] < 21 for n in range(4))
     simulated = dl.sweep(
-        SAGA, compensation_failure=0.5, compensation_retries=3, sagas=10_000, reps=10, seed=2
+        FAILING, compensation_failure=0.5, compensation_retries=3, sagas=10_000, reps=10, seed=2
     )
     assert abs(simulated.mean("stuck_fraction") * 1e6 / often[3] - 1) < 0.1
 
@@ -78,7 +79,7 @@ def check_subtraction_is_exact():
 
 
 def check_repeated_messages():
-    copies = dl.sweep(SAGA, duplicate=0.2, step_failure=0.1, sagas=300, reps=5, seed=1)
+    copies = dl.sweep(FAILING, duplicate=0.2, step_failure=0.1, sagas=300, reps=5, seed=1)
     check("sagas with wrong effects when messages arrive twice", 0, copies, column="torn")
 
 

@@ -1,5 +1,6 @@
 """The conclusions of L15.04. The tests run them with the notebook's variables."""
 
+RETRYING = dl.preset("conflicting_commands")
 HOT = dict(aggregates=1, initial_events=0, commands=200, command_rate=100)
 
 
@@ -11,9 +12,9 @@ def claim_load_time():
     times = snapshots.mean("load_latency_mean")
     assert times.max() < 1.03 * times.min() and events_only.mean("load_latency_mean")[-1] > 15
     rough = payments | dict(store_delay="exponential(1ms)", commands=10_000, reps=2, seed=2)
-    times = dl.sweep(STORE, lengths, **rough, snapshot_every=100).mean("load_latency_mean")
+    times = dl.sweep(RETRYING, lengths, **rough, snapshot_every=100).mean("load_latency_mean")
     assert times.max() < 1.03 * times.min()
-    rarer = dl.sweep(STORE, **payments | about(10**6), snapshot_every=1000)
+    rarer = dl.sweep(RETRYING, **payments | about(10**6), snapshot_every=1000)
     assert rarer.mean("load_latency_mean") > 5 * times.max()
 
 
@@ -23,7 +24,7 @@ def claim_fold():
     The expected version keeps two commands from spending the same money.
     """
     for seed in range(10):
-        hot = dl.run(STORE, **HOT, snapshot_every=7, keep="events", seed=seed)
+        hot = dl.run(RETRYING, **HOT, snapshot_every=7, keep="events", seed=seed)
         events = hot.tables["events"]
         assert (events["amount"].cumsum() == events["balance"]).all() and hot.overdrafts == 0 < hot.conflicts
 
@@ -32,13 +33,13 @@ def claim_expected_version():
     """Without the expected version, two commands can spend the same money."""
     events = unchecked.tables["events"]
     assert events["amount"].sum() < 0 < events["balance"][-1] and events["snapshot"][-1]
-    runs = dl.sweep(STORE, **HOT, bug="append_without_expected_version", reps=10, seed=2)
+    runs = dl.sweep(RETRYING, **HOT, bug="append_without_expected_version", reps=10, seed=2)
     assert runs.array["overdrafts"].all()
 
 
 def claim_conflicts():
     """The busier an aggregate is, the more of its appends conflict."""
-    runs = dl.sweep(STORE, aggregates=1, command_rate=[10, 100, 1000], commands=1000, reps=5, seed=2)
+    runs = dl.sweep(RETRYING, aggregates=1, command_rate=[10, 100, 1000], commands=1000, reps=5, seed=2)
     few, some, most = runs.mean("conflict_fraction")
     assert few < 0.1 < some < 0.7 < most
 
@@ -46,9 +47,9 @@ def claim_conflicts():
 def claim_remedies():
     """More snapshots shorten only the fold, so they help little once that is short."""
     load = dict(command_rate=100, zipf=0, commands=2000, reps=3, seed=2)
-    runs = dl.sweep(STORE, **load, aggregates=2, snapshot_every=[10, 100, 1000])
+    runs = dl.sweep(RETRYING, **load, aggregates=2, snapshot_every=[10, 100, 1000])
     often, usual, rarely = runs.mean("conflict_fraction")
-    spread = dl.sweep(STORE, **load, aggregates=20, snapshot_every=100).mean("conflict_fraction")
+    spread = dl.sweep(RETRYING, **load, aggregates=20, snapshot_every=100).mean("conflict_fraction")
     assert 5 * spread < usual < 1.5 * often and rarely > 2 * usual
 
 
@@ -61,7 +62,7 @@ def claim_walk():
 def claim_retry():
     """the retry conflicts with its own event, and the command would withdraw again"""
     quiet = dict(aggregates=1000, zipf=0, commands=500)
-    runs = dl.sweep(STORE, **quiet, reply_loss=0.1, deduplicate=[False, True], reps=5, seed=2)
+    runs = dl.sweep(RETRYING, **quiet, reply_loss=0.1, deduplicate=[False, True], reps=5, seed=2)
     without, with_ids = runs.mean("duplicates")
     assert with_ids == 0 < without
 
@@ -88,7 +89,7 @@ def claim_retry_limit():
 
 def claim_release():
     """The first load of each account then folds its whole stream."""
-    release = dl.sweep(STORE, **payments | about(10**6), discard_snapshots=True)
+    release = dl.sweep(RETRYING, **payments | about(10**6), discard_snapshots=True)
     assert release.mean("load_latency_p50") > 15
 
 
@@ -97,7 +98,7 @@ def check_events_folded():
 
 
 def check_busy_accounts():
-    busy = dl.sweep(STORE, aggregates=3, command_rate=200, commands=500, reps=5, seed=1)
+    busy = dl.sweep(RETRYING, aggregates=3, command_rate=200, commands=500, reps=5, seed=1)
     check("wrong balances on three busy accounts", 0, busy, column="violations")
 
 

@@ -2,6 +2,7 @@
 
 import math
 
+RETRYING = dl.preset("conflicting_commands")
 MEAN = "read_latency_mean"
 folded, at_once, waiting = (pages.sel(read_source=source) for source in choices)
 in_order = pauses.sel(projection_order="order of the whole log")
@@ -19,7 +20,7 @@ def claim_buys():
     assert abs(at_once.mean(MEAN) - 0.001).max() < 1e-6
     assert folded.mean(MEAN)[-1] > 400 * folded.mean(MEAN)[0]
     sources = ["projection", "stream", "wait_for_version"]
-    runs = dl.sweep(STORE, **LONG, projection_order="global", aggregates_per_read=20, read_source=sources)
+    runs = dl.sweep(RETRYING, **LONG, projection_order="global", aggregates_per_read=20, read_source=sources)
     fast, middle, slow = runs.mean(MEAN)
     assert 10 * fast < middle < slow / 5
 
@@ -29,7 +30,8 @@ def claim_costs():
 
     in log order each event also waits for the slowest one before it
     """
-    runs = dl.sweep(STORE, **LONG, read_source="wait_for_version", projection_order=["global", "aggregate"])
+    orders = ["global", "aggregate"]
+    runs = dl.sweep(RETRYING, **LONG, read_source="wait_for_version", projection_order=orders)
     ordered, unordered = runs.mean(MEAN)
     assert 0.27 < ordered < 0.33 and 0.09 < unordered < 0.11
 
@@ -38,7 +40,7 @@ def claim_conditions():
     """If events were rare, or all delays equal, the wait would be about 100 ms."""
 
     def wait(**changes):
-        return dl.run(STORE, **bank | ordered | changes, read_source="wait_for_version").read_latency_mean
+        return dl.run(RETRYING, **bank | ordered | changes, read_source="wait_for_version").read_latency_mean
 
     ordered = dict(projection_order="global", think_time=0, commands=5000, seed=2)
     assert abs(wait(command_rate=0.1) - 0.1) < 0.01
@@ -47,7 +49,7 @@ def claim_conditions():
 
 def claim_pause():
     """A fixed pause makes a miss rarer, and never rules it out."""
-    runs = dl.sweep(STORE, **LONG | dict(think_time=[0.3, 0.7], reps=5), projection_order="global")
+    runs = dl.sweep(RETRYING, **LONG | dict(think_time=[0.3, 0.7], reps=5), projection_order="global")
     short, long = runs.mean("read_your_writes")
     late = math.exp(-3.01)
     assert abs(short - (1 - (1 - late) * math.exp(-10 * late))) < 0.03 and 0 < long < short / 10
@@ -56,10 +58,10 @@ def claim_pause():
 def claim_waiting():
     """never misses that event, but can still miss those that others have added since"""
     shared = LONG | dict(aggregates=100, think_time=0.1, projection_order="global")
-    runs = dl.sweep(STORE, **shared, read_source="wait_for_version")
+    runs = dl.sweep(RETRYING, **shared, read_source="wait_for_version")
     assert runs.mean("read_your_writes") == 0 < runs.mean("stale_fraction")
     one = dl.run(
-        STORE, **bank, commands=500, think_time=0, read_source="wait_for_version", keep="history", seed=2
+        RETRYING, **bank, commands=500, think_time=0, read_source="wait_for_version", keep="history", seed=2
     )
     assert not dl.check_session(one, guarantees="read_your_writes").broken
 
@@ -67,8 +69,8 @@ def claim_waiting():
 def claim_rebuild():
     """ends only if it replays events faster than new ones arrive"""
     old = dict(aggregates=10_000, initial_events=100_000, zipf=0, commands=500, replay_rate=50_000, seed=2)
-    assert abs(dl.run(STORE, **old, command_rate=25_000).rebuild_time / 40_000 - 1) < 0.02
-    assert math.isnan(dl.run(STORE, **old, command_rate=60_000).rebuild_time)
+    assert abs(dl.run(RETRYING, **old, command_rate=25_000).rebuild_time / 40_000 - 1) < 0.02
+    assert math.isnan(dl.run(RETRYING, **old, command_rate=60_000).rebuild_time)
 
 
 def check_time_to_fold():

@@ -3,6 +3,7 @@
 import math
 
 JOBS = "transactions.saga"
+FAILING = dl.preset("failing_sagas")
 export = dict(steps=2, step_failure=0)
 FEW = short | dict(sagas=1000, reps=5, seed=2)
 memory, stored = (restarts.sel(persistence=name) for name in ("in memory", "stored"))
@@ -17,7 +18,8 @@ def claim_memory():
     """
     assert 12 < guess.measured < 19 and (stored.mean("success_ratio") == 1).all()
     given = dict(step_time="exponential(300s)", crash_rate=1 / 3600, timeout=None, arrival_rate=0.005)
-    assert dl.sweep(JOBS, **export, **given, persistence="none", sagas=5000, reps=3).mean("unnoticed") > 500
+    forgetful = dl.sweep(FAILING, **export, **given, persistence="none", sagas=5000, reps=3)
+    assert forgetful.mean("unnoticed") > 500
 
 
 def claim_durable():
@@ -28,16 +30,16 @@ def claim_durable():
     assert survived.success_ratio == 1 and survived.torn == 0 < survived.repeats
     crashes = dl.faults(*(dl.fault("crash", node=node, rate=0.02, lasts=2) for node in range(3)))
     given = dict(**export, step_time="uniform(1s, 3s)", faults=crashes, retries=100, arrival_rate=1, reps=5)
-    safe = dl.sweep(JOBS, **given, timeout=5, seed=2)
+    safe = dl.sweep(FAILING, **given, timeout=5, seed=2)
     assert safe.mean("success_ratio") == 1 and safe.mean("torn") == 0
-    assert dl.sweep(JOBS, **given, timeout=5, idempotent=False, seed=2).mean("torn") > 0
+    assert dl.sweep(FAILING, **given, timeout=5, idempotent=False, seed=2).mean("torn") > 0
     del given["retries"]
-    assert dl.sweep(JOBS, **given, timeout=None, seed=2).mean("unnoticed") > 0
+    assert dl.sweep(FAILING, **given, timeout=None, seed=2).mean("unnoticed") > 0
 
 
 def claim_telling():
     """A callback is quick but can be lost. With a slow poll beside it, every caller is told"""
-    polled, called, both = (dl.sweep(JOBS, **FEW, **way) for way in ways.values())
+    polled, called, both = (dl.sweep(FAILING, **FEW, **way) for way in ways.values())
     assert called.mean("result_delay_mean") == 0 < called.mean("uninformed_fraction")
     assert both.mean("uninformed_fraction") == 0
     assert both.mean("polls_per_saga") < polled.mean("polls_per_saga") / 10
@@ -45,7 +47,7 @@ def claim_telling():
 
 def claim_repeated_callbacks():
     """The service can also repeat a callback until it is acknowledged"""
-    again = dl.sweep(JOBS, **FEW, notify="callback", callback_loss=0.05, callback_retries=5)
+    again = dl.sweep(FAILING, **FEW, notify="callback", callback_loss=0.05, callback_retries=5)
     assert again.mean("uninformed_fraction") == 0
 
 
@@ -53,7 +55,7 @@ def claim_herd():
     """Callers that have waited through an outage get their replies together"""
     jobs = dict(sagas=2000, arrival_rate=100, steps=1, step_time="10min", step_failure=0, timeout=None)
     polls = dict(notify="poll", poll_interval=20, drain_limit=130, persistence="full")
-    runs = dl.sweep(JOBS, **jobs, **polls, crash_at=60, restart=30, timer_jitter=[0, 1], reps=3, seed=1)
+    runs = dl.sweep(FAILING, **jobs, **polls, crash_at=60, restart=30, timer_jitter=[0, 1], reps=3, seed=1)
     fixed, jittered = runs.mean("peak_rate")
     assert fixed == 2000 and jittered < 300
 
@@ -64,7 +66,7 @@ def check_lost_jobs():
 
 
 def check_stored_jobs_finish():
-    timers = dl.sweep(JOBS, persistence="full", step_crash=0.01, sagas=100, reps=5, seed=1)
+    timers = dl.sweep(FAILING, persistence="full", step_crash=0.01, sagas=100, reps=5, seed=1)
     check("stored jobs that are left unfinished", 0, stored, timers, column="unnoticed")
 
 

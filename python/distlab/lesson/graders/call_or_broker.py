@@ -85,6 +85,7 @@ def check_code(way: str, seed: int = 1) -> Verdict:
         service="exponential(100ms)",
         faults="kind=crash, target=each, time=1min, duration=5min",
         crash_visible=True,
+        **({"timeout": 5} if way == "call" else {}),
         duration=60 * (REPAIRED + 2),
         interval=60,
         heal_time=0,

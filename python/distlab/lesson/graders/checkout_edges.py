@@ -25,7 +25,8 @@ def _topology(ways: dict[str, str]) -> str:
     for name, way in ways.items():
         rows.append(f"name={name}, {_SERVICES[name]}, optional={str(way == 'optional').lower()}")
         if way == "event":
-            queue = f"messaging.queue(consumers=20, prefetch=1, max_deliveries={_DELIVERIES[name]})"
+            limits = f"visibility_timeout=30, max_deliveries={_DELIVERIES[name]}"
+            queue = f"messaging.queue(consumers=20, prefetch=1, {limits})"
             rows.append(f"name={name}_queue, calls={name}, model={queue}")
     return "; ".join(rows)
 

@@ -78,6 +78,8 @@ FIXED: dict[str, tuple[str, str]] = {
     "ledger.guard": ("transaction", "the ledger commits an id together with its booking"),
     "raft.op_timeout": ("60s", "the ledger waits for the outcome of its own commit"),
 }
+# What a part has unless the design says otherwise.
+PRESUMED: dict[str, JsonObject] = {"log": {"max_deliveries": 5, "assignor": "cooperative_sticky"}}
 
 
 class Refused(Exception):
@@ -175,9 +177,9 @@ def _part(name: str, description: object, callee: str | None) -> JsonObject:
     row = {key: value for key, value in row.items() if key not in fixed} | ({"calls": calls} if calls else {})
     if name == "api":
         return row | fixed
-    # By default, a relay also crashes about once an hour, which would decide a verdict by luck.
-    no_random_crashes = {"crash_rate": 0} if name == "db" else {}
-    return row | {"model": {"name": MODELS[name], **settings, **fixed, **no_random_crashes}}
+    model = {"name": MODELS[name], **PRESUMED.get(name, {}), **settings, **fixed}
+    model.pop("crashing", None)  # it belongs to the fault in which writers crash
+    return row | {"model": model}
 
 
 def checked(design: object) -> JsonObject:
@@ -240,7 +242,7 @@ def _faults(system: JsonObject, at: float) -> Iterator[tuple[str, JsonObject]]:
     if "consumer" in system:
         yield "The consumer crashes again and again", _plan("kind=crash, node=consumer, rate=4, lasts=10ms")
     if "db" in system:
-        yield "Writers crash between their steps", {"db.step_crash": 0.01}
+        yield "Writers crash between their steps", {"db.step_crash": 0.01, "db.crashing": "writer"}
         if system["db"]["model"].get("pattern") != "database_first":
             yield "The relay crashes", _plan(fault("crash", "db.2", 1))
     if "log" in system:

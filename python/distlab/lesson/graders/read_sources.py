@@ -40,6 +40,7 @@ def _measure(accounts: int, source: str) -> dict[str, float]:
         command_rate=100,
         aggregates=1000,
         zipf=0.6,
+        retries=3,
         aggregates_per_read=accounts,
         read_source=source,
         projection_order="global",

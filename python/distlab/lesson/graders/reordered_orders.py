@@ -31,6 +31,7 @@ def log(mended: Collection[str] = (), seed: int = SEED) -> list[Line]:
         partitions=2,
         partitions_added=1,
         consumers=3,
+        assignor="cooperative_sticky",
         keys=3,
         arrival_rate=10,
         partitions_added_at=0 if "growth" in mended else 0.85,

@@ -21,11 +21,10 @@ if TYPE_CHECKING:
 MEMORY, LIMIT = "workers.shed.memory", "redis.model.queue"
 DURATION, LONG_RUN = 200, 280  # seconds
 DATABASE_PRICE, WORKER_PRICE, KAFKA_PRICE = 10, 1, 70
-KAFKA = "messaging.partitioned_log(brokers=1, replication_factor=1, partitions=1, consumers=1)"
-REDIS = (
-    "messaging.queue(prefetch=1, visibility_timeout=none, max_deliveries=none, redelivery_delay=30s, "
-    "max_attempts=1)"
+KAFKA = (
+    "messaging.partitioned_log(brokers=1, replication_factor=1, partitions=1, consumers=1, max_deliveries=5)"
 )
+REDIS = "messaging.queue(redelivery_delay=30s)"
 
 
 class NeedsMemory:
