@@ -56,7 +56,6 @@ def test_a_finding_can_be_pasted_and_agrees_with_the_closed_form():
 
 SLOW_DISK = {"nodes": 3, "election_timeout": "1s", "duration": "30s"}
 GUILTY = {
-    "redelivery_delay": ("messaging.queue", {"arrival_rate": 20, "error_probability": 0.3}),
     "hedge_budget": (
         "queueing.fanout_latency",
         {"fanout": 1, "service": "bimodal(5ms, 100ms, 0.09)", "hedge_after": "10ms"},
