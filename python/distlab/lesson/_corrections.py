@@ -12,12 +12,39 @@ from distlab.lesson import _page
 
 HEADING = "**The simulator has been corrected since this copy was made.**"
 NEWER = "`python -m distlab notebooks NEW_FOLDER` copies the corrected lesson."
+
+
+def former_defaults(model: str, settings: str) -> str:
+    """Return the correction for a lesson whose figures rest on `settings`, once the defaults of `model`."""
+    return (
+        f"The defaults of `{model}` have changed, so results may differ from the text. For its figures,"
+        f" give that model `{settings}` wherever the code sets no other value."
+    )
+
+
 # For each lesson: the first edition that has a correction, and what earlier editions get wrong.
 CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L02.01": {
         3: "In etcd, other readers at most double the time of a read, also at a follower. The text says that"
         " it can grow more there."
     },
+    "L02.07": {3: former_defaults("transactions.engine", "max_attempts=10")},
+    "L05.03": {3: former_defaults("messaging.queue", 'timeout="5s", max_attempts=3')},
+    "L05.10": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
+    "L07.03": {
+        3: former_defaults(
+            "transactions.saga",
+            "step_failure=0.02, compensation_failure=0.05, compensation_retries=3, retries=3",
+        )
+    },
+    "L07.04": {3: former_defaults("transactions.saga", 'timeout="30s", retries=3')},
+    "L07.05": {3: former_defaults("transactions.saga", "step_failure=0.02, retries=3")},
+    "L11.05": {3: former_defaults("transactions.engine", "max_attempts=10")},
+    "L15.01": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
+    "L15.02": {3: former_defaults("messaging.partitioned_log", 'assignor="cooperative_sticky"')},
+    "L15.04": {3: former_defaults("messaging.event_store", "retries=3")},
+    "L15.05": {3: former_defaults("messaging.event_store", "retries=3")},
+    "L15.10": {3: former_defaults("transactions.saga", "retries=3")},
     "L17.02": {
         2: "Clients now need a timeout to notice a crash. A failover therefore takes longer than the text"
         " says, and the plot may not judge your guess. The answer is the same."
