@@ -31,14 +31,31 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
         3: "In etcd, other readers at most double the time of a read, also at a follower. The text says that"
         " it can grow more there."
     },
+    "L02.07": {3: former_defaults("transactions.engine", "max_attempts=10")},
+    "L05.03": {3: former_defaults("messaging.queue", 'timeout="5s", max_attempts=3')},
+    "L05.10": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
     "L06.02": {3: former_defaults("services.graph", "queue=128")},
     "L06.04": {3: former_defaults("services.graph", "queue=128")},
     "L06.09": {3: former_defaults("services.graph", 'timeout="1s", queue=128')},
     "L06.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3')},
+    "L07.03": {
+        3: former_defaults(
+            "transactions.saga",
+            "step_failure=0.02, compensation_failure=0.05, compensation_retries=3, retries=3",
+        )
+    },
+    "L07.04": {3: former_defaults("transactions.saga", 'timeout="30s", retries=3')},
+    "L07.05": {3: former_defaults("transactions.saga", "step_failure=0.02, retries=3")},
     "L09.03": {3: former_defaults("services.autoscaler", 'deadline="1s", min_replicas=2, max_replicas=100')},
     "L09.04": {3: former_defaults("queueing.fanout_latency", "hedge_budget=0.05")},
     "L10.01": {3: former_defaults("links.partition_probe", "probe_loss=0.01")},
     "L10.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3, queue=128')},
+    "L11.05": {3: former_defaults("transactions.engine", "max_attempts=10")},
+    "L15.01": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
+    "L15.02": {3: former_defaults("messaging.partitioned_log", 'assignor="cooperative_sticky"')},
+    "L15.04": {3: former_defaults("messaging.event_store", "retries=3")},
+    "L15.05": {3: former_defaults("messaging.event_store", "retries=3")},
+    "L15.10": {3: former_defaults("transactions.saga", "retries=3")},
     "L17.02": {
         2: "Clients now need a timeout to notice a crash. A failover therefore takes longer than the text"
         " says, and the plot may not judge your guess. The answer is the same."

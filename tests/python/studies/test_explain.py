@@ -56,10 +56,6 @@ def test_a_finding_can_be_pasted_and_agrees_with_the_closed_form():
 
 SLOW_DISK = {"nodes": 3, "election_timeout": "1s", "duration": "30s"}
 GUILTY = {
-    "visibility_timeout": (
-        "messaging.queue",
-        {"consumers": 4, "service": "exponential(10min)", "arrival_rate": 1 / 200, "duration": "20h"},
-    ),
     "election_spread": ("consensus.raft", SLOW_DISK | {"fsync": "600ms"}),
     "storage": ("consensus.raft", SLOW_DISK | {"election_spread": "1s", "fsync": "300ms"}),
     "producer_backoff": ("messaging.partitioned_log", {"produce_errors": 0.05}),
