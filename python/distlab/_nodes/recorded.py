@@ -9,7 +9,7 @@ from __future__ import annotations
 import functools
 import math
 import numbers
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from typing import Literal, NamedTuple
 
 import numpy as np
@@ -147,10 +147,14 @@ def _read_class(node_class: type, earlier: Mapping[str, Declared]) -> dict[str, 
 
 
 class Recorded:
-    """What the nodes of one run have recorded. It is outside their state, so a crash does not undo it."""
+    """What the nodes of one run have recorded. It is outside their state, so a crash does not undo it.
 
-    def __init__(self, declaration: Declaration) -> None:
+    Like the built-in metrics, it measures the time from `warmup` to below `duration`.
+    """
+
+    def __init__(self, declaration: Declaration, warmup: float = 0, duration: float = math.inf) -> None:
         self._declaration = declaration
+        self._warmup, self._duration = warmup, duration
         self._totals: dict[str, float] = {}  # of a sum or a share; the latest value
         self._counts: dict[str, int] = {}  # of a share
         self._values: dict[str, list[float]] = {}  # of samples or a series
@@ -165,12 +169,19 @@ class Recorded:
             raise TypeError(f"the value of {name!r} must be a number, not {short(value)}")
         return declared.kind
 
-    def add(self, name: str, value: float, true_time: Callable[[], float]) -> None:
-        """Record a value. `true_time` returns the simulated time, which a series needs."""
+    def add(self, name: str, value: float, true_time: float) -> None:
+        """Record a value at a simulated time.
+
+        A series covers the whole run. A latest value from the warm-up still holds in the measured time.
+        """
         kind = self.check(name, value)
         if not math.isfinite(value) or (kind == "samples" and value < 0):
             expected = "finite, and 0 or more" if kind == "samples" else "finite"
             raise ValueError(f"a value of {name!r} must be {expected}, not {value}")
+        if kind != "series" and true_time >= self._duration:
+            return
+        if kind not in ("series", "latest") and true_time < self._warmup:
+            return
         if kind in ("sum", "share"):
             self._totals[name] = self._totals.get(name, 0.0) + float(value)
             self._counts[name] = self._counts.get(name, 0) + 1
@@ -179,7 +190,7 @@ class Recorded:
         else:
             self._values.setdefault(name, []).append(value)
         if kind == "series":
-            self._times.setdefault(name, []).append(true_time())
+            self._times.setdefault(name, []).append(true_time)
 
     def by_key(self) -> dict[str, Result]:
         """The results in the form in which a function returns them."""

@@ -307,3 +307,29 @@ def test_recorded_results_lead_the_tables_and_an_unchecked_run_shows_no_verdict(
     assert "valid" not in rows
     heading = str(cluster.sweep(delay=["1ms", "2ms"], reps=2, **HERE)).splitlines()[1]
     assert [word for word in heading.split() if not word.startswith("(")] == ["delay", *recorded]
+
+
+class Ticker(dl.Node):
+    """Records every kind of result at 0.05 s, 0.15 s and so on."""
+
+    RESULTS = {"ticks": 0, "at [s]": [], "late": (0, 0), "last [s]": None, "all": ([], [])}  # noqa: RUF012
+
+    async def on_start(self):
+        await self.sleep(0.05)
+        while True:
+            self.record("ticks")
+            self.record("late", self.now > 6)
+            for name in ("at", "last", "all"):
+                self.record(name, self.now)
+            await self.sleep(0.1)
+
+
+@pytest.mark.parametrize("warmup", [0, 2])
+def test_results_cover_the_time_from_warmup_to_duration(warmup):
+    cluster = dl.Cluster([Ticker], duration=10, warmup=warmup)
+    run = cluster.run(keep="all")
+    assert run["ticks"] == 10 * (10 - warmup) == cluster.sweep(reps=1, **HERE)["ticks"]
+    assert run["at_mean"] == pytest.approx((warmup + 10) / 2)
+    assert run["late"] == pytest.approx(4 / (10 - warmup))
+    assert run["last"] == pytest.approx(9.95)
+    assert len(run.tables["all"]) == 150  # with the 5 s of heal_time
