@@ -62,7 +62,9 @@ static const dlab_field metric_fields[] = {
     DLAB_FIELD(metrics, colocated, .max = 1, .label = "Keys with colocated copies",
                .doc = "Share of the keys with two copies on the same node."),
     DLAB_FIELD(metrics, data_loss, .max = 1, .label = "Probability of data loss",
-               .doc = "Probability that the failure destroys all copies of at least one key."),
+               .doc = "Probability that the failure destroys all copies of at least one key. It is exact for "
+                      "the run's placement, unless more fail than a key has copies and there are too many "
+                      "such failures to try, or there are millions of copysets."),
     DLAB_FIELD(metrics, keys_lost, .max = 1, .doc = "Mean share of the keys that the failure destroys."),
     DLAB_GROUP(metrics, change, dlab_change_metric_fields),
     DLAB_FIELD(metrics, copyset_loss, DLAB_MEASURED_SHARE, .group = "Formulas",
@@ -136,7 +138,8 @@ static const dlab_when varying[] = {
     DLAB_WHEN("colocated", "bug != none"),
     DLAB_WHEN("zone_colocated",
               "cluster or (zones > 1 and (not zone_aware or replicas > zones or bug != none))"),
-    DLAB_WHEN("data_loss keys_lost", "failures >= replicas or failure_domain = zone or bug != none"),
+    DLAB_WHEN("data_loss", "failures >= replicas or failure_domain = zone or bug != none"),
+    DLAB_WHEN("keys_lost", "failure_domain = zone or bug != none"),
     DLAB_WHEN_NEVER("moved_min"),
     DLAB_WHEN_END,
 };
@@ -172,4 +175,5 @@ const dlab_model dlab_sharding_hash_placement = {
     .check = check,
     .warn_all = warn,
     .steps = steps,
+    .results_version = 1,
 };

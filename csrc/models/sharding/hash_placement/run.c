@@ -4,9 +4,7 @@
 #include <distlab/real.h>
 
 #include "engine/scene/scene.h"
-#include "models/sharding/hash_placement/internal.h"
-
-enum { FAILURES = 64 }; /* random failures tried in a run, one bit each */
+#include "models/sharding/hash_placement/loss.h"
 
 int dlab_sharding_hash_placement_describe(const params *p, dlab_change *c, dlab_ctx *ctx)
 {
@@ -75,31 +73,30 @@ static void measure_load(const dlab_placement *now, metrics *m)
 
 /* Totals over the keys that have been looked up so far. */
 typedef struct key_totals {
-    uint64_t any;       /* a bit for each failure that destroyed a key */
-    uint64_t destroyed; /* keys, summed over all failures */
+    uint64_t any; /* a bit for each failure that destroyed a key */
     uint64_t moved, steps, colocated;
+    copysets sets;
 } key_totals;
 
 /* Look keys up before and after the change; each stands for `weight` keys. */
 static void look_up(dlab_change *c, const uint64_t *hashes, int count, uint64_t weight,
-                    uint32_t nodes[2][BLOCK], key_totals *f)
+                    uint32_t nodes[2][BLOCK], key_totals *f, dlab_ctx *ctx)
 {
     dlab_placement *now = &c->sides[0], *later = &c->sides[1];
-    uint64_t lost[BLOCK], unused[BLOCK], any = 0, destroyed = 0, moved = 0;
+    uint64_t lost[BLOCK], unused[BLOCK], any = 0, moved = 0;
     now->steps = now->colocated = 0;
     dlab_placement_find(now, hashes, count, nodes[0], lost);
     dlab_placement_find(later, hashes, count, nodes[1], unused);
     for (int k = 0; k < count; k++) {
         moved += nodes[0][k] != dlab_placement_number(later, nodes[1][k]);
         any |= lost[k];
-        destroyed += (uint64_t)__builtin_popcountll(lost[k]);
     }
     f->any |= any;
-    f->destroyed += weight * destroyed;
     f->moved += weight * moved;
     f->steps += weight * now->steps;
     f->colocated += weight * now->colocated;
     dlab_census_add(&c->census, count, weight);
+    (void)dlab_sharding_hash_placement_add_copysets(&f->sets, count, weight, ctx);
 }
 
 /* Add the loads of some keys to their nodes; `first` is the number of the first key. */
@@ -114,23 +111,23 @@ static void add_loads(const params *p, dlab_change *c, int64_t first, int count,
 
 /* Look up one key of each class, which stands for all of them. Without zipf, loads are whole numbers, so the
  * order of addition does not change their sums. */
-static void look_up_classes(const params *p, dlab_change *c, const dlab_tally *tally, key_totals *f)
+static void look_up_classes(const params *p, dlab_change *c, const dlab_tally *tally, key_totals *f,
+                            dlab_ctx *ctx)
 {
     for (uint32_t number = 0; number < tally->classes; number++) {
         const uint64_t hash = dlab_tally_hash(tally, number), keys = tally->keys[number];
         uint32_t nodes[2][BLOCK];
         if (keys == 0) continue;
-        look_up(c, &hash, 1, keys, nodes, f);
+        look_up(c, &hash, 1, keys, nodes, f, ctx);
         for (int side = 0; side < 2 && p->zipf == 0; side++)
             c->sides[side].load[nodes[side][0]] += (double)keys;
     }
 }
 
-static int place_keys(const params *p, dlab_change *c, metrics *m, dlab_ctx *ctx)
+static int place_keys(const params *p, dlab_change *c, key_totals *f, metrics *m, dlab_ctx *ctx)
 {
     dlab_placement *now = &c->sides[0], *later = &c->sides[1];
     const double keys = (double)p->keys;
-    key_totals f = { 0 };
     dlab_tally tally;
     dlab_rng rng;
     dlab_stream(ctx, &rng, dlab_purpose_of("sharding.hash_placement.keys"), 0);
@@ -150,7 +147,7 @@ static int place_keys(const params *p, dlab_change *c, metrics *m, dlab_ctx *ctx
         } else {
             uint64_t hashes[BLOCK];
             for (int k = 0; k < count; k++) hashes[k] = dlab_rng_u64(&rng);
-            look_up(c, hashes, count, 1, nodes, &f);
+            look_up(c, hashes, count, 1, nodes, f, ctx);
             add_loads(p, c, done, count, nodes);
             if (shown) dlab_sharding_hash_placement_show_keys(c, hashes, count, ctx);
             if (dlab_change_list(c, done, hashes, count, ctx)) return ctx->err.code;
@@ -159,13 +156,23 @@ static int place_keys(const params *p, dlab_change *c, metrics *m, dlab_ctx *ctx
         now->retries = later->retries = 0;
         if (dlab_step(ctx, 1 + retries / 64 + (uint64_t)(work_of_key(p) * count))) return ctx->err.code;
     }
-    look_up_classes(p, c, &tally, &f);
-    m->moved = (dlab_ratio){ (double)f.moved, keys };
-    m->lookup_steps = (dlab_ratio){ (double)f.steps, keys };
-    m->colocated = (dlab_ratio){ (double)f.colocated, keys };
-    m->data_loss = (dlab_ratio){ __builtin_popcountll(f.any), FAILURES };
-    m->keys_lost = (dlab_ratio){ (double)f.destroyed, keys * FAILURES };
-    return DLAB_OK;
+    look_up_classes(p, c, &tally, f, ctx);
+    m->moved = (dlab_ratio){ (double)f->moved, keys };
+    m->lookup_steps = (dlab_ratio){ (double)f->steps, keys };
+    m->colocated = (dlab_ratio){ (double)f->colocated, keys };
+    return ctx->err.code;
+}
+
+/* Place the keys, and measure the change and what failures destroy. */
+static int measure_keys(const params *p, dlab_change *c, metrics *m, dlab_ctx *ctx)
+{
+    key_totals totals = { .sets = dlab_sharding_hash_placement_copysets(p, &c->sides[0]) };
+    if (place_keys(p, c, &totals, m, ctx) == DLAB_OK && dlab_change_close(c, &m->change, ctx) == DLAB_OK) {
+        const double sampled_loss = (double)__builtin_popcountll(totals.any) / FAILURES;
+        (void)dlab_sharding_hash_placement_count_loss(&totals.sets, &c->census, sampled_loss, m, ctx);
+    }
+    dlab_sharding_hash_placement_free_copysets(&totals.sets, ctx);
+    return ctx->err.code;
 }
 
 int dlab_sharding_hash_placement_run(const params *p, metrics *m, dlab_ctx *ctx)
@@ -173,8 +180,7 @@ int dlab_sharding_hash_placement_run(const params *p, metrics *m, dlab_ctx *ctx)
     dlab_change c = { 0 };
     if (dlab_sharding_hash_placement_describe(p, &c, ctx)) return ctx->err.code;
     c.sides[0].down = draw_failures(p, &c.sides[0], ctx);
-    if (c.sides[0].down == NULL || dlab_change_open(&c, BLOCK, ctx) || place_keys(p, &c, m, ctx) ||
-        dlab_change_close(&c, &m->change, ctx))
+    if (c.sides[0].down == NULL || dlab_change_open(&c, BLOCK, ctx) || measure_keys(p, &c, m, ctx))
         return ctx->err.code;
     if (dlab_recording(ctx)) dlab_sharding_hash_placement_show_loads(&c, ctx);
     measure_load(&c.sides[0], m);

@@ -137,7 +137,7 @@ def test_few_copysets_lose_data_rarely_but_much() -> None:
     common: dict[str, Any] = {"nodes": 20, "reps": 60, "keys": 25_000, "seed": 5}
     few, all_sets = (dl.sweep(MODEL, algorithm=a, **common) for a in ("modulo", "rendezvous"))
     assert few.theory("data_loss") == pytest.approx(20 / math.comb(20, 3))
-    assert gap(few.mean("data_loss"), 20 / 1140, few.stats("data_loss")["se"]) <= ERRORS
+    assert few.mean("data_loss") == pytest.approx(20 / 1140)
     assert all_sets.mean("data_loss") == 1
     assert all_sets.mean("keys_lost") == pytest.approx(1 / 1140, rel=0.01)
 
@@ -180,7 +180,7 @@ def test_zones_keep_copies_apart(algorithm: str) -> None:
     assert dl.run(MODEL, algorithm=algorithm, replicas=3, **common).data_loss == 0
     sweep = dl.sweep(MODEL, algorithm=algorithm, replicas=2, reps=60, seed=8, **common)
     assert sweep.theory("keys_lost") == pytest.approx(1 / 6)
-    assert gap(sweep.mean("keys_lost"), 1 / 6, sweep.stats("keys_lost")["se"]) <= ERRORS
+    assert sweep.mean("keys_lost") == pytest.approx(1 / 6)
 
 
 def test_planted_bugs_show() -> None:
