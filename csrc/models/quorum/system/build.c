@@ -18,7 +18,13 @@ int64_t dlab_member_zone(const dlab_quorum_params *settings, const dlab_member_r
     return zone >= 0 ? zone : node * settings->zones / settings->nodes;
 }
 
-static void fill_members(dlab_quorum *quorum, const dlab_member_row *rows)
+static bool has_given_zone(const dlab_quorum_params *settings, const dlab_member_row *rows, int32_t node)
+{
+    return rows != NULL && rows[(uint32_t)node % settings->members.count].zone >= 0;
+}
+
+/* `named` has the nodes of a custom system. Its zones are of equal size among those, whatever their letters. */
+static void fill_members(dlab_quorum *quorum, const dlab_member_row *rows, uint32_t named)
 {
     const dlab_quorum_params *settings = quorum->settings;
     for (int32_t i = 0; i < quorum->nodes; i++) {
@@ -32,6 +38,10 @@ static void fill_members(dlab_quorum *quorum, const dlab_member_row *rows)
                                                     .lie_probability = quorum->lie_probability };
         member->votes = dlab_member_votes(settings, rows, i);
         member->zone = dlab_member_zone(settings, rows, i);
+        if (named != 0 && !has_given_zone(settings, rows, i)) {
+            const int64_t earlier = __builtin_popcount(named & ((UINT32_C(1) << i) - 1));
+            member->zone = earlier * settings->zones / __builtin_popcount(named);
+        }
         member->node_availability *= 1 - member->lie_probability;
         if (i < settings->nodes_down) member->node_availability = 0;
         if (i >= quorum->nodes - settings->witnesses) member->node_price = settings->witness_price;
@@ -216,6 +226,36 @@ static void require_full_replica(const dlab_quorum *quorum, dlab_sets *sets)
             if ((full & low) == 0) sets->bits[word] &= ~(UINT64_C(1) << low);
 }
 
+/* Is it only the number of a set's nodes that makes it a quorum? Then no node has a role of its own. */
+static bool counts_nodes_only(const dlab_quorum *quorum, const dlab_sets *sets)
+{
+    uint32_t used_places = 0;
+    for (int32_t i = 0; i < quorum->nodes; i++) used_places |= (quorum->used >> i & 1) << quorum->place[i];
+    const int smallest = (int)dlab_sets_smallest(sets);
+    for (uint32_t set = used_places; set != 0; set = (set - 1) & used_places)
+        if (__builtin_popcount(set) == smallest && !dlab_sets_has(sets, set)) return false;
+    return true;
+}
+
+/* Refuse a custom system whose availability would depend on the order of its letters. */
+static int check_zones_are_decided(const dlab_quorum *quorum, const dlab_member_row *rows, dlab_error *err)
+{
+    const dlab_quorum_params *settings = quorum->settings;
+    if (settings->quorums.count == 0 || settings->zone_availability >= 1 || settings->zones == 1)
+        return DLAB_OK;
+    bool is_any_zone_open = false;
+    for (int32_t i = 0; i < quorum->nodes; i++)
+        is_any_zone_open |= (quorum->used >> i & 1) != 0 && !has_given_zone(settings, rows, i);
+    const int nodes = __builtin_popcount(quorum->used);
+    if (!is_any_zone_open || settings->zones >= nodes ||
+        (counts_nodes_only(quorum, &quorum->reads) && counts_nodes_only(quorum, &quorum->writes)))
+        return DLAB_OK;
+    return dlab_fail(err, DLAB_EINVAL,
+                     "the %d nodes of quorums have different roles, so it matters which of them share one of "
+                     "zones = %lld: give each its zone, as in members=\"zone=0; zone=0; zone=1; ...\"",
+                     nodes, (long long)settings->zones);
+}
+
 int dlab_quorum_open(dlab_quorum *quorum, const dlab_quorum_params *settings, dlab_ctx *ctx)
 {
     size_t count;
@@ -225,12 +265,13 @@ int dlab_quorum_open(dlab_quorum *quorum, const dlab_quorum_params *settings, dl
     quorum->member = dlab_alloc(ctx, (size_t)quorum->nodes, sizeof(dlab_member_row));
     quorum->by_zone = dlab_alloc(ctx, (size_t)quorum->nodes, sizeof(int32_t));
     if (ctx->err.code) return ctx->err.code;
-    fill_members(quorum, rows);
+    fill_members(quorum, rows, dlab_quorum_named_nodes(settings, ctx->pool));
     sort_by_zone(quorum);
     if (dlab_quorum_is_large(settings)) return DLAB_OK;
     place_nodes(quorum);
     if (build_family(quorum, DLAB_QUORUM_READ, &quorum->reads, ctx) ||
         build_family(quorum, DLAB_QUORUM_WRITE, &quorum->writes, ctx) ||
+        check_zones_are_decided(quorum, rows, &ctx->err) ||
         dlab_sets_open(&quorum->both, quorum->nodes, &ctx->arena, &ctx->err))
         return ctx->err.code;
     if (settings->witnesses > 0) {

@@ -51,6 +51,8 @@ const dlab_table dlab_quorums_table = {
     .row_size = sizeof(dlab_quorum_row),
 };
 
+enum { USUAL_NODES = 5 };
+
 #define VOTES .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_QUORUMS_VOTES_MAX, .low = 1, .high = 9
 const dlab_field dlab_quorum_fields[] = {
     DLAB_FIELD(dlab_quorum_params, system, .is_assumption = true, .choices = DLAB_NAMES(DLAB_QUORUM_SYSTEMS),
@@ -58,8 +60,11 @@ const dlab_field dlab_quorum_fields[] = {
                .doc = "majority: most of the votes; grid: write a column and one node of each other column, "
                       "read one of each; tree: a path, with detours around failed nodes; hierarchical: a "
                       "majority in a majority of the zones."),
-    DLAB_FIELD(dlab_quorum_params, nodes, .dflt = 5, .min = 1, .max = DLAB_QUORUMS_NODES_MAX, .low = 1,
-               .high = 9, .doc = "Number of nodes. A grid, witnesses and `quorums` allow at most 20."),
+    DLAB_FIELD(
+        dlab_quorum_params, nodes, .dflt = USUAL_NODES, .min = 1, .max = DLAB_QUORUMS_NODES_MAX, .low = 1,
+        .high = 9,
+        .doc = "Number of nodes. A grid and witnesses allow at most 20. With `quorums`, only the nodes that "
+               "it names take part."),
     DLAB_FIELD(dlab_quorum_params, read_quorum, VOTES,
                .doc = "Votes that a read needs. None: more than half."),
     DLAB_FIELD(dlab_quorum_params, write_quorum, VOTES,
@@ -87,8 +92,10 @@ const dlab_field dlab_quorum_fields[] = {
                .doc = "Probability that a node is up while its zone is."),
     DLAB_FIELD(dlab_quorum_params, nodes_down, .dflt = 0, .min = 0, .max = DLAB_QUORUMS_NODES_MAX, .low = 0,
                .high = 4, .doc = "Number of nodes that are known to be down: 2 means a and b."),
-    DLAB_FIELD(dlab_quorum_params, zones, .dflt = 3, .min = 1, .max = DLAB_QUORUMS_NODES_MAX, .low = 1,
-               .high = 5, .doc = "Number of zones (racks, data centres), of equal size as far as possible."),
+    DLAB_FIELD(
+        dlab_quorum_params, zones, .dflt = 3, .min = 1, .max = DLAB_QUORUMS_NODES_MAX, .low = 1, .high = 5,
+        .doc = "Number of zones (racks, data centres), of equal size as far as possible. If zones can "
+               "fail and the nodes of `quorums` have different roles, give each its zone in `members`."),
     DLAB_FIELD(dlab_quorum_params, zone_availability, DLAB_SHARE, .dflt = 1, .low = 0.99, .high = 1,
                .doc = "Probability that a zone is up. If it is down, so are all of its nodes."),
     DLAB_FIELD(dlab_quorum_params, read_fraction, DLAB_SHARE, .dflt = 0.5, .group = "Load and latency",
@@ -104,6 +111,27 @@ const dlab_field dlab_quorum_fields[] = {
     DLAB_FIELD(dlab_quorum_params, witness_price, PRICE, .dflt = 0.1, .doc = "Price of a witness."),
     DLAB_END,
 };
+
+uint32_t dlab_quorum_named_nodes(const dlab_quorum_params *settings, const dlab_pool *pool)
+{
+    uint32_t named = 0;
+    for (uint32_t i = 0; i < settings->quorums.count; i++) {
+        const dlab_quorum_row *rows = pool->tables[settings->quorums.table].rows;
+        named |= rows[settings->quorums.first + i].members;
+    }
+    return named;
+}
+
+dlab_quorum_params dlab_quorum_settings(const dlab_quorum_params *given, const dlab_pool *pool)
+{
+    dlab_quorum_params settings = *given;
+    const uint32_t named = dlab_quorum_named_nodes(given, pool);
+    if (named == 0) return settings;
+    /* Too few nodes stay as they were given, so that the check refuses them. */
+    const int64_t needed = 32 - __builtin_clz(named);
+    if (given->nodes == USUAL_NODES || given->nodes > needed) settings.nodes = needed;
+    return settings;
+}
 
 static int check_quorums(const dlab_quorum_params *settings, const dlab_pool *pool, dlab_error *err)
 {

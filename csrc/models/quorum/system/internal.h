@@ -15,6 +15,9 @@ typedef struct dlab_quorum_metrics {
     double safe_probability, unsafe_probability;
 } dlab_quorum_metrics;
 
+/* The nodes that the table `quorums` names, as bits; 0 without that table. */
+uint32_t dlab_quorum_named_nodes(const dlab_quorum_params *settings, const dlab_pool *pool);
+
 /* The votes and the zone of a node, from the table `members`, or from the parameters if `rows` is NULL. */
 int64_t dlab_member_votes(const dlab_quorum_params *settings, const dlab_member_row *rows, int32_t node);
 int64_t dlab_member_zone(const dlab_quorum_params *settings, const dlab_member_row *rows, int32_t node);

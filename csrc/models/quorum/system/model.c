@@ -289,7 +289,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_quorum quorum = { .lie_probability = settings->lie_probability,
                            .half_is_enough = settings->bug == BUG_EVEN_HALF_IS_MAJORITY,
                            .one_vote_each = settings->bug == BUG_WEIGHTS_IGNORED };
-    if (dlab_quorum_open(&quorum, &settings->quorum, ctx)) return ctx->err.code;
+    const dlab_quorum_params system = dlab_quorum_settings(&settings->quorum, ctx->pool);
+    if (dlab_quorum_open(&quorum, &system, ctx)) return ctx->err.code;
     if (dlab_quorum_is_large(quorum.settings)) (void)dlab_quorum_measure_large(&quorum, measured, ctx);
     else (void)measure_by_sets(&quorum, measured, ctx);
     count_tolerated_liars(&quorum, measured);
@@ -298,7 +299,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 
 static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
-    return dlab_quorum_check(&((const params *)params_)->quorum, pool, err);
+    const dlab_quorum_params system = dlab_quorum_settings(&((const params *)params_)->quorum, pool);
+    return dlab_quorum_check(&system, pool, err);
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *warnings)
@@ -316,8 +318,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *warn
  * of the votes of a large system. */
 static double steps(const void *params_, const dlab_pool *pool)
 {
-    const int64_t nodes = ((const params *)params_)->quorum.nodes;
-    (void)pool;
+    const int64_t nodes = dlab_quorum_settings(&((const params *)params_)->quorum, pool).nodes;
     if (nodes > DLAB_QUORUM_NODES_MAX) return 200 + 0.2 * pow((double)nodes, 1.5);
     return 200 + (nodes > 12 ? ldexp(1, (int)nodes - 10) * 60 : 0);
 }
@@ -328,7 +329,8 @@ static const char *const theory_columns[] = { DLAB_QUORUM_THEORIES(NAME) NULL };
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     dlab_quorum quorum = { .lie_probability = ((const params *)params_)->lie_probability };
-    if (dlab_quorum_open(&quorum, &((const params *)params_)->quorum, ctx)) return ctx->err.code;
+    const dlab_quorum_params system = dlab_quorum_settings(&((const params *)params_)->quorum, ctx->pool);
+    if (dlab_quorum_open(&quorum, &system, ctx)) return ctx->err.code;
     const dlab_quorum_theory exact = dlab_quorum_expect(&quorum, ctx);
     memcpy(values, &exact, sizeof exact);
     return ctx->err.code;
@@ -374,5 +376,6 @@ const dlab_model dlab_quorum_system = {
     .check = check,
     .warn_all = warn,
     .steps = steps,
+    .results_version = 1,
     .failures = "1-writes_meet_writes 1-reads_meet_writes 1-safe_probability",
 };

@@ -57,6 +57,9 @@ typedef struct dlab_quorum_params {
 
 extern const dlab_field dlab_quorum_fields[];
 
+/* The settings as they apply: a system of `quorums` has the nodes up to the last one that it names. */
+dlab_quorum_params dlab_quorum_settings(const dlab_quorum_params *given, const dlab_pool *pool);
+
 int dlab_quorum_check(const dlab_quorum_params *settings, const dlab_pool *pool, dlab_error *err);
 
 /* A quorum system. Only one of up to DLAB_QUORUM_NODES_MAX nodes has the members from `place` on, which hold

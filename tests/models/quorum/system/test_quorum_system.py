@@ -215,3 +215,26 @@ def test_only_nodes_in_a_quorum_have_a_price(text):
 def test_one_zone_for_all_is_warned_about():
     with pytest.warns(dl.DistlabWarning, match="one zone"):
         ask(zones=1, zone_availability=0.999)
+
+
+ZONES_FAIL = {"zone_availability": 0.99, "node_availability": 1}
+
+
+@pytest.mark.parametrize("pairs", [("ab", "bc", "ac"), ("ab", "bg", "ag")])
+def test_zones_divide_the_nodes_that_the_quorums_name(pairs):
+    """Three nodes in three zones survive the loss of one."""
+    run = ask(quorums=own(*pairs), zones=3, **ZONES_FAIL)
+    assert run.availability == pytest.approx(3 * 0.99**2 - 2 * 0.99**3)
+    assert run.zone_resilience == 1
+
+
+def test_the_order_of_nodes_does_not_decide_which_share_a_zone():
+    pairs = dl.quorums("a*b + c*d")
+    with pytest.raises(ValueError, match="give each its zone"):
+        ask(quorums=pairs, zones=2, **ZONES_FAIL)
+    together = ask(quorums=pairs, members="zone=0; zone=0; zone=1; zone=1", **ZONES_FAIL)
+    apart = ask(quorums=pairs, members="zone=0; zone=1; zone=0; zone=1", **ZONES_FAIL)
+    assert together.read_availability == pytest.approx(1 - 0.01**2)
+    assert apart.read_availability == pytest.approx(0.99**2)
+    alike = ask(quorums=dl.quorums("majority(a, b, c, d)"), zones=2, **ZONES_FAIL)
+    assert alike.read_availability == pytest.approx(0.99**2)
