@@ -71,6 +71,33 @@ static PyObject *core_setup_uses(PyObject *module, PyObject *args)
     return with_setup(module, args, list_uses);
 }
 
+static PyObject *core_component_setup(PyObject *module, PyObject *args)
+{
+    dlab_py_state *state = dlab_py_state_of(module);
+    const char *text;
+    int has_callees, cold;
+    if (!PyArg_ParseTuple(args, "spp:component_setup", &text, &has_callees, &cold)) return NULL;
+    const dlab_model **own = dlab_py_registered(state);
+    if (own == NULL) return NULL;
+    /* Any small load will do, because it sets only the parameters that the adapter calls replaced. */
+    const dlab_demand demand = { .keys = 2,
+                                 .users = 1,
+                                 .connections = 1,
+                                 .read_rate = 1,
+                                 .write_rate = 1,
+                                 .duration = 10,
+                                 .has_callees = has_callees != 0,
+                                 .cold = cold != 0 };
+    dlab_error err = { .code = DLAB_OK };
+    dlab_setup *given = dlab_setup_open(text, &(dlab_catalogue){ .built_in = dlab_models, .own = own }, &err);
+    dlab_setup *fitted = given != NULL ? dlab_setup_fit(given, "", &demand, &err) : NULL;
+    PyObject *result = fitted != NULL ? describe_setup(state, fitted) : dlab_py_raise(state, &err);
+    dlab_setup_close(fitted);
+    dlab_setup_close(given);
+    PyMem_Free(own);
+    return result;
+}
+
 /* The names of the parameters that have this origin. */
 static PyObject *list_names(const dlab_layout *params, const dlab_origin *origins, dlab_origin wanted)
 {
@@ -111,6 +138,9 @@ static PyObject *core_fitted_design(PyObject *module, PyObject *args)
 }
 
 PyMethodDef dlab_py_setup_methods[] = {
+    { "component_setup", core_component_setup, METH_VARARGS,
+      PyDoc_STR("component_setup(text, has_callees, cold, /)\n--\n\n"
+                "Like setup, but with the parameters that the model has as a component of a graph.") },
     { "fitted_design", core_fitted_design, METH_VARARGS,
       PyDoc_STR("fitted_design(model, params, pool=(), /)\n--\n\n"
                 "The design that one row of lab.testbed runs: (its setup, names of defaults, names of "

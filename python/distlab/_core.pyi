@@ -122,6 +122,11 @@ def fitted_design(
 ) -> tuple[tuple[str, NDArray[Any], list[tuple[bytes, int]]], list[str], list[str]]:
     """The design that one row of lab.testbed runs: (its setup, names of defaults, names of imposed values)."""
 
+def component_setup(
+    text: str, has_callees: bool, cold: bool, /
+) -> tuple[str, NDArray[Any], list[tuple[bytes, int]]]:
+    """Like setup, but with the parameters that the model has as a component of a graph."""
+
 def setup_uses(text: str, /) -> list[str] | None:
     """Settings of a graph that this component uses, with spaces between them; None if not known."""
 

@@ -370,3 +370,10 @@ def test_a_fluid_says_that_it_misses_the_cold_starts_of_sparse_requests():
 def test_a_kind_of_fault_with_its_words_swapped_leads_to_that_kind():
     with pytest.raises((KeyError, ValueError), match="did you mean 'disk_slow'"):
         dl.run("consensus.raft", faults=dl.fault("slow_disk", node=0, amount=10, at=1))
+
+
+def test_a_component_is_described_as_it_has_run():
+    """A graph runs Multi-Paxos, whatever the model does alone."""
+    run = dl.run("services.graph", topology={"db": {"model": "consensus.paxos"}}, jobs=200, seed=1)
+    assert "db.protocol=multi" in " ".join(str(run.summary()).split())
+    assert "protocol=single" not in str(run)
