@@ -71,6 +71,14 @@ static bool follow_leader_and_members(void *arg, dlab_world *world)
     return follow_leader(arg, world);
 }
 
+static bool has_serving_leader(void *arg, dlab_world *world, uint32_t key)
+{
+    const dlab_raft_driver *driver = arg;
+    (void)world;
+    (void)key;
+    return driver->monitor.outage.server != 0;
+}
+
 void dlab_raft_component_attach(dlab_raft_component *component, dlab_trial *trial)
 {
     component->effects = (dlab_raft_effects){ .raft = component->driver.raft, .trial = trial };
@@ -79,6 +87,7 @@ void dlab_raft_component_attach(dlab_raft_component *component, dlab_trial *tria
     trial->after = follow_leader;
     trial->component.measure_from = measure_component_from;
     trial->component.probe = &dlab_raft_probe;
+    trial->component.takes_write = has_serving_leader;
 
     const dlab_raft *cluster = component->driver.raft;
     const uint32_t outsiders = ((UINT32_C(1) << cluster->servers) - 1) & ~cluster->members.voters;

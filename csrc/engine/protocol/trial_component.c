@@ -277,6 +277,24 @@ static void read_traffic(void *self, uint64_t *messages, uint64_t *bytes)
     *bytes = trial->world.net.bytes;
 }
 
+/* A store knows only which servers run and are connected. So nothing is certain under a fault that makes
+ * something slow or unreliable. */
+static bool takes_write(void *self, const dlab_access *access)
+{
+    enum {
+        CLEAN_FAULTS = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_PARTITION |
+                       1u << DLAB_FAULT_ISOLATE | 1u << DLAB_FAULT_ONE_WAY | 1u << DLAB_FAULT_PARTIAL |
+                       1u << DLAB_FAULT_BRIDGE | 1u << DLAB_FAULT_MAJORITY_RING
+    };
+    dlab_trial *trial = self;
+    const dlab_faults *faults = &trial->world.faults;
+    if (trial->component.takes_write == NULL) return false;
+    for (size_t k = 0; k < faults->count; k++)
+        if (faults->processes[k].active && (CLEAN_FAULTS >> faults->processes[k].blow.kind & 1) == 0)
+            return false;
+    return trial->component.takes_write(trial->arg, &trial->world, access->key);
+}
+
 static bool fits_demand(const dlab_trial *trial, const dlab_demand *demand)
 {
     if (trial->clients == NULL || trial->clients->keys < demand->keys) return false;
@@ -298,6 +316,7 @@ int dlab_trial_serve(dlab_trial *trial, const dlab_trial_series *series, int64_t
                                  .usage = read_usage,
                                  .traffic = read_traffic,
                                  .replica = dlab_replica_monitor_read,
+                                 .takes_write = takes_write,
                                  .reports_effects = true };
     if (!fits_demand(trial, &port->demand))
         return dlab_fail(

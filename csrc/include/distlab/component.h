@@ -199,6 +199,8 @@ typedef struct dlab_server {
     void (*traffic)(void *self, uint64_t *messages, uint64_t *bytes);
     /* A machine's status now; `status` comes as NaN. Called only if the port has `reads_replicas`. */
     void (*replica)(void *self, uint32_t machine, dlab_replica_status *status);
+    /* Is it certain that the servers could acknowledge this write now, if it reached the right one? */
+    bool (*takes_write)(void *self, const dlab_access *access);
 } dlab_server;
 
 typedef struct dlab_port {

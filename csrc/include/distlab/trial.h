@@ -110,6 +110,8 @@ typedef struct dlab_trial_component {
     /* How a built-in store's steps show its elections and its log. NULL: servers in the lanes "leader" and
      * "candidate" show the elections, and nothing is known of a log. */
     const struct dlab_replica_probe *probe;
+    /* Are enough servers running and connected for a write of this key? NULL: the store does not say. */
+    bool (*takes_write)(void *arg, dlab_world *w, uint32_t key);
 } dlab_trial_component;
 
 enum { DLAB_TRIAL_PLANNED_MAX = 4 };

@@ -4,6 +4,7 @@
 
 #include "engine/base/assertion.h"
 #include "engine/protocol/resending.h"
+#include "engine/sim/world_reach.h"
 #include "models/consensus/paxos/log.h"
 #include "models/consensus/paxos/probe.h"
 #include "models/consensus/paxos/settings.h"
@@ -67,12 +68,26 @@ static bool can_commit(const void *group, uint64_t machines, uint32_t count)
     return paxos_is_phase2_quorum(group, (uint32_t)machines);
 }
 
+static bool leader_reaches_quorum(void *arg, dlab_world *world, uint32_t key)
+{
+    const dlab_paxos_component *component = arg;
+    const dlab_core *core = component->trial->core;
+    (void)key;
+    dlab_view view;
+    dlab_world_view(world, &view);
+    const uint32_t leader = core->leader(core, &view);
+    if (leader == DLAB_NO_NODE) return false;
+    return can_commit(component->driver.group, dlab_world_reached(world, leader, component->trial->servers),
+                      0);
+}
+
 void dlab_paxos_component_attach(dlab_paxos_component *component, dlab_trial *trial)
 {
     component->trial = trial;
     trial->on_output = report_effect;
     trial->after = NULL;
     trial->component.probe = &dlab_paxos_probe;
+    trial->component.takes_write = leader_reaches_quorum;
     const dlab_paxos_group *group = component->driver.group;
     if (group->has_machines) group->clients.choice->quorum = (dlab_quorum_test){ can_commit, group };
 }

@@ -34,6 +34,11 @@ int dlab_testbed_monitor_open(testbed *bed)
     return dlab_rows_push(&bed->writes, ctx->arena.memory, &ctx->err, first_values);
 }
 
+static bool store_takes_write(const testbed *bed, const dlab_access *access)
+{
+    return bed->server.takes_write != NULL && bed->server.takes_write(bed->server.self, access);
+}
+
 int dlab_testbed_note_arrival(testbed *bed, bed_request *request)
 {
     dlab_access *access = &request->access;
@@ -47,7 +52,9 @@ int dlab_testbed_note_arrival(testbed *bed, bed_request *request)
     access->value = request->write_id;
     const dlab_testbed_write write = { .arrived = request->arrived,
                                        .first_seen = DLAB_NEVER,
-                                       .site = request->site };
+                                       .site = request->site,
+                                       .was_possible =
+                                           bed->faults_under_way > 0 && store_takes_write(bed, access) };
     return dlab_rows_push(&bed->writes, bed->ctx->arena.memory, &bed->ctx->err, write);
 }
 
@@ -78,6 +85,7 @@ void dlab_testbed_note_end(testbed *bed, const bed_request *request)
     dlab_testbed_write *write = &bed->writes.rows[request->write_id];
     write->ended = request->ended;
     write->is_acknowledged = request->has_succeeded;
+    write->was_possible = write->was_possible && store_takes_write(bed, &request->access);
     uint32_t *latest = &bed->latest_acknowledged[request->access.key];
     if (request->has_succeeded && request->write_id > *latest) *latest = request->write_id;
 }

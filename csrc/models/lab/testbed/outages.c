@@ -5,7 +5,10 @@
  * not only those of one site or key:
  *
  *   - a write stalled, and no later one was acknowledged before it ended; or
- *   - more writes stalled in a row than the share of such writes around the gap explains. */
+ *   - more writes stalled in a row than the share of such writes around the gap explains.
+ *
+ * The first proves little if writes are rare: a client may just have asked a server that is down. So it does
+ * not count for a write that the store says it could have taken, unless many writes wait in the gap. */
 #include "models/lab/testbed/outages.h"
 
 #include <distlab/real.h>
@@ -17,6 +20,8 @@ enum {
     FAULTLESS_FACTOR = 5,  /* before the first fault, a stall must be so many times longer */
     NEIGHBOUR_WRITES = 50, /* a gap is compared with at least so many writes on each side, */
     NEIGHBOUR_LENGTHS = 5, /* and with all that arrive within so many times its length */
+    MANY_WRITES =
+        17, /* if half of the servers are down, so many in a row ask them less often than BY_CHANCE */
     WRITES_PER_STEP = 64
 };
 static const double BY_CHANCE = 1e-5; /* a less probable run of stalled writes is an outage */
@@ -83,7 +88,8 @@ static bool is_outage(const dlab_testbed_write_log *log, dlab_window gap, size_t
     double stalled = 0;
     for (const dlab_testbed_write *write = log->writes + first; write < log->writes + end; write++) {
         const int64_t wait = min_ns(write->ended, gap.end) - max_ns(write->arrived, gap.begin);
-        if (wait >= patience && write->ended <= gap.end) return true;
+        const bool may_be_unlucky = write->was_possible && end - first < MANY_WRITES;
+        if (wait >= patience && write->ended <= gap.end && !may_be_unlucky) return true;
         stalled += wait >= patience || !write->is_acknowledged;
     }
     const double chance =

@@ -9,6 +9,7 @@ typedef struct dlab_testbed_write {
     uint32_t effects;       /* that the store has reported and not undone */
     uint16_t site;          /* its row in the table `sites` */
     bool is_acknowledged, was_undone;
+    bool was_possible; /* it arrived during a fault, but the store could take it both then and at its end */
 } dlab_testbed_write;
 
 /* Times are in ns. */

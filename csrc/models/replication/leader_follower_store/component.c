@@ -342,6 +342,13 @@ static void add_replay(void *arg, int64_t now, uint32_t machine, dlab_usage *usa
     usage->backlog_ns[DLAB_RESOURCE_REPLAY] = dlab_leader_follower_store_backlog(component->store, machine);
 }
 
+static bool serves_writes(void *arg, dlab_world *world, uint32_t key)
+{
+    const store_component *component = arg;
+    (void)key;
+    return dlab_leader_follower_store_is_served(component->store, world);
+}
+
 /* Begin measuring at time `from`. The store measures nothing that its host would not read. */
 static void measure_from(void *arg, dlab_world *world, int64_t from)
 {
@@ -374,6 +381,7 @@ int dlab_leader_follower_store_attach(store_component *component, dlab_trial *tr
                                                .order = order_operation,
                                                .abandon = abandon_operation,
                                                .usage = add_replay,
+                                               .takes_write = serves_writes,
                                                .probe = &dlab_leader_follower_store_probe };
     return dlab_leader_follower_store_open_workloads(component->store, &trial->world, ctx);
 }

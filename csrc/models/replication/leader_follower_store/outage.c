@@ -80,6 +80,13 @@ static dlab_leader_follower_store_service service_of(const dlab_leader_follower_
     return store->ack_timeout_ns > 0 ? DLAB_LEADER_FOLLOWER_STORE_HELD : DLAB_LEADER_FOLLOWER_STORE_DOWN;
 }
 
+bool dlab_leader_follower_store_is_served(const dlab_leader_follower_store *store, const dlab_world *world)
+{
+    for (uint32_t node = 0; node < store->copies; node++)
+        if (service_of(store, world, node) == DLAB_LEADER_FOLLOWER_STORE_SERVED) return true;
+    return false;
+}
+
 /* --- Counting time */
 
 static void advance(dlab_leader_follower_store_outage *outage, int64_t now)

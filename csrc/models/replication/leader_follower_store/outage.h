@@ -52,4 +52,7 @@ void dlab_leader_follower_store_outage_end_silence(dlab_leader_follower_store_ou
 bool dlab_leader_follower_store_takes_writes(const dlab_leader_follower_store *store, const dlab_world *world,
                                              uint32_t node);
 
+/* Does a leader take writes, and can enough followers confirm them? */
+bool dlab_leader_follower_store_is_served(const dlab_leader_follower_store *store, const dlab_world *world);
+
 #endif

@@ -223,7 +223,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
                          .sparse_links = true,
                          .measured = dlab_leaderless_quorum_kv_monitor_measured,
                          .component = { .measure_from = dlab_leaderless_quorum_kv_monitor_measure_from,
-                                        .probe = &dlab_leaderless_quorum_kv_probe } };
+                                        .probe = &dlab_leaderless_quorum_kv_probe,
+                                        .takes_write = dlab_leaderless_quorum_kv_takes_write } };
     monitor.trial = &trial;
     if (monitor.forgets) trial.after = dlab_leaderless_quorum_kv_monitor_after;
     int code = dlab_trial_run(&trial, ctx);

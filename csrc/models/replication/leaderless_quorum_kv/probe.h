@@ -6,4 +6,7 @@
 /* For a trial of the store's core. */
 extern const dlab_replica_probe dlab_leaderless_quorum_kv_probe;
 
+/* The trial's hook `takes_write`: does some coordinator reach enough replicas of the key? */
+bool dlab_leaderless_quorum_kv_takes_write(void *monitor, dlab_world *world, uint32_t key);
+
 #endif

@@ -274,3 +274,17 @@ def test_it_can_be_the_subject_of_a_fault_campaign():
         "lab.fault_campaign", subject=subject, fault="faults+=(kind=crash, node=each, at=2)", runs=4
     )
     assert result.effect == pytest.approx(-0.5, abs=0.05)
+
+
+@pytest.mark.parametrize("store", ["etcd", *STORES])
+@pytest.mark.parametrize("fault", ["crash", "pause"])
+def test_a_client_that_asks_a_dead_follower_is_no_outage(store, fault):
+    rare = {"model": store, "arrival_rate": 20, "read_fraction": 0.9, "duration": 30}
+    assert run(faults=f"kind={fault}, node=1, at=2s, lasts=26s", **rare).unavailability == 0
+
+
+@pytest.mark.parametrize("store", ["etcd", RAFT, STORES[1], f"{PRIMARY}(ack=majority)", LEADERLESS])
+def test_rare_writes_still_show_the_loss_of_a_majority(store):
+    down = "kind=crash, node=1, at=2s, lasts=6s; kind=crash, node=2, at=2s, lasts=6s"
+    result = run(model=store, arrival_rate=20, read_fraction=0.9, duration=30, faults=down)
+    assert result.unavailability > 4
