@@ -54,13 +54,6 @@ GROUP = LOG | {"consumers": 2, "change_at": 7, "duration": 20, "heal_time": 60}
 SERVER_SIDE = {"settings": {"group.protocol": "consumer"}}
 RING = {"duration": 3, "warmup": 0, "heal_time": 0}
 CASES = [
-    (
-        "cassandra",
-        "The round of digests",
-        RING | own(consistency="QUORUM") | {"delay": "10ms"},
-        {"keys": 1},
-        {"keys": 1000},
-    ),
     ("cassandra", "A coordinator that times out", RING | hit("isolate"), {"op_timeout": 10}, {}),
     ("cassandra", "Gossip also carries", RING, hit("partial"), hit("isolate")),
     ("cassandra", "A lost write needs", RING, {"loss": 0.01}, {}),

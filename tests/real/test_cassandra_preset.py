@@ -43,3 +43,18 @@ def test_mechanisms_can_be_switched_off():
 def test_refused_values(settings, error):
     with pytest.raises(ValueError, match=error):
         preset(**settings)
+
+
+@pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
+@pytest.mark.parametrize(
+    ("repair", "digests", "round_trips"), [("NONE", True, 3), ("BLOCKING", True, 4), ("NONE", False, 2)]
+)
+def test_a_read_that_finds_a_difference_asks_again_for_the_data(repair, digests, round_trips):
+    """The round trips are those of the client, the digests, the data, and a blocking repair."""
+    ring = preset(consistency="ALL", write_consistency="ONE", read_repair=repair, speculative_retry="NONE")
+    changes = {} if digests else {"digest_reads": False}
+    run = dl.run(ring, delay="10ms", keys=1, seed=1, **changes)
+    assert run["read_latency_max"] == pytest.approx(round_trips * 0.02, rel=0.02)
+    assert run["is_linearizable"] == 1 or repair == "NONE"
+    unchanged = dl.run(ring, delay="10ms", keys=1, read_fraction=1, seed=1, **changes)
+    assert unchanged["read_latency_max"] == pytest.approx(0.04, rel=0.02)

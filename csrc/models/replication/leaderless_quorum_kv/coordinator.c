@@ -17,6 +17,9 @@ static uint32_t own_slot(const step_context *step, uint32_t key)
     return leaderless_slot(step->c, key, step->node);
 }
 
+/* Does this phase ask replicas for their copies? */
+static inline bool is_query(uint32_t phase) { return phase == PHASE_QUERY || phase == PHASE_DATA; }
+
 /* The replicas that have not confirmed a write. */
 static uint32_t unconfirmed(const leaderless_operation *op)
 {
@@ -27,7 +30,7 @@ static uint32_t unconfirmed(const leaderless_operation *op)
 /* The time in s for which an operation waits for replicas in its present phase. */
 static double timeout_of(const step_context *step, const leaderless_operation *op)
 {
-    return op->phase == PHASE_QUERY ? leaderless_query_timeout(step->p) : step->p->replica_timeout;
+    return is_query(op->phase) ? leaderless_query_timeout(step->p) : step->p->replica_timeout;
 }
 
 /* Set the replica timeout. It runs until every replica that might need a hint has confirmed. */
@@ -88,7 +91,7 @@ static bool send_one(const step_context *step, uint32_t client, uint32_t slot, b
         !header.stands_in)
         dlab_leaderless_quorum_kv_note_fetch(step, client, slot);
     if (server == step->node) *local |= leaderless_bit(slot);
-    else if (op->phase == PHASE_QUERY)
+    else if (is_query(op->phase))
         dlab_leaderless_quorum_kv_add_expiry(
             step,
             dlab_send(step->out, server, DLAB_LEADERLESS_QUORUM_KV_FETCH, 0, 0, &header, sizeof header));
@@ -107,8 +110,8 @@ static void serve_itself(const step_context *step, uint32_t client, uint32_t loc
     leaderless_operation *op = leaderless_op(step, client);
     const leaderless_header header = { .client = client, .sequence = op->sequence, .key = op->key };
     const uint32_t phase = op->phase;
-    if (local == 0 || (phase != PHASE_QUERY && leaderless_drop_if_behind(step))) return;
-    for (uint32_t remaining = local; remaining != 0 && phase != PHASE_QUERY; remaining &= remaining - 1) {
+    if (local == 0 || (!is_query(phase) && leaderless_drop_if_behind(step))) return;
+    for (uint32_t remaining = local; remaining != 0 && !is_query(phase); remaining &= remaining - 1) {
         const uint32_t slot = (uint32_t)__builtin_ctz(remaining);
         if (slot == own_slot(step, op->key))
             dlab_leaderless_quorum_kv_store_cell(step, op->key, leaderless_best(op), false);
@@ -268,10 +271,14 @@ static void end_query(const step_context *step, uint32_t client)
     leaderless_operation *op = leaderless_op(step, client);
     if (leaderless_hedges(step))
         dlab_cancel_timer_for(step->out, DLAB_LEADERLESS_QUORUM_KV_TIMER_HEDGE, client + 1);
-    DLAB_ASSERT(op->phase == PHASE_QUERY && (op->behind & ~op->answered) == 0);
+    DLAB_ASSERT(is_query(op->phase) && (op->behind & ~op->answered) == 0);
     if (op->value != 0) {
         /* The query was for a timestamp: the write must win over every value that the replies showed. */
         write_at(step, client, leaderless_best(op)->time + 1);
+    } else if (step->p->digest_reads && op->phase == PHASE_QUERY && op->behind != 0) {
+        /* Digests show that copies differ, but not which is newer. The data decide anew who is behind. */
+        op->behind = 0;
+        begin_phase(step, client, PHASE_DATA, op->answered, 0, leaderless_size(op->answered));
     } else if (step->p->write_back && !step->c->bugs.forgets_write_back) {
         /* The newest value may be on one replica only. It reaches a write quorum before the client sees it,
          * so that no later read of an intersecting quorum returns an older one. */
@@ -311,10 +318,10 @@ void dlab_leaderless_quorum_kv_handle_replica_reply(const step_context *step, co
     const uint32_t client = header->client, replica = leaderless_bit(header->slot);
     leaderless_operation *op = leaderless_op(step, client);
     leaderless_cell *best = leaderless_best(op);
-    const bool queries = header->phase == PHASE_QUERY,
+    const bool queries = is_query(header->phase),
                is_old = queries && dlab_leaderless_quorum_kv_cell_lacks(store, cell, best);
     DLAB_ASSERT(header->sequence == op->sequence && header->slot < step->p->n);
-    if (queries && leaderless_ranks_by_latency(step) && !header->stands_in)
+    if (header->phase == PHASE_QUERY && leaderless_ranks_by_latency(step) && !header->stands_in)
         dlab_leaderless_quorum_kv_note_fetched(step, client, header->slot);
     if (op->phase != header->phase) {
         handle_late_reply(step, header, is_old);

@@ -156,6 +156,11 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
                .min = 0.01, .max = 1, .low = 0.5, .high = 1, .label = "Hedging quantile",
                .doc = "A read asks one more replica when it has waited for this quantile of its "
                       "coordinator's recent read latencies. None: never."),
+    DLAB_FIELD(dlab_leaderless_quorum_kv_params, digest_reads, .group = "Store",
+               .when = "r > 1 or quorum_system", .label = "Reads compare digests",
+               .doc =
+                   "A read first only compares its replicas' copies, as Cassandra does with digests. If they "
+                   "differ, it asks these replicas again for their data, which takes another round trip."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, retry_timeout, DLAB_TIMER, .dflt = INFINITY,
                DLAB_OFF(INFINITY), .low = 0.05, .high = 10, .group = "Clients",
                .doc = "Time without a reply after which a client sends its operation again, also after a "

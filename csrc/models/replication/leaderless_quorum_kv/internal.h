@@ -69,8 +69,8 @@ typedef struct leaderless_hint {
 enum { LEADERLESS_HANDED_OVER_MAX = 64 }; /* hints in one step; the next step follows at once */
 
 /* The phases of an operation. Messages of a hinted handoff, which belongs to no operation, have
- * PHASE_HANDOFF. */
-enum { PHASE_DONE, PHASE_QUERY, PHASE_STORE, PHASE_HANDOFF };
+ * PHASE_HANDOFF. PHASE_DATA is the second query of a read whose digests have differed. */
+enum { PHASE_DONE, PHASE_QUERY, PHASE_STORE, PHASE_HANDOFF, PHASE_DATA };
 
 /* The last operation that a server coordinated for a client. A cell follows it in memory: first the newest
  * value seen, later the value being stored. */

@@ -158,7 +158,7 @@ typedef struct dlab_leaderless_quorum_kv_params {
     int32_t storage, handoff;
     double read_timeout, retry_timeout, failure_timeout, heartbeat_interval; /* s */
     double latency_tolerance, hedge_quantile;
-    bool drop_late_writes, drop_late_replies;
+    bool drop_late_writes, drop_late_replies, digest_reads;
 } dlab_leaderless_quorum_kv_params;
 extern const dlab_field dlab_leaderless_quorum_kv_fields[];
 

@@ -61,8 +61,9 @@ static void count_round_trips(const params *settings, const dlab_pool *pool, dou
         6 * delay >= store->retry_timeout || (!by_client && (store->r < 2 || store->w < 2)))
         return;
     const double way = by_client ? 0 : 1;
-    if (store->write_back || store->read_repair != DLAB_LEADERLESS_QUORUM_KV_REPAIR_BLOCKING)
-        *read = 2 * delay * (way + 1 + store->write_back);
+    const bool may_repair =
+        !store->write_back && store->read_repair == DLAB_LEADERLESS_QUORUM_KV_REPAIR_BLOCKING;
+    if (!may_repair && !store->digest_reads) *read = 2 * delay * (way + 1 + store->write_back);
     *write = 2 * delay * (way + 1 + (store->timestamps == DLAB_LEADERLESS_QUORUM_KV_STAMP_QUORUM));
 }
 
@@ -78,7 +79,7 @@ int dlab_leaderless_quorum_kv_theory(const void *params_, double *values, dlab_c
                      "quorums that overlap, or one client that asks random replicas and repairs nothing");
     dlab_explain_nan(ctx, NULL,
                      "last-writer-wins, a constant delay far below the timeouts, no faults or disks, r and w "
-                     "of at least 2 if a server coordinates, and for reads no blocking repair");
+                     "of at least 2 if a server coordinates, and for reads no blocking repair or digests");
     const bool costs_nothing = settings->costs.processing.kind < 0 && isinf(settings->costs.node_bandwidth);
     dlab_assume(ctx, costs_nothing && settings->quorum_system.count == 0,
                 "stale_fraction read_latency write_latency",

@@ -11,7 +11,7 @@ import re
 from typing import Any
 
 from distlab._base.checks import short
-from distlab._real.omissions import CRASHES, NOTABLE, SILENT, Omission, fault, given, result
+from distlab._real.omissions import CRASHES, SILENT, Omission, fault, given, result
 from distlab._real.product import (
     Product,
     Setting,
@@ -30,10 +30,6 @@ LONGEST_TIME = 1e6  # seconds; the model's limit, which no run exceeds
 FIXED_LEVELS = {"ONE": 1, "LOCAL_ONE": 1, "TWO": 2, "THREE": 3}
 LEVEL = word(*FIXED_LEVELS, "QUORUM", "LOCAL_QUORUM", "ALL")
 BUSY_RATE = 10_000  # requests per second above which a node's processing time affects results
-READS_SEVERAL = given("r") > 1
-WRITES = given("read_fraction") < 1
-# A write is under way for about one delay. A read that meets one finds replicas that differ.
-READS_MEET_WRITES = result("throughput") * given("delay") > given("keys") * NOTABLE
 
 
 def _read_speculation(value: object) -> float | None:
@@ -68,6 +64,7 @@ def _derive_cluster(values: Values) -> dict[str, Any]:
         "r": _count_replies(values["consistency"], replicas),
         "w": _count_replies(values["write_consistency"] or values["consistency"], replicas),
         "read_repair": values["read_repair"].lower(),
+        "digest_reads": True,
         "hedge_quantile": values["speculative_retry"],
         "gc_grace": min(values["gc_grace_seconds"], LONGEST_TIME),
         # The detector's phi is the silence, in mean intervals between heartbeats, divided by ln 10.
@@ -181,10 +178,6 @@ SETTINGS = (
 )
 
 OMISSIONS = (
-    Omission(
-        "The round of digests: in Cassandra, a read that finds a difference takes one round trip more.",
-        READS_SEVERAL & WRITES & READS_MEET_WRITES,
-    ),
     Omission(
         "Drivers other than Java's. The Python driver keeps a key at one replica, so it sees fewer stale "
         "reads, and more of its requests fail while that node is stopped or cut off.",

@@ -24,7 +24,7 @@ from real.systems.cassandra.model import (
     store,
 )
 from real.systems.cassandra.scenario import NODES, TIMEOUT, Network, Stream
-from real.systems.cassandra.steady import DIGESTS
+from real.systems.cassandra.steady import PROCESSING
 
 STORE = "replication.leaderless_quorum_kv"
 OLD = "The first prediction is that of distlab 0.4.0."
@@ -79,7 +79,7 @@ READ_REPAIR = Experiment(
     TESTBED,
     {
         "goes_back": Figure("Whether a read returns an older value than an earlier one", worse="higher"),
-        "read": Figure("A read that finds a difference", "s", worse="higher", difference=DIGESTS),
+        "read": Figure("A read that finds a difference", "s", worse="higher", difference=PROCESSING),
     },
     measure_read_repair,
     settings=({"read_repair": "BLOCKING"}, {"read_repair": "NONE"}),

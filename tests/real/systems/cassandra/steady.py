@@ -299,16 +299,15 @@ def draw_busy_key(rng: random.Random) -> list[Setting]:
     return [choices | delays | {"clients_ms": rng.randint(15, 35)}]
 
 
-DIGESTS = f"{PROCESSING} It also has no round of digests, which a read that finds a difference needs."
 RARE = "A run has few such reads."
 BUSY_KEY = Experiment(
     f"""One key gets 15 reads and 5 writes a second, on links with lognormal one-way delays. `read_repair` is
     the option of the table. {OLD}""",
     TESTBED,
     {
-        "read": Figure("Mean read", "s", worse="higher", difference=DIGESTS),
-        "read_p50": Figure("Median of reads", "s", worse="higher", difference=DIGESTS),
-        "read_p90": Figure("p90 of reads", "s", worse="higher", difference=DIGESTS),
+        "read": Figure("Mean read", "s", worse="higher", difference=PROCESSING),
+        "read_p50": Figure("Median of reads", "s", worse="higher", difference=PROCESSING),
+        "read_p90": Figure("p90 of reads", "s", worse="higher", difference=PROCESSING),
         "write": Figure("Mean write", "s", worse="higher", difference=PROCESSING),
         "stale": Figure("Stale reads", worse="higher", difference=RARE),
         "inverted": Figure("Reads that are older than an earlier read", worse="higher", difference=RARE),
