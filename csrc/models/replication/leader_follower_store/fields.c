@@ -21,10 +21,12 @@ const dlab_field dlab_leader_follower_store_fields[] = {
     DLAB_FIELD(dlab_leader_follower_store_params, ack, .is_assumption = true,
                .choices = DLAB_NAMES(DLAB_LEADER_FOLLOWER_STORE_ACKS), .group = "Acknowledgement",
                .label = "Acknowledgement mode",
-               .doc = "Which followers must confirm a write before it is acknowledged. async: none; first: "
-                      "the first ack_count that are connected, in the order of their numbers; any: any "
-                      "ack_count; majority: enough to form a majority with the leader; all: every one; "
-                      "chain: all that are connected, and each passes the log on to the next."),
+               .doc =
+                   "Which followers must confirm a write before it is acknowledged. async: none; first: "
+                   "the first ack_count that are connected, in the order of their numbers; any: any "
+                   "ack_count; majority: any majority of the servers, which must include the leader only if "
+                   "failover is none or manual; all: every one; "
+                   "chain: all that are connected, and each passes the log on to the next."),
     DLAB_FIELD(dlab_leader_follower_store_params, ack_count, .dflt = 1, .min = 1,
                .max = DLAB_LEADER_FOLLOWER_STORE_FOLLOWERS_MAX, .low = 1, .high = 3,
                .label = "Followers that must confirm",

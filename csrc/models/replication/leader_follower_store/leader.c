@@ -319,6 +319,22 @@ static inline uint32_t position_confirmed(const step_context *step)
     return leader_follower_waits_for_followers(step->store) ? confirmed_by_followers(step) : step->live->end;
 }
 
+/* The highest position that followers hold as a majority without the leader. It counts only if servers elect
+ * their leader. Otherwise the leader resumes after a crash with what its own disk has, and followers drop the
+ * rest. An election instead finds a follower that has the write, because majorities overlap. */
+static uint32_t confirmed_without_leader(const step_context *step)
+{
+    const dlab_leader_follower_store *store = step->store;
+    if (store->params.ack != DLAB_LEADER_FOLLOWER_STORE_MAJORITY ||
+        store->params.failover < DLAB_LEADER_FOLLOWER_STORE_FAILOVER_ALONE)
+        return 0;
+    uint32_t positions[DLAB_LEADER_FOLLOWER_STORE_SERVERS_MAX], counted = 0;
+    for (uint32_t i = 0; i < store->copies; i++)
+        if (i != step->node)
+            positions[counted++] = confirmed_at_level(store, &leader_follower_peers(step)[i]);
+    return kth_highest(positions, counted, store->copies / 2 + 1);
+}
+
 static inline void reply_written(const step_context *step, const leader_follower_pending *write)
 {
     DLAB_ASSERT(step->live->role == DLAB_LEADER_FOLLOWER_STORE_LEADING);
@@ -397,9 +413,13 @@ void dlab_leader_follower_store_advance(const step_context *step)
     }
     /* A write needs the leader's own copy as well as the followers'. After a fallback it has only the former,
      * so a failover can lose it. */
-    const uint32_t committed = step->store->bugs.acks_early ? live->end
-                               : live->fell_back            ? local
-                                                            : min_position(local, replicated);
+    uint32_t committed = step->store->bugs.acks_early ? live->end
+                         : live->fell_back            ? local
+                                                      : min_position(local, replicated);
+    if (local < replicated) { /* the leader's disk is behind */
+        const uint32_t without_leader = confirmed_without_leader(step);
+        if (without_leader > committed) committed = without_leader;
+    }
     /* No session waits here for the entries of earlier epochs, so they need no replies. */
     if (live->acked < live->epoch_start) live->acked = min_position(committed, live->epoch_start);
     if (live->role == DLAB_LEADER_FOLLOWER_STORE_LEADING &&

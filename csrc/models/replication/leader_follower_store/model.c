@@ -477,7 +477,7 @@ const dlab_model dlab_replication_leader_follower_store = {
     .recipes = recipes,
     .adapter = &dlab_leader_follower_store_adapter,
     .course = "lag.applied lag.lag",
-    .results_version = 2,
+    .results_version = 3,
     .shared_words = DLAB_SHARED_WORDS(
         DLAB_CONVERTED_ALIAS("nodes", "followers", .scale = 1, .offset = -1, .rule = "nodes - 1",
                              .label = "Nodes",

@@ -51,7 +51,7 @@ def test_a_full_network_card_is_named_beside_a_disk_that_never_rests() -> None:
 
 def test_a_stalled_disk_is_named_beside_a_processor_that_serves_reads() -> None:
     stall = dl.fault("disk_slow", node=0, amount=10_000, at=3)
-    run = run_writes("ack=majority", faults=stall, read_fraction=0.9, arrival_rate=5000)
+    run = run_writes("ack=any", faults=stall, read_fraction=0.9, arrival_rate=5000)
     assert (run.bottleneck, int(run.bottleneck_node)) == ("disk", 0)
     assert run.table("machines")["processor"].max() > 0.1
 
