@@ -291,6 +291,14 @@ typedef struct dlab_call_graph {
     bool load_is_judged;     /* the model warns of overload from its parameters, so the run does not */
 } dlab_call_graph;
 
+/* Do faults strike the replicas of this service one by one? They do if its fault_scope says so, or if the
+ * plan names one of them, as in "db.0". */
+bool dlab_fails_by_replica(const dlab_service_row *s, dlab_ref plan, const dlab_pool *pool);
+
+/* Check that a plan's faults of single replicas make neither too many nodes nor another row ambiguous. */
+int dlab_call_graph_check_replicas(const dlab_service_row *services, size_t count, dlab_ref plan,
+                                   const dlab_pool *pool, dlab_error *err);
+
 /* Check that the rows of a topology form a graph without cycles, in which every request ends. */
 int dlab_call_graph_check(const dlab_service_row *services, size_t count, dlab_ref faults,
                           const dlab_pool *pool, dlab_error *err);

@@ -1,4 +1,5 @@
 /* What a graph of services must satisfy: no cycles, parameters that fit together, and requests that end. */
+#include <stdlib.h>
 #include <string.h>
 
 #include <distlab/setup.h>
@@ -76,6 +77,63 @@ static bool can_affect(const dlab_fault_row *f, const dlab_service_row *s, int64
     return strncmp(wanted, s->name.text, length) == 0 && (wanted[length] == '\0' || wanted[length] == '.');
 }
 
+static const dlab_fault_row *fault_rows(dlab_ref plan, const dlab_pool *pool)
+{
+    return (const dlab_fault_row *)pool->tables[plan.table].rows + plan.first;
+}
+
+static bool is_node_number(const char *text)
+{
+    return *text != '\0' && text[strspn(text, "0123456789")] == '\0';
+}
+
+bool dlab_fails_by_replica(const dlab_service_row *s, dlab_ref plan, const dlab_pool *pool)
+{
+    if (s->has.fault_scope == DLAB_PER_REPLICA) return true;
+    const size_t length = strlen(s->name.text);
+    for (uint32_t k = 0; k < plan.count && s->model.count == 0; k++) {
+        const char *wanted = dlab_phrase_text(pool, fault_rows(plan, pool)[k].node_name);
+        if (strncmp(wanted, s->name.text, length) == 0 && wanted[length] == '.' &&
+            is_node_number(wanted + length + 1))
+            return true;
+    }
+    return false;
+}
+
+/* Naming a replica makes a node of each replica of its service, which begins at the node `first`. Refuse a
+ * row that would strike other nodes because of that. */
+static int check_numbers_keep_meaning(const dlab_service_row *s, uint32_t first, dlab_ref plan,
+                                      const dlab_pool *pool, dlab_error *err)
+{
+    for (uint32_t k = 0; k < plan.count; k++) {
+        const dlab_fault_row *row = &fault_rows(plan, pool)[k];
+        const char *name = dlab_phrase_text(pool, row->node_name);
+        const int64_t number = is_node_number(name) ? strtoll(name, NULL, 10) : row->node;
+        if (number < first && row->target != DLAB_TARGET_RANDOM && row->target != DLAB_TARGET_EACH) continue;
+        return dlab_fail(err, DLAB_EINVAL,
+                         "row %u of table 'faults' is ambiguous, because another row names a replica of %s: "
+                         "name its service too, or set fault_scope = replica for %s",
+                         k, s->name.text, s->name.text);
+    }
+    return DLAB_OK;
+}
+
+int dlab_call_graph_check_replicas(const dlab_service_row *services, size_t count, dlab_ref plan,
+                                   const dlab_pool *pool, dlab_error *err)
+{
+    uint32_t first = 0, nodes = 0;
+    for (const dlab_service_row *s = services; s < services + count; s++) {
+        const uint32_t declared = dlab_fault_nodes(&s->has);
+        const uint32_t own = dlab_fails_by_replica(s, plan, pool) ? (uint32_t)s->has.replicas : 1;
+        if (own > declared && check_numbers_keep_meaning(s, first, plan, pool, err)) return err->code;
+        first += declared;
+        nodes += own;
+    }
+    if (plan.count == 0 || nodes <= DLAB_NODES_MAX) return DLAB_OK;
+    return dlab_fail(err, DLAB_ERANGE, "fault_scope = replica makes %u nodes; at most %d", nodes,
+                     DLAB_NODES_MAX);
+}
+
 /* Whether this fault can leave a client waiting forever. */
 static bool hangs(const dlab_fault_row *f, const dlab_service_row *services, size_t count,
                   const dlab_pool *pool)
@@ -112,11 +170,10 @@ static int check_faults(const dlab_service_row *services, size_t count, dlab_ref
     uint32_t nodes = 0;
     if (plan.count == 0) return DLAB_OK;
     for (size_t i = 0; i < count; i++) nodes += dlab_fault_nodes(&services[i].has);
-    if (nodes > DLAB_NODES_MAX)
-        return dlab_fail(err, DLAB_ERANGE, "fault_scope = replica makes %u nodes; at most %d", nodes,
-                         DLAB_NODES_MAX);
-    if (dlab_faults_check_plan(plan, nodes, pool, err)) return err->code;
-    const dlab_fault_row *rows = (const dlab_fault_row *)pool->tables[plan.table].rows + plan.first;
+    if (dlab_call_graph_check_replicas(services, count, plan, pool, err) ||
+        dlab_faults_check_plan(plan, nodes, pool, err))
+        return err->code;
+    const dlab_fault_row *rows = fault_rows(plan, pool);
     for (uint32_t k = 0; k < plan.count; k++)
         if (dlab_call_graph_check_fault(services, count, &rows[k], k, pool, err)) return err->code;
     return DLAB_OK;

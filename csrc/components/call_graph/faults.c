@@ -145,7 +145,7 @@ static int inject(void *self, dlab_faults *faults, const dlab_fault *fault, bool
     graph *g = self;
     const uint32_t node = fault->blow.victim;
     service *s = service_of_node(g, node);
-    const bool one = s->has->fault_scope == DLAB_PER_REPLICA;
+    const bool one = s->fails_by_replica;
     const int32_t first = (int32_t)(node - s->first_node);
     const victims v = { s, first, one ? first + 1 : s->capacity };
     const bool crashed = s->replicas[first].crashed, paused = s->replicas[first].paused;
@@ -184,7 +184,9 @@ int dlab_call_graph_open_faults(graph *g)
                              .node_name = node_name };
     for (service *s = g->services; s < g->services + g->what.count; s++) {
         s->first_node = host.nodes;
-        host.nodes += dlab_fault_nodes(s->has);
+        s->fails_by_replica =
+            dlab_fails_by_replica(&g->what.services[s->number], g->what.faults, g->ctx->pool);
+        host.nodes += s->fails_by_replica ? (uint32_t)s->has->replicas : 1;
         apply((victims){ s, 0, s->capacity }, no_effect);
     }
     if (g->system == NULL) return dlab_faults_open(&g->faults, g->what.faults, NULL, 0, &host);

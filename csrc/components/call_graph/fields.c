@@ -120,8 +120,9 @@ const dlab_field dlab_service_option_fields[] = {
                .label = "Calls that leak a worker",
                .doc = "Probability that a call never gives its worker back. A crash frees these workers."),
     DLAB_FIELD(dlab_service_options, fault_scope, .choices = DLAB_NAMES(DLAB_SCOPES),
-               .doc = "Whether the service is one node in `faults`, or each of its `replicas` is one. Nodes "
-                      "are numbered in the order of the topology."),
+               .doc =
+                   "Whether the service is one node in `faults`, or each of its `replicas` is one. Nodes "
+                   "are numbered in the order of the topology. A name such as db.0 is always one replica."),
     DLAB_GROUP(dlab_service_options, balancing, dlab_balancing_fields),
     DLAB_GROUP(dlab_service_options, health, dlab_health_fields),
     DLAB_GROUP(dlab_service_options, bulkhead, dlab_bulkhead_fields),

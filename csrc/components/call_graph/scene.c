@@ -152,7 +152,7 @@ void dlab_call_graph_show_open(graph *g)
     const bool pools = dlab_scene_is_map(scene) && has_many_replicas(g);
     dlab_scene_actor(scene, USERS, DLAB_NOBODY, "users");
     for (service *s = g->services; s < g->services + g->what.count; s++) {
-        const uint32_t own = s->has->fault_scope == DLAB_PER_REPLICA;
+        const uint32_t own = s->fails_by_replica;
         const char *name = g->what.services[s->number].name.text;
         if (s->component != NULL) show_component(g, s);
         s->pooled = pools && s->capacity > 1;

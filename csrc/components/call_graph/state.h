@@ -300,8 +300,9 @@ typedef struct service {
     dlab_health health;
     dlab_limiter limiter;
     dlab_scaling scaling;
-    uint32_t first_node; /* in the plan of faults */
-    uint64_t probed_by;  /* the latest deep probe that has reached it */
+    uint32_t first_node;   /* in the plan of faults */
+    bool fails_by_replica; /* each replica is a node of that plan */
+    uint64_t probed_by;    /* the latest deep probe that has reached it */
 
     dlab_service_row *settings; /* with interventions: the copy that `is` and `has` point into */
     double operator_rejects;    /* share of new calls that an intervention rejects */

@@ -92,6 +92,7 @@ int dlab_graph_check_faults(const dlab_call_graph *w, const dlab_pool *pool, dla
     if (w->faults.count > DLAB_FAULT_ROWS_MAX || (w->faults.count > 0 && nodes > DLAB_NODES_MAX))
         return dlab_fail(err, DLAB_ERANGE, "table 'faults' has %u rows for %u nodes; at most %d and %d",
                          w->faults.count, nodes, DLAB_FAULT_ROWS_MAX, DLAB_NODES_MAX);
+    if (dlab_call_graph_check_replicas(w->services, w->count, w->faults, pool, err)) return err->code;
     for (uint32_t k = 0; k < w->faults.count; k++) {
         const dlab_fault_row *f = fault_at(w, pool, k);
         const int row = owner_of(w, f, pool).row;

@@ -134,7 +134,8 @@ static slowdown find_final_slowdown(const params *p, const flow *f, size_t row)
         node.count += dlab_fault_nodes(&f->graph->services[i].has);
     }
     const double until = dlab_services_graph_time_of(p, f->pool, (double)p->jobs);
-    const uint32_t nodes = dlab_fault_nodes(&s->has);
+    const uint32_t nodes = dlab_fails_by_replica(s, p->faults, f->pool) ? (uint32_t)s->has.replicas : 1;
+    node.count += nodes - dlab_fault_nodes(&s->has);
     slowdown result = { 0, 0 };
     for (; node.replica < nodes; node.replica++, node.number++) {
         const double factor = 1 / dlab_timeline_final_speed_of(p->faults, node, until, f->pool);
