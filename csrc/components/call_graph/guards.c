@@ -2,6 +2,7 @@
  * breaker and connections, then the service's rate limiter and balancer. Breakers per replica take part in
  * the balancing. */
 #include "components/call_graph/internal.h"
+#include "engine/containers/index.h"
 
 __attribute__((noinline)) void dlab_call_graph_note_circuit(graph *g, const edge *e, int32_t k,
                                                             dlab_circuit_state before, bool lost)
@@ -44,8 +45,11 @@ static inline int32_t pick(graph *g, const job *j, dlab_balancer *b, int32_t avo
 {
     service *s = j->service;
     if (dlab_policy_is_set(b->policy)) return dlab_call_graph_ask_balancer(g, j, avoid);
-    const uint64_t key = dlab_balancing_hashes(b->rule) ? dlab_rng_u64(&s->route_rng) : 0;
-    return dlab_balancer_pick(b, key, avoid, now_of(g), &s->route_rng);
+    /* Only the requests of a system have keys. Elsewhere, each attempt draws one. */
+    uint64_t hash = 0;
+    if (dlab_balancing_hashes(b->rule))
+        hash = g->system != NULL ? dlab_hash_mix(g->ctx->key + j->item.key) : dlab_rng_u64(&s->route_rng);
+    return dlab_balancer_pick(b, hash, avoid, now_of(g), &s->route_rng);
 }
 
 /* Find another replica after the breaker of the chosen one has refused: ask the balancer again, then try all
