@@ -207,3 +207,29 @@ def test_the_timeout_of_cassandras_driver_is_not_skipped(text):
         dl.preset("cassandra", settings=text)
     preset = dl.preset("cassandra", settings=[text, {"basic.request.timeout": "5s"}])
     assert (preset["op_timeout"], preset["r"]) == (5, 3)
+
+
+ANY_METHOD = {"name": [{}]}
+JOB = {"job_name": "api"}
+
+
+@pytest.mark.parametrize(
+    ("preset", "config", "text"),
+    [
+        ("grpc", {"timeout": "0.02s", "methodConfig": [ANY_METHOD]}, "timeout at the top"),
+        ("grpc", {"retryPolicy": POLICY, "methodConfig": [ANY_METHOD]}, "retryPolicy.maxAttempts at the top"),
+        ("grpc", {"methodConfig": [ANY_METHOD | RETRIES]}, "maxAttempts in a method"),
+        ("grpc", {"methodConfig": [ANY_METHOD | {"retryThrottling": THROTTLING}]}, "maxTokens in a method"),
+        ("grpc", {"methodConfig": [ANY_METHOD | {"retryPolicy": POLICY | {"timeout": "1s"}}]}, "timeout in"),
+        ("grpc", {"loadBalancingConfig": [{"round_robin": {"timeout": "1s"}}]}, "timeout in round_robin"),
+        ("prometheus", {"global": {"scrape_interval": "1m", "group_wait": "1s"}}, "group_wait in global"),
+        ("prometheus", {"scrape_configs": [JOB | {"evaluation_interval": "1s"}]}, "in a job"),
+        ("prometheus", {"groups": [{"name": "all", "for": "1m", "rules": [RULE]}]}, "for in a group"),
+        ("prometheus", {"groups": [{"name": "all", "rules": [RULE | {"interval": "1s"}]}]}, "in a rule"),
+        ("rabbitmq", {"queues": [{"name": "jobs", "arguments": {"max-length": 5}}]}, "in the arguments"),
+        ("rabbitmq", {"policies": [{"name": "all", "definition": {"x-max-length": 5}}]}, "in a policy"),
+    ],
+)
+def test_a_setting_at_a_path_that_the_product_does_not_read_is_refused(preset, config, text):
+    with pytest.raises(ValueError, match=f"a place that is not read: .*{text}"):
+        dl.preset(preset, settings=as_file(config))

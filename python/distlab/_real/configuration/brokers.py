@@ -91,8 +91,25 @@ def _entries_under(item: Item, prefix: str) -> dict[str, Entry]:
     return {entry.key.removeprefix("x-"): entry for entry in stripped}
 
 
-def _applicable_policy(policies: list[dict[str, Entry]], queue: Item, kind: str) -> dict[str, Entry]:
-    """Return the definition of the matching policy with the highest priority; only that one applies."""
+def _read_arguments(reading: Reading, queue: Item) -> dict[str, Entry]:
+    """Return a queue's arguments. RabbitMQ ignores those whose names lack the prefix "x-"."""
+    return _read_placed(reading, queue, "arguments.", r"x-.*", "in the arguments of a queue")
+
+
+def _read_definition(reading: Reading, policy: Item) -> dict[str, Entry]:
+    """Return a policy's settings, whose names do not have the prefix "x-"."""
+    return _read_placed(reading, policy, "definition.", r"(?!x-).*", "in a policy")
+
+
+def _read_placed(reading: Reading, item: Item, prefix: str, known: str, place: str) -> dict[str, Entry]:
+    nested = [
+        entry._replace(key=key.removeprefix(prefix)) for key, entry in item.items() if key.startswith(prefix)
+    ]
+    return {entry.key.removeprefix("x-"): entry for entry in reading.keep_placed(nested, known, place)}
+
+
+def _applicable_policy(policies: list[dict[str, Entry]], queue: Item, kind: str) -> Item:
+    """Return the matching policy with the highest priority; only that one applies."""
     matching: dict[float, list[Item]] = {}
     for policy in (policy for policy in policies if "pattern" in policy):
         try:
@@ -107,7 +124,7 @@ def _applicable_policy(policies: list[dict[str, Entry]], queue: Item, kind: str)
     if len(best) > 1:
         names = " and ".join(text_at(policy, "name") for policy in best)
         raise ValueError(f"the policies {names} match with the same priority, so RabbitMQ may apply either")
-    return _entries_under(best[0], "definition.")
+    return best[0]
 
 
 def _limit_sort_key(entry: Entry) -> tuple[bool, int]:
@@ -122,15 +139,14 @@ def _take_queue(reading: Reading, queue: Item, kind: str, policies: list[list[di
     A queue argument overrides a policy, with two exceptions: for a limit the lower value applies, and for the
     overflow setting of a quorum queue the policy wins.
     """
-    arguments = _entries_under(queue, "arguments.")
+    arguments = _read_arguments(reading, queue)
     kind = text_at(arguments, "queue-type", text_at(queue, "type", kind))
     if isinstance(requested_type := reading.own.get("x-queue-type"), str):
         kind = requested_type.lower()
     elif requested_type is not None and any(policies):
         reading.notes.append(f"The policies apply as to a {kind} queue, for each x-queue-type.")
-    for key, entry in (
-        pair for policy_group in policies for pair in _applicable_policy(policy_group, queue, kind).items()
-    ):
+    definitions = [_read_definition(reading, _applicable_policy(group, queue, kind)) for group in policies]
+    for key, entry in (pair for definition in definitions for pair in definition.items()):
         if key == "delivery-limit" and kind == "classic":
             reading.notes.append(f"{entry.origin}: a classic queue ignores the policy's delivery-limit.")
         elif key not in arguments or (key == "overflow" and kind == "quorum"):
@@ -200,4 +216,4 @@ def rabbitmq(reading: Reading, entries: list[Entry]) -> None:
         policy = policies[names.index(name)]
         if (target := text_at(policy, "apply-to")).endswith("_queues"):
             reading.take([Entry("x-queue-type", target.removesuffix("_queues"))])
-        reading.take(_entries_under(policy, "definition.").values())
+        reading.take(_read_definition(reading, policy).values())

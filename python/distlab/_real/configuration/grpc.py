@@ -15,14 +15,30 @@ OUTLIER_DETECTION = ("outlier_detection_experimental", "outlier_detection")
 DEFAULT_METHOD = "default"  # the instance for a name without a service, which matches all methods
 # The preset's omissions name these sections as a whole. Their keys are not the preset's settings.
 LEFT_OUT = re.compile(r"(?i)(hedgingPolicy|failurePercentageEjection)\.")
+# The paths at which gRPC reads the preset's settings. It ignores the same names anywhere else.
+# Go's Backoff is no part of a service config, so it has no other place than the top.
+AT_THE_TOP = (
+    r"loadBalancing(Policy|Config)|retryThrottling\.(maxTokens|tokenRatio)|(Backoff\.)?(Base|Max)Delay"
+)
+IN_A_METHOD = r"timeout|retryPolicy\.\w+"
+IN_LEAST_REQUEST = "choiceCount"
+IN_OUTLIER_DETECTION = r"interval|baseEjectionTime|maxEjectionPercent|successRateEjection\.\w*"
+IN_SUCCESS_RATE = "stdevFactor|requestVolume"
+# A key that only a whole service config has. Other files may list settings by their names alone.
+OF_A_SERVICE_CONFIG = re.compile(r"(?i)(methodConfig|loadBalancingConfig)\.\d+\.")
 Section = dict[str, Entry]
 
 
 def grpc(reading: Reading, entries: list[Entry]) -> None:
     """Read the channel's settings and those of the chosen method into `reading`."""
+    configs = {entry.scope for entry in entries if OF_A_SERVICE_CONFIG.match(entry.key)}
     methods = items(entries, r"(?i)methodConfig\.\d+\.")
     balancing = [entry for entry in entries if re.match(r"(?i)loadBalancingConfig\.\d+\.", entry.key)]
-    reading.take(entry for entry in entries if entry not in balancing and not entry.key.endswith("."))
+    for entry in entries:
+        if entry in balancing or entry.key.endswith("."):
+            continue
+        is_in_config = entry.scope in configs
+        reading.take(reading.keep_placed([entry], AT_THE_TOP, "at the top") if is_in_config else [entry])
     for scope in dict.fromkeys(entry.scope for entry in balancing):  # it overrides loadBalancingPolicy
         in_file = [entry for entry in balancing if entry.scope == scope]
         _take_policy(reading, _find_first_policy(in_file, "loadBalancingConfig"))
@@ -51,12 +67,15 @@ def _take_policy(reading: Reading, policy: Section) -> None:
         _take_policy(reading, child)
     else:
         raise ValueError(f"{first.origin}: {name} needs a childPolicy")
-    for entry in options:
+    known = IN_OUTLIER_DETECTION if name in OUTLIER_DETECTION else IN_LEAST_REQUEST
+    for entry in reading.keep_placed(options, known, f"in {name}"):
         section, dot, key = entry.key.partition(".")
         if dot and section.lower() == "successrateejection":
             reading.take([entry._replace(key=section, value=True)])
-            entry = entry._replace(key=key)
-        _take_option(reading, entry)
+            for inner in reading.keep_placed([entry._replace(key=key)], IN_SUCCESS_RATE, f"in {section}"):
+                _take_option(reading, inner)
+        else:
+            _take_option(reading, entry)
 
 
 def _take_option(reading: Reading, entry: Entry) -> None:
@@ -104,5 +123,5 @@ def _take_method(reading: Reading, method: Section) -> None:
     if retry_keys and not text_at(retry_keys, "retrypolicy.retryablestatuscodes"):
         origin = next(iter(retry_keys.values())).origin
         raise ValueError(f"{origin}: retryPolicy also needs retryableStatusCodes, or gRPC does not accept it")
-    for entry in method.values():
+    for entry in reading.keep_placed(method.values(), IN_A_METHOD, "in a method"):
         _take_option(reading, entry)

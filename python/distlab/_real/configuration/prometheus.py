@@ -9,6 +9,8 @@ from typing import Any, NamedTuple
 from distlab._real.configuration.reading import Entry, Reading, items, numbered, text_at
 from distlab._real.products.prometheus import SCRAPE_INTERVAL
 
+# The settings that `global` in prometheus.yml and Alertmanager's `route` can have.
+SECTIONS = {"global": "scrape_interval|evaluation_interval", "route": "group_wait|(group|repeat)_interval"}
 BUDGET = 0.001  # the error budget of the model's default objective
 EXPRESSION_MAX = 600  # characters, without labels and names
 NUMBER = r"(?:\d+\.?\d*|\.\d+)(?:e-?\d)?"
@@ -142,7 +144,11 @@ def _extract_alert(reading: Reading, entries: list[Entry]) -> list[Entry]:
             "The expr is not used: the model follows only a ratio of errors above a threshold, and burn "
             "rates. Describe the condition with the parameters policy, threshold and alert_window."
         )
-    return [entry for entry in (*group, *rule.values()) if entry.key not in ("name", "alert", "expr")]
+    placed = [
+        *reading.keep_placed(group, "interval", "in a group of rules"),
+        *reading.keep_placed(rule.values(), "for|keep_firing_for", "in a rule"),
+    ]
+    return [entry for entry in placed if entry.key not in ("name", "alert", "expr")]
 
 
 def prometheus(reading: Reading, entries: list[Entry]) -> None:
@@ -163,7 +169,13 @@ def prometheus(reading: Reading, entries: list[Entry]) -> None:
             ]
     jobs = items(entries, r"scrape_configs\.\d+\.")
     alert = _extract_alert(reading, entries) if has_alerts else []
-    reading.take(entry._replace(key=re.sub(r"^(global|route)\.", "", entry.key)) for entry in entries)
+    for entry in entries:
+        section, _, key = entry.key.partition(".")
+        if key and section in SECTIONS:
+            reading.take(reading.keep_placed([entry._replace(key=key)], SECTIONS[section], f"in {section}"))
+        else:
+            reading.take([entry])
     reading.take(alert)
     names = numbered([text_at(job, "job_name") for job in jobs])
-    reading.take_common("job", {name: job.values() for name, job in zip(names, jobs, strict=True)})
+    placed = [reading.keep_placed(job.values(), "scrape_interval", "in a job") for job in jobs]
+    reading.take_common("job", dict(zip(names, placed, strict=True)))

@@ -169,6 +169,21 @@ class Reading:
             else:
                 self.unused.append(entry)
 
+    def keep_placed(self, entries: Iterable[Entry], known: str, place: str) -> list[Entry]:
+        """Return the entries of one place, without the settings that the product reads only elsewhere.
+
+        Those go into `misplaced`. `known` is a pattern for the keys that belong here, whatever their case.
+        """
+        kept = []
+        for entry in entries:
+            is_empty_object = entry.key.endswith(".")
+            setting = None if is_empty_object else self.product.find(entry.key)
+            if setting is None or setting.in_product or re.fullmatch(known, entry.key, re.IGNORECASE):
+                kept.append(entry)
+            else:
+                self.misplaced.setdefault(setting.name, f"{entry.shown} {place} ({entry.origin})")
+        return kept
+
     def set_aside(self, entries: Iterable[Entry]) -> None:
         """Put entries into `unused` that the product does not read either, whatever their names are."""
         for entry in entries:
