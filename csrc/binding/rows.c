@@ -59,6 +59,11 @@ int dlab_py_rows_each(rows_call *call, rows_visit *visit, void *data)
     const dlab_model *model = call->info->model;
     const char *from = PyArray_DATA(call->params);
     size_t i = 0;
+    if (call->skips_check) {
+        call->unchecked = *model;
+        call->unchecked.check = NULL;
+        model = &call->unchecked;
+    }
     dlab_py_release_gil(&call->gil);
     (void)dlab_ready_open(&call->ready, model, &call->info->params, &call->pool.pool,
                           dlab_catalogue_with(call->pool.models), &call->memory, &call->err);

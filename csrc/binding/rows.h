@@ -21,6 +21,8 @@ typedef struct rows_call {
     dlab_ready ready;
     bool raised;
     bool skips_invalid; /* rows that fail their check are not visited, and are no error */
+    bool skips_check;   /* rows are prepared with `unchecked`, the model without its check() */
+    dlab_model unchecked;
 } rows_call;
 
 /* What to do with a row that passed its check; nonzero ends the loop, with err or raised set. */

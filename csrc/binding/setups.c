@@ -129,6 +129,8 @@ static PyObject *core_fitted_design(PyObject *module, PyObject *args)
 {
     rows_call call;
     if (dlab_py_rows_open(&call, module, args) < 0) return NULL;
+    /* The host's check refuses the chosen values that it overrides, and callers ask which these are. */
+    call.skips_check = true;
     PyObject *result = NULL;
     if (call.info->model->fit_design == NULL || call.count != 1)
         PyErr_SetString(PyExc_ValueError, "expected one row of parameters of lab.testbed");

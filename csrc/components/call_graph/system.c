@@ -149,6 +149,29 @@ int dlab_graph_blame(const dlab_call_graph *w, size_t row, const dlab_error *why
     return dlab_fail(err, why->code, "%s: %s", w->services[row].name.text, why->text);
 }
 
+/* Is this a parameter that the graph passes on to a component, and do both have the same value? */
+static bool repeats_graph(const dlab_call_graph *w, const dlab_setup *setup, const dlab_field *field)
+{
+    const dlab_adapter *adapter = dlab_model_adapter(setup->model);
+    if (adapter == NULL || !dlab_has_word(adapter->replaced, field->name)) return false;
+    const dlab_member own = dlab_member_find(dlab_graph_system_fields, field->name);
+    return own.field != NULL && dlab_field_number(field, setup->row) ==
+                                    dlab_field_number(own.field, (const char *)w->system + own.base);
+}
+
+/* Fit a copy of a component. An adapter refuses a load of the component's own, so first take out the values
+ * that only repeat the graph's. */
+static dlab_setup *fit_copy(const dlab_call_graph *w, const dlab_setup *given, const char *faults,
+                            const dlab_demand *demand, dlab_error *err)
+{
+    dlab_setup *copy = dlab_setup_copy(given, err);
+    if (copy == NULL) return NULL;
+    for (int k = 0; k < given->params.count && err->code == DLAB_OK; k++)
+        if (given->chosen[k] && repeats_graph(w, given, &given->params.fields[k]))
+            (void)dlab_field_set_default(&given->params.fields[k], copy->row, err);
+    return dlab_setup_finish(copy, faults, demand, err);
+}
+
 dlab_setup *dlab_graph_fit(const dlab_call_graph *w, size_t row, const dlab_pool *pool, dlab_demand *demand,
                            dlab_error *err)
 {
@@ -160,7 +183,7 @@ dlab_setup *dlab_graph_fit(const dlab_call_graph *w, size_t row, const dlab_pool
     *demand = demand_of(w, row, pool);
     if (faults != NULL) {
         (void)dlab_graph_faults_of(w, row, pool, faults, size);
-        setup = dlab_setup_fit(dlab_setup_of(pool, w->services[row].model), faults, demand, &why);
+        setup = fit_copy(w, dlab_setup_of(pool, w->services[row].model), faults, demand, &why);
         dlab_memory_free(&memory, faults, size);
     }
     if (setup == NULL) (void)dlab_graph_blame(w, row, &why, err);
@@ -247,6 +270,25 @@ static int check_component_row(const dlab_call_graph *w, size_t row, const dlab_
     return DLAB_OK;
 }
 
+/* Fit a component, and refuse it if that replaces a value that its setup has chosen. */
+static int check_fit(const dlab_call_graph *w, size_t row, const dlab_pool *pool, dlab_error *err)
+{
+    dlab_demand demand;
+    const dlab_setup *given = dlab_setup_of(pool, w->services[row].model);
+    dlab_setup *fitted = dlab_graph_fit(w, row, pool, &demand, err);
+    for (int k = 0; fitted != NULL && k < given->params.count; k++) {
+        const dlab_field *field = &given->params.fields[k];
+        if (!given->chosen[k] || field->type == DLAB_TABLE) continue; /* the graph only adds to `faults` */
+        if (repeats_graph(w, given, field)) continue;
+        if (memcmp(given->row + field->offset, fitted->row + field->offset, dlab_type_size(field->type)) != 0)
+            (void)dlab_fail(err, DLAB_EINVAL,
+                            "%s: leave out %s of %s: as a component, it runs with another value",
+                            w->services[row].name.text, field->name, given->model->name);
+    }
+    dlab_setup_close(fitted);
+    return err->code;
+}
+
 int dlab_graph_check_components(const dlab_call_graph *w, const dlab_pool *pool, dlab_error *err)
 {
     for (size_t i = 0; w->system == NULL && i < w->count; i++)
@@ -261,12 +303,11 @@ int dlab_graph_check_components(const dlab_call_graph *w, const dlab_pool *pool,
     if (dlab_graph_check_faults(w, pool, err)) return err->code;
     for (size_t i = 0; i < w->count; i++) {
         dlab_error why = { .code = DLAB_OK };
-        dlab_demand demand;
         uint32_t tables;
         bool scene;
         if (w->services[i].model.count == 0) continue;
-        dlab_setup_close(dlab_graph_fit(w, i, pool, &demand, err));
-        if (err->code || dlab_graph_wanted(w, i, pool, &tables, &scene, err)) return err->code;
+        if (check_fit(w, i, pool, err) || dlab_graph_wanted(w, i, pool, &tables, &scene, err))
+            return err->code;
         if (check_component_row(w, i, pool, &why)) return dlab_graph_blame(w, i, &why, err);
     }
     return DLAB_OK;

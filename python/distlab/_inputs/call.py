@@ -75,6 +75,10 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool) -> Plan:
     dims, rows, pool = _design.write_rows(model, settings)
     chosen = [name for name, value in settings.given.items() if not isinstance(value, Axis)]
     chosen += [name for dim in dims for name in dim.columns]
+    if model._designs or model._inner:
+        from distlab._inputs.parts.adopted import adopt_chosen
+
+        adopt_chosen(model, rows, pool, dotted.parameters(model, chosen))
     bug = None
     if asked := os.environ.get("DISTLAB_MUTANT"):
         from distlab._inputs.mutant import plant

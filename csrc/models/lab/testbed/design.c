@@ -356,33 +356,48 @@ dlab_setup *dlab_testbed_fit_design(const void *params, const dlab_pool *pool, d
     return NULL;
 }
 
-/* --- Warnings */
+/* --- Chosen values */
 
-/* Has the design chosen a value for its parameter k that does not hold on the test bed? */
+/* Has the design chosen a value for its parameter k that the test bed has replaced? */
 static bool is_overridden(const dlab_testbed_design *design, int k)
 {
     const dlab_setup *given = design->given;
     const dlab_field *field = &given->params.fields[k];
-    if (!given->chosen[k]) return false;
-    if (is_history_switch(field))
-        return dlab_field_number(field, given->row) != design->params->check_history;
-    return field_differs(field, given->row, design->fitted->row);
+    return given->chosen[k] &&
+           (is_history_switch(field) || field_differs(field, given->row, design->fitted->row));
 }
 
-static void warn_of_overridden(const dlab_testbed_design *design, dlab_warnings *to)
+/* Does the test bed give its own parameter of this name the design's value? The two are compared as text,
+ * because their tables and samples are in different pools. */
+static bool host_agrees(const dlab_testbed_design *design, const dlab_field *field, const dlab_pool *pool)
+{
+    enum { COMPARED_BYTES = 2048 };
+    const dlab_member host = dlab_member_find(dlab_testbed_param_fields, field->name);
+    if (host.field == NULL || !is_imposed_by_name(design, field)) return false;
+    const dlab_ready *ready = &design->given->ready;
+    char own[COMPARED_BYTES], hosts[COMPARED_BYTES];
+    const char *host_row = (const char *)design->params + host.base;
+    return dlab_field_format(field, ready->row, &ready->pool, own, sizeof own) ==
+               dlab_field_format(host.field, host_row, pool, hosts, sizeof hosts) &&
+           strcmp(own, hosts) == 0;
+}
+
+int dlab_testbed_design_check(const dlab_testbed_design *design, const dlab_pool *pool, dlab_error *err)
 {
     const dlab_setup *given = design->given;
     char names[DLAB_ERROR_TEXT];
     dlab_appender list = dlab_appender_of(names, sizeof names);
     for (int k = 0; k < given->params.count; k++)
-        if (is_overridden(design, k))
+        if (is_overridden(design, k) && !host_agrees(design, &given->params.fields[k], pool))
             dlab_append(&list, "%s%s", list.length > 0 ? ", " : "", given->params.names[k]);
-    if (list.length == 0) return;
-    dlab_warn_about(to, DLAB_WARNING_UNUSED, "model",
-                    "all designs get the test bed's machines, network, load and faults, which override these "
-                    "settings of the design: %s",
-                    names);
+    if (list.length == 0) return DLAB_OK;
+    return dlab_fail(err, DLAB_EINVAL,
+                     "model: the design and the test bed disagree about %s. Set machines, network, load and "
+                     "faults on the test bed only",
+                     names);
 }
+
+/* --- Warnings */
 
 /* Would the store behave differently if it had a parameter for this term? */
 static bool term_matters(const dlab_testbed_design *design, term pair)
@@ -442,7 +457,6 @@ static void filter_warning(void *arg, const dlab_warning *warning)
 void dlab_testbed_design_warn(const dlab_testbed_design *design, dlab_warnings *to)
 {
     warning_filter filter = { design, to };
-    warn_of_overridden(design, to);
     warn_of_missing_terms(design, to);
     dlab_part_warnings(design->fitted, "model", &(dlab_warnings){ filter_warning, &filter });
 }

@@ -30,7 +30,10 @@ static inline double dlab_testbed_expected_requests(const dlab_testbed_design *d
     return (design->demand.read_rate + design->demand.write_rate) * design->demand.duration;
 }
 
-/* Warn of overridden values and of terms that the store cannot take, and pass on its own warnings. */
+/* Refuse a design that has chosen a value with which it would not run. */
+int dlab_testbed_design_check(const dlab_testbed_design *design, const dlab_pool *pool, dlab_error *err);
+
+/* Warn of terms that the store cannot take, and pass on its own warnings. */
 void dlab_testbed_design_warn(const dlab_testbed_design *design, dlab_warnings *to);
 
 /* The descriptor's fit_design. */

@@ -32,7 +32,7 @@ static int check(const void *row, const dlab_pool *pool, dlab_error *err)
                          "faults has a fault of a disk, but the machines have none: set fsync");
     dlab_testbed_design design;
     if (dlab_testbed_design_open(&design, params, pool, err)) return err->code;
-    const int code = check_load(&design, err);
+    const int code = dlab_testbed_design_check(&design, pool, err) ? err->code : check_load(&design, err);
     dlab_testbed_design_close(&design);
     return code;
 }

@@ -18,7 +18,7 @@ from distlab._base import notices, policy_text, units
 from distlab._base.checks import short, unknown
 from distlab._base.late import public
 from distlab._base.node_classes import is_node_class, is_node_design
-from distlab._inputs import of_preset, setup_text
+from distlab._inputs import of_preset, params, setup_text
 from distlab._inputs.dotted import DESIGN
 from distlab._inputs.model import Model, find
 from distlab._inputs.model_cells import is_model, is_preset
@@ -64,7 +64,7 @@ def make_text(design: Any) -> str:
     if not (presets or of_preset.defaults_of(design)):
         return design
     full_text = _write_in_full(design)
-    # Without the preset's own values, the test bed warns only of overriding what the user has set.
+    # Without the preset's own values, only what the user has set wins over the test bed's defaults.
     replaced_changes = {change for origin in presets for change in _list_replaced_changes(origin.name)}
     replaced = [name for name, change in setup_text.split(full_text)[1] if change in replaced_changes]
     return of_preset.with_presets(setup_text.rewritten(full_text, replaced), presets)
@@ -80,13 +80,14 @@ def _list_replaced_changes(preset_name: str) -> tuple[str, ...]:
     """Return the changes of an untouched preset, such as "nodes=3", that any test bed overrides."""
     with notices.recording(silent=True):
         text = _write_in_full(public("setup")(public("preset")(preset_name)))
+    bed, pool = find(TESTBED), params.Pool()
+    row = np.reshape(params.base_row(bed, pool), 1)
+    row[DESIGN] = np.array(pool.text(text), row.dtype[DESIGN])
     try:
-        _, row, tables = _core.setup(f"{TESTBED}({DESIGN}={text})")
+        _, _, imposed = _core.fitted_design(TESTBED, row, pool.arrays)
     except ValueError:  # it is no store, which the call itself will say
         return ()
-    pool = [np.frombuffer(data, "S1") for data, _ in tables]  # the only table is the design's text
-    _, _, imposed = _core.fitted_design(TESTBED, np.reshape(row, 1), pool)
-    replaced = {*find(TESTBED).fields.names, *imposed}
+    replaced = {*bed.fields.names, *imposed}
     return tuple(change for name, change in setup_text.split(text)[1] if name in replaced)
 
 

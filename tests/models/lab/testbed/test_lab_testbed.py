@@ -201,12 +201,10 @@ def test_too_few_connections_are_told():
     assert ("overload", "arrival_rate") in warned(run(connections=1, arrival_rate=600, timeout=10))
 
 
-def test_the_beds_values_win_and_one_warning_lists_the_losers():
-    result = run(model=f"{RAFT}(nodes=5, clients=7, fsync=9ms, loss=0, faults=(kind=crash, node=4, at=2))")
-    ((key, sentence),) = warned(result).items()
-    assert key == ("unused", "model")
-    assert sentence.endswith(": nodes, clients, fsync, faults")
-    assert result.fingerprint == run().fingerprint
+def test_one_error_lists_the_values_on_which_design_and_bed_disagree():
+    design = f"{RAFT}(nodes=5, clients=7, fsync=9ms, loss=0, faults=(kind=crash, node=4, at=2))"
+    with pytest.raises(ValueError, match="disagree about nodes, clients, fsync, faults. "):
+        run(model=design, nodes=3, clients=2, fsync="1ms", loss=0, faults=None)
 
 
 def test_a_timer_that_is_chosen_stays_even_at_its_default():

@@ -228,10 +228,11 @@ def test_only_a_power_cut_voids_the_guarantee_of_periodic_fsyncs(disk: str, prom
     assert any(warning.code == "guarantee" for warning in sweep.warnings) == (promise == "voided")
 
 
-def test_only_the_overridden_settings_that_the_user_has_changed_in_a_preset_are_named() -> None:
+def test_only_the_settings_that_the_user_has_changed_in_a_preset_win_over_the_test_bed() -> None:
     assert not dl.run(BED, model="etcd", nodes=5, **SHORT).warnings
-    with pytest.warns(dl.DistlabWarning, match="settings of the design: op_timeout$"):
-        dl.run(BED, model=dl.preset("etcd", settings={"command-timeout": "2s"}), **SHORT)
+    assert dl.run(BED, model="etcd", **SHORT).params["timeout"] == 1
+    patient = dl.preset("etcd", settings={"command-timeout": "2s"})
+    assert dl.run(BED, model=patient, **SHORT).params["timeout"] == 2
 
 
 @pytest.mark.may_warn("unsettled", "left_out")
