@@ -90,7 +90,7 @@ def test_every_parameter_changes_the_search_or_is_named(target):
         ("consensus.raft", {"timeouts": 1, "election_timeout": 1, "loss": 0.1}, "election_timeout loss"),
         ("consensus.raft", {"timeouts": 1, "pre_vote": True, "ticks_apart": 1}, "ticks_apart"),
         ("consensus.raft", {"timeouts": 1, "crashes": 1, "torn_writes": True}, "torn_writes"),
-        ("consensus.raft", {"timeouts": 1, "faults": "kind=crash, target=each, rate=1"}, "faults"),
+        ("consensus.raft", {"timeouts": 1, "crashes": 1, "crash_rate": 1}, "crash_rate"),
         ("consensus.binary", {"crashes": 1, "gst": 5}, "crashes gst"),
         ("links.gossip_membership", {"operations": 2, "loss": 0.2, "partitions": 1}, "partitions loss"),
         ("replication.crdt_replica", {"operations": 2, "type": "rga"}, ""),

@@ -184,3 +184,23 @@ def test_a_schedule_says_what_may_happen_next():
         here = dl.search_schedules("consensus.raft", schedule=here.possible[words], **setting)
     assert here.broken == found.broken == "election safety" and here.possible == {}
     assert found.possible == {}
+
+
+@pytest.mark.parametrize(
+    ("setting", "entry"),
+    [("crash_rate", "crashes"), ("partition_rate", "partitions"), ("duplicate", "duplicates")],
+)
+def test_a_setting_that_asks_for_faults_widens_the_scope(setting, entry):
+    def search(**settings):
+        return dl.search_schedules("consensus.raft", threads=1, timeouts=1, **settings)
+
+    asked = search(**{setting: 0.5})
+    assert asked.tried[entry] == "1" and not asked.ignored
+    assert asked.states == search(**{entry: 1}).states > search().states
+    with pytest.raises(ValueError, match=f"{setting} asks for {entry}"):
+        search(**{setting: 0.5, entry: 0})
+
+
+def test_a_search_refuses_faults_that_it_cannot_try():
+    with pytest.raises(ValueError, match="chooses its own faults"):
+        dl.search_schedules("consensus.raft", faults="kind=crash, node=0, at=1s")
