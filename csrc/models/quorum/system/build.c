@@ -23,7 +23,7 @@ static bool has_given_zone(const dlab_quorum_params *settings, const dlab_member
     return rows != NULL && rows[(uint32_t)node % settings->members.count].zone >= 0;
 }
 
-/* `named` has the nodes of a custom system. Its zones are of equal size among those, whatever their letters. */
+/* `named` has the nodes of a custom system. Its zones are of equal size among those, whatever the letters. */
 static void fill_members(dlab_quorum *quorum, const dlab_member_row *rows, uint32_t named)
 {
     const dlab_quorum_params *settings = quorum->settings;

@@ -1,6 +1,6 @@
 /* The probability that a failure destroys a key. See loss.h.
  *
- * It is counted exactly if a failure can include only one copyset, or if all failures can be tried. In general
+ * It is exact if a failure can include only one copyset, or if all failures can be tried. In general
  * such counting is #P-hard. Rare losses are then estimated from failures that are made to include a copyset,
  * which keeps the relative error small (Karp, Luby and Madras, J. Algorithms 10(3), 1989). */
 #include "models/sharding/hash_placement/loss.h"

@@ -1,6 +1,6 @@
 """A value that the user chose in a design or component wins over its host's default.
 
-The host's row adopts the value, so the run, its conditions and its assumptions all follow from that row. Where
+The host's row adopts the value, so the run, its conditions and its assumptions follow from that row. Where
 the user chose both and they differ, the row stays as it is, and the core refuses it.
 """
 

@@ -22,7 +22,7 @@ AT_THE_TOP = (
 )
 IN_A_METHOD = r"timeout|retryPolicy\.\w+"
 IN_LEAST_REQUEST = "choiceCount"
-IN_OUTLIER_DETECTION = r"interval|baseEjectionTime|maxEjectionPercent|successRateEjection\.\w*"
+IN_OUTLIER_DETECTION = r"interval|baseEjectionTime|maxEjectionPercent|successRateEjection(\.\w*)?"
 IN_SUCCESS_RATE = "stdevFactor|requestVolume"
 # A key that only a whole service config has. Other files may list settings by their names alone.
 OF_A_SERVICE_CONFIG = re.compile(r"(?i)(methodConfig|loadBalancingConfig)\.\d+\.")

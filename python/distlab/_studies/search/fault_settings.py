@@ -1,6 +1,6 @@
 """Settings that ask a simulation for faults, and what they ask of a search.
 
-A search has no time, and so no rates. It tries a kind of fault if its scope allows one. Loss and pauses need no
+A search has no time, so no rates. It tries a kind of fault if its scope allows one. Loss and pauses need no
 scope, because any message may be late or never arrive.
 """
 

@@ -47,7 +47,7 @@ def test_a_rare_loss_is_not_zero():
 
 
 def test_a_rare_loss_among_too_many_failures_to_try():
-    """With modulo, two copies are on neighbours. Kaplansky counts the failures without neighbours on a ring."""
+    """With modulo, two copies are on neighbours. Kaplansky counts failures without neighbours on a ring."""
     nodes, failures = 1000, 12
     harmless = nodes * math.comb(nodes - failures, failures) // (nodes - failures)
     failing = {"nodes": nodes, "replicas": 2, "failures": failures}
