@@ -30,6 +30,7 @@ CHANGES: list[Change] = [
     Change("0.6.0", "services.graph", "queue", "128"),
     Change("0.6.0", "services.graph", "timeout", "1"),
     Change("0.6.0", "services.graph", "max_attempts", "3"),
+    Change("0.6.0", "replication.leaderless_quorum_kv", "digest_reads", None),
 ]
 
 
