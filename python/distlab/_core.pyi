@@ -122,6 +122,11 @@ def fitted_design(
 ) -> tuple[tuple[str, NDArray[Any], list[tuple[bytes, int]]], list[str], list[str]]:
     """The design that one row of lab.testbed runs: (its setup, names of defaults, names of imposed values)."""
 
+def component_setup(
+    text: str, has_callees: bool, cold: bool, /
+) -> tuple[str, NDArray[Any], list[tuple[bytes, int]]]:
+    """Like setup, but with the parameters that the model has as a component of a graph."""
+
 def setup(text: str, /) -> tuple[str, NDArray[Any], list[tuple[bytes, int]]]:
     """Read and check a model with parameters: (model, row, [(bytes, size of a row) per table])."""
 

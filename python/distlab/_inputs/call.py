@@ -74,6 +74,10 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: boo
     """Write the settings into rows, and hand these to the core with the chosen parameters."""
     dims, rows, pool = _design.write_rows(model, settings)
     chosen = _design.list_chosen(model, settings.given, dims)
+    if model._designs or model._inner:
+        from distlab._inputs.parts.adopted import adopt_chosen
+
+        adopt_chosen(model, rows, pool, dotted.parameters(model, chosen))
     bug = None
     if asked := os.environ.get("DISTLAB_MUTANT"):
         from distlab._inputs.mutant import plant

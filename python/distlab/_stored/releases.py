@@ -85,6 +85,7 @@ CHANGES: list[Change] = [
     Change("0.6.0", "consensus.coordination_service", "failover", "raft"),
     Change("0.6.0", "consensus.coordination_service", "election_timeout", "1"),
     Change("0.6.0", "consensus.coordination_service", "heartbeat_interval", "0.1"),
+    Change("0.6.0", "replication.leaderless_quorum_kv", "digest_reads", None),
 ]
 
 

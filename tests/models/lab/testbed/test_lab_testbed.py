@@ -201,12 +201,10 @@ def test_too_few_connections_are_told():
     assert ("overload", "arrival_rate") in warned(run(connections=1, arrival_rate=600, timeout=10))
 
 
-def test_the_beds_values_win_and_one_warning_lists_the_losers():
-    result = run(model=f"{RAFT}(nodes=5, clients=7, fsync=9ms, loss=0, faults=(kind=crash, node=4, at=2))")
-    ((key, sentence),) = warned(result).items()
-    assert key == ("unused", "model")
-    assert sentence.endswith(": nodes, clients, fsync, faults")
-    assert result.fingerprint == run().fingerprint
+def test_one_error_lists_the_values_on_which_design_and_bed_disagree():
+    design = f"{RAFT}(nodes=5, clients=7, fsync=9ms, loss=0, faults=(kind=crash, node=4, at=2))"
+    with pytest.raises(ValueError, match="disagree about nodes, clients, fsync, faults. "):
+        run(model=design, nodes=3, clients=2, fsync="1ms", loss=0, faults=None)
 
 
 def test_a_timer_that_is_chosen_stays_even_at_its_default():
@@ -274,3 +272,17 @@ def test_it_can_be_the_subject_of_a_fault_campaign():
         "lab.fault_campaign", subject=subject, fault="faults+=(kind=crash, node=each, at=2)", runs=4
     )
     assert result.effect == pytest.approx(-0.5, abs=0.05)
+
+
+@pytest.mark.parametrize("store", ["etcd", *STORES])
+@pytest.mark.parametrize("fault", ["crash", "pause"])
+def test_a_client_that_asks_a_dead_follower_is_no_outage(store, fault):
+    rare = {"model": store, "arrival_rate": 20, "read_fraction": 0.9, "duration": 30}
+    assert run(faults=f"kind={fault}, node=1, at=2s, lasts=26s", **rare).unavailability == 0
+
+
+@pytest.mark.parametrize("store", ["etcd", RAFT, STORES[1], f"{PRIMARY}(ack=majority)", LEADERLESS])
+def test_rare_writes_still_show_the_loss_of_a_majority(store):
+    down = "kind=crash, node=1, at=2s, lasts=6s; kind=crash, node=2, at=2s, lasts=6s"
+    result = run(model=store, arrival_rate=20, read_fraction=0.9, duration=30, faults=down)
+    assert result.unavailability > 4
