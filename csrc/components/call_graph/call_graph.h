@@ -198,6 +198,7 @@ typedef struct dlab_call_metrics {
     int64_t duplicates, breaker_openings, ejections;
     dlab_violations invariants;
     int64_t failed_attempts, queued_attempts;
+    dlab_ratio unanswered;
 } dlab_call_metrics;
 
 extern const dlab_field dlab_call_metric_fields[];
@@ -291,7 +292,7 @@ typedef struct dlab_call_graph {
     bool load_is_judged;     /* the model warns of overload from its parameters, so the run does not */
 } dlab_call_graph;
 
-/* Check that the rows of a topology form a graph without cycles, in which every request ends. */
+/* Check that the rows of a topology form a graph without cycles, and that their settings fit. */
 int dlab_call_graph_check(const dlab_service_row *services, size_t count, dlab_ref faults,
                           const dlab_pool *pool, dlab_error *err);
 
@@ -299,9 +300,8 @@ int dlab_call_graph_check(const dlab_service_row *services, size_t count, dlab_r
 int dlab_call_graph_check_clients(const dlab_service_row *first, const dlab_workload *workload,
                                   dlab_error *err);
 
-/* Check one row of the plan, which has this number, against these services. */
-int dlab_call_graph_check_fault(const dlab_service_row *services, size_t count, const dlab_fault_row *row,
-                                uint32_t number, const dlab_pool *pool, dlab_error *err);
+/* Check that a graph can carry out the row of the plan that has this number. */
+int dlab_call_graph_check_fault(const dlab_fault_row *row, uint32_t number, dlab_error *err);
 
 /* Check that these services can carry out every row of a table of interventions. */
 int dlab_interventions_check(const dlab_service_row *services, size_t count, dlab_ref plan,

@@ -1,6 +1,4 @@
-/* What a graph of services must satisfy: no cycles, parameters that fit together, and requests that end. */
-#include <string.h>
-
+/* What a graph of services must satisfy: no cycles, and parameters that fit together. */
 #include <distlab/setup.h>
 
 #include "components/call_graph/call_graph.h"
@@ -38,17 +36,12 @@ static int check_calls(const dlab_service_row *services, size_t count, const dla
     return DLAB_OK;
 }
 
-static bool gives_up(const dlab_service_row *s) { return !isinf(s->is.timeout) || !isinf(s->has.deadline); }
-
-static int check_service(const dlab_service_row *s, const dlab_service_row *first, dlab_error *err)
+static int check_service(const dlab_service_row *s, dlab_error *err)
 {
     const dlab_service_options *o = &s->has;
     if (dlab_replicas_max(o) > DLAB_REPLICAS_MAX)
         return dlab_fail(err, DLAB_ERANGE, "max_replicas = %lld is above %d, the limit for one service",
                          (long long)o->scaler.max_replicas, DLAB_REPLICAS_MAX);
-    if ((o->loss > 0 || o->leak_probability > 0) && !gives_up(s) && !gives_up(first))
-        return dlab_fail(err, DLAB_EINVAL, "%s leaves calls without a reply: set a timeout or a deadline",
-                         o->loss > 0 ? "loss" : "leak_probability");
     if (dlab_balancing_check(&o->balancing, dlab_replicas_max(o), err) ||
         dlab_health_check(&o->health, err) || dlab_bulkhead_check(&o->bulkhead, err) ||
         dlab_rate_limit_check(&o->limit, err))
@@ -65,44 +58,12 @@ int dlab_call_graph_check_clients(const dlab_service_row *first, const dlab_work
                      (long long)workload->clients, DLAB_REPLICAS_MAX);
 }
 
-/* Whether a fault can affect this service, whose nodes are first .. end - 1. "db.2" is a replica of db. */
-static bool can_affect(const dlab_fault_row *f, const dlab_service_row *s, int64_t first, int64_t end,
-                       const dlab_pool *pool)
+int dlab_call_graph_check_fault(const dlab_fault_row *row, uint32_t number, dlab_error *err)
 {
-    if (f->node_name.count == 0) return f->node < 0 || (first <= f->node && f->node < end);
-    const char *wanted = dlab_phrase_text(pool, f->node_name);
-    const size_t length = strlen(s->name.text);
-    if (wanted[strspn(wanted, "0123456789")] == '\0') return true;
-    return strncmp(wanted, s->name.text, length) == 0 && (wanted[length] == '\0' || wanted[length] == '.');
-}
-
-/* Whether this fault can leave a client waiting forever. */
-static bool hangs(const dlab_fault_row *f, const dlab_service_row *services, size_t count,
-                  const dlab_pool *pool)
-{
-    const bool silences = f->kind == DLAB_FAULT_DEGRADE || f->kind == DLAB_FAULT_ISOLATE ||
-                          (f->kind == DLAB_FAULT_PAUSE && f->duration.kind < 0);
-    int64_t end = 0;
-    if (!silences || gives_up(services)) return false;
-    for (size_t i = 0; i < count; i++) {
-        const int64_t first = end;
-        end += dlab_fault_nodes(&services[i].has);
-        if (!gives_up(&services[i]) && can_affect(f, &services[i], first, end, pool)) return true;
-    }
-    return false;
-}
-
-int dlab_call_graph_check_fault(const dlab_service_row *services, size_t count, const dlab_fault_row *row,
-                                uint32_t number, const dlab_pool *pool, dlab_error *err)
-{
-    if (row->peer >= 0 || row->peer_name.count > 0 || row->message >= 0)
-        return dlab_fail(err, DLAB_EINVAL,
-                         "row %u of table 'faults': leave peer and message blank; a fault affects all "
-                         "calls to its node",
-                         number);
-    if (!hangs(row, services, count, pool)) return DLAB_OK;
+    if (row->peer < 0 && row->peer_name.count == 0 && row->message < 0) return DLAB_OK;
     return dlab_fail(err, DLAB_EINVAL,
-                     "row %u of table 'faults' leaves calls without a reply: set a timeout or a deadline",
+                     "row %u of table 'faults': leave peer and message blank; a fault affects all calls to "
+                     "its node",
                      number);
 }
 
@@ -118,7 +79,7 @@ static int check_faults(const dlab_service_row *services, size_t count, dlab_ref
     if (dlab_faults_check_plan(plan, nodes, pool, err)) return err->code;
     const dlab_fault_row *rows = (const dlab_fault_row *)pool->tables[plan.table].rows + plan.first;
     for (uint32_t k = 0; k < plan.count; k++)
-        if (dlab_call_graph_check_fault(services, count, &rows[k], k, pool, err)) return err->code;
+        if (dlab_call_graph_check_fault(&rows[k], k, err)) return err->code;
     return DLAB_OK;
 }
 
@@ -128,7 +89,7 @@ int dlab_call_graph_check(const dlab_service_row *services, size_t count, dlab_r
     if (check_calls(services, count, pool, err)) return err->code;
     for (size_t i = 0; i < count; i++) {
         dlab_error row = { .code = DLAB_OK };
-        if (check_service(&services[i], services, &row) == DLAB_OK) continue;
+        if (check_service(&services[i], &row) == DLAB_OK) continue;
         if (count == 1) return dlab_fail(err, row.code, "%s", row.text);
         return dlab_fail(err, row.code, "row %zu of table 'topology': %s", i, row.text);
     }

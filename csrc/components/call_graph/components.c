@@ -40,19 +40,21 @@ static void next_instant(graph *g, component *first, int64_t own)
     if (dlab_recording(g->ctx)) dlab_graph_show_system(g, time);
 }
 
-static int fail_without_reply(graph *g)
+/* Whether the run is over before the next event, because no open request will be answered. */
+static inline bool stalls_before(graph *g, int64_t own, const component *first)
 {
-    return dlab_fail(&g->ctx->err, DLAB_EINVAL,
-                     "a component leaves calls without a reply: set a timeout or a deadline");
+    const int64_t next = own < first->next ? own : first->next;
+    return RARELY(next >= g->stall.next_check) &&
+           (dlab_call_graph_stalls(g, next) || DLAB_CHECK(&g->ctx->err, next != NEVER));
 }
 
 static int record_requests(graph *g)
 {
-    while (error_of(g) == DLAB_OK && (g->started < g->what.requests || g->unanswered > 0)) {
+    while (error_of(g) == DLAB_OK && has_open_requests(g)) {
         int64_t others;
         component *first = earliest_component(g->system, &others);
         const int64_t own = dlab_call_graph_next_time(g, first->next);
-        if (own == NEVER && first->next == NEVER) return fail_without_reply(g);
+        if (stalls_before(g, own, first)) break;
         if (dlab_step(g->ctx, 1) == DLAB_OK) next_instant(g, first, own);
     }
     return error_of(g);
@@ -68,12 +70,11 @@ static __attribute__((noinline)) int serve_requests(graph *g)
         const int64_t own = dlab_graph_run_to_horizon(g);
         if (own < 0) break;
         component *first = earliest_component(y, &others);
-        if (RARELY(own <= first->next)) { /* an event at the horizon may have been cancelled */
-            if (own == NEVER) return fail_without_reply(g);
-            continue;
-        }
+        if (stalls_before(g, own, first)) break;
+        if (RARELY(own <= first->next)) continue; /* an event at the horizon may have been cancelled */
         if (dlab_step(g->ctx, 1)) break;
-        y->alone_until = (own < others ? own : others) - 1;
+        const int64_t shared = own < others ? own : others;
+        y->alone_until = (shared < g->stall.next_check ? shared : g->stall.next_check) - 1;
         (void)advance_component(first, y->alone_until);
         y->alone_until = -1;
         if (y->held != NULL && error_of(g) == DLAB_OK) (void)dlab_graph_take_held(g, first);

@@ -7,6 +7,12 @@ static inline int64_t now_of(const graph *g) { return g->scheduler.now; }
 static inline int error_of(const graph *g) { return g->ctx->err.code; }
 static inline bool chance(dlab_rng *rng, double p) { return p > 0 && dlab_rng_unit(rng) < p; }
 
+/* Whether the run goes on: requests remain to be sent, or measured ones can still end. */
+static inline bool has_open_requests(const graph *g)
+{
+    return (g->started < g->what.requests || g->unanswered > 0) && !g->stall.has_stalled;
+}
+
 static inline uint32_t client_of(const job *j) { return j->traits >> CLIENT_SHIFT; }
 
 /* The policies that are opened next belong to this service, and to this client or replica. */
@@ -81,6 +87,10 @@ int dlab_call_graph_request_ended(graph *g, job *j, int status);
 /* The time of the next event, and handling it. A time after `exact_until` may be too early. */
 int64_t dlab_call_graph_next_time(graph *g, int64_t exact_until);
 int dlab_call_graph_step(graph *g);
+
+/* stalls.c: end the run and return true if no open request will be answered. Call it before an event at the
+ * time `next`, if that is not before stall.next_check. NEVER: no event is left. */
+bool dlab_call_graph_stalls(graph *g, int64_t next);
 
 /* calls.c: the caller's side. */
 

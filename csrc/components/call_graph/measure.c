@@ -84,11 +84,28 @@ static dlab_ratio successes(const int64_t *ended)
     return ratio;
 }
 
-static void report_requests(graph *g, double measured, double seconds)
+/* Count the requests that never got a reply, and those that waiting clients could not send. */
+static void report_unanswered(graph *g, double measured, double unsent)
 {
     dlab_call_metrics *out = g->out;
+    out->unanswered = (dlab_ratio){ unsent, measured };
+    out->low_success_ratio.den += unsent * g->what.options.low_priority_share;
+    out->high_success_ratio.den += unsent * (1 - g->what.options.low_priority_share);
+    for (const job_block *b = g->blocks; b != NULL && g->unanswered > 0; b = b->earlier)
+        for (int i = 0; i < BLOCK; i++) {
+            const job *j = dlab_spaced_at(b->jobs, i);
+            if (j->is.state == JOB_DONE || j->service != &g->clients || !(j->traits & MEASURED)) continue;
+            out->unanswered.num++;
+            (j->traits & LOW_PRIORITY ? &out->low_success_ratio : &out->high_success_ratio)->den++;
+        }
+}
+
+static void report_requests(graph *g, double sent, double seconds)
+{
+    dlab_call_metrics *out = g->out;
+    const double measured = (double)(g->what.requests - g->what.skip);
     const double good = ended_in(g, DLAB_CALL_OK), degraded = (double)g->degraded;
-    out->offered = (dlab_ratio){ measured, seconds };
+    out->offered = (dlab_ratio){ sent, seconds };
     out->goodput = (dlab_ratio){ (double)g->good, seconds };
     out->success_ratio = (dlab_ratio){ good, measured };
     out->shed_ratio =
@@ -96,11 +113,12 @@ static void report_requests(graph *g, double measured, double seconds)
     out->timeout_ratio = (dlab_ratio){ ended_in(g, DLAB_CALL_TIMEOUT), measured };
     out->error_ratio =
         (dlab_ratio){ ended_in(g, DLAB_CALL_ERROR) + ended_in(g, DLAB_CALL_UNAVAILABLE), measured };
-    check_invariant(g, good + out->shed_ratio.num + out->timeout_ratio.num + out->error_ratio.num == measured,
-                    DLAB_GRAPH_CONSERVATION);
     out->high_success_ratio = successes(g->ended[0]);
     out->low_success_ratio = successes(g->ended[1]);
-    out->attempts_per_request = (dlab_ratio){ (double)g->tries, measured };
+    report_unanswered(g, measured, measured - sent);
+    const double failed = out->shed_ratio.num + out->timeout_ratio.num + out->error_ratio.num;
+    check_invariant(g, good + failed + out->unanswered.num == measured, DLAB_GRAPH_CONSERVATION);
+    out->attempts_per_request = (dlab_ratio){ (double)g->tries, sent };
     out->wasted_work = (dlab_ratio){ fmax(g->work - g->useful, 0), g->work };
     out->refused = (dlab_ratio){ (double)g->refused, (double)g->tries };
     out->degraded = (dlab_ratio){ degraded, good };
@@ -300,12 +318,12 @@ static bool is_conserved(graph *g)
 
 int dlab_call_graph_report(graph *g)
 {
-    const double seconds = dlab_seconds(g->until - g->from),
-                 measured = (double)(g->what.requests - g->what.skip);
-    report_requests(g, measured, seconds);
+    const double seconds = dlab_seconds(g->until - g->from);
+    const double sent = fmax((double)(g->started - g->what.skip), 0); /* measured requests */
+    report_requests(g, sent, seconds);
     report_recovery(g);
     for (size_t i = 0; i < g->what.count; i++)
-        if (report_service(g, &g->services[i], measured, seconds)) return error_of(g);
+        if (report_service(g, &g->services[i], sent, seconds)) return error_of(g);
     for (size_t i = 0; i < g->spans.count; i++)
         if (dlab_emit(g->ctx, DLAB_SPANS_OUTPUT, &DLAB_ROWS_OF(dlab_graph_span, g->spans)[i]))
             return error_of(g);

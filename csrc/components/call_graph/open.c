@@ -135,7 +135,7 @@ static int open_service(graph *g, size_t i)
     s->workers = s->is->workers;
     s->stated_timeout = limit_ns(s->is->timeout);
     s->timeout = limit_ns(w->services[w->bugs.timeouts_inverted ? w->count - 1 - i : i].is.timeout);
-    if (s->timeout == NEVER) s->timeout = s->stated_timeout; /* requests must end even with the bug */
+    if (s->timeout == NEVER) s->timeout = s->stated_timeout; /* the bug removes no timeout */
     s->watched = s->timeout == NEVER;
     s->deadline = limit_ns(s->has->deadline);
     s->hedge_after = s->has->idempotent ? limit_ns(s->has->hedge_after) : NEVER;

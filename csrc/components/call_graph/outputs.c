@@ -84,6 +84,9 @@ const dlab_field dlab_call_metric_fields[] = {
                       "refused, or got an error."),
     DLAB_FIELD(dlab_call_metrics, queued_attempts, DLAB_COUNTED,
                .doc = "Number of attempts in the whole run that found all workers of their replica busy."),
+    DLAB_FIELD(dlab_call_metrics, unanswered, DLAB_MEASURED_SHARE, .label = "Unanswered requests",
+               .doc = "Share of requests that get no reply and have no timeout, for example after a lost "
+                      "message. Once all clients wait like this, it includes those that they cannot send."),
     DLAB_END,
 };
 

@@ -264,8 +264,10 @@ static inline __attribute__((always_inline)) int one_event(graph *g, int64_t pen
     if (RARELY(time >= g->next_timeout)) {
         job *j = due_timeout(g, time);
         if (j != NULL) return time_out(g, j);
-        if (DLAB_CHECK(&g->ctx->err, time != NEVER)) return error_of(g);
     }
+    if (RARELY(time >= g->stall.next_check) &&
+        (dlab_call_graph_stalls(g, time) || DLAB_CHECK(&g->ctx->err, time != NEVER)))
+        return error_of(g);
     if (RARELY(time >= g->next_interval) && dlab_call_graph_emit_intervals(g, time)) return error_of(g);
     if (g->next_arrival < pending) {
         dlab_advance(&g->scheduler, time, EVENT_ARRIVAL, 0);
@@ -297,7 +299,7 @@ int64_t dlab_graph_run_to_horizon(graph *g)
 {
     dlab_ctx *ctx = g->ctx;
     const composition *y = g->system;
-    while (g->started < g->what.requests || g->unanswered > 0) {
+    while (has_open_requests(g)) {
         const int64_t pending = dlab_peek_inline(&g->scheduler), time = next_time(g, pending, y->horizon);
         if (time > y->horizon || RARELY(time == NEVER)) return time;
         if (dlab_step(ctx, 1) || one_event(g, pending, true) || ctx->err.code) break;
@@ -309,7 +311,7 @@ int64_t dlab_graph_run_to_horizon(graph *g)
 static __attribute__((noinline)) bool run_with_splitting(graph *g)
 {
     dlab_ctx *ctx = g->ctx;
-    while (g->started < g->what.requests || g->unanswered > 0)
+    while (has_open_requests(g))
         if (dlab_step(ctx, 1) || dlab_call_graph_step(g) || ctx->err.code || dlab_splitting_step(ctx, g))
             return false;
     return true;
@@ -318,12 +320,12 @@ static __attribute__((noinline)) bool run_with_splitting(graph *g)
 static int run_alone(graph *g)
 {
     dlab_ctx *ctx = g->ctx;
-    while (g->started < g->what.requests || g->unanswered > 0)
+    while (has_open_requests(g))
         if (dlab_step(ctx, 1) || one_event(g, dlab_peek_inline(&g->scheduler), false) || ctx->err.code) break;
     ctx->fingerprint = g->scheduler.fingerprint;
     /* All measured requests have ended, so those that are open have been so since the warm-up. */
     const dlab_workload *workload = g->what.workload;
-    if (workload->load == DLAB_LOAD_CLOSED && g->unanswered == 0)
+    if (workload->load == DLAB_LOAD_CLOSED && !g->stall.has_stalled)
         dlab_account_for_starvation(ctx, (int64_t)g->load.in_system, workload->clients, "latency");
     return ctx->err.code ? ctx->err.code : dlab_call_graph_account(g, now_of(g));
 }

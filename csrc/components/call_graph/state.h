@@ -333,6 +333,13 @@ typedef struct first_timeout {
     service *service;
 } first_timeout;
 
+/* The watch for requests that will never be answered; see stalls.c. Times are in ns. */
+typedef struct stall_watch {
+    int64_t checked_at, next_check;
+    int64_t changes, quiet_since; /* beginnings and ends of requests so far, and the time of the latest */
+    bool has_stalled;
+} stall_watch;
+
 typedef struct graph {
     dlab_scheduler scheduler;
     dlab_call_graph what;
@@ -372,6 +379,7 @@ typedef struct graph {
     double missing;
     double work, useful; /* ns */
     recovery recovery;
+    stall_watch stall;
     int64_t next_interval;
     dlab_load_interval load;
     dlab_intervals intervals, service_intervals, replica_intervals;

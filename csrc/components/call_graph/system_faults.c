@@ -98,7 +98,7 @@ int dlab_graph_check_faults(const dlab_call_graph *w, const dlab_pool *pool, dla
         dlab_error why = { .code = DLAB_OK };
         if (row >= 0 ? check_passed_on(w, f, row, pool, &why) : check_kept(f, nodes, &why))
             return dlab_fail(err, why.code, "row %u of table 'faults': %s", k, why.text);
-        if (row < 0 && dlab_call_graph_check_fault(w->services, w->count, f, k, pool, err)) return err->code;
+        if (row < 0 && dlab_call_graph_check_fault(f, k, err)) return err->code;
     }
     return DLAB_OK;
 }

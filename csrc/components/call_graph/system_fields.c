@@ -17,7 +17,9 @@ const dlab_field dlab_graph_system_fields[] = {
                       "steady state."),
     DLAB_FIELD(dlab_graph_system, drain_time, DLAB_SIMULATED, .dflt = 60, .high = 600,
                .label = "Time allowed for draining",
-               .doc = "Longest time after the last reply in which components work off their backlogs."),
+               .doc =
+                   "Longest time after the last reply in which components work off their backlogs. If they "
+                   "answer nothing for this long, and at least 60 s, the open requests count as unanswered."),
     DLAB_FIELD(dlab_graph_system, check_history, .label = "History check",
                .doc =
                    "Whether to check the history that users saw for linearizability and session guarantees."),

@@ -18,8 +18,8 @@ from distlab._inputs.setup_text import parameters_in
 
 # Default length of a run and start time of its fault, in seconds.
 SECONDS, START = 16, 2
-# The duration of a lasting fault. It goes on after the last request has arrived, but it must end, or a caller
-# without a timeout would wait for ever.
+# The duration of a lasting fault. It goes on after the last request has arrived, but it ends, so that the
+# wait of a caller without a timeout shows in the latency.
 LASTING_SECONDS = 30
 # The factor by which the overload test multiplies the load, and the length of its runs.
 OVERLOAD, OVERLOAD_SECONDS = 10, 5

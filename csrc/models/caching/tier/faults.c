@@ -56,29 +56,17 @@ static const char *node_name(void *self, uint32_t node)
     return node == ORIGIN ? "origin" : TIER_ALL_CACHES;
 }
 
-static bool has_repair(const dlab_faults *f)
-{
-    for (size_t k = 0; k < f->row_count; k++)
-        if (f->rows[k].kind == DLAB_FAULT_REPAIR) return true;
-    return false;
-}
-
-/* A component has to answer every access. If it has callees, they are its origin, and have faults of their
- * own. The targets random and each then spare node 0, as they do the peer of a row. */
+/* If a component has callees, they are its origin, and have faults of their own. The targets random and each
+ * then spare node 0, as they do the peer of a row. */
 static int adapt_faults(tier *t)
 {
     dlab_faults *f = &t->faults;
     dlab_error *err = &t->ctx->err;
-    const bool may_hang = t->p->timeout == 0 && !has_repair(f);
     dlab_fault_row *rows = dlab_alloc(t->ctx, f->row_count + 1, sizeof *rows);
     if (rows == NULL) return err->code;
     for (size_t k = 0; k < f->row_count; k++) {
         dlab_fault_row *row = &rows[k];
         *row = f->rows[k];
-        if (may_hang && row->kind == DLAB_FAULT_PAUSE && row->duration.kind < 0)
-            return dlab_fail(err, DLAB_EINVAL,
-                             "a pause in `faults` without a duration would leave requests without a reply: "
-                             "give it one, or set the timeout of caching.tier");
         if (!t->has_callees || row->kind == DLAB_FAULT_REPAIR) continue;
         if (row->target != DLAB_TARGET_NODE) row->peer = ORIGIN;
         else if (row->node == ORIGIN)

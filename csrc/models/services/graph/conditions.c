@@ -79,6 +79,7 @@ const dlab_when dlab_services_graph_varying[] = {
     DLAB_WHEN("success_ratio high_success_ratio low_success_ratio shed_ratio timeout_ratio "
               "error_ratio failed_attempts",
               FAILS),
+    DLAB_WHEN("unanswered", "faults or loss or leak_probability or topology.model"),
     DLAB_WHEN("timeout_ratio", "timeout or " ERRS),
     DLAB_WHEN("error_ratio", "topology or deadline_propagation != none or " ERRS),
     DLAB_WHEN("wasted_work utility duplicates attempts_per_request amplification",

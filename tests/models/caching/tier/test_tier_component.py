@@ -217,7 +217,6 @@ def test_its_timeout_ends_the_wait_for_a_paused_cache():
         ({"recompute": "1ms"}, {}, "leave out recompute"),
         ({"initial_cache": "loaded"}, {"cold_start": True}, "contradicts cold_start"),
         ({}, {"faults": "kind=crash, node=cache.0, at=1s"}, "first cache is node 1"),
-        ({}, {"faults": "kind=pause, node=cache, at=1s"}, "without a duration"),
     ],
 )
 def test_refusals(cache, graph, text):

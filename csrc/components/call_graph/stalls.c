@@ -1,0 +1,160 @@
+/* Ends a run whose open requests will never be answered. Without a timeout, a caller waits for good after a
+ * lost message, at a replica that stays paused, or behind workers that have leaked or wait themselves.
+ *
+ * Probes, autoscalers and recurring faults go on regardless, so an empty scheduler is not the only sign. What
+ * a component will do is unknown: it gets `drain_time` for a reply, and at least a minute. */
+#include "components/call_graph/composition.h"
+#include "engine/frame/load_changes.h"
+
+static const double CHECK_PERIOD = 1, PATIENCE_MIN = 60; /* s */
+
+/* Sets of events. */
+enum {
+    UPKEEP = 1 << EVENT_PROBE | 1 << EVENT_PROBE_FAILS | 1 << EVENT_SWEEP | 1 << EVENT_SCALE |
+             1 << EVENT_RECONNECT | 1 << EVENT_INTERVENE | 1 << EVENT_FAULT | 1 << EVENT_HEAL |
+             1 << EVENT_COMPONENT_FAULT,
+    NOT_SEEN_IN_JOBS = 1 << EVENT_CLIENT | 1 << EVENT_CROWD | 1 << EVENT_CANCEL | 1 << EVENT_COMPONENT_REPLIES
+};
+
+static bool has_event(const graph *g, int kinds)
+{
+    const dlab_slot *slots = g->scheduler.slots;
+    for (uint32_t i = 0; i < g->scheduler.slot_count; i++)
+        if (slots[i].word != 0 && (kinds & 1 << slots[i].kind) != 0) return true;
+    return false;
+}
+
+static bool will_end(const dlab_fault *process) { return process->active && process->ends_at != NEVER; }
+
+static bool will_begin(const dlab_faults *faults, const dlab_fault *process, int64_t now)
+{
+    const dlab_fault_row *row = &faults->rows[process->row];
+    if (process->active) return row->rate > 0 && will_end(process);
+    return row->rate > 0 || row->time >= dlab_seconds(now);
+}
+
+/* Whether the replica of this job will crash, or will resume it after a pause. */
+static bool will_be_released(const graph *g, const job *j)
+{
+    const service *s = j->service;
+    if (j->call == NULL || j->is.state < JOB_WAITING) return false;
+    const bool per_replica = s->has->fault_scope == DLAB_PER_REPLICA;
+    if (per_replica && j->replica->number >= s->has->replicas) return false; /* it is no node of the plan */
+    const uint32_t node = s->first_node + (per_replica ? (uint32_t)j->replica->number : 0);
+    const bool is_frozen = j->is.state == JOB_WORKING || j->is.state == JOB_STALLED;
+
+    for (const dlab_fault *p = g->faults.processes; p < g->faults.processes + g->faults.count; p++) {
+        const int32_t kind = g->faults.rows[p->row].kind;
+        if (is_frozen && kind == DLAB_FAULT_PAUSE && will_end(p) && p->blow.victim == node) return true;
+        const bool releases = kind == DLAB_FAULT_CRASH || (is_frozen && kind == DLAB_FAULT_REPAIR);
+        if (releases && (p->node == node || p->node == DLAB_NO_NODE) && will_begin(&g->faults, p, now_of(g)))
+            return true;
+    }
+    return false;
+}
+
+/* Whether something will happen to this job, whatever becomes of all others. */
+static bool will_move(const graph *g, const job *j)
+{
+    if (j->is.awaited && j->service->timeout != NEVER) return true;
+    if (j->is.state == JOB_DONE) return false;
+    if (j->is.state == JOB_TRAVELLING || j->is.state == JOB_REPLYING) return true;
+    if ((j->is.state == JOB_WORKING || j->is.state == JOB_STALLED) && !j->replica->paused) return true;
+    for (const list_link *place = j->calls.next; place != &j->calls; place = place->next) {
+        const call *c = OWNER(call, place, place);
+        if ((c->timer.word | c->expiry.word) != 0) return true;
+    }
+    return will_be_released(g, j);
+}
+
+/* What the jobs in progress are doing. Writes that components pass on can be repeated without end, so they
+ * count only if another job may be waiting for them. */
+typedef struct job_survey {
+    bool moves, passes_writes_on;
+    bool waits_in_queue, waits_for_component;
+} job_survey;
+
+static job_survey survey_jobs(const graph *g)
+{
+    job_survey survey = { .moves = false };
+    for (const job_block *b = g->blocks; b != NULL && !survey.moves; b = b->earlier)
+        for (int i = 0; i < BLOCK; i++) {
+            const job *j = dlab_spaced_at(b->jobs, i);
+            if (j->is.state == JOB_DONE && !j->is.awaited) continue;
+            if (j->traits & PASSED_ON) {
+                survey.passes_writes_on |= will_move(g, j);
+                continue;
+            }
+            survey.moves |= will_move(g, j);
+            survey.waits_in_queue |= j->is.state == JOB_WAITING;
+            survey.waits_for_component |= j->is.state == JOB_CALLING && j->service->component != NULL;
+        }
+    return survey;
+}
+
+/* Whether a fault of a component has yet to end, or a repair is yet to come. */
+static bool component_will_heal(const graph *g, int64_t now)
+{
+    for (int k = 0; g->system != NULL && k < g->system->count; k++) {
+        const dlab_faults *faults = g->system->components[k].port.faults;
+        for (size_t i = 0; faults != NULL && i < faults->count; i++) {
+            const dlab_fault *process = &faults->processes[i];
+            const dlab_fault_row *row = &faults->rows[process->row];
+            const bool is_repair = row->kind == DLAB_FAULT_REPAIR && row->time >= dlab_seconds(now);
+            const bool is_long = row->rate <= 0 || process->ends_at - now > dlab_ns(PATIENCE_MIN);
+            if (is_repair || (will_end(process) && is_long)) return true;
+        }
+    }
+    return false;
+}
+
+static double patience_of(const graph *g)
+{
+    return g->system != NULL ? fmax(g->what.system->drain_time, PATIENCE_MIN) : 0;
+}
+
+/* Whether requests can still begin or end. `now` is the time of the latest check. */
+static bool can_go_on(graph *g, int64_t now, int64_t next)
+{
+    const int64_t changes = 2 * g->started - (int64_t)g->load.in_system; /* beginnings and ends */
+    if (changes != g->stall.changes || component_will_heal(g, now)) g->stall.quiet_since = next;
+    g->stall.changes = changes;
+    if (g->next_arrival != NEVER) return true;
+
+    const bool is_patient = next != NEVER && dlab_seconds(next - g->stall.quiet_since) <= patience_of(g);
+    if (has_event(g, g->system == NULL || is_patient ? ~UPKEEP : NOT_SEEN_IN_JOBS)) return true;
+    const job_survey jobs = survey_jobs(g);
+    if (jobs.moves || (jobs.passes_writes_on && (jobs.waits_in_queue || jobs.waits_for_component)))
+        return true;
+    if (jobs.waits_for_component && is_patient) return true;
+    dlab_happened(g->ctx, "drain_time", jobs.waits_for_component && next != NEVER,
+                  "a component answered no request for %g s, so those that wait for it count as unanswered; "
+                  "to wait longer, raise drain_time",
+                  patience_of(g));
+    return false;
+}
+
+bool dlab_call_graph_stalls(graph *g, int64_t next)
+{
+    const int64_t now = g->stall.checked_at > now_of(g) ? g->stall.checked_at : now_of(g);
+    g->stall.checked_at = next;
+    g->stall.next_check = next == NEVER ? NEVER : dlab_later(next, dlab_ns(CHECK_PERIOD));
+    if (!has_open_requests(g) || can_go_on(g, now, next)) return false;
+    g->stall.has_stalled = true;
+    g->allowed = g->started;
+    if (g->started == g->what.requests) return true;
+
+    /* Every client of a closed load waits, so the load ends here. */
+    dlab_happened(
+        g->ctx, "timeout", 1,
+        "after %lld of %lld requests, every client waits for a reply that never comes; the requests "
+        "that they cannot send count as unanswered too. With a timeout, clients go on",
+        (long long)g->started, (long long)g->what.requests);
+    if (g->started <= g->what.skip) {
+        dlab_call_graph_set_measuring(g, true);
+        if (g->system != NULL) (void)dlab_graph_measure(g);
+    }
+    dlab_call_graph_set_measuring(g, false);
+    dlab_load_end(g->ctx, dlab_seconds(now_of(g)));
+    return true;
+}
