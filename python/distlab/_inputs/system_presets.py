@@ -8,7 +8,7 @@ SYSTEMS: dict[str, dict[str, object]] = {
         "name=db, timeout=none, max_attempts=1,"
         " model=consensus.raft(nodes=3, election_timeout=1s, election_spread=none, retry_timeout=100ms)",
         "workers": 16,
-        "queue": None,
+        "max_attempts": 3,
         "arrival_rate": 250,
         "keys": 100,
         "faults": "kind=crash, node=db.leader, at=5s",
@@ -18,7 +18,8 @@ SYSTEMS: dict[str, dict[str, object]] = {
         "topology": "name=api, calls=cache, workers=400, service=1ms, max_attempts=1;"
         "name=cache, calls=db, workers=1000, model=caching.tier(capacity=2000, ttl=none, timeout=300ms);"
         "name=db, workers=4, queue=70, service=exponential(20ms), max_attempts=1",
-        "timeout": None,
+        "max_attempts": 3,
+        "queue": 128,
         "arrival_rate": 400,
         "keys": 3000,
         "zipf": 1,
@@ -32,6 +33,9 @@ SYSTEMS: dict[str, dict[str, object]] = {
         " redelivery_delay=10ms, heartbeat_interval=500ms, autoscaler=target, target_lag=10,"
         " scale_period=2s, startup_time=2s, scale_growth=none, max_replicas=32);"
         "name=store, workers=2, service=exponential(10ms), timeout=100ms, max_attempts=1",
+        "timeout": "1s",
+        "max_attempts": 3,
+        "queue": 128,
         "arrival_rate": 150,
         "drain_time": 10,
         "jobs": 10_000,
@@ -40,6 +44,9 @@ SYSTEMS: dict[str, dict[str, object]] = {
         "topology": "name=api, calls=cache, service=1ms; name=cache, calls=db, model=caching.tier(ttl=5s);"
         "name=db, model=replication.leader_follower_store(delay=50ms, read_routing=follower)",
         "workers": 64,
+        "timeout": "1s",
+        "max_attempts": 3,
+        "queue": 128,
         "arrival_rate": 50,
         "keys": 20,
         "users": 10,
@@ -49,6 +56,9 @@ SYSTEMS: dict[str, dict[str, object]] = {
     "double_write": {
         "topology": "name=api, calls=db, service=1ms, max_attempts=1;"
         "name=db, timeout=10ms, model=consensus.raft(nodes=3, fsync=exponential(2ms))",
+        "timeout": "1s",
+        "max_attempts": 3,
+        "queue": 128,
         "arrival_rate": 100,
         "keys": 2,
         "read_fraction": 0.5,
@@ -64,7 +74,8 @@ SYSTEMS: dict[str, dict[str, object]] = {
         "name=consumer, calls=store, model=messaging.idempotent_consumer(store=none, crash_probability=0.01);"
         "name=store, service=2ms",
         "workers": 32,
-        "max_attempts": 1,
+        "timeout": "1s",
+        "queue": 128,
         "arrival_rate": 20,
         "jobs": 2000,
     },

@@ -16,7 +16,7 @@ static const char *const bug_names[] = { FAULT_CAMPAIGN_BUGS(DLAB_BUG_NAME) NULL
 static const dlab_bug bugs[] = { FAULT_CAMPAIGN_BUGS(DLAB_BUG_ROW){ NULL, NULL, NULL, NULL } };
 
 static const dlab_field param_fields[] = {
-    DLAB_FIELD(params, subject, .text = "services.graph(jobs=100, workers=1, queue=2, max_attempts=1)",
+    DLAB_FIELD(params, subject, .text = "services.graph(jobs=100, workers=1, queue=2, timeout=1s)",
                .group = "Subject", .label = "Model under test",
                .doc = "Model to experiment on, with its parameters."),
     DLAB_GROUP(params, hypothesis, dlab_hypothesis_fields),

@@ -28,24 +28,25 @@
 #define BUGS(X)                                                                                           \
     X(NONE, "none", "The services as they should be.", NULL, NULL)                                        \
     X(WAIT_FORGOTTEN, "wait_forgotten", "Latency leaves out the time in queues, as services see it.",     \
-      "theory.latency_mean", "arrival_rate=90 workers=1 queue=none timeout=none jobs=5000 reps=20")       \
+      "theory.latency_mean", "arrival_rate=90 workers=1 jobs=5000 reps=20")                               \
     X(RETRY_NON_IDEMPOTENT, "retry_non_idempotent",                                                       \
       "Calls that are not idempotent are retried after a timeout.", "at_most_once",                       \
-      "idempotent=false timeout=10ms jobs=2000")                                                          \
+      "idempotent=false timeout=10ms max_attempts=3 jobs=2000")                                           \
     X(TIMEOUTS_INVERTED, "timeouts_inverted",                                                             \
       "Services get their timeouts in reverse order, and deadlines are not passed on.", "in_time",        \
-      "deadline_propagation=check workers=1 timeout=20ms jobs=2000")                                      \
+      "deadline_propagation=check workers=1 timeout=20ms max_attempts=3 queue=128 jobs=2000")             \
     X(BREAKER_SHARED_BY_HOSTS, "breaker_shared_by_hosts",                                                 \
       "All replicas share one breaker although each should have its own.", "healthy_replica_used",        \
-      "replicas=4 failing_replicas=1 breaker=calls breaker_window=5 breaker_scope=replica jobs=2000")     \
+      "replicas=4 failing_replicas=1 breaker=calls breaker_window=5 breaker_scope=replica "               \
+      "max_attempts=3 jobs=2000")                                                                         \
     X(DEEP_HEALTH_CHECK, "deep_health_check",                                                             \
       "Shallow probes make a real call, which fails if a dependency does.", "healthy_replica_used",       \
-      "health_check=shallow error_probability=0.9 jobs=2000")                                             \
+      "health_check=shallow error_probability=0.9 max_attempts=3 jobs=2000")                              \
     X(RETRY_DOES_NOT_HOLD_WORKER, "retry_does_not_hold_worker",                                           \
       "Retries, and calls that wait for other services, need no worker.", "worker_held",                  \
-      "error_probability=0.5 jobs=2000")                                                                  \
+      "error_probability=0.5 max_attempts=3 jobs=2000")                                                   \
     X(REJECTION_IS_FREE, "rejection_is_free", "Rejections take no time, whatever reject_cost says.",      \
-      "work_accounted", "workers=1 queue=1 reject_cost=2ms jobs=2000")                                    \
+      "work_accounted", "workers=1 queue=1 reject_cost=2ms max_attempts=3 jobs=2000")                     \
     X(DIMMER_SAVES_NOTHING, "dimmer_saves_nothing", "A degraded reply takes as much work as a full one.", \
       "work_accounted", "dimmer=fixed dimmer_level=0.5 jobs=2000")
 
@@ -129,6 +130,17 @@ static dlab_call_graph graph_of(const params *p, const dlab_pool *pool, dlab_ser
     return graph;
 }
 
+static bool gives_up(const dlab_service_row *s) { return !isinf(s->is.timeout) || !isinf(s->has.deadline); }
+
+/* Whether a lost message can leave a client waiting, so that the graph is never calm again. */
+static bool loses_requests(const dlab_call_graph *graph)
+{
+    for (size_t i = 0; i < graph->count; i++)
+        if (graph->services[i].has.loss > 0 && !gives_up(&graph->services[i]))
+            return !gives_up(graph->services);
+    return false;
+}
+
 static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *p = params_;
@@ -136,6 +148,10 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     dlab_service_row single;
     dlab_call_graph graph = graph_of(p, ctx->pool, &single);
     if (dlab_splitting_is_trial(ctx)) {
+        if (loses_requests(&graph))
+            return dlab_fail(&ctx->err, DLAB_EINVAL,
+                             "a rare event cannot be estimated with loss without a timeout or a deadline, "
+                             "because callers then wait for good");
         graph.requests = DLAB_TRIAL_JOBS;
         graph.skip = DLAB_TRIAL_JOBS - 1; /* nothing is measured */
     }
@@ -327,7 +343,7 @@ const dlab_model dlab_services_graph = {
     .headline = "x=arrival_rate:10:60 y=goodput by=retry_budget:none|throttle reps=40 "
                 "topology=name=web,calls=api,service=1ms;name=api,calls=db,service=1ms;"
                 "name=db,workers=1,timeout=200ms faults=kind=pause,node=db,at=1s,lasts=2s jobs=3000 "
-                "warmup_fraction=0",
+                "timeout=1s max_attempts=3 queue=128 warmup_fraction=0",
     .failures = "violations effects_lost 1-is_linearizable 1-success_ratio effects_pending 1-recovered "
                 "recovery_time effects_duplicated effects_out_of_order",
     .essentials = "topology arrival_rate workers timeout max_attempts faults",
@@ -354,11 +370,11 @@ const dlab_model dlab_services_graph = {
     .results_version = 4,
     .title = "Services that call each other, with timeouts, retries and circuit breakers",
     .doc =
-        "Requests go through services with workers, queues and service times. Callers give up after a "
-        "timeout and retry, while the services finish the abandoned work. Shows how retries amplify an "
-        "overload, and which limits let the system recover. Services can have replicas, connections, "
-        "deadlines, hedging, contention, "
-        "bulkheads, shedding, fallbacks, health checks and autoscaling; all of these are off by default. A "
+        "Requests go through services with workers, queues and service times. With a timeout and retries, "
+        "callers give up and try again while the services finish the abandoned work. Shows how retries "
+        "amplify an overload, and which limits let the system recover. Services can have timeouts, retries, "
+        "queue limits, replicas, connections, deadlines, hedging, contention, bulkheads, shedding, "
+        "fallbacks, health checks and autoscaling; all of these are off by default. A "
         "service can also be another model, such as a cache, a replicated store or a log.",
     .leaves_out = "the time to open a connection, keepalives, bandwidth, contention between replicas, and "
                   "separate health checks and "

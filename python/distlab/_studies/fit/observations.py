@@ -57,8 +57,6 @@ class Observations:
         Sentences for the result, such as what a reader has assumed.
     load_test : LoadTest or None
         The test over time whose steps the rows are.
-    assumed : tuple of str
-        The parameters that got a value because the data are a load test, and the call leaves them open.
     closed_steps : dict or None
         If some rows of an open load test are a closed load: the kind of load, the users, their think time
         and the warm-up in each row. They are no conditions, because predictions are for an open load.
@@ -76,7 +74,6 @@ class Observations:
     time: Array
     notes: tuple[str, ...] = ()
     load_test: LoadTest | None = None
-    assumed: tuple[str, ...] = ()
     closed_steps: Mapping[str, Array] | None = None
     noise_factors: Array | None = None
 

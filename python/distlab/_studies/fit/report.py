@@ -148,7 +148,9 @@ def _advise_on_overload(fit: Fit, wrong: list[str]) -> list[str]:
         )
     elif sizes and fit.observations.closed_steps:
         advice.append(f"If the bottleneck may have another number of {sizes[0]}, fit {sizes[0]} too.")
-    limits = [name for name in ("queue", "timeout") if fit.settings.get(name, True) is None]
+    limits = [
+        name for name in ("queue", "timeout") if name in fit.model.fields and fit.settings.get(name) is None
+    ]
     if limits and "success_ratio" in wrong:
         advice.append(f"If more requests fail as the load rises, give or fit {join_words(limits, 'or')}.")
     return advice

@@ -12,17 +12,6 @@ from distlab._studies.fit import conditions
 from distlab._studies.fit.observations import LENGTHS, Observations
 from distlab._studies.space.space import Space
 
-# If no parameter but these is set, no request can fail at any load.
-CANNOT_CAUSE_FAILURES = (
-    "workers",
-    "service",
-    "delay",
-    "load",
-    "think_time",
-    "interarrival",
-    "warmup_fraction",
-)
-
 
 class Settings(dict[str, Any]):
     """Keywords for ``dl.run``, ``dl.sweep`` and the studies."""
@@ -58,18 +47,7 @@ def settings_at(space: Space, point: Array, data: Observations) -> Settings:
         shape = shape or _find_distribution(space, name)
         if shape is not None:
             keywords[parameter] = shape.with_mean(keywords.pop(name))
-    if "max_attempts" in data.assumed and _cannot_fail(keywords):
-        # Nothing can fail, so `max_attempts` has no effect. Drop it, so that a later call that adds failures
-        # can give its own value.
-        del keywords["max_attempts"]
     return keywords
-
-
-def _cannot_fail(settings: Settings) -> bool:
-    """Whether these settings turn the limits off, and add no other cause of failures."""
-    is_unlimited = all(str(settings.get(name, "")).lower() == "none" for name in ("timeout", "queue"))
-    others = settings.keys() - {"timeout", "queue", "max_attempts", *LENGTHS}
-    return is_unlimited and all(name.partition(".")[0] in CANNOT_CAUSE_FAILURES for name in others)
 
 
 def _find_distribution(space: Space, name: str) -> distribution.Distribution | None:

@@ -93,8 +93,7 @@ def fit(
     checkpoint : path, optional
         A directory for the finished runs, from which the same call resumes.
     **params
-        The other parameters of the model. For a load test of ``services.graph``, `max_attempts` is 1, and
-        `timeout` and `queue` are None, unless they are given or fitted. If requests failed at low loads,
+        The other parameters of the model. If requests of a load test failed at low loads,
         `error_probability` follows from the data.
 
     Returns
@@ -162,7 +161,7 @@ def _read(
     _check(space, observations, params)
     assumed = generator.imply(space, observations)
     notes = (*observations.notes, *assumed.notes)
-    observations = dataclasses.replace(observations, notes=notes, assumed=tuple(assumed.fixed))
+    observations = dataclasses.replace(observations, notes=notes)
     if assumed.fixed or assumed.vary:
         space = Space(model, _by_name(vary) | assumed.vary, params | implied | assumed.fixed)
         space.of_preset = space.of_preset.union(assumed.fixed)  # an unused assumption gets no warning

@@ -17,7 +17,7 @@ void dlab_whole_begin(dlab_drill *drill, double rate, double surge)
     const double jobs = rate * (end + (surge - 1) * (end - drill->start));
     dlab_drill_write(drill,
                      "services.graph(arrival_rate=%.6f, jobs=%.0f, warmup_fraction=0, drain_time=0, "
-                     "interval=%g, span_sampling=0.02",
+                     "interval=%g, span_sampling=0.02, timeout=1, queue=128",
                      rate, jobs + 6 * sqrt(jobs), drill->playbook->interval);
     if (surge > 1)
         dlab_drill_write(drill, ", profile=pulse, period=%d, burst_share=%.9f, peak_factor=%.6f", FAR_AWAY,
