@@ -32,7 +32,7 @@ PROBLEMS = {
         "goals": ["latency_p99 < 100ms", "success_ratio > 99%"],
         "topology": "name=api, calls=db, service=exponential(10ms); "
         "name=db, service=lognormal(median=5ms, sigma=1)",
-        "arrival_rate": 1000, "jobs": 2000,
+        "arrival_rate": 1000, "jobs": 2000, "timeout": "1s", "max_attempts": 3, "queue": 128,
     },
     "cache": {
         "model": "caching.tier",

@@ -44,7 +44,8 @@ CASES = {
          "db.timeout": [0.01, 0.02, 0.05, 0.1, 0.2]},
         "api.replicas * (4 + api.workers) + 3 * db.workers", "latency_p99", ("success_ratio", ">", 0.99),
         {"topology": "name=api, calls=db, service=exponential(10ms); "
-                     "name=db, service=lognormal(median=5ms, sigma=1)", "arrival_rate": 1000, "jobs": 1000},
+                     "name=db, service=lognormal(median=5ms, sigma=1)", "arrival_rate": 1000, "jobs": 1000,
+         "timeout": "1s", "max_attempts": 3, "queue": 128},
     ),
 }  # fmt: skip
 

@@ -7,6 +7,7 @@ from harness import kernel_event, paired, show
 
 REQUESTS = 300_000
 CHAIN = {"topology": "name=web, calls=api; name=api, calls=db; name=db", "arrival_rate": 270}  # 8 in progress
+CHAIN |= {"timeout": "1s", "max_attempts": 3, "queue": 128}
 GUARDED = {"replicas": 4, "balancer": "least_request", "breaker": "calls", "retry_budget": "throttle"}
 
 

@@ -16,6 +16,7 @@ static const char *const fault_plans[] = {
 
 #define TWO_SERVICES "topology=name=api,calls=db;name=db,workers=2"
 #define SYSTEM "topology=name=api,calls=db;name=db,model=consensus.raft jobs=2000"
+#define RETRIED_ERRORS "max_attempts=3 error_probability=0.3"
 #define NETWORK_CLASSES "method=simulation classes=clients=50;clients=50"
 #define TWO_CLASSES "classes=share=1;share=2"
 
@@ -79,7 +80,12 @@ static const struct {
     { "queueing.station", "drop_late", "deadline=30ms" },
     { "services.graph", "called_for=reads", SYSTEM },
     { "services.graph", "called_for=writes", SYSTEM },
-    { "services.graph", "faults", TWO_SERVICES " timeout=200ms" },
+    { "services.graph", "faults", TWO_SERVICES " timeout=200ms max_attempts=3 queue=128" },
+    { "services.graph", "idempotent", RETRIED_ERRORS },
+    { "services.graph", "jitter", RETRIED_ERRORS },
+    { "services.graph", "pushback", "max_attempts=3 workers=1 queue=1" },
+    { "services.graph", "retry_budget", RETRIED_ERRORS },
+    { "services.graph", "retry_on", RETRIED_ERRORS },
     { "services.load_balancer", "faults", "timeout=200ms" },
     { "sharding.hash_placement", "failure_domain=zone", "zones=4" },
     { "transactions.saga", "isolation=reread", "update=overwrite" },

@@ -16,9 +16,9 @@
     "retry=$, breaker=$, balancer=$, shed=$, bulkhead=$, limiter=$, replicas=3, error_probability=0.2, "
 #define SYSTEM                                                                                           \
     "services.graph(jobs=80, arrival_rate=100, timeout=50ms, drain_time=1, faults=(kind=crash, node=a, " \
-    "at=0.3s, lasts=0.2s), "
+    "at=0.3s, lasts=0.2s), max_attempts=3, "
 static const char *const cases[] = {
-    "services.graph(jobs=100, arrival_rate=20, " GUARDED
+    "services.graph(jobs=100, arrival_rate=20, timeout=1s, " GUARDED
     "autoscaler=$, scale_period=1, metric_window=1, metric_delay=0, startup_time=0.5, " CRASH ")",
     SYSTEM GUARDED "state_per=caller, clients=3, breaker_scope=replica, hedge_after=10ms, topology=(name=a, "
                    "calls=b; name=b))",

@@ -21,6 +21,7 @@ HASTY = {
     "ejection_share": 1, "rate_limit": 80, "rate_burst": 5, "scale_period": 1, "metric_window": 1,
     "startup_time": 0.5, "scale_down_window": 0, "max_replicas": 6, "think_time": "50ms", "timeout": 0.2,
     "low_priority_share": 0.5, "jobs": 250, "warmup_fraction": 0, "span_sampling": 1, "spans_max": 10**7,
+    "max_attempts": 3, "queue": 128,
 }  # fmt: skip
 
 

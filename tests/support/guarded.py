@@ -16,6 +16,8 @@ BUSY = {
     "workers": 2,
     "service": "exponential(10ms)",
     "timeout": 0.1,
+    "max_attempts": 3,
+    "queue": 128,
     "error_probability": 0.3,
     "low_priority_share": 0.4,
     "interval": 0.1,

@@ -8,6 +8,7 @@ import random
 RAFT, CACHE, LOG, QUEUE = "consensus.raft", "caching.tier", "messaging.partitioned_log", "messaging.queue"
 PRIMARY, QUORUM = "replication.leader_follower_store", "replication.leaderless_quorum_kv"
 USUAL = {"arrival_rate": 60, "jobs": 900, "service": "exponential(4ms)", "workers": 32, "timeout": "500ms"}
+USUAL |= {"max_attempts": 3, "queue": 128}
 PARALLEL = {"call_order": "parallel"}
 SMALL = {"workers": 2, "service": "exponential(15ms)"}
 LONGEST = "customer_identity_and_access_management_token_issuer_eu_central"  # 63 bytes, the limit

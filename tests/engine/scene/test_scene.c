@@ -200,6 +200,7 @@ static void wasted_work_names_the_caller_that_gave_up(void **state)
                          .sweep = { .scene = s } };
     dlab_study_set(&study, "topology",
                    "name=front, calls=back, service=1ms; name=back, service=50ms, timeout=10ms");
+    dlab_study_set(&study, "max_attempts", "3");
     dlab_study_set(&study, "arrival_rate", "20");
     dlab_study_set(&study, "jobs", "40");
     assert_int_equal(dlab_study_run(&study), DLAB_OK);

@@ -71,11 +71,22 @@ def is_result(content: Any) -> bool:
     return isinstance(content, dict)
 
 
+def only_gained_old_defaults(loss: str) -> bool:
+    """Whether a stored setup of a graph differs only in that it now names the defaults of its release."""
+    texts = re.fullmatch(r".*?: '(services\.graph\(.*)' became '(.*)'", loss)
+    if texts is None:
+        return False
+    then, now = texts.groups()
+    defaults = re.match(r"services\.graph\(((?:queue=128, )?(?:timeout=1, )?(?:max_attempts=3, )?)", now)
+    return defaults is not None and now.replace(defaults[1], "", 1) == then
+
+
 def list_losses(name: str, then: Any, now: Any) -> list[str]:
     """Return the differences. Only a saved result holds its hashes; others compute them in today's way."""
     losses = lost(then, as_json(now), name)
     # 0.5.0 showed None as "" in the sweep of a cluster that 0.4.0 had stored.
     losses = [line for line in losses if not re.fullmatch(r".*/cluster_of_0_4_0.*: '' became None", line)]
+    losses = [line for line in losses if not only_gained_old_defaults(line)]
     return [line for line in losses if name.endswith(".npz") or "_sha256" not in line]
 
 
@@ -191,7 +202,9 @@ def test_a_checkpoint_of_0_5_0_resumes(stored: Path, name: str, tmp_path: Path) 
     before = dl.load(path)
     unfinished = sum(failure["code"] == "UNFINISHED" for failure in before.failures)
     resumed = sweep(checkpoint=path)
-    assert resumed.reused == before.points * before.reps - unfinished > 0
+    finished = before.points * before.reps - unfinished
+    is_corrected = before.model.name == "services.graph"  # its results_version has risen since
+    assert finished > 0 and resumed.reused == (0 if is_corrected else finished)
     assert resumed.array.tobytes() == sweep().array.tobytes()
 
 

@@ -145,7 +145,8 @@ def test_what_proves_nothing_does_not_pass():
 @pytest.mark.parametrize("load", ["arrival_rate=0.5", "load=closed, clients=5", "fault_scope=replica"])
 def test_injections_follow_the_graph(load):
     rows = "name=web, calls=ads|db, replicas=3; name=ads, optional=true, calls=log; name=log; name=db"
-    gate = dl.readiness_gate(f"services.graph(topology=({rows}), {load})", only=["replica_crash"], reps=2)
+    system = f"services.graph(topology=({rows}), timeout=1s, max_attempts=3, {load})"
+    gate = dl.readiness_gate(system, only=["replica_crash"], reps=2)
     web, db = gate.result("replica_crash").evidence
     assert (web.target, db.target, db.verdict) == ("web", "db", "fail") and web.value > 0.9 and db.value < 0.2
 

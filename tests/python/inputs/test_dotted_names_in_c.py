@@ -83,6 +83,7 @@ def assert_same_bits(run_in_c, settings, column="latency_mean"):
             "topology": "name=balancer, calls=db.eu; name=db.eu",
             "balancer.workers": [1, 2],
             "db.eu.workers": 2,
+            "queue": 128,
         },
         {
             "topology": SYSTEM,

@@ -77,8 +77,11 @@ def test_a_stored_result_names_all_that_have_their_defaults(tmp_path):
 def test_retries_are_named_only_if_a_call_has_failed():
     assert assumed(dl.run(GRAPH, jobs=200)) == ["arrival_rate", "workers", "service", "timeout"]
     failing = dl.sweep(GRAPH, jobs=200, error_probability=[0, 0.3], reps=2)
-    assert "max_attempts=3, backoff=100 ms" in assumptions.describe(failing)
+    assert "max_attempts=1" in assumptions.describe(failing)
     assert "max_attempts" not in assumed(failing.sel(error_probability=0))
+    retried = dl.sweep(GRAPH, jobs=200, error_probability=[0, 0.3], max_attempts=3, reps=2)
+    assert "backoff=100 ms" in assumptions.describe(retried)
+    assert "backoff" not in assumed(retried.sel(error_probability=0))
 
 
 def test_a_switch_brings_its_details():
@@ -117,9 +120,9 @@ def test_a_graph_whose_only_service_is_a_log_has_no_service_time():
 
 
 def test_a_long_list_begins_with_what_the_call_has_brought_in():
-    run = dl.run(GRAPH, jobs=200, load="closed", error_probability=0.3)
+    run = dl.run(GRAPH, jobs=200, load="closed", error_probability=0.3, max_attempts=3)
     assert len(assumed(run)) == assumptions.NAMES_MAX
-    assert {"think_time", "max_attempts"} <= set(assumed(run))
+    assert {"think_time", "backoff"} <= set(assumed(run))
     everything = assumptions.find_assumed(run)
     assert f"and {len(everything) - assumptions.NAMES_MAX} more" in assumptions.describe(run)
     assert all(f"{name}=" in run.summary() for name in everything)
@@ -144,7 +147,7 @@ def test_a_default_that_has_misled_is_named(model, settings, name):
 
 def test_the_size_of_a_queue_is_named_if_requests_have_waited():
     outage = dl.fault("pause", node=0, at=1, lasts=5)
-    assert "queue=128" in assumptions.describe(dl.run(GRAPH, duration=10, faults=outage))
+    assert "queue=None" in assumptions.describe(dl.run(GRAPH, duration=10, faults=outage))
 
 
 def test_a_parameter_that_a_shared_word_replaces_is_not_assumed():
@@ -218,6 +221,8 @@ def _list_other_values(run, name):
     field, default = run.model.field(name), run.params[name]
     if field.type == "choice":
         return [choice for choice in field.choices if choice != default]
+    if default is None:
+        return [field.low, field.high]
     mean = getattr(default, "mean", default)
     values = [mean / 2, mean * 2, field.low, field.high, mean / 1000]
     return [round(value) for value in values] if field.type == "int" else values
@@ -232,7 +237,7 @@ def _changes_metrics(model, seed, name, value):
 
 
 def test_defaults_that_alter_a_given_value_are_named():
-    assert "jitter" in assumed(dl.run(GRAPH, jobs=200, error_probability=0.3, backoff="1s"))
+    assert "jitter" in assumed(dl.run(GRAPH, jobs=200, error_probability=0.3, max_attempts=3, backoff="1s"))
     assert "modify_fraction" in assumed(dl.run("transactions.engine", read_fraction=0, transaction_count=100))
 
 

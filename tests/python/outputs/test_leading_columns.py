@@ -17,7 +17,7 @@ def printed_columns(sweep):
 
 def test_retry_budgets_show_the_amplification():
     chain = {"topology": "name=a, calls=b; name=b, calls=c; name=c", "c.error_probability": [0.5, 1]}
-    budgets = {"retry_budget": ["none", "rate"], "retry_share": 0.2, "retry_rate": 0}
+    budgets = {"max_attempts": 3, "retry_budget": ["none", "rate"], "retry_share": 0.2, "retry_rate": 0}
     sweep = dl.sweep("services.graph", arrival_rate=100, **budgets, **chain, jobs=3000, reps=3)
     assert sweep["amplification"][:, 1] == pytest.approx([3**3, 1.2**3], rel=0.05)
     assert printed_columns(sweep)[0] == default_column(sweep, "retry_budget").name == "amplification"

@@ -31,6 +31,7 @@ SHOP = {
     "hedge_after=15ms, breaker=calls, breaker_window=10, breaker_min_calls=10, breaker_wait=1",
     "faults": "kind=crash, node=1, time=3, duration=1",
     "jobs": 150, "arrival_rate": 15, "warmup_fraction": 0, "span_sampling": 1,
+    "timeout": "1s", "max_attempts": 3, "queue": 128,
 }  # fmt: skip
 HEX = re.compile(r'(?<="traceId":")[0-9a-f]{32}(?=")|(?<=panId":")[0-9a-f]{16}(?=")')
 

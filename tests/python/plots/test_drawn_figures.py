@@ -17,6 +17,8 @@ def exact(**changes):
 
 def shop(**changes):
     settings = {"topology": SHOP, "arrival_rate": 25, "jobs": 200, "reps": 3, "threads": 1}
+    if changes.keys() & {"faults", "error_probability", "timeout"}:
+        settings |= {"timeout": "1s", "max_attempts": 3}
     return dl.sweep("services.graph", **settings | changes)
 
 

@@ -120,11 +120,11 @@ def test_the_examples_equal_the_built_in_rule(model: str, more: dict[str, object
         "backoff_max": 0.2,
         "jitter": "narrow",
     }
-    assert_same(model, {}, {"retry": Backoff}, **common)
+    three = {"max_attempts": 3}
+    assert_same(model, three, {"retry": Backoff}, **common)
     assert_same(model, narrow, {"retry": dl.policy(Backoff, **narrow)}, **common)
-    run = assert_same(
-        model, {"retry_budget": "quota", "retry_tokens": 2}, {"retry": Quota(retry_tokens=2.0)}, **common
-    )
+    quota = three | {"retry_budget": "quota", "retry_tokens": 2}
+    run = assert_same(model, quota, {"retry": Quota(retry_tokens=2.0)}, **common)
     assert run["denied"] > 0
 
 
@@ -242,7 +242,7 @@ def test_open_calls_agree_with_the_policys_own_count(model: str) -> None:
     ],
 )
 def test_a_component_of_a_system_has_its_own_policy(model: str, written: str) -> None:
-    built_in, copy, _ = COPIES.get(model, ({}, Backoff, []))
+    built_in, copy, _ = COPIES.get(model, ({"max_attempts": 3}, Backoff, []))
     topology = [{"name": "app", "calls": "bus"}, {"name": "bus", "model": f"{model}({written})"}]
     theirs = {f"bus.model.{name}": value for name, value in built_in.items()}
     assert_same(GRAPH, theirs, {"bus.model.retry": copy}, topology=dl.table(topology), jobs=200)

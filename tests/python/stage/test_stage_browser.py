@@ -290,7 +290,9 @@ def test_every_example_is_the_same_in_a_page_and_takes_a_click(driver, name, tmp
 def system():
     topology = "name=api, calls=db, service=1ms; name=db, model=consensus.raft(nodes=3)"
     faults = "kind=crash, node=db.leader, at=1s, lasts=1s"
-    return dl.run("services.graph", topology=topology, faults=faults, arrival_rate=50, jobs=200).show()
+    callers = {"timeout": "1s", "max_attempts": 3}
+    run = dl.run("services.graph", topology=topology, faults=faults, **callers, arrival_rate=50, jobs=200)
+    return run.show()
 
 
 def settle(page):

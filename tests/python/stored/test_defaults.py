@@ -5,6 +5,7 @@ import pytest
 import distlab as dl
 from distlab._base.release import RELEASE
 from distlab._stored import releases
+from distlab._stored.old_defaults import restore_setup
 from distlab._stored.releases import ANY_MODEL, Change, split_release
 from stored_texts import RECORDED, recorder
 
@@ -21,6 +22,8 @@ def list_missing_rows(release, model, then, now):
         if change.model in (model, ANY_MODEL) and split_release(change.release) > split_release(release):
             known.setdefault(change.name, change.before)
     new = [(name, None) for name in now if name not in then and name not in known]
+    if model == "lab.fault_campaign":  # this default is a setup, which had the defaults of its release
+        then = then | {"subject": restore_setup(then["subject"], release)}
     changed = [(name, text) for name, text in then.items() if text != known.get(name, now.get(name))]
     return [f"Change({RELEASE!r}, {model!r}, {name!r}, {before!r})" for name, before in new + changed]
 

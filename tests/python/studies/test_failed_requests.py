@@ -48,7 +48,8 @@ def test_the_share_is_what_the_histogram_lacks(model: str, settings: dict[str, A
 
 
 def test_services_and_components_have_their_own_share() -> None:
-    shop = dl.sweep("services.graph", topology=SHOP, arrival_rate=[10, 200], jobs=300, reps=2)
+    retried = {"topology": SHOP, "timeout": "1s", "max_attempts": 3, "queue": 128}
+    shop = dl.sweep("services.graph", **retried, arrival_rate=[10, 200], jobs=300, reps=2)
     assert failures.failed_share(shop, "db.latency_p99").tolist() == shop["db.errors"].tolist()
     said = failures.sentence(shop.model, "db.latency_p99", failures.failed_share(shop, "db.latency_p99"))
     assert said.startswith("Up to 9") and "calls to this service fail" in said

@@ -164,7 +164,7 @@ def test_a_disturbed_row_is_named():
 
 
 def test_a_timeout_is_found_amid_a_retry_storm():
-    graph = {"workers": 2, "service": "exponential(10ms)", "jobs": 600}
+    graph = {"workers": 2, "service": "exponential(10ms)", "jobs": 600, "max_attempts": 3, "queue": 128}
     data = load_test(
         [50, 120, 180, 260], [*LATENCIES, "success_ratio"], GRAPH, seed=77, timeout=0.08, **graph
     )

@@ -219,23 +219,21 @@ def test_a_generator_makes_one_attempt_and_has_the_errors_of_the_file(errors):
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        ({}, {"max_attempts": 1, "timeout": None, "queue": None}),
+        ({}, {}),
         ({"max_attempts": 2, "timeout": 5, "queue": 7}, {"max_attempts": 2, "timeout": 5, "queue": 7}),
-        ({"backoff": "1s"}, {"timeout": None, "queue": None}),  # a backoff is meant to have retries
-        ({"loss": 0.01}, {"max_attempts": 1, "queue": None}),  # lost messages need a timeout
+        ({"loss": 0.01}, {}),
     ],
 )
-def test_the_defaults_of_lessons_are_off_and_the_call_wins(given, expected):
+def test_the_model_has_only_the_limits_of_the_call(given, expected):
     space, data = prepared(TABLE, **given)
     limits = {name: space.fixed[name] for name in ("max_attempts", "timeout", "queue") if name in space.fixed}
     assert limits == expected
-    assert "workers is 16" in data.notes[-1] and ("timeout is" in data.notes[-1]) == ("loss" in given)
+    assert "workers is 16" in data.notes[-1] and ("timeout is off" in data.notes[-1]) != ("timeout" in given)
 
 
-def test_the_settings_have_the_attempts_only_if_one_can_fail():
-    settings = fitted(TABLE, workers=WORKERS, queue=None, timeout=None, jobs=500).settings
-    assert set(settings) == {"workers", "queue", "timeout", "jobs", "service"}
-    assert fitted(TABLE, workers=WORKERS, queue=50, jobs=500).settings["max_attempts"] == 1
+def test_the_settings_have_only_what_was_given_or_fitted():
+    settings = fitted(TABLE, workers=WORKERS, queue=50, jobs=500).settings
+    assert set(settings) == {"workers", "queue", "jobs", "service"}
 
 
 def test_what_is_fitted_given_or_left_out_is_not_implied():

@@ -21,6 +21,7 @@ CAUSES: dict[str, tuple[str, dict[str, Any]]] = {
         "services.graph",
         {
             "topology": "name=api, workers=1, calls=db, timeout=none; name=db, loss=1e-7, timeout=2s",
+            "max_attempts": 3,
             "service": "exponential(5ms)",
             "queue": None,
             "arrival_rate": 10,

@@ -103,7 +103,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str]) -> None:
 def test_a_point_without_a_value_is_no_crossing() -> None:
     """With one worker no request succeeds, so there is no latency. A sweep of every value is the witness."""
     shop = {"topology": "name=web, calls=db; name=db, service=20ms", "arrival_rate": 300, "jobs": 1000}
-    shop |= {"workers": 1000, "warmup_fraction": 0.5, "timeout": 0.2}
+    shop |= {"workers": 1000, "warmup_fraction": 0.5, "timeout": 0.2, "max_attempts": 3, "queue": 128}
     every = dl.sweep("services.graph", **shop, **{"db.workers": range(1, 12)}, reps=3, seed=1)["latency_p99"]
     assert np.isnan(every[0])
     asked = {"vary": "db.workers", "column": "latency_p99", "reps": 3, **shop}

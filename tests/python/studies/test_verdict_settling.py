@@ -80,7 +80,8 @@ def test_a_timed_fault_is_about_a_transient():
 @pytest.mark.parametrize("queue, verdict", [(80, "pass"), (10_000, "fail")])
 def test_a_standard_line_lengthens_its_runs_until_a_queue_has_filled(queue, verdict):
     """In the usual five seconds of overload, neither queue makes a request wait for 2 s."""
-    system = dl.setup(GRAPH, **SERVICE | {"service": "2.2ms", "queue": queue}, arrival_rate=50)
+    service = SERVICE | {"service": "2.2ms", "queue": queue, "max_attempts": 3}
+    system = dl.setup(GRAPH, **service, arrival_rate=50)
     gate = dl.readiness_gate(system, only=["overload"], threads=1)
     assert gate.verdict == verdict and gate.result("overload").worst.setting.endswith("jobs=2500")
 

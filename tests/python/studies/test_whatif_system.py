@@ -81,6 +81,7 @@ def test_mistakes_have_their_line(tmp_path, lines, message):
 
 def test_the_gate_reaches_into_components():
     system = base({"preset": "etcd"})
+    system["parameters"] |= {"timeout": "1s", "max_attempts": 3, "queue": 128}
     crash = "faults+=(kind=crash, node=db.leader, at=0.5s)"
     own = {"failover": {"fault": crash, "bound": "db.downtime_max < 0.1"}}
     with warnings.catch_warnings():

@@ -16,7 +16,7 @@ static const char *const bug_names[] = { FAULT_CAMPAIGN_BUGS(DLAB_BUG_NAME) NULL
 static const dlab_bug bugs[] = { FAULT_CAMPAIGN_BUGS(DLAB_BUG_ROW){ NULL, NULL, NULL, NULL } };
 
 static const dlab_field param_fields[] = {
-    DLAB_FIELD(params, subject, .text = "services.graph(jobs=100, workers=1, queue=2, timeout=1s)",
+    DLAB_FIELD(params, subject, .text = "services.graph(jobs=100, workers=1, queue=2, max_attempts=1)",
                .group = "Subject", .label = "Model under test",
                .doc = "Model to experiment on, with its parameters."),
     DLAB_GROUP(params, hypothesis, dlab_hypothesis_fields),
@@ -195,6 +195,7 @@ const dlab_model dlab_lab_fault_campaign = {
     .name = "lab.fault_campaign",
     .headline = "x=runs y=significant control=equal fault=arrival_rate*=1.2",
     .essentials = "subject fault metric tolerance runs control",
+    .results_version = 1,
     .title = "Chaos experiments and readiness gates on any other model",
     .doc = "Runs another model with and without a fault, and tests whether a metric stays within its "
            "tolerance. Shows how long an experiment must run, how many requests it harms, and which designs "

@@ -72,8 +72,9 @@ def test_more_consumers_swamp_their_store_and_a_limit_saves_it():
         log += "max_deliveries=none, redelivery_delay=10ms, heartbeat_interval=0.5, autoscaler=target, "
         log += f"target_lag=10, scale_period=2, startup_time=2, scale_growth=none, max_replicas={most})"
         store = "name=store, workers=2, service=exponential(10ms), timeout=100ms, max_attempts=1"
-        rows = f"name=log, calls=store, workers=64, model={log}; {store}"
-        return dl.run("services.graph", topology=rows, arrival_rate=150, jobs=10_000, drain_time=10, seed=1)
+        rows = f"name=log, calls=store, workers=64, timeout=1s, max_attempts=3, model={log}; {store}"
+        load = {"arrival_rate": 150, "jobs": 10_000, "drain_time": 10}
+        return dl.run("services.graph", topology=rows, **load, queue=128, seed=1)
 
     swamped, limited = run(32), run(8)
     assert (swamped["log.peak_consumers"], limited["log.peak_consumers"]) == (32, 8)

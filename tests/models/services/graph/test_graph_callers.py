@@ -64,7 +64,7 @@ def test_grpc_throttles_agree_with_a_plain_simulation(clients):
             if ok or tenths[k] <= 50:
                 break
     given = {"retry_budget": "throttle", "backoff": None, "service": "1us", "error_probability": 0.3}
-    result = dl.run(GRAPH, **FLEET, **given, clients=clients, jobs=40_000)
+    result = dl.run(GRAPH, **FLEET, **given, max_attempts=3, clients=clients, jobs=40_000)
     assert result.attempts_per_request == pytest.approx(attempts / 40_000, abs=0.005)
 
 
@@ -88,7 +88,7 @@ def test_very_many_balancers_are_no_better_than_random(balancer):
 @pytest.mark.parametrize("balancer", ["round_robin", "least_request", "maglev"])
 def test_all_balancers_follow_ejections_and_scaling(balancer):
     given = {"health_check": "shallow", "health_interval": 0.1, "health_timeout": 0.05, "replicas": 3}
-    given |= {"faults": "kind=crash, node=1, at=1s, lasts=2s", "fault_scope": "replica"}
+    given |= {"faults": "kind=crash, node=1, at=1s, lasts=2s", "fault_scope": "replica", "max_attempts": 3}
     given |= {"interventions": "time=4s, setting=replicas, value=5; time=6s, setting=replicas, value=2"}
     run = dl.run(
         GRAPH, **FLEET, **TRACED, **given, balancer=balancer, clients=200, arrival_rate=100, jobs=800

@@ -15,6 +15,7 @@ import distlab as dl
 ROOT = Path(__file__).resolve().parents[4]
 INVOKE, OK = 0, 1
 LOSSY = {"loss": 0.1, "delay": "exponential(5ms)", "timeout": "40ms"}
+RETRIED = {"max_attempts": 3}
 pytestmark = [
     pytest.mark.filterwarnings("ignore:.*no effect:distlab.DistlabWarning"),
     pytest.mark.may_warn("overload"),
@@ -49,7 +50,13 @@ def api(callees="db", **cells):
 
 
 @pytest.mark.parametrize(
-    "db", [{}, {"workers": 1, "queue": 3}, LOSSY, {"hedge_after": "1ms", "hedge_cancel": False}]
+    "db",
+    [
+        {},
+        {"workers": 1, "queue": 3} | RETRIED,
+        LOSSY | RETRIED,
+        {"hedge_after": "1ms", "hedge_cancel": False},
+    ],
 )
 def test_a_component_is_called_like_a_plain_service_with_the_same_time(db):
     plain = run({"api": api(), "db": {"service": "2ms", "workers": 100} | db}, arrival_rate=400)
@@ -77,7 +84,7 @@ def test_retries_make_the_history_of_a_linearizable_store_not_linearizable():
 
 
 def test_a_history_without_an_answer_has_no_verdict():
-    assert np.isnan(run({"db": store("2s")}, check_history=True, jobs=50)["is_linearizable"])
+    assert np.isnan(run({"db": store("2s")}, timeout="1s", check_history=True, jobs=50)["is_linearizable"])
 
 
 def effects_by_hand(result):
@@ -96,7 +103,7 @@ def effects_by_hand(result):
 
 
 def test_duplicates_agree_with_a_count_from_the_spans():
-    result = run({"api": api(), "db": store(**LOSSY)}, keep=["spans", "history"], span_sampling=1)
+    result = run({"api": api(), "db": store(**LOSSY)}, **RETRIED, keep=["spans", "history"], span_sampling=1)
     assert (result["effects_duplicated"], result["effects_out_of_order"]) == effects_by_hand(result)
     assert result["effects_duplicated"] == result["db.effects_duplicated"] > 100
 

@@ -62,6 +62,7 @@ def test_a_crowd_and_a_violated_invariant_are_told():
     crowd = Staged("services.graph", 1, {"crowd": 300, "crowd_time": 0.5, "jobs": 400})
     assert [moment.time for moment in crowd.moments("crowd")] == [0.5]
     changes = {"bug": "retry_non_idempotent", "idempotent": False, "timeout": "10ms", "jobs": 100}
+    changes["max_attempts"] = 3
     captions = [moment.caption for moment in Staged("services.graph", 1, changes).scene.moments]
     assert any("at_most_once" in caption for caption in captions)
 
@@ -115,6 +116,7 @@ def test_calls_show_the_time_that_they_were_given_if_deadlines_propagate():
 
 
 SCALED = {"arrival_rate": 300, "workers": 1, "jobs": 1500, "scale_period": 1, "startup_time": 1}
+SCALED |= {"timeout": "1s", "max_attempts": 3, "queue": 128}
 
 
 @pytest.mark.parametrize("more", [{}, {"timeout": None, "queue": None}, {"replicas": 12, "service": "200ms"}])
@@ -139,7 +141,7 @@ def test_the_decisions_of_an_autoscaler_are_those_of_the_timeline_and_have_capti
 def test_the_users_card_and_their_link_agree_while_answers_dry_up():
     slow = {"faults": "kind=slow, node=0, amount=4, at=5s, lasts=5s", "workers": 5, "queue": 100}
     load = {"service": "exponential(100ms)", "timeout": "1s", "arrival_rate": 30, "jobs": 600}
-    scene = dl.run("services.graph", seed=1, **slow, **load).show(window=(4, 16))
+    scene = dl.run("services.graph", seed=1, **slow, **load, max_attempts=3).show(window=(4, 16))
     for time in np.arange(4, 9, 0.37).tolist():
         svg = scene.still(time).svg.replace("\xa0", " ")
         card = float(re.search(r'class="figure[^>]*>([\d.]+)<', svg)[1])
@@ -150,7 +152,8 @@ def test_the_users_card_and_their_link_agree_while_answers_dry_up():
 
 def test_the_start_of_an_overload_shows_no_later_errors_and_blames_no_idle_service():
     rows = "name=web, calls=db, service=20ms, workers=2; name=db, service=10ms, workers=2"
-    scene = dl.run("services.graph", topology=rows, arrival_rate=200, jobs=2000).show()
+    limits = {"timeout": "1s", "max_attempts": 3, "queue": 128}
+    scene = dl.run("services.graph", topology=rows, **limits, arrival_rate=200, jobs=2000).show()
     assert next(moment.time for moment in scene.moments if moment.name == "full") > 0.8
     assert " 0 errors" in scene.still(0.4).svg and " 0 errors" not in scene.still(1.5).svg
     assert not any("back up from db" in moment.caption for moment in scene.moments)

@@ -39,7 +39,8 @@ static made system_of(int k, int jobs)
     const dlab_catalogue catalogue = { .built_in = dlab_models };
     (void)snprintf(
         text, sizeof text,
-        "services.graph(topology=(%s), jobs=%d, arrival_rate=100, keys=5, timeout=50ms, drain_time=1, "
+        "services.graph(topology=(%s), jobs=%d, arrival_rate=100, keys=5, timeout=50ms, max_attempts=3, "
+        "drain_time=1, "
         "check_history=true, deadline_propagation=cancel, component_tables=a.events, "
         "faults=(kind=crash, node=a, at=0.3s, lasts=0.2s; kind=crash, node=api, at=0.6s, lasts=0.1s))",
         topologies[k], jobs);

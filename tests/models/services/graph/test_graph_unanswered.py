@@ -11,7 +11,7 @@ GRAPH = "services.graph"
 # Request k of 200 arrives at k / 10 s, and needs 1 ms.
 CLOCKWORK = {"arrival_rate": 10, "interarrival": "1s", "service": "1ms", "jobs": 200, "warmup_fraction": 0}
 PAUSE = "kind=pause, node=0, at=5.05s"  # after 50 requests
-UPKEEP = [{}, {"health_check": "shallow", "health_interval": 1}, {"autoscaler": "target", "max_replicas": 1}]
+UPKEEP = [{}, {"health_check": "shallow", "health_interval": 1}, {"autoscaler": "target", "max_replicas": 2}]
 
 
 def run(**parameters):
@@ -78,7 +78,7 @@ def test_leaked_workers_leave_the_queue_unanswered():
     ],
 )
 def test_a_run_waits_for_a_fault_only_if_that_ends_the_wait(faults, successes, errors, upkeep):
-    result = run(**CLOCKWORK, faults=faults, **upkeep)
+    result = run(**CLOCKWORK, topology="name=web, calls=db; name=db", faults=faults, **upkeep)
     shares = [result.success_ratio, result.error_ratio, result.unanswered]
     assert shares == [successes / 200, errors / 200, (200 - successes - errors) / 200]
 
@@ -99,8 +99,8 @@ def test_clients_that_all_wait_send_no_more_requests():
 
 @pytest.mark.parametrize(("lasts", "successes"), [("", 50), (", lasts=300s", 200)])
 def test_a_paused_cache_answers_when_it_resumes(lasts, successes):
-    system = CLOCKWORK | {"topology": {"db": "caching.tier(recompute=1ms)"}}
-    del system["service"]
+    system = {name: value for name, value in CLOCKWORK.items() if name != "service"}
+    system["topology"] = {"db": "caching.tier(recompute=1ms)"}
     result = run(**system, faults=f"kind=pause, node=db, at=5.05s{lasts}")
     assert (result.success_ratio, result.unanswered) == (successes / 200, (200 - successes) / 200)
 

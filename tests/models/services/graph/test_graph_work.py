@@ -45,14 +45,14 @@ def slowdown(calls: int, contention: float, coherency: float) -> float:
     ],
 )
 def test_retries_do_not_save_a_heavy_request(topology, attempts, share):
-    successes = measure("success_ratio", **ROOMY, topology=topology, inherent_share=share)
+    successes = measure("success_ratio", **ROOMY, topology=topology, max_attempts=3, inherent_share=share)
     assert_mean(successes, 1 - share * LATE - (1 - share) * LATE**attempts)
 
 
 @pytest.mark.parametrize("calls", ["calls=db; name=db, fanout=2", "calls=db|db; name=db"])
 def test_each_call_of_a_request_has_its_own_work(calls):
     topology = f"name=web, service=0, {calls}, timeout=10ms, inherent_share=1"
-    assert_mean(measure("success_ratio", **ROOMY, topology=topology), (1 - LATE) ** 2)
+    assert_mean(measure("success_ratio", **ROOMY, topology=topology, max_attempts=3), (1 - LATE) ** 2)
 
 
 @pytest.mark.parametrize("read_fraction", [0, 1])
@@ -63,7 +63,7 @@ def test_work_stays_inherent_behind_a_component(read_fraction):
         "db": {"timeout": "10ms", "max_attempts": 1, "inherent_share": 1},
     }
     load = {"topology": topology, "jobs": 1000, "keys": 1000, "read_fraction": read_fraction}
-    assert_mean(measure("success_ratio", **load), 1 - LATE)
+    assert_mean(measure("success_ratio", **load, max_attempts=3), 1 - LATE)
 
 
 @pytest.mark.parametrize("share", [0, 0.5, 1])
@@ -104,7 +104,7 @@ def test_each_call_gets_exactly_its_work():
     faults = "kind=pause, node=0, at=0.3, lasts=0.1; kind=crash, node=1, rate=10, lasts=0.01"
     load = {"arrival_rate": 200, "jobs": 200, "warmup_fraction": 0, "span_sampling": 1, "keep": "spans"}
     callers = {"timeout": "40ms", "hedge_after": "20ms", "faults": faults, "fault_scope": "replica"}
-    run = dl.run(GRAPH, **load, **callers, **law, service="10ms", replicas=2, workers=4)
+    run = dl.run(GRAPH, **load, **callers, **law, service="10ms", replicas=2, workers=4, max_attempts=3)
     spans = run.table("spans")
     outcomes = set()
     for replica in (0, 1):
@@ -168,7 +168,7 @@ def simulate_storm(seed: int, share: float, requests: int = 400) -> float:
 def test_a_retry_storm_agrees_with_a_simulation_in_python(share):
     load = {"arrival_rate": 150, "jobs": 400, "warmup_fraction": 0, "timeout": "40ms", "backoff": None}
     server = {"workers": 4, "queue": 4, "contention": 0.2, "coherency": 0.03, "inherent_share": share}
-    attempts = dl.sweep(GRAPH, **load, **server, reps=200).mean("attempts_per_request")
+    attempts = dl.sweep(GRAPH, **load, **server, max_attempts=3, reps=200).mean("attempts_per_request")
     assert_mean([simulate_storm(seed, share) for seed in range(40)], attempts)
 
 

@@ -72,6 +72,7 @@ def test_a_full_hedging_budget_warns() -> None:
 @pytest.mark.filterwarnings("error")
 def test_the_full_budget_of_a_producer_warns() -> None:
     lossy: Any = {"confirm_loss": FAILS, "retry_budget": "throttle", "retry_tokens": 1000, "arrival_rate": 20}
+    lossy |= {"max_attempts": 3, "timeout": 5}
     with pytest.warns(dl.DistlabWarning, match="starts full.*raise warmup and duration"):
         dl.run("messaging.queue", **lossy, warmup=5, duration=60)
     dl.run("messaging.queue", **lossy, warmup=2000, duration=2100)
@@ -80,16 +81,16 @@ def test_the_full_budget_of_a_producer_warns() -> None:
 
 @pytest.mark.filterwarnings("error")
 def test_many_callers_that_earn_more_than_they_spend_get_no_warning() -> None:
-    own: Any = {"retry_budget": "throttle", "state_per": "caller", "clients": 1000}
+    own: Any = {"retry_budget": "throttle", "state_per": "caller", "clients": 1000, "max_attempts": 3}
     run = dl.run("services.graph", **own, error_probability=0.02, jobs=10_000)
     assert run.attempts_per_request == pytest.approx(1 / 0.98, abs=0.005)
 
 
 def test_the_retries_of_a_caller_do_not_hide_the_budget_of_its_callee() -> None:
     caller = "name=a, calls=b, error_probability=0.7, max_attempts=5"
-    callee = "name=b, error_probability=0.1, retry_budget=throttle, retry_tokens=1000"
+    callee = "name=b, error_probability=0.1, max_attempts=3, retry_budget=throttle, retry_tokens=1000"
     with pytest.warns(dl.DistlabWarning, match="b: retry_budget starts full"):
-        dl.run("services.graph", topology=f"{caller}; {callee}", jobs=30_000, workers=1000)
+        dl.run("services.graph", topology=f"{caller}; {callee}", timeout="1s", jobs=30_000, workers=1000)
 
 
 def test_an_intervention_replaces_a_bucket_with_all_that_it_has_earned() -> None:

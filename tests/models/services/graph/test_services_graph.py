@@ -9,6 +9,7 @@ STORM = {
     "workers": 10,
     "queue": 500,
     "timeout": "100ms",
+    "max_attempts": 3,
     "backoff": "50ms",
     "arrival_rate": [700],
     "profile": "pulse",
@@ -43,6 +44,7 @@ def test_timeouts_with_a_fixed_chance_amplify_and_waste_as_they_must() -> None:
         queue=None,
         service="bimodal(fast=5ms, slow=500ms, p=0.3)",
         timeout="100ms",
+        max_attempts=3,
         backoff="50ms",
         jitter="none",
         jobs=20_000,
@@ -103,9 +105,8 @@ def test_a_crash_refuses_calls_and_its_end_brings_them_back() -> None:
         ({"topology": [{"name": "a", "calls": ["b"]}]}, "no row of table 'topology' is called 'b'"),
         ({"faults": "kind=clock_jump, amount=1, node=0, time=1"}, "clock_jump"),
         ({"faults": "kind=crash, node=1, time=1"}, "node = 1, but nodes are 0 .. 0"),
-        ({"faults": "kind=pause, node=0, time=1", "timeout": None}, "set a timeout or a deadline"),
         ({"faults": "kind=gray, node=0, time=1, amount=1, message=1"}, "leave peer and message blank"),
-        ({"topology": "calls=b; name=b, loss=0.1", "timeout": None}, "row 1 of table 'topology': loss"),
+        ({"topology": "calls=b; name=b, autoscaler=target, max_replicas=20000"}, "row 1 of table 'topology'"),
         (
             {
                 "faults": "kind=crash, node=0, time=1",
@@ -139,7 +140,8 @@ def test_what_makes_no_sense_is_refused(how: dict[str, object], text: str) -> No
     ],
 )
 def test_recorded_runs_keep_their_events(how: dict[str, object], fingerprint: int) -> None:
-    assert dl.run("services.graph", jobs=2000, **how).fingerprint == fingerprint
+    limits = {"timeout": 1, "max_attempts": 3, "queue": 128} if how else {}
+    assert dl.run("services.graph", jobs=2000, **limits | how).fingerprint == fingerprint
 
 
 @pytest.mark.parametrize(

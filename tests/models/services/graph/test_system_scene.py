@@ -19,6 +19,7 @@ RAFT = {
     "topology": "name=api, calls=db, service=1ms; name=db, model=consensus.raft(nodes=3), timeout=100ms",
     "faults": "kind=crash, node=db.leader, at=1s, lasts=1s",
     "arrival_rate": 60, "jobs": 240, "keys": 5, "read_fraction": 0.3, "warmup_fraction": 0,
+    "timeout": "1s", "max_attempts": 3,
 }  # fmt: skip
 STORES = (
     "consensus.raft",
@@ -71,7 +72,7 @@ def test_each_component_is_drawn_and_opens_in_the_same_run(model):
 
 @pytest.mark.parametrize("model", MODELS)
 def test_a_click_does_what_it_says_and_leaves_the_past_alone(model):
-    params = system(model)
+    params = system(model) | {"max_attempts": 3}
     calm = [Staged(GRAPH, 1, params), inside(params)]
     planned = Staged(GRAPH, 1, with_rows(params, "kind=repair, node=1, at=0"))
     (component,) = [actor for actor in planned.actors if actor.kind == "component"]

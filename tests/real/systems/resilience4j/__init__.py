@@ -33,8 +33,6 @@ def preset(hangs_at: str = "", hangs_for: str = "", **setting: Any) -> dl.Preset
     service = f"exponential({calls.pop('call_time')}s)"
     if hangs_for:
         calls["faults"] = dl.faults(dl.fault("pause", node=0, at=hangs_at, lasts=hangs_for))
-    if "workers" in setting:
-        calls["queue"] = None
     return dl.preset("resilience4j", settings=settings, service=service, warmup_fraction=0, **calls)
 
 
