@@ -120,8 +120,8 @@ def test_overload_is_reported_where_times_grow(model, load, values, subject, col
 @pytest.mark.parametrize(
     ("model", "settings"),
     [
-        (GRAPH, {RATE: 150, "workers": 1, "timeout": None, "jobs": 2000}),
-        (GRAPH, {RATE: 150, "workers": 1, "queue": None, "jobs": 2000}),
+        (GRAPH, {RATE: 150, "workers": 1, "queue": 128, "jobs": 2000}),
+        (GRAPH, {RATE: 150, "workers": 1, "timeout": "1s", "jobs": 2000}),
         (GRAPH, PATIENT | {RATE: 50, "workers": 1, "delay": "1ms", "crowd": 1000, "jobs": 2000}),
         (GRAPH, system(model="messaging.queue(delivery_delay=100)")),
         ("messaging.queue", {RATE: 200, "queue": 50, "duration": 5}),

@@ -73,8 +73,8 @@ def test_a_column_that_varies_is_found():
     ("name", "column", "safe", "risky"),
     [
         ("queueing.station", "loss", {}, {"capacity": 1000}),
-        ("services.graph", "success_ratio", {"timeout": None, "queue": None}, {}),
-        ("services.graph", "attempts_per_request", {"max_attempts": 1}, {}),
+        ("services.graph", "success_ratio", {}, {"timeout": "1s"}),
+        ("services.graph", "attempts_per_request", {"timeout": "1s"}, {"timeout": "1s", "max_attempts": 3}),
         ("batch.dag", "success_ratio", {}, {"error_probability": 1e-3}),
         ("clocks.logical", "reversed", PERFECT_CLOCKS, PERFECT_CLOCKS | {"drift": 1}),
         ("replication.leader_follower_store", "lost", SYNCHRONOUS, SYNCHRONOUS | {"ack_timeout": 100}),

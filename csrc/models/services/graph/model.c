@@ -327,6 +327,8 @@ static const dlab_model_rule rules[] = {
     { .text = "Each retry or hedged copy draws a new service time, so no request is heavy at every attempt.",
       .when = "not inherent_share and not topology.inherent_share and service varies and "
               "(max_attempts > 1 or retry = own or hedge_after)" },
+    { .text = "Callers never give up, so a backlog raises the latency and makes no request fail.",
+      .when = "not timeout and not deadline and not queue and shed = none and not topology" },
     { .text = "Calls in progress do not slow each other down.",
       .when = "not contention and not coherency and not topology.contention and not topology.coherency and "
               "workers > 1" },
