@@ -30,6 +30,12 @@ CHANGES: list[Change] = [
     Change("0.6.0", "services.graph", "queue", "128"),
     Change("0.6.0", "services.graph", "timeout", "1"),
     Change("0.6.0", "services.graph", "max_attempts", "3"),
+    Change(
+        "0.6.0",
+        "lab.fault_campaign",
+        "subject",
+        "services.graph(timeout=1, jobs=100, workers=1, queue=2, max_attempts=1)",
+    ),
 ]
 
 
