@@ -86,6 +86,12 @@ CHANGES: list[Change] = [
     Change("0.6.0", "consensus.coordination_service", "election_timeout", "1"),
     Change("0.6.0", "consensus.coordination_service", "heartbeat_interval", "0.1"),
     Change("0.6.0", "replication.leaderless_quorum_kv", "digest_reads", None),
+    Change(
+        "0.6.0",
+        "lab.fault_campaign",
+        "subject",
+        "services.graph(timeout=1, jobs=100, workers=1, queue=2, max_attempts=1)",
+    ),
 ]
 
 

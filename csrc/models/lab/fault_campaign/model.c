@@ -195,6 +195,7 @@ const dlab_model dlab_lab_fault_campaign = {
     .name = "lab.fault_campaign",
     .headline = "x=runs y=significant control=equal fault=arrival_rate*=1.2",
     .essentials = "subject fault metric tolerance runs control",
+    .results_version = 1,
     .title = "Chaos experiments and readiness gates on any other model",
     .doc = "Runs another model with and without a fault, and tests whether a metric stays within its "
            "tolerance. Shows how long an experiment must run, how many requests it harms, and which designs "
