@@ -16,7 +16,7 @@ static const char *const kinds[] = { DLAB_BULKHEADS(DLAB_NAME_) NULL };
 
 const dlab_field dlab_bulkhead_fields[] = {
     DLAB_FIELD(dlab_bulkhead, bulkhead, .choices = kinds, DLAB_DECIDES(dlab_concurrency_limit_decision),
-               .group = "Bulkhead",
+               .group = "Bulkhead", .on = "fixed",
                .doc = "Limit on concurrent calls from one caller to one service. aimd: adapts to failures; "
                       "gradient2 (Netflix) and gradient (Envoy): adapt to latency."),
     DLAB_FIELD(dlab_bulkhead, bulkhead_limit, CALLS, .dflt = 20, .when = "bulkhead = fixed|aimd|gradient2",

@@ -12,7 +12,7 @@ static const struct {
 
 const dlab_field dlab_throttle_fields[] = {
     DLAB_FIELD(dlab_throttle, throttle, .choices = throttle_kinds, .group = "Throttling",
-               .label = "Client throttle",
+               .label = "Client throttle", .on = "google",
                .doc = "Rule by which callers refuse calls at random while too few succeed: Google's client "
                       "throttle or Envoy's admission control."),
     DLAB_FIELD(dlab_throttle, throttle_target, DLAB_OFF(0), .min = 0.01, .max = 1, .low = 0.3, .high = 1,

@@ -14,7 +14,7 @@ static const char *const breakers[] = {
 #define CALLS .min = 1, .max = DLAB_BREAKER_WINDOW_MAX, .log_scale = true
 const dlab_field dlab_breaker_fields[] = {
     DLAB_FIELD(dlab_breaker, breaker, .choices = breakers, DLAB_DECIDES(dlab_breaker_decision),
-               .group = "Circuit breaker", .label = "Circuit breaker",
+               .group = "Circuit breaker", .label = "Circuit breaker", .on = "calls",
                .doc =
                    "Circuit breaker from one caller to one service, by what it looks at: the last calls, or "
                    "the calls of the last seconds."),

@@ -106,13 +106,13 @@ const dlab_field dlab_service_option_fields[] = {
         dlab_service_options, error_probability, DLAB_SHARE,
         .doc =
             "Probability that an attempt ends in an error after the service's own work, before its calls."),
-    DLAB_FIELD(dlab_service_options, slow_replicas, .max = DLAB_REPLICAS_MAX, .high = 3,
+    DLAB_FIELD(dlab_service_options, slow_replicas, .max = DLAB_REPLICAS_MAX, .high = 3, .on = "1",
                .doc = "Number of replicas, the first ones, that are always slow. They pass health checks."),
     DLAB_FIELD(dlab_service_options, slow_factor, .dflt = 10, .min = 1e-3, .max = 1e6, .low = 1, .high = 100,
                .log_scale = true, .when = "slow_replicas", .label = "Slowdown of slow replicas",
                .doc = "Service time of a slow replica, as a multiple of the others'."),
     DLAB_FIELD(
-        dlab_service_options, failing_replicas, .max = DLAB_REPLICAS_MAX, .high = 3,
+        dlab_service_options, failing_replicas, .max = DLAB_REPLICAS_MAX, .high = 3, .on = "1",
         .doc = "Number of replicas, the first ones, that have additional errors. They pass health checks."),
     DLAB_FIELD(dlab_service_options, failing_probability, DLAB_SHARE, .dflt = 1, .when = "failing_replicas",
                .label = "Errors of failing replicas", .doc = "Probability of such an error."),

@@ -20,7 +20,7 @@ enum { TERMS_MAX = 10000, WINDOW_MAX = 1000 };
 const dlab_field dlab_detector_fields[] = {
     DLAB_FIELD(
         dlab_detector_params, detector, .is_assumption = true, .choices = DLAB_NAMES(DLAB_DETECTORS),
-        .label = "Failure detector",
+        .label = "Failure detector", .on = "phi",
         .doc =
             "fixed: a constant timeout; chen: adapts to the mean delay; phi: adapts to the mean and "
             "deviation of the intervals between arrivals; pekko: phi as in Apache Pekko and Akka, which adds "

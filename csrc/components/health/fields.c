@@ -11,7 +11,7 @@
 
 const dlab_field dlab_health_fields[] = {
     DLAB_FIELD(dlab_health_rule, health_check, .choices = DLAB_NAMES(DLAB_HEALTH_CHECKS),
-               .group = "Health checks",
+               .group = "Health checks", .on = "shallow",
                .doc = "What a probe tests. shallow: the host replies; deep: its dependencies work too; "
                       "connect: it accepts a connection, as a process that hangs still does."),
     DLAB_FIELD(dlab_health_rule, health_interval, PERIOD, .dflt = 5, .low = 1, .high = 30, .when = HAS_PROBES,
@@ -31,7 +31,7 @@ const dlab_field dlab_health_fields[] = {
                .doc = "Share of available hosts below which all hosts get traffic, as in Envoy; 0: never, as "
                       "in a Kubernetes Service."),
     DLAB_FIELD(dlab_health_rule, outlier_detection, .choices = DLAB_NAMES(DLAB_OUTLIER_DETECTIONS),
-               .group = "Outlier detection",
+               .group = "Outlier detection", .on = "consecutive",
                .doc =
                    "Which results of real requests eject a host. consecutive: failures in a row; "
                    "success_rate: a rate far below the mean of at least 5 hosts; both: either, as in Envoy."),

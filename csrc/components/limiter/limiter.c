@@ -13,6 +13,7 @@
 #define FIELDS(default_limiter)                                                                              \
     DLAB_FIELD(dlab_rate_limit, limiter, .choices = DLAB_NAMES(DLAB_LIMITERS), .dflt = default_limiter,      \
                DLAB_DECIDES(dlab_rate_limiter_decision), .group = "Rate limit", .label = "Rate limiter",     \
+               .on = "token_bucket",                                                                         \
                .doc = "Rate limiting algorithm. token_bucket and gcra pass a burst at once; leaky_bucket "   \
                       "delays it (NGINX); fixed_window counts per window; sliding_window estimates the "     \
                       "last window from two counters; sliding_log counts it exactly. Only admitted "         \

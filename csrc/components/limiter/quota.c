@@ -22,7 +22,7 @@ const dlab_field dlab_quota_fields[] = {
                .high = 100, .log_scale = true, .group = "Nodes",
                .doc = "Number of nodes that enforce the limit."),
     DLAB_FIELD(dlab_quota_params, coordination, .is_assumption = true,
-               .choices = DLAB_NAMES(DLAB_COORDINATIONS), .dflt = DLAB_QUOTA_SPLIT,
+               .choices = DLAB_NAMES(DLAB_COORDINATIONS), .dflt = DLAB_QUOTA_SPLIT, .on = "central",
                .doc = "How nodes share the limit. local: each applies all of it; split: each applies an "
                       "equal part; central: each request asks a store; gossip: nodes exchange their counts; "
                       "leased: nodes take batches of tokens from a store."),

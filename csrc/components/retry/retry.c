@@ -44,7 +44,7 @@ const dlab_field dlab_retry_fields[] = {
                .doc =
                    "Random factor on each wait. full: 0 to 1, as in AWS SDKs and Envoy; narrow: 0.8 to 1.2, "
                    "as in gRPC."),
-    DLAB_FIELD(dlab_retry, retry_budget, .choices = budgets, .when = MAY_RETRY,
+    DLAB_FIELD(dlab_retry, retry_budget, .choices = budgets, .when = MAY_RETRY, .on = "throttle",
                .doc = "Limit on retries from one caller to one service. throttle: failures drain a token "
                       "bucket, and retries need more than half of it (gRPC); quota: each retry takes tokens, "
                       "which are refunded if that retry succeeds (AWS SDKs); concurrency: a share of the "

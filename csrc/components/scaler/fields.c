@@ -82,7 +82,7 @@ static const dlab_field pace[] = {
 
 #define POLICY(first)                                                                                       \
     DLAB_FIELD(dlab_scaler, autoscaler, .choices = DLAB_NAMES(DLAB_SCALERS), .dflt = (first),               \
-               DLAB_DECIDES(dlab_autoscaler_decision), .group = "Autoscaler",                               \
+               DLAB_DECIDES(dlab_autoscaler_decision), .group = "Autoscaler", .on = "target",               \
                .doc = "Rule for the number of replicas. target: in proportion to the signal (Kubernetes); " \
                       "step: a fixed number at a time; integral: a share of the shortfall each period; "    \
                       "predictive: target, and ahead of a forecast.")

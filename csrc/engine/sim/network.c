@@ -76,7 +76,7 @@ const dlab_table dlab_links_table = {
                        "Probability that a message takes a second delay, so that later ones overtake it."), \
         DLAB_FIELD(dlab_network, corrupt, CHANCE, .label = "Message corruption",                            \
                    .doc = "Probability that bits of a message flip on the way."),                           \
-        DLAB_FIELD(dlab_network, checksum, .dflt = 1, .when = "corrupt",                                    \
+        DLAB_FIELD(dlab_network, checksum, .dflt = 1, .when = "upon corrupt",                               \
                    .doc = "Corrupted messages are noticed and dropped; without, they arrive as they are."), \
         DLAB_FIELD(dlab_network, bandwidth, BANDWIDTH, .dflt = INFINITY,                                    \
                    .doc = "Bandwidth of each directed link; messages wait for the wire. None: no limit."),  \

@@ -64,7 +64,7 @@ const dlab_field dlab_open_workload_fields[] = {
 };
 
 const dlab_field dlab_workload_fields[] = {
-    DLAB_FIELD(dlab_workload, load, .choices = loads, .group = "Load", .label = "Load model",
+    DLAB_FIELD(dlab_workload, load, .choices = loads, .group = "Load", .label = "Load model", .on = "closed",
                .doc =
                    "How jobs arrive. open: independent of replies; closed: each client waits for a reply, "
                    "thinks and sends its next job; partly_open: sessions arrive, and each sends its jobs one "

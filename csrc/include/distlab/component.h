@@ -145,9 +145,6 @@ typedef struct dlab_adapter {
     /* Set the replaced parameters, or refuse settings that cannot serve this demand. The model's check()
      * follows. Tables are not filled yet. */
     int (*fit)(void *params, const dlab_demand *demand, dlab_error *err);
-    /* Which of the graph's cold_start, drain_time and users can change what it does, each with a condition on
-     * its own parameters or NULL for always; ended by DLAB_WHEN_END. NULL: all of them. */
-    const dlab_when *uses;
     /* State the traits of a fitted row, which come as NaN and unstated. Having this function declares that
      * fit() applies the terms. NULL: lab.testbed sets only the parameters that have its own names, and warns
      * of the others. */

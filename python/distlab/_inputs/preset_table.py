@@ -19,6 +19,7 @@ _PRESETS: dict[str, dict[str, Any]] = {
         "topology": "name=gateway, calls=shop, workers=200, service=1ms, bulkhead_limit=200;"
         "name=shop, calls=db|reviews, bulkhead_limit=200;"
         "name=db; name=reviews, call_probability=0.1, optional=true",
+        "bulkhead": "none",
         "workers": 32,
         "timeout": "10s",
         "queue": 128,

@@ -40,7 +40,7 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(params, interval, DLAB_INTERVAL, .dflt = 0.5, .low = 0.1, .high = 60, .group = "Series"),
     DLAB_BUG_FIELD,
     DLAB_FIELD(params, strict_barriers, .group = "Barriers",
-               .when = "error_probability and (graph or records)",
+               .when = "upon error_probability and (graph or records)",
                .doc = "Whether a barrier stays shut if a task before it was given up."),
     DLAB_END,
 };

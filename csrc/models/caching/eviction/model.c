@@ -39,6 +39,7 @@ typedef dlab_curve_row curve_row;
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, policy, .is_assumption = true, .choices = DLAB_NAMES(POLICIES),
                DLAB_DECIDES(dlab_eviction_decision), .group = "Cache", .label = "Eviction policy",
+               .on = "sampled_lru",
                .doc =
                    "Which key is evicted. Two policies are yardsticks: min knows all future requests, and "
                    "popular stores only the most popular keys. Three are Redis's: sampled_lru, whose clock "

@@ -75,7 +75,7 @@ const dlab_field dlab_tier_fields[] = {
     DLAB_FIELD(fields_params, ttl_jitter, DLAB_SHARE, .high = 0.5, .when = EXPIRES,
                .doc = "Each lifetime is drawn uniformly within this share above and below the ttl."),
     DLAB_FIELD(fields_params, negative_ttl, SECONDS, DLAB_OFF(0), .low = 1, .high = 60,
-               .when = "absent_share or bug != none",
+               .when = "upon absent_share or bug != none",
                .doc = "Time to live of the reply that a key does not exist; None: it is not cached."),
     DLAB_FIELD(fields_params, stale_while_revalidate, DLAB_SIMULATED, .high = 60, .when = EXPIRES,
                .label = "Stale-while-revalidate window",
@@ -85,7 +85,7 @@ const dlab_field dlab_tier_fields[] = {
                .label = "Early expiry (× fetch time)",
                .doc = "Early expiry: each reader treats the entry as expired an exponential time early, with "
                       "a mean of this many fetch times."),
-    DLAB_FIELD(fields_params, coalesce, .when = "not lease", .label = "Request coalescing",
+    DLAB_FIELD(fields_params, coalesce, .when = "not lease", .label = "Request coalescing", .on = "true",
                .doc = "Single flight: a miss waits for a fetch of its key that is under way."),
     DLAB_FIELD(fields_params, lock_timeout, DLAB_TIMER, DLAB_OFF(0), .low = 0.1, .high = 10,
                .when = "coalesce or lease",
@@ -107,7 +107,7 @@ const dlab_field dlab_tier_fields[] = {
                .log_scale = true, .label = "Entries per cache or shard",
                .doc = "Number of entries that each cache or shard holds."),
     DLAB_FIELD(
-        fields_params, policy, .choices = DLAB_NAMES(DLAB_TIER_POLICIES), .when = "capacity",
+        fields_params, policy, .choices = DLAB_NAMES(DLAB_TIER_POLICIES), .when = "upon capacity",
         DLAB_DECIDES(dlab_eviction_decision), .label = "Eviction policy",
         .doc =
             "Which entry a full cache evicts. sampled_lru and sampled_lfu are Redis's, with its defaults."),

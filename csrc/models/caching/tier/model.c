@@ -123,13 +123,6 @@ static const dlab_adapter adapter = {
     .takes_reads = true,
     .makes_calls = true,
     .fit = fit,
-    .uses =
-        (const dlab_when[]){
-            DLAB_WHEN("cold_start", NULL),
-            DLAB_WHEN(
-                "drain_time",
-                "pattern != cache_aside or stale_while_revalidate or xfetch_beta or timeout or lock_timeout"),
-            DLAB_WHEN("users", "edges > 1 or sticky"), DLAB_WHEN_END },
 };
 
 static const dlab_guarantee guarantees[] = {

@@ -6,7 +6,7 @@
 const dlab_field dlab_leader_election_fields[] = {
     DLAB_FIELD(
         dlab_leader_election_params, algorithm, .is_assumption = true,
-        .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_ALGORITHMS), .group = "Election",
+        .choices = DLAB_NAMES(DLAB_LEADER_ELECTION_ALGORITHMS), .group = "Election", .on = "lease",
         .doc = "How a leader is found: by messages (bully, ring, hirschberg_sinclair), in an external store "
                "(lease, lock, or polled_lease as in Kubernetes), or from a fixed list (static_priority)."),
     DLAB_FIELD(dlab_leader_election_params, timeout, .is_assumption = true, DLAB_TIMER, .dflt = 0.05,

@@ -175,6 +175,5 @@ const dlab_adapter dlab_paxos_adapter = {
     .unmeasured = DLAB_TRIAL_UNMEASURED " rounds livelock undecided timeouts",
     .takes_reads = true,
     .fit = fit_to_demand,
-    .uses = (const dlab_when[]){ DLAB_WHEN("cold_start", NULL), DLAB_WHEN_END },
     .traits = fill_traits,
 };

@@ -8,7 +8,7 @@
 const dlab_field dlab_paxos_fields[] = {
     DLAB_FIELD(
         dlab_paxos_params, protocol, .is_assumption = true, .choices = DLAB_NAMES(DLAB_PAXOS_PROTOCOLS),
-        .group = "Paxos",
+        .group = "Paxos", .on = "multi",
         .doc = "What is agreed on. single: one value, once; multi: a log of commands, under a leader; cas: "
                "registers without a log or a leader (CASPaxos)."),
     DLAB_FIELD(dlab_paxos_params, proposers, .is_assumption = true, .dflt = 2, .min = 1,

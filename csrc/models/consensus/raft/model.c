@@ -409,7 +409,6 @@ static const dlab_adapter adapter = {
     .takes_reads = true,
     .fit = fit,
     .traits = state_traits,
-    .uses = (const dlab_when[]){ DLAB_WHEN("cold_start", NULL), DLAB_WHEN_END },
 };
 
 static bool timers_suffice(const void *params_, const dlab_pool *pool)

@@ -35,6 +35,7 @@ const dlab_field dlab_gossip_fields[] = {
           .doc = "When nodes spread a rumour. rounds: all at the same time; random: each at random moments, "
                  "once in a period on average."),
     PARAM(stop, .choices = DLAB_NAMES(DLAB_GOSSIP_STOPS), .when = RUMOUR, .label = "Stopping rule",
+          .on = "counter",
           .doc = "When a node stops spreading a rumour. counter: after `stop_after` useless contacts in a "
                  "row, with nodes that knew it; coin: after each useless contact with probability 1 / "
                  "`stop_after`. Not with mode=lpbcast. Membership updates have their own limit, "
@@ -82,7 +83,7 @@ const dlab_field dlab_gossip_fields[] = {
           .log_scale = true, .when = MEMBERSHIP " and churn", .label = "Restart time",
           .doc = "Time until a node that crashed through churn starts again."),
     PARAM(slow_nodes, .dflt = 0, .min = 0, .max = DLAB_SWIM_NODES_MAX, .low = 0, .high = 10,
-          .when = MEMBERSHIP,
+          .when = MEMBERSHIP, .on = "1",
           .doc = "Number of nodes that are slow at times: the messages they receive wait, their timers run."),
     PARAM(slow_rate, .unit = "1/s", .dflt = 0.1, .min = 0, .max = 1000, .low = 0, .high = 1,
           .when = MEMBERSHIP " and slow_nodes", .label = "Slowdown rate per slow node",

@@ -4,6 +4,7 @@
 #define FIELD(m, ...) DLAB_FIELD(dlab_rpc_params, m, __VA_ARGS__)
 const dlab_field dlab_rpc_fields[] = {
     FIELD(medium, .choices = DLAB_NAMES(DLAB_RPC_MEDIA), .group = "Medium", .label = "Delivery mechanism",
+          .on = "queue",
           .doc = "call: the server replies to the client; queue or log: a broker confirms each request and "
                  "delivers it to a worker."),
     FIELD(delay, DLAB_TIME, .text = "lognormal(mean=0.5ms, scv=0.1)", .low = 1e-4, .high = 0.2,
@@ -28,7 +29,8 @@ const dlab_field dlab_rpc_fields[] = {
           .label = "Restart time", .doc = "Time until a crashed process runs again."),
     FIELD(timeout, .is_assumption = true, DLAB_TIMER, .dflt = 0.2, .low = 0.01, .high = 10, .group = "Retry",
           .doc = "How long the client waits for the reply to an attempt."),
-    FIELD(retries, .max = DLAB_RPC_RETRIES_MAX, .high = 5, .doc = "Number of attempts after the first one."),
+    FIELD(retries, .max = DLAB_RPC_RETRIES_MAX, .high = 5, .on = "3",
+          .doc = "Number of attempts after the first one."),
     FIELD(backoff, DLAB_TIME, .text = "uniform(low=100ms, high=300ms)", .low = 0.01, .high = 10,
           .optional = true, .when = "retries",
           .doc = "Time from a failed attempt to the next one; a constant has no jitter. None: no time."),

@@ -95,7 +95,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("zipf aggregates_per_read", "aggregates > 1"),
-    DLAB_WHEN("timeout deduplicate", "reply_loss"),
+    DLAB_WHEN("timeout deduplicate", "upon reply_loss"),
     DLAB_WHEN("discard_snapshots snapshot_bytes", "snapshot_every"),
     DLAB_WHEN("upcast_time", "upcasters"),
     DLAB_WHEN("projection_order", "aggregates > 1 and (projection_lag varies or faults)"),

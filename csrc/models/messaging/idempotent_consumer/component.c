@@ -412,5 +412,4 @@ const dlab_adapter dlab_idempotent_consumer_adapter = {
     .replaced_by_calls = "service",
     .makes_calls = true,
     .fit = fit_consumer,
-    .uses = (const dlab_when[]){ DLAB_WHEN_END },
 };

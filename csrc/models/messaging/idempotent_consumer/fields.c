@@ -30,7 +30,7 @@ const dlab_field dlab_idempotent_consumer_fields[] = {
                .doc = "Time of one call to the store of keys, or to the source."),
     DLAB_FIELD(
         fields_params, store, .is_assumption = true, .choices = DLAB_NAMES(DLAB_IDEMPOTENT_CONSUMER_STORES),
-        .dflt = CONSUMER_TABLE, .group = "Store of keys", .label = "Key store",
+        .dflt = CONSUMER_TABLE, .group = "Store of keys", .label = "Key store", .on = "window",
         .doc = "Where keys are kept: nowhere, in a table, in a table for dedup_window, or in filters."),
     DLAB_FIELD(fields_params, dedup_window, .unit = "s", .dflt = 86400, .min = 1e-3, .max = 1e8, .low = 60,
                .high = 604800, .log_scale = true, .label = "Deduplication window",

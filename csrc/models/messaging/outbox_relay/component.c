@@ -391,5 +391,4 @@ const dlab_adapter dlab_outbox_adapter = {
     .replaced_by_calls = "broker_delay broker_error reply_loss sink tasks sink_time",
     .makes_calls = true,
     .fit = fit_pipeline,
-    .uses = (const dlab_when[]){ DLAB_WHEN("drain_time", NULL), DLAB_WHEN_END },
 };

@@ -314,7 +314,6 @@ static const dlab_adapter adapter = {
     .replaced_by_calls = "dependency_fails_at dependency_outage",
     .makes_calls = true,
     .fit = fit,
-    .uses = (const dlab_when[]){ DLAB_WHEN("cold_start drain_time", NULL), DLAB_WHEN_END },
 };
 
 static const dlab_recipe recipes[] = {
@@ -386,7 +385,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("offset_reset", "result.records_expired"),
     DLAB_WHEN("dependency_fails_at", "dependency_outage"),
     DLAB_WHEN("max_deliveries redelivery_* retry_blocks dead_letter redrive_at uncaught_errors",
-              "poison or error_probability or dependency_outage or group_plan.change = poison"),
+              "upon (poison or error_probability or dependency_outage or group_plan.change = poison)"),
     DLAB_WHEN("max_deliveries redelivery_* retry_blocks dead_letter redrive_at", "not uncaught_errors"),
     DLAB_WHEN("dead_letter redrive_at", "max_deliveries or group_plan.change = max_deliveries"),
     DLAB_WHEN("redrive_at", "dead_letter"),

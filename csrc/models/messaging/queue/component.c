@@ -295,5 +295,4 @@ const dlab_adapter dlab_queue_adapter = {
         "service poison error_probability stuck_time stuck_at dependency_outage dependency_fails_at",
     .makes_calls = true,
     .fit = fit_queue,
-    .uses = (const dlab_when[]){ DLAB_WHEN("drain_time users", NULL), DLAB_WHEN_END },
 };

@@ -105,11 +105,11 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     return dlab_queue_theory(&((const params *)params_)->queue, values, ctx);
 }
 
-#define ATTEMPTS_FAIL "(poison or error_probability or dependency_outage)"
+#define ATTEMPTS_FAIL "upon (poison or error_probability or dependency_outage)"
 #define BROKER_CRASHES "broker_crash_rate or broker_crash_at or crash_probability"
 
 /* Otherwise the broker answers every producer at once. */
-#define ANSWERS_WAIT "mode = rpc or delay or fsync or confirm_loss or " BROKER_CRASHES
+#define ANSWERS_WAIT "upon (mode = rpc or delay or fsync or confirm_loss or " BROKER_CRASHES ")"
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("interarrival arrival_times profile peak_factor period burst_share", "arrival_rate"),

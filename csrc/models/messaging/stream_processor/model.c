@@ -134,7 +134,8 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
 
 static const dlab_when conditions[] = {
     DLAB_WHEN("keys zipf", "operation = count|table_join or (operation = stream_join and join_by_key)"),
-    DLAB_WHEN("idle_partition idle_timeout", "partitions > 1"),
+    DLAB_WHEN("idle_partition", "partitions > 1"),
+    DLAB_WHEN("idle_timeout", "upon partitions > 1"),
     DLAB_WHEN("idle_from idle_for", "idle_partition"),
     DLAB_WHEN("idle_timeout", "watermark_rule = slowest_partition"),
     DLAB_WHEN("window_* session_gap filter_fraction", "operation = count"),

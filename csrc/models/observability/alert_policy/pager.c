@@ -16,7 +16,7 @@ const dlab_field dlab_paging_fields[] = {
     DLAB_FIELD(dlab_paging, repeat_interval, .unit = "s", .display = "h", DLAB_OFF(0), .min = 1e-3,
                .max = 1e8, .low = 600, .high = 86400, .log_scale = true, .label = "Time until a page repeats",
                .doc = "Time after which an alert that still fires pages again. None: it pages once."),
-    DLAB_FIELD(dlab_paging, inhibition, .when = "dependents and alert_scope = service",
+    DLAB_FIELD(dlab_paging, inhibition, .when = "upon dependents and alert_scope = service",
                .label = "Inhibition of dependent alerts",
                .doc = "While the alert of service 0 fires, those of its dependents do not page."),
     DLAB_FIELD(dlab_paging, shift_length, .unit = "s", .display = "h", .dflt = 43200, .min = 1, .max = 1e8,

@@ -13,7 +13,7 @@
 const dlab_field dlab_alert_rule_fields[] = {
     RULE_FIELD(
         policy, .is_assumption = true, .choices = DLAB_NAMES(DLAB_ALERT_POLICIES), .group = "Alert rule",
-        .label = "Alert policy",
+        .label = "Alert policy", .on = "threshold",
         .doc = "Condition of the alert. burn_rate: the error budget burns too fast; threshold, quantile, "
                "ewma: the mean, a quantile or the smoothed value is beyond `threshold`; cusum: the excess "
                "adds up to a limit; classifier: a detector with given error rates."),
@@ -22,7 +22,7 @@ const dlab_field dlab_alert_rule_fields[] = {
     RULE_FIELD(keep_firing, WAIT, .label = "Wait before an alert clears",
                .doc = "Time for which the condition must be false before the alert clears."),
     RULE_FIELD(
-        alert_on_absent, .when = "stream or signal = errors and (traffic < 1 or interval < 1s or zipf)",
+        alert_on_absent, .when = "stream or signal = errors and upon (traffic < 1 or interval < 1s or zipf)",
         .label = "Alert on missing data", .doc = "A check without new data counts as if the condition held."),
     RULE_FIELD(threshold, .is_assumption = true, .dflt = 0.01, .min = -1e15, .max = 1e15, .low = 0.001,
                .high = 0.1, .group = "Thresholds", .when = BY_VALUE, .label = "Alert threshold",

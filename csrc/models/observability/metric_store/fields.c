@@ -163,6 +163,7 @@ const dlab_field dlab_metric_store_fields[] = {
     PARAM(bounds, .table = &bounds_table,
           .doc = "Upper bounds of a classic histogram. None: the 11 of Prometheus' Go client, 5 ms to 10 s."),
     PARAM(drifted_servers, .max = 10000, .low = 0, .high = 5, .label = "Servers with other bucket bounds",
+          .on = "1",
           .doc = "Number of servers, from the first on, whose classic histograms have other bounds."),
     PARAM(drift_factor, .dflt = 1.5, .min = 1, .max = 1000, .low = 1, .high = 4, .when = "drifted_servers",
           .label = "Other bucket bounds (× normal)", .doc = "Their bounds, as a multiple of the others'."),

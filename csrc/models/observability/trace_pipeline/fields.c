@@ -75,7 +75,7 @@ const dlab_field dlab_trace_pipeline_fields[] = {
                .when = "sampling = head|adaptive|tail", .label = "Hops that clear the sampled flag",
                .doc = "Probability that a hop clears the sampled flag."),
     DLAB_FIELD(dlab_trace_pipeline_params, old_services, .max = TRACE_PIPELINE_CALLS_MAX, .high = 5,
-               .label = "Services with an old library",
+               .label = "Services with an old library", .on = "1",
                .doc = "Number of services with an old tracing library, from old_first on."),
     DLAB_FIELD(dlab_trace_pipeline_params, old_first, .dflt = 1, .max = TRACE_PIPELINE_CALLS_MAX, .high = 5,
                .when = "old_services", .label = "First service with an old library",

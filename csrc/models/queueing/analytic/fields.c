@@ -33,7 +33,7 @@ const dlab_table dlab_analytic_classes = { .name = "classes",
     .log_scale = true
 const dlab_field dlab_analytic_fields[] = {
     DLAB_FIELD(dlab_analytic, system, .is_assumption = true, .choices = system_names, .group = "System",
-               .label = "Queueing system",
+               .label = "Queueing system", .on = "mmc",
                .doc =
                    "Queueing system, by its usual notation: arrivals, service (M: exponential, D: constant, "
                    "G: general), servers, and the order of service."),

@@ -34,7 +34,8 @@ const dlab_field dlab_fanout_fields[] = {
                    "Number of servers that can answer the same call. It goes to one of them at random, its "
                    "copy to another one."),
     DLAB_FIELD(dlab_fanout_params, slow_replicas, .dflt = 0, .min = 0, .max = DLAB_FANOUT_REPLICAS_MAX,
-               .low = 0, .high = 3, .doc = "Number of these servers that are always slower than the others."),
+               .low = 0, .high = 3, .on = "1",
+               .doc = "Number of these servers that are always slower than the others."),
     DLAB_FIELD(dlab_fanout_params, slow_factor, .dflt = 10, .min = 1, .max = 1e6, .low = 1, .high = 100,
                .log_scale = true, .when = "slow_replicas", .label = "Slowdown of slow replicas",
                .doc = "Service time of a slow server, as a multiple of the others'."),

@@ -17,7 +17,7 @@ static const dlab_field stage_fields[] = {
                .doc = "Number of equal servers of a stage, with a common buffer."),
     DLAB_FIELD(
         dlab_flow_control_stage, mode, .is_assumption = true, .choices = DLAB_NAMES(DLAB_FLOW_CONTROL_MODES),
-        .group = "Flow control", .label = "Flow control",
+        .group = "Flow control", .label = "Flow control", .on = "credits",
         .doc = "When an item is handed to the next stage. block: when its buffer has space; until then the "
                "server keeps the item and does nothing else. push: at once, into a buffer without limit. "
                "drop_newest, drop_oldest: at once; a full buffer loses an item. pull: when an idle server "

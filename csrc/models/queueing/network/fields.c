@@ -150,7 +150,7 @@ const dlab_table dlab_queueing_network_demands = {
 const dlab_field dlab_queueing_network_fields[] = {
     DLAB_FIELD(
         dlab_queueing_network_settings, load, .choices = DLAB_NAMES(DLAB_QUEUEING_NETWORK_LOADS),
-        .group = "Load", .label = "Load generation",
+        .group = "Load", .label = "Load generation", .on = "open",
         .doc = "How requests are sent. closed: each client waits for a reply, thinks and sends its next "
                "request; open: independent of replies; skipping: each client sends on a schedule, but skips "
                "what is due while it waits for a reply, as many load generators do."),

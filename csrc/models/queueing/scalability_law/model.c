@@ -22,7 +22,7 @@ static const dlab_bug bugs[] = { SCALABILITY_LAW_BUGS(DLAB_BUG_ROW){ NULL, NULL,
 
 static const dlab_field param_fields[] = {
     DLAB_FIELD(params, law, .is_assumption = true, .choices = DLAB_NAMES(LAWS), .group = "Scalability",
-               .label = "Scalability law",
+               .label = "Scalability law", .on = "amdahl",
                .doc = "Scalability law: universal (usl), Amdahl's or Gustafson's."),
     DLAB_FIELD(params, nodes, .dflt = 10, .min = 1, .max = NODES_MAX, .low = 1, .high = 128,
                .label = "Machines", .doc = "Number of machines that serve the load."),

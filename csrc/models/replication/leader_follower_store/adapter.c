@@ -107,5 +107,4 @@ const dlab_adapter dlab_leader_follower_store_adapter = {
     .takes_reads = true,
     .fit = fit,
     .traits = state_traits,
-    .uses = (const dlab_when[]){ DLAB_WHEN("users", NULL), DLAB_WHEN_END },
 };

@@ -91,8 +91,8 @@ static const dlab_field param_fields[] = {
     DLAB_GROUP(params, costs, dlab_cost_fields),
     DLAB_GROUP(params, network, dlab_leader_follower_store_link_fields),
     DLAB_FIELD(params, fsync_spread, DLAB_FSYNC_SPREAD, .when = "fsync", .group = "Disks"),
-    DLAB_FIELD(params, batch_while_busy, .when = "followers and processing", .group = "Timing of the log",
-               .label = "Batches while busy",
+    DLAB_FIELD(params, batch_while_busy, .when = "followers and upon processing",
+               .group = "Timing of the log", .label = "Batches while busy",
                .doc = "The leader ships together the writes that arrived while it was busy, and a follower "
                       "confirms them once. Otherwise each write has messages of its own."),
     DLAB_FIELD(params, own_connections, .group = "Network", .label = "A connection for each session",

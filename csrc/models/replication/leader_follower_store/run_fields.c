@@ -195,7 +195,7 @@ const dlab_when dlab_leader_follower_store_conditions[] = {
     DLAB_WHEN("ordering", "delay varies or client_delay varies or links or faults or reorder or duplicate"),
     DLAB_WHEN("apply_conflicts", "apply_workers > 1 or read_time or " FAILS),
     DLAB_WHEN("stall_start", "long_txn or replay_lock"),
-    DLAB_WHEN("read_routing read_time", "reads or read_rate"),
+    DLAB_WHEN("read_routing read_time", "upon (reads or read_rate)"),
     DLAB_WHEN("pin_time", "read_routing = pinned and reads"),
     DLAB_WHEN("max_staleness", "read_routing = bounded"),
     DLAB_WHEN("think_time", "(reads and write_rate) or keep = trace|history"),

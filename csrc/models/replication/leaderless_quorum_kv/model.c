@@ -112,7 +112,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("hint_ttl handoff_interval", "((replica_timeout or failure_timeout) and (" UNANSWERED
                                            " or hint_ttl = 0)) or handoff = rounds or keep = trace"),
     DLAB_WHEN("siblings_policy context sibling_limit", "conflict = siblings"),
-    DLAB_WHEN("gc_grace", "delete_fraction"),
+    DLAB_WHEN("gc_grace", "upon delete_fraction"),
     DLAB_WHEN("fsync_lie", "faults or crash_rate or bug != none or keep = trace"),
     DLAB_WHEN("flush_interval", "faults or crash_rate or fsync or processing or keep = trace"),
     /* A coordinator judges a reply by its own clock, which a synchronisation can step. */
@@ -407,7 +407,6 @@ static const dlab_adapter adapter = {
     .takes_reads = true,
     .fit = fit,
     .traits = state_traits,
-    .uses = (const dlab_when[]){ DLAB_WHEN_END },
 };
 
 /* --- Theory */

@@ -13,7 +13,7 @@
 #define LIMITED "cpu_quota or proxy_quota or pod_quota"
 #define MEMORY_LIMITED "memory_limit or proxy_memory_limit or pod_memory_limit"
 #define RESTARTS "container_mttf or leak_rate or request_memory"
-#define GROWS "(leak_rate or request_memory)"
+#define GROWS "upon (leak_rate or request_memory)"
 #define AMOUNT .max = INFINITY, .may_be_nan = true
 
 const dlab_field dlab_container_pod_fields[] = {
@@ -143,12 +143,12 @@ const dlab_field dlab_container_pod_proxy_fields[] = {
           .doc =
               "Probability that the application answers an attempt with an error, independently of others."),
     PARAM(max_attempts, .dflt = 1, .min = 1, .max = 100, .low = 1, .high = 4,
-          .when = "app_error_probability and pattern = sidecar|library and retry = backoff",
+          .when = "upon app_error_probability and pattern = sidecar|library and retry = backoff",
           .label = "Attempt limit",
           .doc = "Attempts per request in each pod, including the first. A retry follows an error at once."),
-    DLAB_RETRY_FIELD(dlab_container_pod_params, .when = "app_error_probability and pattern = sidecar|library",
-                     .doc =
-                         "Rule by which each pod retries errors. backoff: by max_attempts, without a wait."),
+    DLAB_RETRY_FIELD(
+        dlab_container_pod_params, .when = "upon app_error_probability and pattern = sidecar|library",
+        .doc = "Rule by which each pod retries errors. backoff: by max_attempts, without a wait."),
     PARAM(move_interval, SECONDS, DLAB_OFF(INFINITY), .dflt = INFINITY, .low = 1, .high = 100,
           .when = AMBASSADOR, .label = "Mean time between a shard's moves",
           .doc = "Mean time for which a shard keeps its address; it moves at random times."),

@@ -8,7 +8,7 @@
 #define BACKS_OFF "retry = backoff and (max_attempts > 1 or " RETRIES_LATER ")"
 #define BUDGETED "retry = backoff and (max_attempts > 1 or hedge_after or " RETRIES_LATER ")"
 #define RETRIES "(max_attempts > 1 or retry = own or " RETRIES_LATER ")"
-#define SEVERAL_REPLICAS "replicas > 1 or autoscaler != none or interventions.setting = replicas"
+#define SEVERAL_REPLICAS "upon (replicas > 1 or autoscaler != none or interventions.setting = replicas)"
 #define DISTURBED "faults or crowd or profile = pulse"
 #define GUARDS "breaker != none or bulkhead != none or throttle != none"
 #define FAILURES "result.failed_attempts"
@@ -16,7 +16,7 @@
 const dlab_when dlab_services_graph_conditions[] = {
     DLAB_WHEN("queue discipline", "result.queued_attempts"),
     DLAB_WHEN("shed reject_cost", "shed = own or result.queued_attempts"),
-    DLAB_WHEN("shed_threshold", "low_priority_share"),
+    DLAB_WHEN("shed_threshold", "upon low_priority_share"),
 
     DLAB_WHEN_INSTEAD("backoff", BACKS_OFF),
     DLAB_WHEN_INSTEAD("backoff_factor",
@@ -32,7 +32,7 @@ const dlab_when dlab_services_graph_conditions[] = {
     DLAB_WHEN("max_attempts backoff* jitter retry_budget retry_on pushback", FAILURES),
     DLAB_WHEN("idempotent", "hedge_after or (" RETRIES " and " FAILURES ")"),
     DLAB_WHEN("inherent_share",
-              "topology or interventions or hedge_after or max_attempts > 1 or retry = own"),
+              "upon (topology or interventions or hedge_after or max_attempts > 1 or retry = own)"),
 
     DLAB_WHEN("breaker", "breaker = own or breaker_slow_call or " FAILURES),
     DLAB_WHEN("deadline_propagation", "hedge_after or wait_for or " FAILURES),
@@ -43,8 +43,8 @@ const dlab_when dlab_services_graph_conditions[] = {
     DLAB_WHEN("throttle outlier_detection", FAILURES),
     DLAB_WHEN("fallback_keys", "fallback and " FAILURES),
 
-    DLAB_WHEN("call_order wait_for", "topology or fanout > 1"),
-    DLAB_WHEN("blocking", "topology"),
+    DLAB_WHEN("call_order wait_for", "upon (topology or fanout > 1)"),
+    DLAB_WHEN("blocking", "upon topology"),
     /* Even with one replica, pick_first reconnects at other times than the other balancers. */
     DLAB_WHEN("balancer", SEVERAL_REPLICAS " or reconnect_backoff"),
     DLAB_WHEN("balancer_* breaker_scope retry_other_replica", SEVERAL_REPLICAS),
@@ -62,7 +62,7 @@ const dlab_when dlab_services_graph_conditions[] = {
 
     DLAB_WHEN("interval", "keep = load|service_load|replica_load or " DISTURBED),
     DLAB_WHEN("recovery_threshold", DISTURBED),
-    DLAB_WHEN("degraded_utility", "optional or fallback or wait_for or dimmer != none"),
+    DLAB_WHEN("degraded_utility", "upon (optional or fallback or wait_for or dimmer != none)"),
     DLAB_WHEN("span_sampling spans_max", "keep = spans"),
     DLAB_WHEN_END,
 };

@@ -50,7 +50,7 @@ const dlab_field dlab_overload_fluid_fields[] = {
                .doc = "Whether all retries of a failed attempt fail too, instead of failing independently."),
     DLAB_FIELD(
         dlab_overload_fluid, retry_budget, .is_assumption = true, .choices = DLAB_NAMES(DLAB_RETRY_BUDGETS),
-        .when = "max_attempts > 1",
+        .when = "max_attempts > 1", .on = "throttle",
         .doc = "Limit on the retries of each layer, as in services.graph but without the retries that are "
                "always allowed. concurrency assumes that all attempts take equally long, without back-off. "
                "rate assumes that credit is spent evenly, which is the worst case: saved credit causes a "

@@ -14,7 +14,7 @@ const dlab_field dlab_partitioned_store_fields[] = {
     PARAM(shards, .dflt = 20, .min = 1, .max = STORE_SHARDS_MAX, .low = 2, .high = 200, .log_scale = true,
           .group = "Store", .doc = "Number of shards at the start."),
     PARAM(scheme, .is_assumption = true, .choices = DLAB_NAMES(DLAB_PARTITIONED_STORE_SCHEMES),
-          .label = "Partitioning scheme",
+          .label = "Partitioning scheme", .on = "range",
           .doc = "hash: chunks are ranges of hashes; range: ranges of keys; directory: ranges of keys that "
                  "are dealt out in turn, and whose owners routers look up one by one."),
     PARAM(assignment, .choices = DLAB_NAMES(DLAB_PARTITIONED_STORE_ASSIGNMENTS), .label = "Chunk assignment",

@@ -10,7 +10,7 @@ enum { DAY = 86400 };
 
 const dlab_field dlab_retention_fields[] = {
     PARAM(cleanup, .choices = DLAB_NAMES(DLAB_RETENTION_POLICIES), .group = "Retention",
-          .label = "Cleanup policy",
+          .label = "Cleanup policy", .on = "compact",
           .doc = "What the log removes: old segments, records whose key has a later record, or both."),
     PARAM(retention, AGE, .dflt = 7 * DAY, DLAB_OFF(INFINITY), .label = "Retention time",
           .doc = "A segment is deleted when its newest record is older than this."),
