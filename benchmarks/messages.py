@@ -76,7 +76,7 @@ def loaded_run(seed):
     It has no heal_time, whose messages take time but are not counted in `messages`.
     """
     start = time.process_time()
-    result = dl.run("consensus.raft", clients=16, client_rate=5000, duration=15, heal_time=0, seed=seed)
+    result = dl.run("consensus.raft", clients=16, client_pace=5000, duration=15, heal_time=0, seed=seed)
     return result.messages / (time.process_time() - start)
 
 

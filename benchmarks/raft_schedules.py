@@ -37,13 +37,13 @@ def _corners(pick):
             "nodes": 3, "snapshot_every": 8, "log_capacity": 16, "batch": 1, "pipeline": 1,
             "election_timeout": 0.005, "election_spread": 0.01, "heartbeat_interval": 0.004,
             "delay": "exponential(3ms)", "fsync": "100us", "loss": 0.05, "partition_rate": 10.0,
-            "partition": "exponential(50ms)", "clients": 20, "client_rate": 3000.0, "retry_timeout": 0.02,
+            "partition": "exponential(50ms)", "clients": 20, "client_pace": 3000.0, "retry_timeout": 0.02,
         },
         # Writes complete one by one, possibly long after their entry has been truncated from the log.
         "slow disks": {
             "duration": 3.0, "nodes": 5,
             "storage": "async", "group_commit": False, "fsync": "20ms", "batch": 1,
-            "pipeline": 1, "clients": 20, "client_rate": 200.0, "retry_timeout": 0.1,
+            "pipeline": 1, "clients": 20, "client_pace": 200.0, "retry_timeout": 0.1,
             "election_timeout": 0.02, "election_spread": 0.06, "heartbeat_interval": 0.004, "delay": "1ms",
             "loss": 0.1, "crash_rate": 3.0, "restart": "exponential(10ms)",
         },
@@ -54,7 +54,7 @@ def _corners(pick):
             "clock_spread": "worst", "election_timeout": 0.15, "election_spread": 0.09,
             "heartbeat_interval": 0.015, "pre_vote": False, "check_quorum": True, "delay": "200us",
             "fsync": "0", "read_fraction": 0.9, "partition_rate": 6.0,
-            "partition": "exponential(200ms)", "keys": 1, "clients": 40, "client_rate": 1000.0,
+            "partition": "exponential(200ms)", "keys": 1, "clients": 40, "client_pace": 1000.0,
             "retry_timeout": 0.01, "crash_rate": 0.0, "pause_rate": 0.0,
         },
     }  # fmt: skip
@@ -131,7 +131,7 @@ def heal(point):
     point["election_spread"] = max(point["election_spread"], point["election_timeout"])
     point["pre_vote"] = point["pre_vote"] or point["change_rate"] > 0 or point["drift"] != 0
     point["timeout_restart"] = "new_term" if point["pre_vote"] else "heard"
-    point["loss"], point["client_rate"] = min(point["loss"], 0.05), min(point["client_rate"], 300.0)
+    point["loss"], point["client_pace"] = min(point["loss"], 0.05), min(point["client_pace"], 300.0)
     elections = (40 if point["pre_vote"] else 160) * point["election_timeout"]
     retries = 6 * point["retry_timeout"] * (point["nodes"] + point["outsiders"])
     return point | {"heal_time": max(elections, retries)}
@@ -154,7 +154,7 @@ def schedule(seed, k):
         "crash_rate": pick((0.0, 0.5, 2.0, 6.0)), "restart": f"exponential({pick((30, 100, 300))}ms)",
         "partition_rate": pick((0.0, 1.0, 4.0, 10.0)), "partition": f"exponential({pick((50, 150, 400))}ms)",
         "pause_rate": pick((0.0, 0.0, 1.0)), "pause": f"exponential({pick((50, 200))}ms)",
-        "clients": pick((5, 20)), "client_rate": pick((30.0, 100.0, 300.0, 1000.0)), "keys": pick((1, 5)),
+        "clients": pick((5, 20)), "client_pace": pick((30.0, 100.0, 300.0, 1000.0)), "keys": pick((1, 5)),
         "batch": pick((1, 4, 64)), "pipeline": pick((1, 8)), "retry_timeout": pick((0.02, 0.1, 0.3)),
         "snapshot_every": 1000, "log_capacity": 2048, "storage": "sync", "crash_disk": "kept", "sector": 512,
         "write_error": 0.0,

@@ -49,7 +49,7 @@ CASES = {
     "3000 jobs, different points": Case(STATION, LOADS, {"jobs": 3000}, False, 20_000, "<= 1.1"),
     "closed forms, different points": Case("queueing.analytic", LOADS, {}, False, 200_000, "none"),
     "20 ms of a quorum store": Case(
-        STORE, ("client_rate", 50, 100), {"duration": 0.02, "warmup": 0}, True, 1600, "<= 1.1"
+        STORE, ("client_pace", 50, 100), {"duration": 0.02, "warmup": 0}, True, 1600, "<= 1.1"
     ),
 }
 IN_2_GB = [name for name, case in CASES.items() if case.rows >= 40_000]

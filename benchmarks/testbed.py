@@ -30,7 +30,7 @@ SHARED: dict[str, object] = {
     "check_history": True,
 }
 LOAD = SHARED | {"arrival_rate": RATE, "read_fraction": 0.5}
-CLOSED = {"clients": 100, "client_rate": RATE, "read_fraction": 0.5}
+CLOSED = {"clients": 100, "client_pace": RATE, "read_fraction": 0.5}
 DESIGNS = {
     "Raft": "consensus.raft",
     "Multi-Paxos": "consensus.paxos(protocol=multi)",

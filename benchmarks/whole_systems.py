@@ -10,7 +10,7 @@ from harness import paired, show
 REQUESTS, RATE, KEYS = 40_000, 200, 1000
 SECONDS = REQUESTS / RATE
 GRAPH = {"jobs": REQUESTS, "arrival_rate": RATE, "workers": 16}
-STORE = {"clients": 16, "client_rate": RATE, "keys": KEYS, "read_fraction": 0.5, "duration": SECONDS}
+STORE = {"clients": 16, "client_pace": RATE, "keys": KEYS, "read_fraction": 0.5, "duration": SECONDS}
 MIXED = {"read_rate": RATE / 2, "write_rate": RATE / 2, "keys": KEYS, "duration": SECONDS}
 # For each model: the settings used both as a component and alone, and the load that gives it the same number
 # of requests when it runs alone.

@@ -119,6 +119,15 @@ static void set_times(const model_player *player, const dlab_swarm_plan *plan)
     if (heal_time != NULL) dlab_field_store(heal_time, player->row, fmin(plan->heal_time, heal_time->max));
 }
 
+/* Does the model's load use this parameter? In a store, clients = None only leaves their number open. */
+static bool is_part_of_load(const model_player *player, const dlab_field *field)
+{
+    const dlab_field *rate = find_parameter(player, "client_rate");
+    if (rate != NULL && strcmp(field->name, "client_pace") == 0) return dlab_field_is_off(rate, player->base);
+    if (dlab_field_is_off(field, player->base)) return rate != NULL && strcmp(field->name, "clients") == 0;
+    return dlab_field_number(field, player->base) > 0;
+}
+
 /* Take as much of the plan's load as the model accepts. A rate that is off by default stays so. */
 static void set_load(model_player *player, const dlab_swarm_plan *plan)
 {
@@ -126,10 +135,10 @@ static void set_load(model_player *player, const dlab_swarm_plan *plan)
         const char *name;
         double value;
     } load[] = {
-        { "client_rate", plan->client_rate },
-        { "arrival_rate", plan->client_rate },
-        { "write_rate", plan->client_rate },
-        { "read_rate", plan->client_rate },
+        { "client_pace", plan->client_pace },
+        { "arrival_rate", plan->client_pace },
+        { "write_rate", plan->client_pace },
+        { "read_rate", plan->client_pace },
         { "keys", plan->keys },
         { "op_timeout", plan->op_timeout },
         { "clients", 5.0 * plan->clients_per_node },
@@ -141,8 +150,7 @@ static void set_load(model_player *player, const dlab_swarm_plan *plan)
         for (size_t k = 0; k < count; k++) {
             const dlab_field *field = find_parameter(player, load[k].name);
             if (field == NULL || (round != 0 && round != k + 1)) continue;
-            if (!dlab_field_is_off(field, player->base) && dlab_field_number(field, player->base) > 0)
-                suggest(player, player->row, load[k].name, load[k].value);
+            if (is_part_of_load(player, field)) suggest(player, player->row, load[k].name, load[k].value);
         }
         if (memcmp(player->before, player->row, player->m->model->params_size) == 0) continue;
         if (keep_if_accepted(player, player->row) == ACCEPTED && round == 0) return;
@@ -152,7 +160,7 @@ static void set_load(model_player *player, const dlab_swarm_plan *plan)
 static bool is_same_setup(const dlab_swarm_plan *a, const dlab_swarm_plan *b)
 {
     return a->key == b->key && a->nodes == b->nodes && a->duration == b->duration &&
-           a->heal_time == b->heal_time && a->client_rate == b->client_rate;
+           a->heal_time == b->heal_time && a->client_pace == b->client_pace;
 }
 
 /* Has the user chosen a parameter that a condition of this invariant mentions? */

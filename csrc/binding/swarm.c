@@ -34,7 +34,7 @@ static PyObject *swarm_plan(const dlab_swarm_plan *plan)
     return Py_BuildValue("{s:s,s:K,s:I,s:d,s:d,s:I,s:I,s:d,s:d}", "purpose", purposes[plan->purpose], "key",
                          (unsigned long long)plan->key, "nodes", plan->nodes, "duration", plan->duration,
                          "heal_time", plan->heal_time, "clients_per_node", plan->clients_per_node, "keys",
-                         plan->keys, "client_rate", plan->client_rate, "op_timeout", plan->op_timeout);
+                         plan->keys, "client_pace", plan->client_pace, "op_timeout", plan->op_timeout);
 }
 
 /* `play` returns None, or the cause of a violation that the trial could not know of, or False to stop. */

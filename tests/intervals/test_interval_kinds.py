@@ -75,7 +75,7 @@ def test_what_cannot_vary_is_exact():
 
 
 def test_runs_that_have_all_missed_an_upset_allow_for_it():
-    regions = {"duration": 200, "outage": 100, "client_rate": 10, "reps": 10, **CALL}
+    regions = {"duration": 200, "outage": 100, "client_pace": 10, "reps": 10, **CALL}
     never, seldom = (dl.sweep("replication.multi_region", failover_success=p, **regions) for p in (1, 0.999))
     assert not seldom.array["failed_failovers"].any()
     assert np.ptp(seldom.ci("downtime")) > 0.4 * seldom["downtime"] > 2 * np.ptp(never.ci("downtime"))

@@ -154,7 +154,7 @@ def test_two_of_three_nodes_that_are_up_nine_tenths_of_the_time() -> None:
     assert 1 - quorum.availability == pytest.approx(down.value) == 1 - chain.availability
     raft = means(
         "consensus.raft", "leaderless", "unavailability", nodes=3, crash_rate=1 / 900, clients=1,
-        restart="exponential(100s)", client_rate=0.1, election_timeout=0.3, election_spread=0.3,
+        restart="exponential(100s)", client_pace=0.1, election_timeout=0.3, election_spread=0.3,
         heartbeat_interval=0.2, sample_interval=1, duration=10300, warmup=300, heal_time=0,
     )  # fmt: skip
     leaderless, unavailable = raft[0], Mean(raft[1].value / 10000, raft[1].se / 10000)
@@ -171,7 +171,7 @@ def test_a_partial_quorum(r: int, w: int) -> None:
     store = means(
         "replication.leaderless_quorum_kv", "stale_fraction", "read_latency_mean", "write_latency_mean",
         nodes=3, n=3, r=r, w=w, coordinator="client", read_repair="none", delay="exponential(10ms)",
-        clients=1, client_rate=1e6, keys=1, read_fraction=reads, duration=60, heal_time=0,
+        clients=1, client_pace=1e6, keys=1, read_fraction=reads, duration=60, heal_time=0,
         check_history=False,
     )  # fmt: skip
     stale, *latencies = means(

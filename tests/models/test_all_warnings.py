@@ -29,7 +29,7 @@ def notices(call, model, **setting):
         (RAFT, {"duration": 0.25, "warmup": 0, "retry_timeout": 1}, ["retry_timeout = 1 s"]),
         (
             "replication.multi_region",
-            {"duration": 10, "clients": 1000, "client_rate": 50, "warmup": 20},
+            {"duration": 10, "clients": 1000, "client_pace": 50, "warmup": 20},
             ["outage_start = 60 s", "warmup = 20 s"],
         ),
         (

@@ -52,7 +52,7 @@ def test_an_overloaded_follower_keeps_its_queue() -> None:
 @pytest.mark.parametrize("missed", [10, 2000])
 def test_hints_are_handed_over_together(missed: int) -> None:
     """One ping finds the replica, and the next attempt hands over all hints."""
-    load = {"keys": 100_000, "clients": 200, "client_rate": missed, "read_fraction": 0, "write_until": 1}
+    load = {"keys": 100_000, "clients": 200, "client_pace": missed, "read_fraction": 0, "write_until": 1}
     how = {"nodes": 3, "replica_timeout": 0.02, "handoff_interval": 0.5, "anti_entropy": None, "warmup": 0}
     crash = {"faults": "kind=crash, node=0, at=0s, duration=1.2s", "duration": 2.3, "heal_time": 0}
     run = dl.run(QUORUM, **load, **how, **crash, op_timeout=0.1, seed=1)
@@ -64,7 +64,7 @@ def test_staleness_goes_back_to_the_first_write_that_was_missed(conflict: str) -
     """A replica that is down for 4 s misses hundreds of writes of the one key, and nothing repairs it."""
     crash = {"faults": "kind=crash, node=2, at=1s, duration=4s", "duration": 6.5, "heal_time": 0, "keys": 1}
     how = {"nodes": 3, "r": 1, "w": 1, "hint_ttl": 0, "anti_entropy": None, "read_repair": "none"}
-    load = {"client_rate": 400, "op_timeout": 0.02, "write_until": 4.9, "check_history": False}
+    load = {"client_pace": 400, "op_timeout": 0.02, "write_until": 4.9, "check_history": False}
     run = dl.run(QUORUM, **crash, **how, **load, conflict=conflict, seed=1)
     assert run.staleness_max == pytest.approx(5.5, abs=0.1)
 
@@ -129,7 +129,7 @@ def test_a_site_catches_up_in_the_same_time_however_many_keys_it_has_missed() ->
 
 def test_a_region_holds_the_writes_of_all_users_and_warns_of_more() -> None:
     paused = {"faults": "kind=pause, node=0, at=5, lasts=10", "duration": 20, "outage": 0, "headroom": 100}
-    paused |= {"pattern": "active_active", "client_rate": 100, "write_fraction": 1, "seed": 1}
+    paused |= {"pattern": "active_active", "client_pace": 100, "write_fraction": 1, "seed": 1}
     patient = dl.run(REGIONS, **paused, clients=900, op_timeout=30)
     assert not any("async_lag" in remark for remark in patient.remarks)
     with pytest.warns(dl.DistlabWarning, match="sent a change before async_lag had passed"):
@@ -137,7 +137,7 @@ def test_a_region_holds_the_writes_of_all_users_and_warns_of_more() -> None:
 
 
 def test_a_disk_that_always_lies_says_when_it_stores_a_write_after_all() -> None:
-    alone = {"nodes": 1, "read_fraction": 0, "client_rate": 1e5, "delay": "10us", "fsync": "10us"}
+    alone = {"nodes": 1, "read_fraction": 0, "client_pace": 1e5, "delay": "10us", "fsync": "10us"}
     alone |= {"duration": 2, "warmup": 0, "heal_time": 0, "check_history": False, "seed": 1}
     with pytest.warns(dl.DistlabWarning, match="stored its oldest write although fsync had lied"):
         dl.run(

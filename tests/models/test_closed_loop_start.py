@@ -82,7 +82,7 @@ def test_a_queue_that_is_still_filling_is_named(model: str, short: Any, long: An
 @pytest.mark.parametrize("model", ["consensus.raft", "replication.leaderless_quorum_kv"])
 def test_clients_of_a_store_that_have_hardly_begun_are_named(model: str) -> None:
     with pytest.warns(UserWarning, match="ask 34 % less often"):
-        run = dl.run(model, clients=1000, client_rate=100)
+        run = dl.run(model, clients=1000, client_pace=100)
     assert run.throughput == pytest.approx(66, rel=0.12)  # four standard deviations
 
 

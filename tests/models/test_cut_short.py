@@ -10,7 +10,7 @@ STORE, RAFT, ELECTION = "replication.leader_follower_store", "consensus.raft", "
 LOG, REGIONS, COMMIT = "messaging.partitioned_log", "replication.multi_region", "transactions.atomic_commit"
 SHARDS = "sharding.partitioned_store"
 QUICK = {"failover_timeout": 1, "heartbeat_interval": 0.1, "op_timeout": 0.2, "write_rate": 30, "reads": 0}
-STUCK = {"failover_success": 0, "manual_failover": 100, "outage": 1000, "clients": 30, "client_rate": 10}
+STUCK = {"failover_success": 0, "manual_failover": 100, "outage": 1000, "clients": 30, "client_pace": 10}
 HOT = {"consumers": 4, "partitions": 4, "arrival_rate": 30, "service": "100ms", "duration": 30}
 HOT_ROW = {"group_plan": "time=0, change=hot_partition, target=0, value=0.8"}
 BLOCKED = {"isolation": "read_committed", "transaction_interval": 0.1, "arrival_rate": 100, "heal_time": 0}
@@ -56,7 +56,6 @@ def test_only_the_short_run_warns(model, params, metric, length, short, long):
     assert cut[metric] < 0.8 * dl.run(model, **params, **{length: long}, seed=1)[metric]
 
 
-@pytest.mark.may_warn("closed_loop")
 def test_an_outage_that_no_election_can_end_is_a_result():
     plan = "; ".join(f"kind=crash, node={node}, at=3" for node in range(3))
     assert dl.run(RAFT, faults=plan, duration=5, seed=1).unavailability == pytest.approx(2, abs=0.1)

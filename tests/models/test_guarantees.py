@@ -46,7 +46,7 @@ def voided(call, model, **params):
         ("replication.leaderless_quorum_kv", ABD | {"fsync_lie": 0.5, "crash_rate": 1}, "fsync_lie is 0"),
     ],
 )
-@pytest.mark.may_warn("closed_loop", "event: still open when a run ended")
+@pytest.mark.may_warn("event: still open when a run ended")
 def test_a_broken_assumption_is_named(model, params, words):
     with pytest.warns(dl.GuaranteeWarning, match=words) as caught:
         dl.run(model, seed=1, **params)
@@ -101,7 +101,6 @@ def test_the_help_has_every_invariant_and_condition(model):
 
 
 @pytest.mark.parametrize(("interval", "promised"), [(5, True), (38, False)])
-@pytest.mark.may_warn("closed_loop")
 def test_the_leaderless_store_promises_progress_only_if_it_pings_in_time(interval, promised):
     model = dl.models()["replication.leaderless_quorum_kv"]
     setting = {"faults": "kind=isolate, target=each, rate=1, lasts=1", "handoff_interval": interval}

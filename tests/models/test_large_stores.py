@@ -12,7 +12,7 @@ import stores
 RAFT, PAXOS, QUORUM = "consensus.raft", "consensus.paxos", "replication.leaderless_quorum_kv"
 SERVICE = "consensus.coordination_service"
 KEYS, CLIENTS = 1_000_000, 10_000
-LARGE = {"keys": KEYS, "clients": CLIENTS, "client_rate": CLIENTS, "heal_time": 0, "seed": 1}
+LARGE = {"keys": KEYS, "clients": CLIENTS, "client_pace": CLIENTS, "heal_time": 0, "seed": 1}
 RARE_SNAPSHOTS = {"nodes": 3, "storage": "async", "snapshot_every": 5000, "log_capacity": 8192}
 QUICK = {"election_timeout": 0.02, "heartbeat_interval": 0.005, "fsync": 0, "pipeline": 64}
 STORES = {
@@ -24,7 +24,7 @@ pytestmark = [
     pytest.mark.filterwarnings(
         "ignore:.*(less often than set|max_attempts has no effect|a round takes|siblings of each key takes)"
     ),
-    pytest.mark.may_warn("closed_loop", "warmup"),
+    pytest.mark.may_warn("warmup"),
 ]
 
 
@@ -32,7 +32,7 @@ pytestmark = [
 def test_a_large_store_serves_as_a_small_one_does(model: str) -> None:
     own = STORES[model] | {"delay": "1ms", "warmup": 0.5, "duration": 1.5}
     large = dl.run(model, **LARGE | own, keep="history")
-    small = dl.run(model, **own, client_rate=1000, heal_time=0, seed=1)
+    small = dl.run(model, **own, client_pace=1000, heal_time=0, seed=1)
     assert large.is_linearizable == 1 and large.violations == 0 and large.success_ratio == 1
     assert large.latency_p50 == pytest.approx(small.latency_p50, rel=0.02)
 
@@ -72,7 +72,7 @@ def test_a_follower_has_time_to_receive_a_long_snapshot() -> None:
 def test_a_long_snapshot_arrives_in_one_chain_of_chunks(trouble: str) -> None:
     """The leader takes one snapshot of 782 chunks. The restart comes in the middle of its transfer."""
     log = {"keys": 100_000, "snapshot_every": 1000, "log_capacity": 1024, "nodes": 3, "delay": "0.5ms"}
-    load = {"client_rate": 290, "read_fraction": 0, "duration": 5, "heal_time": 2.5, "seed": 1}
+    load = {"client_pace": 290, "read_fraction": 0, "duration": 5, "heal_time": 2.5, "seed": 1}
     faults = "kind=crash, node=2, at=0s, duration=4.5s"
     faults += "; kind=crash, node=2, at=4.7s, duration=20ms" if trouble == "restart" else ""
     network = {"duplicate": 0.02 if trouble == "duplicates" else 0, "budget": {"steps": 10**7}}
@@ -92,7 +92,7 @@ def test_a_large_store_is_a_component(model: str) -> None:
 
 def test_a_client_expects_what_it_saw_of_any_key() -> None:
     """One client alone knows every value, so none of its compare-and-sets fails."""
-    alone = {"clients": 1, "cas_fraction": 1, "read_fraction": 0, "client_rate": 1e4, "fsync": 0, "seed": 1}
+    alone = {"clients": 1, "cas_fraction": 1, "read_fraction": 0, "client_pace": 1e4, "fsync": 0, "seed": 1}
     run = dl.run(RAFT, keys=50_000, **alone, nodes=1, delay="10us", duration=2, heal_time=0, keep="history")
     history = run.table("history")
     begun = history[history["type"] == 0]
@@ -114,7 +114,7 @@ def test_what_clients_remember_takes_memory_only_for_their_work(model: str, own:
 
 def repair(keys: int, **network: Any) -> dl.Run:
     """Server 0 misses the writes of the first second, and only anti-entropy brings them back."""
-    load = {"keys": keys, "clients": 100, "client_rate": 1000, "read_fraction": 0, "write_until": 1}
+    load = {"keys": keys, "clients": 100, "client_pace": 1000, "read_fraction": 0, "write_until": 1}
     how = {"hint_ttl": 0, "read_repair": "none", "anti_entropy": 2, "replica_timeout": 0.02, "nodes": 3}
     crash = {"faults": "kind=crash, node=0, at=0s, duration=1s", "duration": 6, "warmup": 0, "heal_time": 0}
     return dl.run(QUORUM, **load, **how, **crash, **network, keep="replicas", budget={"steps": 10**7}, seed=1)
@@ -132,7 +132,7 @@ def test_anti_entropy_reaches_the_last_of_many_keys(keys: int, network: dict[str
 @pytest.mark.parametrize("keys", [100, 30_000])
 def test_a_server_that_was_down_is_repaired_by_the_next_round_and_not_before(keys: int) -> None:
     """Rounds are 20 s apart and take at most 0.2 s, so few fall into the second after the restart."""
-    load = {"keys": keys, "client_rate": 20, "read_fraction": 0, "write_until": 30, "op_timeout": 0.1}
+    load = {"keys": keys, "client_pace": 20, "read_fraction": 0, "write_until": 30, "op_timeout": 0.1}
     how = {"hint_ttl": 0, "anti_entropy": 20, "replica_timeout": 0.02, "nodes": 3, "delay": "0.1ms"}
     crash = {"faults": "kind=crash, node=0, at=0s, duration=40s", "heal_time": 0, "seed": 1, "reps": 5}
     soon, later = dl.sweep(QUORUM, **load, **how, **crash, duration=[41, 61]).array["divergent_keys"]

@@ -128,14 +128,14 @@ CASES = {
 # Models with a parameter for a rate of requests that take no change of load.
 EXCEPTIONS = {
     "clocks.logical": "its events are steps of processes, not requests",
-    "consensus.paxos": "clients wait for replies",
-    "consensus.raft": "clients wait for replies",
+    "consensus.paxos": "its own clients keep their rate; a host can change it",
+    "consensus.raft": "its own clients keep their rate; a host can change it",
     "observability.metric_store": "a formula of the rate gives the series; there are no faults",
     "queueing.analytic": "closed forms; there are no faults",
     "queueing.quantile_pipeline": "a load generator with a fixed schedule",
-    "replication.leaderless_quorum_kv": "clients wait for replies",
-    "replication.multi_leader_store": "clients wait for replies",
-    "replication.multi_region": "clients wait for replies",
+    "replication.leaderless_quorum_kv": "its own clients keep their rate; a host can change it",
+    "replication.multi_leader_store": "its own clients keep their rate; a host can change it",
+    "replication.multi_region": "its own clients keep their rate; a host can change it",
 }
 RATE_NAMES = {"arrival_rate", "client_rate", "command_rate", "event_rate", "read_rate", "write_rate"}
 

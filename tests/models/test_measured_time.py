@@ -55,7 +55,7 @@ def test_without_faults_the_healing_changes_no_measurement(name: str, params: di
 
 @pytest.mark.filterwarnings("ignore:.*may end before a failover")
 @pytest.mark.parametrize("name, params", models_with("heal_time", "warmup", "partition_rate", "crash_rate"))
-@pytest.mark.may_warn("closed_loop", "unused: crash_rate", "unused: heal_time")
+@pytest.mark.may_warn("unused: crash_rate", "unused: heal_time")
 def test_the_healing_does_not_dilute_what_faults_cost(name: str, params: dict[str, Any]) -> None:
     """An outage or a repair under way is followed to its end, and what is lost shows then."""
     changed = differing(name, crash_rate=0.1, partition_rate=0.2, **params)
@@ -84,7 +84,7 @@ def test_without_faults_no_fault_is_in_the_measured_time(name: str, params: dict
     ],
     ids=str,
 )
-@pytest.mark.may_warn("closed_loop", "event: still open when a run ended")
+@pytest.mark.may_warn("event: still open when a run ended")
 def test_slow_timers_are_not_taken_for_a_standstill(name: str, params: dict[str, Any]) -> None:
     runs = dl.sweep(name, **params, duration=4, heal_time=1, reps=10, threads=1, progress=False).array
     assert not runs["stuck"].any() and not runs["violations"].any()
@@ -180,7 +180,7 @@ class Gossip(dl.Node):
 
 
 def test_final_reads_before_a_timer_can_fire_decide_nothing() -> None:
-    slow = dl.Cluster([Gossip] * 3, workload="g-set", interval=4, deaf=False, duration=1, client_rate=20)
+    slow = dl.Cluster([Gossip] * 3, workload="g-set", interval=4, deaf=False, duration=1, client_pace=20)
     early = slow.run()
     assert early.valid is None and early.violations == 0 and "raise heal_time" in early.why
     assert slow.run(heal_time=10).valid is True

@@ -8,7 +8,7 @@ import pytest
 import distlab as dl
 
 pytestmark = pytest.mark.may_warn(
-    "closed_loop", "event: ends before the leader is replaced", "event: still open when a run ended"
+    "event: ends before the leader is replaced", "event: still open when a run ended"
 )
 STORE, RAFT, LOG = "replication.leader_follower_store", "consensus.raft", "messaging.partitioned_log"
 SAGA, COMMIT = "transactions.saga", "transactions.atomic_commit"
@@ -41,12 +41,12 @@ def test_a_timeout_that_ends_them_ends_the_warning():
     assert run.success_ratio < 0.6 and not find_sentences(run)
 
 
-def test_a_few_stalled_clients_count_if_no_other_warning_names_them():
+def test_a_few_stalled_clients_count():
     outage = {"faults": "kind=crash, node=each, at=2", "duration": 3, "warmup": 1, "op_timeout": 1000}
-    saturated = dl.run(RAFT, **outage, clients=3, client_rate=1e5)
+    saturated = dl.run(RAFT, **outage, clients=3, client_pace=1e5)
     assert saturated.success_ratio == 1 and read_counts(saturated, "leaves them out")[0] == 3
     thinking = dl.run(RAFT, **outage)
-    assert [notice.code for notice in thinking.warnings] == ["closed_loop"]
+    assert read_counts(thinking, "leaves them out")[0] == 10
 
 
 def test_the_log_names_its_pending_records():
@@ -70,7 +70,7 @@ def test_undecided_transactions_are_named():
     ("model", "settings"),
     [
         (STORE, {"duration": 4}),
-        (RAFT, {"clients": 500, "client_rate": 1e5, "delay": 0.02, "duration": 2, "warmup": 1}),
+        (RAFT, {"clients": 500, "client_pace": 1e5, "delay": 0.02, "duration": 2, "warmup": 1}),
         (LOG, {}),
         (SAGA, {}),
         (COMMIT, {}),

@@ -115,7 +115,7 @@ def test_the_nearest_regions_and_the_pace_of_their_users() -> None:
         run = dl.run(
             "replication.multi_region", geography=dl.table({"users": users, **columns}), regions=None,
             pattern="single_home", home=home, sync_copies=copies, write_fraction=1, delay=delay,
-            clients=int(users.sum()), client_rate=users.sum() / cycle, outage=0, duration=20,
+            clients=int(users.sum()), client_pace=users.sum() / cycle, outage=0, duration=20,
         )  # fmt: skip
         trips = np.where(rtt[home] > 0, rtt[home] + 2 * delay, 0)
         latency = 2 * delay + trips + np.sort(trips)[copies]

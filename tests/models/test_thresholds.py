@@ -40,15 +40,15 @@ REGIONS, LOG = "replication.multi_region", "messaging.partitioned_log"
 LOSSY = {"loss": 0.02, "duplicate": 0.05}
 SHORT = {"duration": 2, "warmup": 0.5, "heal_time": 0, "check_history": False}
 CRASH = {"faults": "kind=crash, node=1, at=0.5s, duration=0.5s"}
-STORE = SHORT | LOSSY | CRASH | {"client_rate": 1000, "delay": "2ms", "op_timeout": 0.2}
-ALONE = SHORT | {"clients": 1, "cas_fraction": 1, "read_fraction": 0, "client_rate": 1e4, "delay": "20us"}
+STORE = SHORT | LOSSY | CRASH | {"client_pace": 1000, "delay": "2ms", "op_timeout": 0.2}
+ALONE = SHORT | {"clients": 1, "cas_fraction": 1, "read_fraction": 0, "client_pace": 1e4, "delay": "20us"}
 REPAIR = STORE | {"nodes": 3, "clients": 100, "anti_entropy": 1, "replica_timeout": 0.02, "hint_ttl": 0}
 REPAIR |= {"read_repair": "none", "delay": "0.2ms", "read_fraction": 0, "duplicate": 0.01, "write_until": 1}
 REPAIR |= {"anti_entropy": 0.25, "replica_timeout": 0.002, "duration": 1.8, "warmup": 0, "loss": 0.01}
-SIBLINGS = SHORT | {"conflict": "siblings", "nodes": 3, "sibling_limit": 30, "client_rate": 3000}
+SIBLINGS = SHORT | {"conflict": "siblings", "nodes": 3, "sibling_limit": 30, "client_pace": 3000}
 SNAPSHOTS = STORE | {"nodes": 3, "snapshot_every": 100, "log_capacity": 2048, "storage": "async"}
 SNAPSHOTS |= {"retry_timeout": 0.05, "faults": "kind=crash, node=follower, at=0.6s, duration=0.5s"}
-MULTI = STORE | {"protocol": "multi", "acceptors": 3, "retry_timeout": 0.05, "client_rate": 500}
+MULTI = STORE | {"protocol": "multi", "acceptors": 3, "retry_timeout": 0.05, "client_pace": 500}
 MULTI |= {"faults": "kind=crash, node=follower, at=0.6s, duration=0.5s"}
 WATCHES = {"recipe": "config", "duration": 4, "warmup": 2, "interval": 0.02, "sample_interval": None}
 WATCHES |= {"faults": "kind=crash, node=follower, at=2.2s, duration=1s"}
@@ -70,9 +70,9 @@ ROWS = [
     Row(10_000, RAFT, "keys", TRAFFIC, SNAPSHOTS | {"clients": 50}),
     Row(1000, RAFT, "clients", f"{TRAFFIC} cas_failures", SNAPSHOTS | {"keys": 600, "cas_fraction": 0.4}),
     Row("raft:SLOTS_MIN", RAFT, "clients", f"{TRAFFIC} read_latency_mean",
-        SHORT | LOSSY | {"client_rate": 5000, "delay": "10ms", "read_fraction": 1}, lambda n: n // 2),
+        SHORT | LOSSY | {"client_pace": 5000, "delay": "10ms", "read_fraction": 1}, lambda n: n // 2),
     Row(1001, RAFT, "clients", f"{TRAFFIC} read_latency_mean",
-        SHORT | {"client_rate": 5000, "delay": "10ms", "read_fraction": 1, "nodes": 3}),
+        SHORT | {"client_pace": 5000, "delay": "10ms", "read_fraction": 1, "nodes": 3}),
     Row(10_000, QUORUM, "keys", f"{TRAFFIC} divergent_keys", REPAIR),
     Row(10_000, QUORUM, "keys", "siblings_mean bytes", SIBLINGS | {"clients": 3, "delay": "0.1ms"}),
     Row(1000, QUORUM, "clients", "siblings_mean bytes", SIBLINGS | {"keys": 300}),
@@ -81,7 +81,7 @@ ROWS = [
         lambda n: n - 3),
     Row("distlab:DLAB_LINK_TABLE_NODES_MAX", SITES, "clients", TRAFFIC, LEADERS, lambda n: n - 3),
     Row("distlab:DLAB_LATE_WRITER", QUORUM, "clients", f"{TRAFFIC} latency_mean",
-        STORE | {"client_rate": 2000, "check_history": True}, lambda n: n - 1),
+        STORE | {"client_pace": 2000, "check_history": True}, lambda n: n - 1),
     Row("sim:TABLE_KEYS", SITES, "keys", "conflicts stale_fraction", LEADERS),
     Row("distlab:DLAB_SIDE_NODES", "links.gossip_membership", "nodes", "wrong_views message_rate",
         {"simulate": "membership", "duration": 2, "warmup": 0, "crashes": 0, "suspicion_mult": 1,

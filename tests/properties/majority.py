@@ -29,7 +29,7 @@ CLUSTERS = {
     "consensus.raft": Cluster(
         lambda n: {"nodes": n, "outsiders": 0, "stop_at_leader": False, "leader_crash": None},
         "election_timeout",
-        lambda rate: {"client_rate": rate, "read_fraction": 0, "clients": 10},
+        lambda rate: {"client_pace": rate, "read_fraction": 0, "clients": 10},
     ),
     "replication.leader_follower_store": Cluster(
         lambda n: {"followers": n - 1, "witnesses": 0, "beside_servers": False},

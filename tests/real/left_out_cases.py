@@ -64,7 +64,7 @@ CASES = [
     ("cassandra", "A coordinator that times out", RING | hit("isolate"), {"op_timeout": 10}, {}),
     ("cassandra", "Gossip also carries", RING, hit("partial"), hit("isolate")),
     ("cassandra", "A lost write needs", RING, {"loss": 0.01}, {}),
-    ("cassandra", "Compaction, garbage", RING | {"duration": 0.3}, {"client_rate": 3e4, "clients": 100}, {}),
+    ("cassandra", "Compaction, garbage", RING | {"duration": 0.3}, {"client_pace": 3e4, "clients": 100}, {}),
     (
         "nginx",
         "Servers with different weights, backup servers, `max_conns`",
@@ -106,7 +106,7 @@ CASES = [
     (
         "etcd",
         "An append of etcd",
-        RAFT | {"clients": 50, "client_rate": 2000, "processing": "20us", "duration": 3.5},
+        RAFT | {"clients": 50, "client_pace": 2000, "processing": "20us", "duration": 3.5},
         {"batch": 1, "pipeline": 1},
         {"batch": 1024},
     ),
@@ -132,7 +132,7 @@ CASES = [
         "etcd",
         "The backend database takes time",
         RAFT | FAST | {"clients": 50, "duration": 3.1},
-        {"client_rate": 20_000},
+        {"client_pace": 20_000},
         {},
     ),
     (

@@ -9,7 +9,7 @@ import distlab as dl
 from distlab._base import notices
 
 CAMPAIGN = "lab.fault_campaign"
-ETCD = dl.preset("etcd", duration=20, warmup=5, client_rate=10, read_fraction=0, heal_time=0)
+ETCD = dl.preset("etcd", duration=20, warmup=5, client_pace=10, read_fraction=0, heal_time=0)
 CUT = "faults+=(kind=isolate, target=leader, time=6s, duration=2s)"
 LEFT_OUT = "TCP delivers forwarded requests"
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")

@@ -16,7 +16,8 @@ pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")
 
 RUN = """reps seed threads progress keep crn duration warmup warmup_fraction heal_time jobs
     transaction_count scrapes interval check_history stop_at_leader quantile"""
-LOAD = """arrival_rate interarrival offered_load client_rate write_rate clients concurrency think_time
+LOAD = """arrival_rate interarrival offered_load client_rate client_pace write_rate clients concurrency
+    think_time
     profile peak_factor period burst_share keys zipf read_fraction reads read_routing write_size ops
     modify_fraction scan_fraction scan_keys for_update script interleave requests initial_messages
     delivery_delay consumers hold recipe rounds services signal stream counter_samples counter_rate

@@ -14,6 +14,7 @@ from typing import Any
 
 import distlab as dl
 
+PACE = "client_pace" if "client_pace" in dl.models()["consensus.raft"].fields else "client_rate"  # to 0.5.0
 Call = Callable[[], Any]
 STATION = "queueing.station"
 
@@ -47,7 +48,7 @@ def plan() -> Any:
 
 def raft(**more: Any) -> Any:
     """A short run of a small cluster."""
-    how = {"nodes": 3, "clients": 2, "client_rate": 40, "duration": 0.5, "warmup": 0.1, "heal_time": 0.2}
+    how = {"nodes": 3, "clients": 2, PACE: 40, "duration": 0.5, "warmup": 0.1, "heal_time": 0.2}
     return dl.run("consensus.raft", faults=plan(), seed=11, **{**how, **more})
 
 
@@ -123,7 +124,7 @@ SWEEPS: dict[str, Call] = {
     "consensus.leader_election": sweep_designed,
     "consensus.raft": lambda: dl.sweep(
         "consensus.raft", faults={"none": None, "rough": plan()}, read_mode=["log", "lease"], reps=2,
-        nodes=3, clients=2, client_rate=40, duration=0.4, warmup=0.1, heal_time=0.1, keep="servers", seed=9,
+        nodes=3, clients=2, **{PACE: 40}, duration=0.4, warmup=0.1, heal_time=0.1, keep="servers", seed=9,
     ),
     "links.failure_detector": lambda: dl.sweep(
         "links.failure_detector", detector=["fixed", "chen"], pause=["1s", "exponential(2s)"], duration=15,
@@ -155,7 +156,7 @@ CHECKPOINTS: dict[str, dict[str, Any]] = {
     },
     "raft": {
         "model": "consensus.raft", "half": 1,
-        "call": {"nodes": [3, 5], "clients": 2, "client_rate": 40, "duration": 0.4, "warmup": 0.1,
+        "call": {"nodes": [3, 5], "clients": 2, PACE: 40, "duration": 0.4, "warmup": 0.1,
                  "heal_time": 0.1, "reps": 2, "faults": plan()},
     },
     "exact": {"model": "queueing.analytic", "call": {"servers": [1, 2, 3], "system": "mmc"}},

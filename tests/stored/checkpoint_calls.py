@@ -6,10 +6,14 @@
 import linecache
 import sys
 
+import cases
+
 import distlab as dl
 
 STATION = {"arrival_rate": [50, 80], "jobs": 20, "reps": 3, "keep": {"queue_length": 4, "jobs": None}}
 SOURCE = """
+import cases
+
 import distlab as dl
 
 def shed(oldest_wait):
@@ -41,7 +45,7 @@ def policy(limit=1, **more):
 
 def cluster(limit=1, reps=3, **more):
     nodes = dl.Cluster([define("Echo", limit)], workload="echo", duration=0.1, heal_time=0.1)
-    return nodes.sweep(client_rate=[50, 80], reps=reps, executor="threads", **more)
+    return nodes.sweep(**{cases.PACE: [50, 80]}, reps=reps, executor="threads", **more)
 
 
 def study(**more):

@@ -121,7 +121,7 @@ def sweep_function(**more: Any) -> Any:
 
 def sweep_cluster(**more: Any) -> Any:
     """Sweep a built-in parameter of a cluster."""
-    return make_cluster().sweep(**{"client_rate": [50, 80], "reps": 2, "executor": "threads"} | more)
+    return make_cluster().sweep(**{cases.PACE: [50, 80], "reps": 2, "executor": "threads"} | more)
 
 
 def run_campaign() -> Any:

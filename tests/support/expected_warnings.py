@@ -2,7 +2,7 @@
 
 A test expects a warning with `pytest.warns`, or allows it with the mark `may_warn`:
 
-    @pytest.mark.may_warn("closed_loop", "unused: min_insync")
+    @pytest.mark.may_warn("warmup", "unused: min_insync")
 
 An entry is a code of docs/reference/warnings.md. After a colon, it may name a subject or quote some words of
 the sentence. Warnings are recorded and not raised, so the code under test behaves as it does for users.

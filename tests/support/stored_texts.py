@@ -15,7 +15,8 @@ from distlab._stored.old_defaults import describe_for_pages
 from making import ROOT
 
 FOLDER = ROOT / "tests/stored/texts_0_5_0"
-RECORDED = json.loads(lzma.decompress((FOLDER / "recorded.json.xz").read_bytes()))
+_TEXT = lzma.decompress((FOLDER / "recorded.json.xz").read_bytes()).decode()
+RECORDED = json.loads(_TEXT.replace('"client_rate":', '"client_pace":'))  # as a key; stored texts stay
 
 _spec = importlib.util.spec_from_file_location("texts_0_5_0", FOLDER / "make.py")
 recorder = sys.modules[_spec.name] = importlib.util.module_from_spec(_spec)

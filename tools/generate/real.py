@@ -56,7 +56,7 @@ as `real=`:
 ```python
 import distlab as dl
 
-etcd = dl.preset("etcd", clients=1, client_rate=1, leader_crash=20, stop_at_leader=True, duration=40)
+etcd = dl.preset("etcd", clients=1, client_pace=1, leader_crash=20, stop_at_leader=True, duration=40)
 print(etcd.summary())                   # versions measured, what is left out, settings
 real = dl.measurements("etcd", "failover", "downtime", members=3, fault="kill")
 real.frame()

@@ -137,7 +137,7 @@ def _prepare_shell(outputs: _Cell) -> InteractiveShell:
         (OpenGuess, "hold", lambda guess, picture, is_story: picture),
         (LessonDrill, "place", lambda drill, lesson: display(Markdown(alert_of(drill)))),
         (Task, "ask", _ask_task),
-        (_parameters, "explain", lambda names: None),  # the tables of parameters are help, not results
+        (_parameters, "explain", lambda: None),  # the tables of parameters are help, not results
     ]
     for owner, name, replacement in replacements:
         setattr(owner, name, replacement)

@@ -12,7 +12,7 @@
 #include "app/testing/conclusion.h"
 #include "engine/containers/text.h"
 
-#define BASE_SETTINGS "clients=3, keys=2, client_rate=30, op_timeout=500ms"
+#define BASE_SETTINGS "clients=3, keys=2, client_pace=30, op_timeout=500ms"
 static const char *const fault_mixes[] = {
     "delay=exponential(5ms), loss=0.02, duplicate=0.02, crash_rate=0.3, partition_rate=0.5, pause_rate=0.2",
     "delay=exponential(30ms), crash_rate=5, restart=exponential(10ms)",
@@ -165,7 +165,7 @@ int dlab_tester_open_runner(runner *r, dlab_tester *t, const char *text)
                    .text = text };
     if (dlab_params_default(&r->model, &r->given, &t->err)) return t->err.code;
     const dlab_clients none = {
-        .clients = -1, .keys = -1, .client_rate = -1, .read_fraction = -1, .op_timeout = -1
+        .clients = -1, .keys = -1, .client_pace = -1, .read_fraction = -1, .op_timeout = -1, .client_rate = -1
     };
     r->given.clients = none;
     (void)dlab_set_all(&r->model, &r->given, text, &tables, &t->err);

@@ -177,7 +177,7 @@ static dlab_clients load_of(const swarm_tester *s, const dlab_swarm_plan *plan)
     if (!is_given(s, "clients"))
         load.clients = clients < DLAB_TEST_CLIENTS_MAX ? clients : DLAB_TEST_CLIENTS_MAX;
     if (!is_given(s, "keys")) load.keys = plan->keys;
-    if (!is_given(s, "client_rate")) load.client_rate = plan->client_rate;
+    if (!is_given(s, "client_pace")) load.client_pace = plan->client_pace;
     if (!is_given(s, "op_timeout")) load.op_timeout = plan->op_timeout;
     return load;
 }

@@ -31,7 +31,7 @@
     X(STALE_TERM_APPEND, "accept_stale_term_append",                                                         \
       "Appends and heartbeats of a deposed leader are accepted.", "no committed entry is removed",           \
       "nodes=3 pipeline=1 election_timeout=.02 election_spread=.005 heartbeat_interval=.004 pre_vote=false " \
-      "delay=exponential(1ms) loss=.1 fsync=0 client_rate=1000 clients=5 pause_rate=5 "                      \
+      "delay=exponential(1ms) loss=.1 fsync=0 client_pace=1000 clients=5 pause_rate=5 "                      \
       "pause=exponential(150ms) partition_rate=2 duration=3 heal_time=0 reps=40")                            \
     X(TRUNCATE_ALWAYS, "truncate_on_delayed_append",                                                         \
       "Any append cuts the log behind its previous entry, also one that is late and agrees.",                \
@@ -43,7 +43,7 @@
     X(READ_WITHOUT_QUORUM, "read_index_without_quorum",                                                      \
       "ReadIndex does not ask a majority whether the leader still leads.", "linearizable",                   \
       "nodes=3 check_quorum=false election_timeout=.02 election_spread=.01 heartbeat_interval=.004 "         \
-      "delay=200us fsync=0 partition_rate=5 partition=exponential(200ms) keys=1 clients=40 client_rate=400 " \
+      "delay=200us fsync=0 partition_rate=5 partition=exponential(200ms) keys=1 clients=40 client_pace=400 " \
       "read_fraction=.9 retry_timeout=.02 duration=2 heal_time=0 reps=20")                                   \
     X(READ_BEFORE_COMMIT, "read_index_before_first_commit",                                                  \
       "ReadIndex is served before an entry of the leader's own term is committed.", "linearizable",          \
@@ -53,20 +53,20 @@
       "A leader's lease is as long as the election timeout, however clocks drift.", "linearizable",          \
       "nodes=3 read_mode=lease lease_margin=.25 drift=100000 clock_spread=worst election_timeout=.15 "       \
       "election_spread=.09 heartbeat_interval=.015 pre_vote=false delay=200us fsync=0 partition_rate=6 "     \
-      "partition=exponential(200ms) keys=1 clients=40 client_rate=1000 read_fraction=.9 retry_timeout=.01 "  \
+      "partition=exponential(200ms) keys=1 clients=40 client_pace=1000 read_fraction=.9 retry_timeout=.01 "  \
       "duration=4 heal_time=0 reps=150")                                                                     \
     X(OVERLAPPING_CHANGE, "overlapping_membership_change",                                                   \
       "A change of members may begin before the last one, and an entry of the term, is committed.",          \
       "leader completeness",                                                                                 \
       "nodes=3 outsiders=2 change_rate=50 loss=.3 delay=exponential(5ms) fsync=0 batch=1 clients=2 "         \
-      "client_rate=30 election_timeout=.02 election_spread=.005 heartbeat_interval=.004 check_quorum=false " \
+      "client_pace=30 election_timeout=.02 election_spread=.005 heartbeat_interval=.004 check_quorum=false " \
       "partition_rate=5 partition=exponential(150ms) duration=3 heal_time=0 reps=40")                        \
     X(CONFIG_AT_APPLY, "config_effective_when_applied",                                                      \
       "A change of members counts when it is applied, and a restart forgets what was (etcd-io/etcd 12359).", \
       "leader completeness",                                                                                 \
       "nodes=3 outsiders=2 change_rate=20 crash_rate=5 restart=exponential(30ms) partition_rate=5 "          \
       "partition=exponential(150ms) loss=.1 delay=exponential(200us) fsync=100us batch=1 clients=2 "         \
-      "client_rate=200 retry_timeout=.02 election_timeout=.02 election_spread=.01 "                          \
+      "client_pace=200 retry_timeout=.02 election_timeout=.02 election_spread=.01 "                          \
       "heartbeat_interval=.006 pre_vote=false check_quorum=false duration=3 heal_time=0 reps=20")            \
     X(SNAPSHOT_DROPS_CONFIG, "snapshot_drops_config", "A snapshot forgets who the members are.",             \
       "leader completeness",                                                                                 \
@@ -78,7 +78,7 @@
       "An installed snapshot keeps entries behind it that belong to another log.", "state machine safety",   \
       "nodes=3 snapshot_every=8 log_capacity=16 batch=1 pipeline=1 election_timeout=.005 "                   \
       "election_spread=.01 heartbeat_interval=.004 delay=exponential(3ms) fsync=100us loss=.05 "             \
-      "partition_rate=10 partition=exponential(50ms) clients=20 client_rate=3000 retry_timeout=.02 "         \
+      "partition_rate=10 partition=exponential(50ms) clients=20 client_pace=3000 retry_timeout=.02 "         \
       "duration=3 heal_time=0 reps=80")                                                                      \
     X(HEARTBEAT_COMMIT, "heartbeat_commit_not_clamped",                                                      \
       "A heartbeat carries the leader's commit index, whatever the follower is known to hold.",              \
@@ -88,7 +88,7 @@
     X(ACK_OF_TRUNCATED, "late_ack_of_truncated_entry",                                                       \
       "The end of an asynchronous write is acknowledged although its entry was cut and replaced meanwhile.", \
       "state machine safety",                                                                                \
-      "nodes=5 storage=async group_commit=false fsync=20ms batch=1 pipeline=1 clients=20 client_rate=200 "   \
+      "nodes=5 storage=async group_commit=false fsync=20ms batch=1 pipeline=1 clients=20 client_pace=200 "   \
       "retry_timeout=.1 election_timeout=.02 election_spread=.06 heartbeat_interval=.004 delay=1ms loss=.1 " \
       "crash_rate=3 restart=exponential(10ms) duration=3 heal_time=0 check_history=false reps=300")          \
     X(NO_SESSION, "retry_without_session", "A command sent twice is executed twice.",                        \

@@ -32,12 +32,12 @@ static bool refusals_stem_from_reordering(const dlab_raft_monitor *monitor, cons
 }
 
 void dlab_raft_warn_of_reordering(const dlab_raft_monitor *monitor, const dlab_trial *trial,
-                                  double client_rate)
+                                  double asked_rate)
 {
     const dlab_raft *cluster = monitor->raft;
     const dlab_raft_metrics *metrics = monitor->m;
     const bool falls_short =
-        cluster->clients.clients > 0 && trial->metrics->throughput < THROUGHPUT_SHORTFALL * client_rate;
+        cluster->clients.clients > 0 && trial->metrics->throughput < THROUGHPUT_SHORTFALL * asked_rate;
     if (!falls_short || !refusals_stem_from_reordering(monitor, trial)) return;
 
     const double followers = cluster->servers - 1;

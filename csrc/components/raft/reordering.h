@@ -7,8 +7,8 @@
 
 #include "components/raft/monitor.h"
 
-/* Warn if reordering kept the clients of a finished run below their `client_rate` operations per second. */
+/* Warn if reordering kept the clients of a finished run below their `asked_rate` operations per second. */
 void dlab_raft_warn_of_reordering(const dlab_raft_monitor *monitor, const dlab_trial *trial,
-                                  double client_rate);
+                                  double asked_rate);
 
 #endif

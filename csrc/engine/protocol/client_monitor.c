@@ -197,19 +197,17 @@ INLINE void count_answer(dlab_client_watch *x, int64_t begun, int64_t now, uint3
     x->last_answer = now;
 }
 
-static void count_failure(dlab_client_watch *x, int64_t now, uint32_t client)
+static void count_failure(dlab_client_watch *x, int64_t now)
 {
     x->so_far.abandoned++;
-    if (!measures(x, now)) return;
-    x->given_up++;
-    x->failed_wait += (double)(now - (x->invoked[client] > x->from ? x->invoked[client] : x->from));
+    x->given_up += measures(x, now);
 }
 
 __attribute__((noinline)) int dlab_client_watch_answered(dlab_client_watch *x, int64_t now, uint32_t client,
                                                          const dlab_client *s)
 {
     if (s->failed && s->kind != DLAB_CLIENT_CAS) { /* refused: it has not happened */
-        count_failure(x, now, client);
+        count_failure(x, now);
     } else {
         count_answer(x, x->invoked[client], now, client, s);
     }
@@ -222,7 +220,7 @@ __attribute__((noinline)) int dlab_client_watch_gave_up(dlab_client_watch *x, in
                                                         const dlab_client *s)
 {
     x->waiting -= x->invoked[client] != DLAB_NEVER;
-    count_failure(x, now, client);
+    count_failure(x, now);
     x->invoked[client] = DLAB_NEVER;
     if (record_if_wanted(x, now, client, s, DLAB_HISTORY_INFO)) return x->ctx->err.code;
     x->process[client] += x->rules->clients;

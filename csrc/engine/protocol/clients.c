@@ -8,7 +8,9 @@
 
 #include "engine/frame/warning.h"
 #include "engine/protocol/cassandra_driver.h"
+#include "engine/protocol/client_load.h"
 #include "engine/protocol/client_memory.h"
+#include "engine/protocol/open_load.h"
 #include "engine/protocol/resending.h"
 #include "engine/protocol/warmup.h"
 #include "engine/sim/world_internal.h"
@@ -31,17 +33,18 @@ static inline void note_operation(const dlab_client_rules *r, unsigned what, uin
 }
 
 const dlab_field dlab_client_fields[] = {
-    DLAB_FIELD(dlab_clients, clients, .dflt = 10, .min = 0, .max = DLAB_CLIENTS_MAX, .low = 1, .high = 50,
-               .log_scale = true, .group = "Clients",
-               .doc = "Number of clients. Each has at most one operation in progress."),
-    DLAB_FIELD(dlab_clients, client_rate, .is_assumption = true, .unit = "1/s", .dflt = 100, .min = 1e-3,
-               .max = 1e7, .low = 1, .high = 10000, .log_scale = true, .when = "clients",
-               .label = "Target request rate",
-               .doc = "Operations per second that all clients together would start if replies took no time."),
+    DLAB_FIELD(dlab_clients, clients, .dflt = -1, DLAB_OFF(-1), .min = 0, .max = DLAB_CLIENTS_MAX, .low = 1,
+               .high = 50, .log_scale = true, .group = "Clients",
+               .doc =
+                   "Number of clients. Each has at most one operation in progress. None: 10, or as many as "
+                   "client_rate needs, up to 10,000."),
+    DLAB_FIELD(dlab_clients, client_rate, DLAB_CLIENT_RATE, .when = "clients != 0"),
+    DLAB_FIELD(dlab_clients, client_pace, DLAB_CLIENT_PACE, .when = "clients != 0 and not client_rate"),
     DLAB_FIELD(dlab_clients, keys, .is_assumption = true, .dflt = 5, .min = 1, .max = DLAB_KEYS_MAX, .low = 1,
                .high = 50, .doc = "Number of registers that clients read and write."),
-    DLAB_FIELD(dlab_clients, read_fraction, DLAB_SHARE, .dflt = 0.5, .low = 0, .high = 1, .when = "clients",
-               .label = "Share of reads", .doc = "Fraction of operations that are reads."),
+    DLAB_FIELD(dlab_clients, read_fraction, DLAB_SHARE, .dflt = 0.5, .low = 0, .high = 1,
+               .when = "clients != 0", .label = "Share of reads",
+               .doc = "Fraction of operations that are reads."),
     DLAB_FIELD(dlab_clients, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2,
                .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60, .label = "Operation timeout",
                .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),
@@ -51,7 +54,7 @@ const dlab_field dlab_client_fields[] = {
 const dlab_field dlab_retrying_client_fields[] = {
     DLAB_GROUP(dlab_retrying_clients, basic, dlab_client_fields, .group = "Clients"),
     DLAB_FIELD(dlab_retrying_clients, cas_fraction, DLAB_SHARE, .dflt = 0, .low = 0, .high = 1,
-               .when = "clients", .label = "Share of compare-and-sets",
+               .when = "clients != 0", .label = "Share of compare-and-sets",
                .doc = "Fraction of operations that are compare-and-sets. The rest are writes."),
     DLAB_FIELD(dlab_retrying_clients, retry_timeout, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 0.3, .min = 1e-3, .max = 1e6, .low = 0.05, .high = 10,
@@ -66,6 +69,15 @@ int dlab_retrying_clients_check(const dlab_retrying_clients *p, dlab_error *err)
                    : DLAB_OK;
 }
 
+enum { CLOSED_CLIENTS = 10 };
+
+int64_t dlab_client_count(const dlab_clients *p)
+{
+    if (p->clients >= 0) return p->clients;
+    if (p->client_rate <= 0) return CLOSED_CLIENTS;
+    return (int64_t)fmin(dlab_open_load_clients(p->client_rate, p->op_timeout), DLAB_CLIENTS_MAX);
+}
+
 /* How many operations a client lags behind its rate after t mean think times. It starts with a whole think
  * time, uniform up to twice the mean, so it has made e^(t/2) - 1 operations at first, and about t - 1/3
  * later. */
@@ -73,17 +85,17 @@ static double behind(double t) { return t < 2 ? t - expm1(t / 2) : 1.0 / 3; }
 
 void dlab_warn_of_clients(const dlab_clients *p, double warmup, double duration, dlab_warnings *to)
 {
-    const double clients = (double)p->clients, think = clients / p->client_rate;
     if (p->clients == 0) return;
     dlab_warn_of_warmup(warmup, duration, to);
-    if (warmup > duration) return;
-    const double wanted = p->client_rate * (duration - warmup);
+    if (warmup > duration || p->client_rate > 0) return;
+    const double clients = (double)dlab_client_count(p), think = clients / p->client_pace;
+    const double wanted = p->client_pace * (duration - warmup);
     const double missing = clients * (behind(duration / think) - behind(warmup / think));
     if (missing <= 0.1 * wanted || missing * missing <= 3 * wanted) return; /* small, or within noise */
     dlab_warn_about(to, DLAB_WARNING_UNSETTLED, "clients",
                     "each of clients = %lld thinks for %.3g s on average, so after their start they ask %.0f "
                     "%% less often than set: use fewer clients or a longer duration",
-                    (long long)p->clients, think, 100 * missing / wanted);
+                    (long long)clients, think, 100 * missing / wanted);
 }
 
 bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, char *text, size_t size)
@@ -95,13 +107,16 @@ bool dlab_clients_warn(const dlab_clients *p, double warmup, double duration, ch
 
 dlab_client_rules dlab_client_rules_of(const dlab_clients *p, uint32_t servers)
 {
-    const double think = p->clients > 0 ? (double)p->clients / p->client_rate : 0;
+    const int64_t clients = dlab_client_count(p);
+    const double think = clients > 0 ? (double)clients / dlab_client_load(p) : 0;
     return (dlab_client_rules){ .servers = servers,
-                                .clients = (uint32_t)p->clients,
+                                .clients = (uint32_t)clients,
                                 .keys = (uint32_t)p->keys,
                                 .read_fraction = p->read_fraction,
                                 .think_ns = dlab_ns(2 * think),
-                                .give_up_ns = dlab_ns(p->op_timeout) };
+                                .give_up_ns = dlab_ns(p->op_timeout),
+                                .open_rate = clients > 0 ? p->client_rate : 0,
+                                .are_pool = p->clients < 0 };
 }
 
 dlab_client_rules dlab_retrying_client_rules_of(const dlab_retrying_clients *p, uint32_t servers)
@@ -225,6 +240,7 @@ static void begin(const dlab_client_rules *r, const void *protocol, uint32_t nod
         s->server = r->server_of(protocol, node, s);
     note_operation(r, DLAB_CLIENT_INVOKED, s->sequence, s->value, out);
     ask(r, protocol, node, s, out);
+    if (s->pooled && r->open_rate > 0) return; /* the trial sets the deadline: it knows when it was due */
     dlab_set_timer(out, r->timers + GIVE_UP, r->give_up_ns, r->give_up_ns);
 }
 

@@ -195,7 +195,10 @@ static int check_trial_clients(const dlab_trial *trial, dlab_ctx *ctx)
                       ctx->model->outputs[1].name);
     if (trial->feeds_watch && trial->on_output == NULL)
         return REFUSE("%s is missing, but .feeds_watch leaves the clients' notes to it", ".on_output");
-    return check_clients(core, trial->clients, trial->watch.speaker == NULL && !trial->feeds_watch, err);
+    const bool are_nodes = trial->watch.speaker == NULL && !trial->feeds_watch;
+    if (!are_nodes && trial->clients->open_rate > 0)
+        return REFUSE("%s needs clients that are nodes, without .feeds_watch or a .speaker", "client_rate");
+    return check_clients(core, trial->clients, are_nodes, err);
 }
 
 void dlab_trial_warn_unchecked(const dlab_trial *trial, dlab_ctx *ctx)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "engine/frame/warning.h"
-#include "engine/protocol/closed_loop.h"
+#include "engine/protocol/open_operations.h"
 #include "engine/protocol/protocol_check.h"
 #include "engine/protocol/trial_component.h"
 #include "engine/protocol/trial_overload.h"
@@ -47,7 +47,7 @@ const dlab_field dlab_trial_metric_fields[] = {
     DLAB_FIELD(dlab_trial_metrics, throughput, .unit = "1/s", .max = INFINITY,
                .doc = "Operations completed per second."),
     DLAB_FIELD(dlab_trial_metrics, latency, .unit = "s", .display = "ms", .max = INFINITY,
-               .doc = "Time from the start of an operation to its reply, including retries."),
+               .doc = "Time from when an operation is due to its reply, including retries."),
     DLAB_FIELD(dlab_trial_metrics, read_latency, .unit = "s", .display = "ms", .max = INFINITY,
                .doc = "Latency of reads."),
     DLAB_FIELD(dlab_trial_metrics, success_ratio, DLAB_MEASURED_SHARE, .label = "Successful operations",
@@ -166,6 +166,15 @@ static int on_output(void *arg, dlab_world *w, uint32_t node, const dlab_output 
     dlab_server_choice *choice = t->pool != NULL ? t->pool->choice : t->clients->choice;
     if (dlab_server_choice_has_begun(choice)) dlab_trial_clients_report(t, choice, node, o);
     return dlab_client_watch_note(&t->watch, w, node, o);
+}
+
+/* An open load has a hook of its own, so that a closed load does not pay for it. */
+static int on_output_of_open_load(void *arg, dlab_world *w, uint32_t node, const dlab_output *o)
+{
+    dlab_trial *t = arg;
+    if (on_output(t, w, node, o)) return w->ctx->err.code;
+    const bool is_of_client = o->kind == DLAB_NOTE && node >= t->clients->servers;
+    return is_of_client ? dlab_trial_clients_follow_load(t, node, o) : DLAB_OK;
 }
 
 static int pass_event(void *arg, dlab_world *w, const dlab_event *event)
@@ -417,6 +426,7 @@ static int open_trial(dlab_trial *t, dlab_ctx *ctx)
     const dlab_trial_params *p = t->params;
     dlab_fault_row rows[DLAB_FAULT_RATES + DLAB_TRIAL_PLANNED_MAX];
     size_t count = dlab_fault_rate_rows(&p->rates, rows);
+    const bool is_open = t->clients != NULL && t->clients->open_rate > 0 && ctx->port == NULL;
     for (size_t i = 0; i < t->planned_count; i++) rows[count++] = t->planned[i];
     if (t->clients != NULL && open_monitor(t, ctx)) return ctx->err.code;
     t->setup = (dlab_world_setup){ .core = t->core,
@@ -435,7 +445,7 @@ static int open_trial(dlab_trial *t, dlab_ctx *ctx)
                                    .check = true,
                                    .trace_table = TRACE_TABLE,
                                    .arg = t,
-                                   .on_output = on_output,
+                                   .on_output = is_open ? on_output_of_open_load : on_output,
                                    .on_event = t->on_event != NULL ? pass_event : NULL,
                                    .parks_timers = t->parks_timers,
                                    .sparse_links = t->sparse_links };
@@ -448,7 +458,9 @@ static int open_trial(dlab_trial *t, dlab_ctx *ctx)
     const int code = dlab_world_open(&t->world, &t->setup, ctx);
     t->setup.more_faults = NULL; /* the world has copied them */
     t->setup.more_fault_count = 0;
-    return code != DLAB_OK ? code : dlab_trial_clients_begin_choice(t);
+    if (code != DLAB_OK) return code;
+    if (dlab_trial_clients_begin_choice(t)) return ctx->err.code;
+    return is_open ? dlab_trial_clients_begin_load(t) : DLAB_OK;
 }
 
 static int run_as_component(dlab_trial *t, const dlab_trial_series *series, dlab_ctx *ctx)

@@ -1,9 +1,11 @@
-/* The standard clients (distlab/clients.h) as the connections of a component. Like the connections of one
- * client library, they share their knowledge of which server to ask. */
+/* The standard clients (distlab/clients.h) under an open load, and as the connections of a component. Like
+ * the connections of one client library, the latter share their knowledge of which server to ask. */
 #include "engine/base/assertion.h"
 #include "engine/protocol/driver.h"
+#include "engine/protocol/open_load.h"
 #include "engine/protocol/resending.h"
 #include "engine/protocol/trial_component.h"
+#include "engine/sim/sites.h"
 #include "engine/sim/world_outputs.h"
 
 static dlab_client *client_of(const dlab_trial *trial, uint32_t client)
@@ -65,6 +67,49 @@ void dlab_trial_clients_report(const dlab_trial *trial, dlab_server_choice *choi
     else if (what == DLAB_CLIENT_GAVE_UP || is_refused)
         dlab_server_failed(choice, client, state->server, asked_at);
     else dlab_server_answered(choice, client, state->server, asked_at);
+}
+
+int dlab_trial_clients_begin_load(dlab_trial *trial)
+{
+    const dlab_client_rules *rules = trial->clients;
+    dlab_world *world = &trial->world;
+    const uint16_t *beside = world->net.sites == NULL ? trial->beside : NULL;
+    trial->open_load = dlab_alloc(world->ctx, 1, sizeof *trial->open_load);
+    if (trial->open_load == NULL) return world->ctx->err.code;
+    *trial->open_load =
+        (dlab_open_load){ .world = world,
+                          .first_client = rules->servers,
+                          .clients = rules->clients,
+                          .timer = rules->timers + DLAB_CLIENT_THINK,
+                          .rate = rules->open_rate,
+                          .period = beside != NULL ? trial->servers : dlab_sites_groups(world->net.sites),
+                          .beside = beside,
+                          .reuses_clients = rules->are_pool,
+                          .measured_until = dlab_ns(dlab_trial_measured_until(trial->params)),
+                          .until = DLAB_NEVER };
+    for (uint32_t client = 0; client < rules->clients; client++) {
+        client_of(trial, client)->pooled = client + 1;
+        cancel_timer(trial, client, DLAB_CLIENT_THINK);
+    }
+    return dlab_open_load_begin(trial->open_load);
+}
+
+int dlab_trial_clients_follow_load(dlab_trial *trial, uint32_t node, const dlab_output *note)
+{
+    const dlab_client_rules *rules = trial->clients;
+    const uint32_t what = note->message.kind - rules->notes, client = node - rules->servers;
+    if (what > DLAB_CLIENT_GAVE_UP) return DLAB_OK;
+    if (what != DLAB_CLIENT_INVOKED) return dlab_open_load_release(trial->open_load, client);
+    int64_t waited_ns;
+    if (dlab_open_load_take(trial->open_load, client, &waited_ns)) return trial->world.ctx->err.code;
+    /* Latency counts from when the request was due. The history keeps the time at which it was sent. */
+    trial->watch.invoked[client] -= waited_ns;
+    const int64_t left_ns = waited_ns < rules->give_up_ns ? rules->give_up_ns - waited_ns : 0;
+    const dlab_output deadline = { .kind = DLAB_SET_TIMER,
+                                   .timer = rules->timers + DLAB_CLIENT_GIVE_UP,
+                                   .least = left_ns,
+                                   .most = left_ns };
+    return dlab_world_set_timer(&trial->world, node, &deadline);
 }
 
 void dlab_trial_clients_open(dlab_trial *trial)

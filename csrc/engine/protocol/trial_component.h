@@ -85,6 +85,10 @@ void dlab_trial_clients_learn(dlab_trial *trial, const dlab_trial_connection *us
 
 /* Begin the server choice (server_choice.h) of the clients' rules, if they need one. */
 int dlab_trial_clients_begin_choice(dlab_trial *trial);
+
+/* Begin the open load of a trial that runs alone. Then pass it each note of a client, after the watch. */
+int dlab_trial_clients_begin_load(dlab_trial *trial);
+int dlab_trial_clients_follow_load(dlab_trial *trial, uint32_t node, const dlab_output *note);
 /* Report a client's note to a server choice. Call this before the trial's watch gets the note. */
 void dlab_trial_clients_report(const dlab_trial *trial, dlab_server_choice *choice, uint32_t node,
                                const dlab_output *note);

@@ -2,7 +2,7 @@
 #ifndef DISTLAB_PROTOCOL_TRIAL_RULES_H
 #define DISTLAB_PROTOCOL_TRIAL_RULES_H
 
-/* The condition says when the model has clients of its own. */
+/* The condition says when the model has clients of its own, and no client_rate. */
 #define DLAB_RULE_CLOSED_LOOP(when_)                                                                 \
     {                                                                                                \
         .text = "Each client has one operation at a time, so the load falls when replies are slow.", \

@@ -21,10 +21,10 @@ static void draw_load(dlab_swarm_run *run)
     plan->heal_time = dlab_seconds((int64_t)recipe->heal_time);
     plan->clients_per_node = 1 + (uint32_t)dlab_rng_below(&rng, 2);
     plan->keys = 1u << dlab_rng_below(&rng, 3);
-    plan->client_rate = between(&rng, 1, 12) / scale;
+    plan->client_pace = between(&rng, 1, 12) / scale;
     plan->op_timeout = between(&rng, 1.0 / 3, 6) * scale;
     if (recipe->seed >= CALM_SEEDS) return;
-    plan->client_rate = 4 / scale;
+    plan->client_pace = 4 / scale;
     plan->op_timeout = 4 * scale;
 }
 

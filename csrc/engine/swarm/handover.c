@@ -18,7 +18,7 @@ void dlab_swarm_draw_handovers(dlab_swarm_run *run)
     /* Only an idle client can be prompted, so these ask seldom and give up soon. */
     const double scale = dlab_seconds((int64_t)recipe->scale);
     run->plan.clients_per_node = 2;
-    run->plan.client_rate = between(&rng, 1, 4) / scale;
+    run->plan.client_pace = between(&rng, 1, 4) / scale;
     run->plan.op_timeout = between(&rng, 1.0 / 3, 1) * scale;
     if (recipe->mode != MODE_DRAWN) return;
     swarm_mix *mix = &run->mix;

@@ -78,7 +78,6 @@ typedef struct dlab_client_watch {
     int64_t until;               /* measure up to this time: ns; DLAB_NEVER until somebody knows better */
     uint32_t *open;              /* of each client: its operation in the history, plus one; 0: it has none */
     uint32_t waiting;            /* clients with an operation under way */
-    double failed_wait; /* ns that clients have waited for the operations of given_up, since `from` */
 } dlab_client_watch;
 
 /* Begin, and give the memory back. */

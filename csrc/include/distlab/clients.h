@@ -1,5 +1,6 @@
 /* Clients of a store of registers, for any protocol: each thinks, asks for one operation, and waits for the
- * reply, asks again or gives up. A protocol core gives some of its nodes this behaviour:
+ * reply, asks again or gives up. With a client_rate they do not think: a trial tells them when to ask.
+ * A protocol core gives some of its nodes this behaviour:
  *
  *     its lists    DLAB_CLIENT_TIMERS(X, KV_TIMER) and DLAB_CLIENT_NOTES(X, KV_NOTE) add what a client needs
  *     its rules    a dlab_client_rules with a function that sends the operation to a server
@@ -17,10 +18,20 @@ enum { DLAB_CLIENTS_MAX = 10000, DLAB_KEYS_MAX = 1000000 };
 
 /* Parameters, as a model holds them: DLAB_GROUP(params, clients, dlab_client_fields). */
 typedef struct dlab_clients {
-    int64_t clients, keys;
-    double client_rate, read_fraction, op_timeout;
+    int64_t clients, keys; /* clients -1: None; see dlab_client_count */
+    double client_pace, read_fraction, op_timeout;
+    double client_rate; /* 1/s of an open load; 0: the load is closed, and client_pace sets the think time */
 } dlab_clients;
 extern const dlab_field dlab_client_fields[];
+
+/* The number of clients, also if the parameter is None. */
+int64_t dlab_client_count(const dlab_clients *p);
+
+/* The operations per second that the clients are asked for: the rate, or else the pace. */
+static inline double dlab_client_load(const dlab_clients *p)
+{
+    return p->client_rate > 0 ? p->client_rate : p->client_pace;
+}
 
 /* The same with compare-and-sets and repeated requests, for a store that executes what it gets twice once. */
 typedef struct dlab_retrying_clients {
@@ -92,7 +103,7 @@ typedef struct dlab_client {
     uint32_t waiting, written; /* waiting: for a reply; written: values so far */
     uint32_t kind, key;
     uint64_t value;           /* written; of a compare-and-set expected << 32 | new */
-    uint32_t failed, pooled;  /* pooled: it asks only on request, as a connection of a component */
+    uint32_t failed, pooled;  /* pooled: it asks only on request, as in a component or open load */
     uint64_t answer, version; /* value that came back, and what the protocol says of it: a time, an index */
     uint32_t seen[];          /* the values it saw last, which its compare-and-sets expect */
 } dlab_client;
@@ -115,6 +126,8 @@ typedef struct dlab_client_rules {
     /* The server that a client with a `choice` asks in place of its `server`; NULL: that one. */
     uint32_t (*server_of)(const void *protocol, uint32_t node, const dlab_client *client);
     const dlab_driver *driver; /* of the `choice`; NULL: health checks that are never wrong */
+    double open_rate;          /* 1/s of the open load that a trial sends through them; 0: they think */
+    bool are_pool;             /* of an open load: they are connections, and the one used last is reused */
 } dlab_client_rules;
 
 /* Rules from parameters; the protocol fills in the rest. */

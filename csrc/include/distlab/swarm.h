@@ -69,7 +69,7 @@ typedef struct dlab_swarm_plan {
     uint32_t nodes;             /* one of `sizes`; 0 if there are none */
     double duration, heal_time; /* s */
     uint32_t clients_per_node, keys;
-    double client_rate, op_timeout; /* 1/s of all clients together; s */
+    double client_pace, op_timeout; /* 1/s of all clients together; s */
 } dlab_swarm_plan;
 
 typedef enum dlab_swarm_verdict {

@@ -86,7 +86,7 @@ extern const dlab_field dlab_trial_metric_fields[];
 
 /* The parameters of a trial and its clients that a graph replaces, and the function that sets them. */
 #define DLAB_TRIAL_REPLACED \
-    "clients client_rate keys read_fraction duration warmup heal_time stop_on_violation"
+    "clients client_rate client_pace keys read_fraction duration warmup heal_time stop_on_violation"
 int dlab_trial_fit(dlab_trial_params *p, dlab_clients *clients, int64_t servers, const dlab_demand *demand,
                    dlab_error *err);
 
@@ -158,9 +158,10 @@ typedef struct dlab_trial {
     struct dlab_trial_pool *pool; /* the connections of a component */
     /* May be set before, except in a component: on_output tells the watch about all notes. */
     bool feeds_watch;
-    bool sparse_links;       /* for the setup, see world.h */
-    const dlab_costs *costs; /* of the servers, in place of `processing`; NULL: none */
-    uint32_t services;       /* for the setup, see world.h */
+    bool sparse_links;                /* for the setup, see world.h */
+    const dlab_costs *costs;          /* of the servers, in place of `processing`; NULL: none */
+    uint32_t services;                /* for the setup, see world.h */
+    struct dlab_open_load *open_load; /* the trial's own; NULL: the load is closed */
 } dlab_trial;
 
 /* From the beginning to the judgement; DLAB_OK, or the error in the context. */

@@ -21,7 +21,7 @@ def claim_cost():
 def claim_fresh():
     """no read misses a write that had completed before the read began"""
     cuts = dl.faults(dl.fault("isolate", node="leader", every=6, lasts=4))
-    rough = dict(delay="exponential(50ms)", client_rate=20, clients=5, faults=cuts, duration=120)
+    rough = dict(delay="exponential(50ms)", client_pace=20, clients=5, faults=cuts, duration=120)
     runs = dl.sweep(RAFT, **SLOW, **rough, keep="history", endpoint=["leader", "any"], reps=10, seed=2)
     assert not runs.mean("stale_reads").any() and runs.mean("is_linearizable").min() == 1
 
@@ -29,7 +29,7 @@ def claim_fresh():
 def claim_no_majority():
     """Without a majority, it gets no answer"""
     apart = dl.faults(*(dl.fault("isolate", node=n, at=8) for n in range(3)))
-    calm = dict(clients=2, client_rate=1.5, delay="100ms", duration=20, keep="history")
+    calm = dict(clients=2, client_pace=1.5, delay="100ms", duration=20, keep="history")
     for seed in range(5):
         history = dl.run(RAFT, **SLOW, **calm, faults=apart, seed=seed).history
         assert {op.outcome == "ok" for op in history if op.call > 8e9} == {False}
@@ -64,7 +64,7 @@ def claim_load():
 
     A write needs a majority too, so it takes the same round trips
     """
-    busy = dict(delay=0.05, client_delay=0, clients=20, client_rate=100, heal_time=0)
+    busy = dict(delay=0.05, client_delay=0, clients=20, client_pace=100, heal_time=0)
     for endpoint, calm, least, most in ("leader", 0.1, 0.19, 0.201), ("follower", 0.2, 0.39, 0.401):
         given = busy | dict(endpoint=endpoint, warmup=10, duration=20, reps=3, seed=3)
         reading, writing = (dl.sweep(dl.preset("etcd"), **given, read_fraction=f) for f in (1, 0))
@@ -74,7 +74,7 @@ def claim_load():
 
 def claim_few_clients():
     """A few busy clients wait the longest"""
-    busy = dict(delay=0.05, client_delay=0, client_rate=100, read_fraction=1, endpoint="leader", heal_time=0)
+    busy = dict(delay=0.05, client_delay=0, client_pace=100, read_fraction=1, endpoint="leader", heal_time=0)
     runs = dl.sweep(dl.preset("etcd"), **busy, clients=[1, 3, 20], warmup=10, duration=20, reps=3, seed=4)
     one, few, many = runs.mean("latency_mean")
     assert one < many < few

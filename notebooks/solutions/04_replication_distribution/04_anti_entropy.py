@@ -44,7 +44,7 @@ def claim_tombstones():
     """
     lesson.walks[2].find("S0 puts copy * label=A1", after=5.4)
     away = dl.faults(dl.fault("isolate", node=2, at=10, lasts=10))
-    busy = dict(keys=20, client_rate=10, read_fraction=0.3, write_until=20, faults=away, read_repair="none")
+    busy = dict(keys=20, client_pace=10, read_fraction=0.3, write_until=20, faults=away, read_repair="none")
     busy |= dict(nodes=3, warmup=0, heal_time=0, delete_fraction=0.5, hint_ttl=0)
     busy |= dict(anti_entropy=15, gc_grace=[16, 26], duration=70, delay="exponential(20ms)")
     too_short, enough = dl.sweep(STORE, **busy, reps=30, seed=1).mean("resurrected")

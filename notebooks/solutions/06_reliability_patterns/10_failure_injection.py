@@ -7,7 +7,7 @@ noticed = seen.mean("refuted") > 0.5
 
 def claim_repeats():
     """the same plan and seed repeat a failure exactly"""
-    test = dict(nodes=3, clients=1, client_rate=8, read_fraction=0, delay="10ms", duration=1.3)
+    test = dict(nodes=3, clients=1, client_pace=8, read_fraction=0, delay="10ms", duration=1.3)
     pause = dl.faults(dl.fault("pause", node="leader", at="600ms", lasts="500ms"))
     again = dl.run(RAFT, **test, faults=pause, warmup=0, heal_time=0, seed=2, bug="accept_stale_term_append")
     assert run.violations == 0 < broken.violations

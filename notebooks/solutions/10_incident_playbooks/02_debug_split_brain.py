@@ -19,7 +19,7 @@ def claim_losses():
 
 def claim_deposed():
     """Two leaders in different terms are normal in Raft, if the older one commits no new writes"""
-    rough = dict(faults=CUTS, check_quorum=False, delay="exponential(10ms)", client_rate=20, duration=100)
+    rough = dict(faults=CUTS, check_quorum=False, delay="exponential(10ms)", client_pace=20, duration=100)
     long = dl.sweep("consensus.raft", **rough, reps=4, seed=2)
     assert long.mean("two_leaders") > 10 and long.mean("violations") == long.mean("lost") == 0
 

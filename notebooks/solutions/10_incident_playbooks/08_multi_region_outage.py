@@ -31,7 +31,7 @@ def claim_waiting():
     lost, few = cut.mean("lost"), dark.mean("lost")
     assert all(lost[:4] < lost[1:5]) and lost[0] > 0 and all(lost[5:] == 0)
     assert all((few[:5] > 5) & (few[:5] < 25)) and all(few[5:] == 0)
-    rough = rehearsal | dict(outage=600, duration=700, clients=30, client_rate=6, delay="exponential(5ms)")
+    rough = rehearsal | dict(outage=600, duration=700, clients=30, client_pace=6, delay="exponential(5ms)")
     longer = dl.sweep(STORE, **rough, detect=[50, 500, 650], outage_kind="isolated")
     short, long, patient = longer.mean("lost")
     assert 60 < short < 100 and 700 < long < 900 and patient == 0

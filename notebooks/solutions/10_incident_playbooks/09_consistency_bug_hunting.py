@@ -17,7 +17,7 @@ PROFILES = dict(
     duration=0.9,
     warmup=0,
 )
-LOCKS = {name: value for name, value in store.items() if name not in ("bug", "keep")} | dict(client_rate=300)
+LOCKS = {name: value for name, value in store.items() if name not in ("bug", "keep")} | dict(client_pace=300)
 LEDGER = dict(isolation="ssi", transaction_count=50, concurrency=6, ops=3, keys=6, zipf=0)
 session = partial(dl.check_session, guarantees="read_your_writes")
 CASES = {
@@ -54,7 +54,7 @@ def claim_test():
     A test needs the condition that provokes the bug, and a checker that can see its symptom.
     """
     assert failed[:3] == [0, 0, 0] and failed[3] > 80
-    for changes in (dict(client_rate=50), dict(client_rate=200), dict(duration=10)):
+    for changes in (dict(client_pace=50), dict(client_pace=200), dict(duration=10)):
         assert failing(dl.check_linearizable, 5, **changes) >= 4 and failing(own_writes, 5, **changes) == 0
 
 

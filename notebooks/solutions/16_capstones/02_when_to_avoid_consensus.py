@@ -50,7 +50,7 @@ def claim_consensus():
     """Consensus sells the stock while a majority is up, and every sale waits for at least one round trip
     between regions."""
     assert 99 < near < 110 and 199 < far < 215
-    load = dict(nodes=3, clients=30, client_rate=60, read_fraction=0, delay="50ms", election_timeout=0.5)
+    load = dict(nodes=3, clients=30, client_pace=60, read_fraction=0, delay="50ms", election_timeout=0.5)
     down = dl.faults(dl.fault("crash", node="leader", at=4))
     assert dl.run("consensus.raft", **load, faults=down, warmup=0, duration=25, heal_time=0).commits > 900
 

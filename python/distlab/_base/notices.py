@@ -31,7 +31,6 @@ Code = Literal[
     "display",  # a plot, scene or export shows less than was asked for
     "study",  # the answer of a study may be unreliable
     "other",  # from another library, or from a file that stores no codes
-    "closed_loop",  # waiting clients sent fewer requests, so success or latency looks too good
     "omitted",  # times leave out 5 % or more of the cases, such as failed requests; never raised
 ]
 WITHOUT_EFFECT: tuple[Code, ...] = ("unused", "unreached", "missed", "flat_axis")
@@ -42,8 +41,6 @@ CHECKPOINT = ("checkpoint",)
 # Codes of warnings about a call's arguments rather than its points. A study passes these on from all the
 # sweeps that it runs.
 OF_ARGUMENTS: tuple[Code, ...] = ("input", "own_code", "outdated", "display", "other")
-# The words with which the suggested call begins in a warning "closed_loop".
-OPEN_LOAD_ADVICE = "; for an open load"
 
 # The coarser words that `Notice.kind` gives, and that lessons can expect.
 Kind = Literal[
@@ -56,7 +53,6 @@ Kind = Literal[
     "left_out",
     "copies",
     "other",
-    "closed_loop",
 ]
 _KINDS: dict[str, str] = {
     "missed": "unreached",
@@ -94,12 +90,6 @@ def restore_notices(records: Iterable[Sequence[Any]]) -> tuple[Notice, ...]:
     )
 
 
-def select_for_columns(notices: Iterable[Notice], columns: Iterable[str]) -> list[Notice]:
-    """Return the notices that matter for these columns. A closed loop biases only latency and success."""
-    is_flattered = any("latency" in name or "success_ratio" in name for name in columns)
-    return [notice for notice in notices if is_flattered or notice.code != "closed_loop"]
-
-
 def group_by_subject(notices: Iterable[Notice]) -> list[list[Notice]]:
     """Group notices that differ only in their sentence and points. Each group is sorted by first point."""
     groups: dict[object, list[Notice]] = {}
@@ -107,14 +97,6 @@ def group_by_subject(notices: Iterable[Notice]) -> list[list[Notice]]:
         key = (notice.code, notice.names, notice.rows, notice.source) if notice.points else notice
         groups.setdefault(key, []).append(notice)
     return [sorted(group, key=lambda notice: notice.points[:1]) for group in groups.values()]
-
-
-def shorten(notice: Notice) -> Notice:
-    """Return the notice for showing. The long call that ends a warning "closed_loop" is only referred to."""
-    finding, advice, _ = notice.sentence.partition(OPEN_LOAD_ADVICE)
-    if notice.code != "closed_loop" or not advice:
-        return notice
-    return notice._replace(sentence=f"{finding}; .warnings has the call of lab.testbed for an open load")
 
 
 def summarise(notices: Iterable[Notice]) -> list[Notice]:
@@ -129,7 +111,7 @@ def summarise(notices: Iterable[Notice]) -> list[Notice]:
         place = f" (at point {points[0]}{more})" if points else ""
         for notice in group:
             if notice.points[:1] == points[:1]:
-                summaries.append(notice._replace(sentence=shorten(notice).sentence + place, points=points))
+                summaries.append(notice._replace(sentence=notice.sentence + place, points=points))
     return summaries
 
 

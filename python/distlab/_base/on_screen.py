@@ -16,7 +16,7 @@ from contextlib import contextmanager, redirect_stderr
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 
-from distlab._base.notices import Notice, shorten
+from distlab._base.notices import Notice
 
 TERMINAL = "terminal"
 DISPLAY_METHODS = ("__str__", "_repr_html_", "_repr_mimebundle_")
@@ -66,7 +66,7 @@ def noting(notices: Sequence[Notice]) -> Iterator[None]:
             yield
     finally:
         text = captured.getvalue()
-        is_written = any(notice.sentence in text for notice in map(shorten, notices))
+        is_written = any(notice.sentence in text for notice in notices)
         if is_written:
             _screen.code_by_sentence.update((notice.sentence, notice.code) for notice in notices)
         if text and not (is_written and is_repeat):

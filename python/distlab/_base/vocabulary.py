@@ -37,9 +37,8 @@ _RUN_LENGTH = {
 
 PARAMETERS = Vocabulary(
     {
-        "the number of arrivals per second": "arrival_rate offered event_rate command_rate | request_rate "
-        "message_rate rate rps qps throughput traffic load",
-        "the number of operations per second if replies took no time": "client_rate",
+        "the number of arrivals per second": "arrival_rate client_rate offered event_rate command_rate | "
+        "request_rate message_rate rate rps qps throughput traffic load",
         "the number of reads per second": "> read_rate",
         "the number of writes per second": "> write_rate",
         "the number of requests per second at the peak": "peak_rate",
@@ -47,8 +46,7 @@ PARAMETERS = Vocabulary(
     },
     {
         "the number of reads or of writes per second": "| read_rate write_rate",
-        "the number of all arrivals per second": "> arrival_rate",
-        "the number of operations per second if replies took no time": "> client_rate",
+        "the number of all arrivals per second": "> arrival_rate client_rate",
     },
     _RUN_LENGTH,
     {

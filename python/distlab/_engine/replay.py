@@ -19,6 +19,7 @@ from distlab._inputs.model import Model, find
 from distlab._inputs.recipe import BUDGET_WORDS, WORDS, value_of, with_texts, words_of
 from distlab._inputs.setup import read as read_setup
 from distlab._outputs.run import Run, run_row
+from distlab._stored import client_rate
 from distlab._stored.old_defaults import Settings, restore_settings, restore_setup, write_row
 from distlab._stored.releases import read_stamp
 
@@ -50,6 +51,8 @@ def run_recipe(
     parameters = {word: text for word, text in given.items() if word not in WORDS}
     model, settings = load(name, parameters) if load else (find(name), {})
     given = settings | given
+    if client_rate.means_pace(model, release):
+        given = client_rate.rename(given)
     how = {word: given.pop(word) for word in WORDS if word in given and word not in model.fields}
     for word in given:
         if word not in model._settable and "." not in word:

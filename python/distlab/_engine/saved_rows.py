@@ -27,8 +27,7 @@ from distlab._outputs.results import Sweep
 SAVED = ("saved",)  # the subject of the warning that the saved rows are outdated
 # The codes of the warnings that are copied from the saved sweep, because its plan and metrics may not be
 # enough to derive them again.
-CARRIED = ("overload", "event", "unreached", "missed", "left_out", "precision", "own_code", "input",
-           "closed_loop")  # fmt: skip
+CARRIED = ("overload", "event", "unreached", "missed", "left_out", "precision", "own_code", "input")
 
 
 class SavedRows:

@@ -1,7 +1,7 @@
 /* A setting as the part of an address behind the #, and back. It leaves out defaults, so `v` names the
  * release that wrote it. */
 
-import { convertLinkText, LINK_STAMP, releaseOfLink } from "../_stored/links.js";
+import { convertLinkText, LINK_STAMP, releaseOfLink, renameParameters } from "../_stored/links.js";
 
 const OWN = ["v", "model", "x", "xs", "y", "seed", "reps", "run", "at", "view", "task"];
 
@@ -22,7 +22,8 @@ function fromLink(hash) {
   if (!given.has("model")) return null;
   const version = given.get("v");
   const state = { set: {}, release: releaseOfLink(version) };
-  for (const [name, text] of given) {
+  for (const pair of given) {
+    const [name, text] = pair.map((part) => renameParameters(state.release, part));
     if (name.startsWith(".")) state.set[name.slice(1)] = convertLinkText(version, name, text);
     else if (OWN.includes(name)) state[name] = text;
   }

@@ -32,7 +32,7 @@ NO_EXCEPTION = "no_exception"
 EVENTS_OF_SERVERS = ("deliver", "copy", "fire", "restart", "pause", "wake", "wake_in_step", "heal")
 EVENTS_OF_CLIENTS = {"send": "send", "deliver": "answer", "copy": "answer_copy", "note": "give_up"}
 FIXED = {"stop_on_violation": True, "warmup": 0.0}  # in every run of a swarm
-TIMING = ("duration", "heal_time", "client_rate", "op_timeout")  # numbers that a row holds as they are given
+TIMING = ("duration", "heal_time", "client_pace", "op_timeout")  # numbers that a row holds as they are given
 RUNS_PER_GUARDED_RUN = 16  # one in so many runs with faults verifies that the invariants change no state
 UNGUARDED = 2**40  # a count of checks after which `find_violated` verifies that no more
 
@@ -52,13 +52,15 @@ def _list_changes(cluster: Cluster, plan: JsonObject) -> dict[str, Any]:
         changes["nodes"] = size
     load = {}
     if cluster.workload is not None:
-        load = {"client_rate": plan["client_rate"], "op_timeout": plan["op_timeout"]}
+        load = {"client_pace": plan["client_pace"], "op_timeout": plan["op_timeout"]}
         load = {name: _within_range(cluster, name, value) for name, value in load.items()}
     if isinstance(cluster.workload, str):
         load["clients"] = max(2, size * plan["clients_per_node"])
         if "key_count" in cluster._option_names:
             load["key_count"] = plan["keys"]
     user_settings = cluster.settings | cluster.options
+    if user_settings.get("client_rate") is not None:
+        load.pop("client_pace", None)
     return changes | {name: value for name, value in load.items() if user_settings.get(name) is None}
 
 

@@ -326,8 +326,6 @@ def notices(account: Account, source: str, shape: Sequence[int] = (1, 1)) -> lis
 
 def _split_code(subject: str) -> tuple[Code, str]:
     """Return the code of an event and its bare subject. A subject can end with a code: "db:overload"."""
-    if subject == "closed_loop":
-        return "closed_loop", "clients"
     codes: tuple[Code, ...] = ("overload", "unsettled", "setting")
     for code in codes:
         if subject.endswith(f":{code}"):

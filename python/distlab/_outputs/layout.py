@@ -160,7 +160,12 @@ class Origin:
 
         From here on, the model knows the components in them.
         """
-        lacking = _list_lacking(self.model, rows, pool) if writer != _core.VERSION else []
+        lacking = []
+        if writer != _core.VERSION:
+            from distlab._stored.results import rename_parameters
+
+            rows, pool = rename_parameters(self.model, rows, pool, writer)
+            lacking = _list_lacking(self.model, rows, pool)
         rows = self._rows(rows)
         tables = self._pool(pool, rows)
         if writer != _core.VERSION:

@@ -25,7 +25,6 @@ ABOUT_NUMBERS: tuple[Code, ...] = (
     "unsettled",
     "guarantee",
     "precision",
-    "closed_loop",
     "omitted",
 )
 HEADING = "warnings"  # of the column in a table for people
@@ -53,7 +52,7 @@ def compute_flags(stored: Iterable[Notice], point_count: int) -> Array:
     for notice in stored:
         points_by_code.setdefault(notice.code, []).extend(notice.points or range(point_count))
     for code, points in points_by_code.items():
-        flags[points] |= BITS.get(code, BITS["other"])  # a later version can have stored a new code
+        flags[points] |= BITS.get(code, BITS["other"])  # another version can have other codes
     return flags
 
 

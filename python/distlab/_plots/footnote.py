@@ -7,7 +7,6 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab._base import units
-from distlab._base.notices import select_for_columns
 from distlab._outputs import limits, omitted, tails, undefined, warned
 from distlab._outputs.results import Sweep
 from distlab._outputs.run import Run
@@ -71,10 +70,7 @@ def _cautions(source: Source, has_theory: bool) -> list[str]:
 
 def _describe_warnings(sources: Sequence[Source]) -> list[str]:
     """Return the warnings of the most seriously affected result, and the names of others that have any."""
-    warnings_by_source = [
-        (source, select_for_columns(warned.select_visible(source.result.data.warnings), source.measured))
-        for source in sources
-    ]
+    warnings_by_source = [(source, warned.select_visible(source.result.data.warnings)) for source in sources]
     affected = [(source, notices) for source, notices in warnings_by_source if notices]
     if not affected:
         return []

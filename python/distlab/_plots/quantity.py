@@ -62,7 +62,7 @@ def of_column(result: Sweep | Run, name: str) -> Quantity:
     mean, low, high = (np.asarray(stats[key], float) for key in ("mean", "low", "high"))
     quantity = Quantity(column, mean, low, high, np.asarray(limits.all_agree(stats, column)))
     quantity = quantity._replace(
-        measured=(column.name,), convert=np.asarray, warned=warning_marks.compute_marks(result, [column.name])
+        measured=(column.name,), convert=np.asarray, warned=warning_marks.compute_marks(result)
     )
     if rule := omitted.left_out(result.model, column.name):
         quantity = quantity._replace(failed=omitted.failed_share(result, column.name), failure=rule.what)
@@ -150,7 +150,7 @@ def of(result: Sweep | Run, text: str) -> Quantity:
     agree = (low < high) & np.all(
         [part.agree | (part.low == part.high) for part in quantities.values()], axis=0
     )
-    marks = warning_marks.compute_marks(result, quantities)
+    marks = warning_marks.compute_marks(result)
     quantity = Quantity(formula.column, mean, low, high, agree, warned=marks)
     closed_forms = {name: part.theory for name, part in quantities.items() if part.theory is not None}
     if quantities and len(closed_forms) == len(quantities):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -21,8 +21,7 @@ if TYPE_CHECKING:
 
 GID = "warned"
 # The warnings whose sentence appears in a footnote; the others are only named by their code.
-# The sentence of "closed_loop" is left out because it quotes a long call.
-SPELLED_OUT = {*warned.ABOUT_NUMBERS, "unreached", "missed"} - {"closed_loop"}
+SPELLED_OUT = {*warned.ABOUT_NUMBERS, "unreached", "missed"}
 # How far an asterisk may extend beyond the axes, as a fraction of their size.
 MARGIN = 0.15
 # If more points than this are marked, the asterisks are smaller.
@@ -30,13 +29,9 @@ FEW_POINTS = 40
 FOOTNOTE_MAX = 200  # characters, beyond which further warnings are only named
 
 
-def compute_marks(result: Run | Sweep, columns: Iterable[str] | None = None) -> Array:
-    """Return each point's warning flags, as an array in the shape of the result.
-
-    If `columns` is given, only the warnings that concern those columns count.
-    """
-    stored = result.warnings if columns is None else notices.select_for_columns(result.warnings, columns)
-    return warned.compute_marks(stored, len(result.data.rows)).reshape(getattr(result, "shape", ()))
+def compute_marks(result: Run | Sweep) -> Array:
+    """Return each point's warning flags, as an array in the shape of the result."""
+    return warned.compute_marks(result.warnings, len(result.data.rows)).reshape(getattr(result, "shape", ()))
 
 
 def draw(

@@ -113,9 +113,6 @@ def _of_results(result: object, other: object, window: Part, options: dict[str, 
 
 def _concerns_user(notice: notices.Notice, model: Model, params: dict[str, Any]) -> bool:
     """Whether a warning is about the user's own parameters, not only those of the example or a preset."""
-    # This warning is unnecessary here, because the scene itself shows the clients waiting.
-    if notice.code == "closed_loop":
-        return False
     if notice.code not in (*notices.WITHOUT_EFFECT, "left_out"):
         return True
     user_params = params.keys() - (

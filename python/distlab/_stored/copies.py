@@ -7,7 +7,8 @@ Up to 0.2.0, a lesson started without `edition=`, and its key was in the package
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any, TypeVar
 
 from distlab._base import editions
 from distlab._base.aliases import JsonObject
@@ -15,6 +16,8 @@ from distlab._base.stored_outputs import STORED
 
 START = re.compile(r"""^lesson\s*=\s*(?:\w+\.lesson\.)?start\(\s*["']([^"']*)["']""", re.MULTILINE)
 HAS_KEY = re.compile(r"\banswer_key\s*=|^# Your guess\b", re.MULTILINE)
+
+T = TypeVar("T")
 
 
 def find_lessons(sources: Sequence[str]) -> list[str]:
@@ -25,6 +28,20 @@ def find_lessons(sources: Sequence[str]) -> list[str]:
 def lacks_its_tasks(sources: Sequence[str]) -> bool:
     """Return whether these code cells left their questions or their key to the package that made them."""
     return not editions.opened(sources) and not any(map(HAS_KEY.search, sources))
+
+
+def drop_former_kinds(expects: Mapping[Any, T]) -> dict[Any, T]:
+    """Return the warnings that a copy expects, without "closed_loop", which was one up to 0.5.0."""
+    return {kind: sources for kind, sources in expects.items() if kind != "closed_loop"}
+
+
+class LaboratorySettings(dict[str, Any]):
+    """The settings of a laboratory's system. Copies up to 0.5.0 look up its pace as "client_rate"."""
+
+    def __missing__(self, name: str) -> Any:
+        if name != "client_rate":
+            raise KeyError(name)
+        return self["client_pace"]
 
 
 def is_sealed(notebook_file: bytes) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from distlab._base.aliases import JsonObject
+from distlab._stored import client_rate
 from distlab._stored.old_defaults import restore_setup
 from distlab._stored.releases import read_stamp
 
@@ -10,6 +11,8 @@ from distlab._stored.releases import read_stamp
 def convert_evidence(stored: JsonObject) -> JsonObject:
     """Return the record with one list of advice, and with the defaults of its release in each setup."""
     release = read_stamp(stored.get("version"), "the evidence")
+    if client_rate.means_pace(None, release):
+        stored = client_rate.rename(stored)
     designs = restore_designs(stored["designs"], stored["results"], release)
     return stored | {"designs": designs, "advice": [*stored.get("advice", ()), *stored.get("longer", ())]}
 

@@ -30,6 +30,8 @@ NEEDS_CALL = (
 )
 TEXT_SHOWN = 60
 ABOUT_THE_BUILD = ("version", "build", "layout")  # entries of a file that do not describe the sweep
+# A file calls the pace "client_rate", and has no name for the rate of an open load.
+FORMER_NAMES = {"client_pace": "client_rate", "client_rate": "client_rate of an open load"}
 HISTOGRAM = np.dtype(
     [("count", "<i8"), ("min", "<i8"), ("max", "<i8"), ("sum", "<u8", (2,)), ("squares", "<u8", (3,)),
      ("first", "<u4"), ("used", "<u4"), ("at", "<u8")], align=True
@@ -166,9 +168,12 @@ def identity(plan: ResultData, crn: bool, call: dict[str, Any], there: dict[str,
     none: list[Array] = []
     for field in model.fields:
         text = _text(model, field, rows, pool, known["inputs"])
-        if f"parameter {field.name}" not in there and text == _text(model, field, default, none, {}):
+        name = FORMER_NAMES.get(field.name, field.name)
+        if model.name == "consensus.raft" and name == "clients" and text == "-1":
+            text = "10"  # the number that None stands for
+        if f"parameter {name}" not in there and text == _text(model, field, default, none, {}):
             continue  # a parameter that the model did not have then
-        out[f"parameter {field.name}"] = short(text)
+        out[f"parameter {name}"] = short(text)
     return out
 
 

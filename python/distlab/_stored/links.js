@@ -9,6 +9,9 @@ const QUEUE_OF_ZERO = /((?:^|[\s,;(.])queue\s*=\s*)0+(?:\.0*)?(?=\s*(?:$|[,;)]))
 /** @type {Assignment} Stands for the faults that a host may add. */
 const HOST_CRASH = ["faults", "kind=crash, node=0, time=0"];
 
+/** Up to UNSTAMPED, this was the name of client_pace; see client_rate.py. */
+const OLD_PACE = /\bclient_rate\b/g;
+
 /** @typedef {[name: string, text: string]} Assignment */
 /**
  * What `describe_for_pages` writes.
@@ -43,6 +46,14 @@ export function releaseOfLink(version) {
 export function convertLinkText(version, name, text) {
   if (version !== "1") return text;
   return `${name}=${text}`.replace(QUEUE_OF_ZERO, "$1none").slice(name.length + 1);
+}
+
+/**
+ * Return a part of a link with today's names of parameters.
+ * @type {(release: string, text: string) => string}
+ */
+export function renameParameters(release, text) {
+  return isLaterRelease(release, UNSTAMPED) ? text : text.replace(OLD_PACE, "client_pace");
 }
 
 /** @type {(text: string, separator: string) => string[]} The non-empty pieces, outside parentheses. */

@@ -10,11 +10,12 @@
 - Up to 0.4.0, the sweep of a cluster has the key `written` instead of `own`; see the module `clusters`.
 - Up to 0.5.0, a file does not say which version wrote it, and neither does a pickled study or scene.
   A result lacks `chosen` and `preset`, so only the values that differ from the defaults count as chosen.
+  Its `client_rate` is today's `client_pace`; see the module `client_rate`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from typing import Any
 
 import numpy as np
@@ -22,9 +23,12 @@ import numpy as np
 from distlab._base.aliases import Array, JsonObject
 from distlab._base.notices import Notice
 from distlab._inputs.model import Model
-from distlab._stored import clusters, format2, releases
+from distlab._stored import client_rate, clusters, format2, releases
 
 FIRST_RELEASE = "0.1.0"  # its pickles have no version
+
+# The keys of a header, and the attributes of a pickle and of its data, in which parameters are named.
+_NAMING_PARAMETERS = {"dims", "coords", "about", "aux", "varied", "picked", "changed", "chosen"}
 
 # The attributes of a pickle, and the fields of ResultData that they have become.
 _FIELDS = {
@@ -53,6 +57,12 @@ def upgrade_file(header: JsonObject, arrays: dict[str, Array]) -> None:
         header["lacks_model_warnings"] = True
 
 
+def rename_in_header(header: JsonObject, model: Model) -> None:
+    """Give the parameters that an upgraded header names today's names, in place."""
+    if client_rate.means_pace(model, header["version"]):
+        header |= client_rate.rename({key: header[key] for key in header.keys() & _NAMING_PARAMETERS})
+
+
 def add_version(state: dict[str, Any]) -> None:
     """Give the state of a pickled result or comparison the key `stored` if it lacks it."""
     state.setdefault("stored", {"version": FIRST_RELEASE})
@@ -67,6 +77,17 @@ def upgrade_pickle(state: dict[str, Any]) -> None:
     if "warnings" not in fields:
         fields["warnings"] = _make_notices(state.pop("_warned", ()))
         state["lacks_model_warnings"] = True
+    if client_rate.means_pace(model, state["stored"]["version"]):
+        for part in (state, state["stored"], fields):
+            naming = {key: part[key] for key in part if key.lstrip("_") in _NAMING_PARAMETERS}
+            part |= client_rate.rename(naming)
+
+
+def rename_parameters(
+    model: Model, rows: Array, pool: Sequence[Array], release: str | None
+) -> tuple[Array, Sequence[Array]]:
+    """Return stored parameters and their pool with today's names."""
+    return client_rate.rename_rows(rows, pool) if client_rate.means_pace(model, release) else (rows, pool)
 
 
 def restore_defaults(

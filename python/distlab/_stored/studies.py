@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from distlab._inputs.model import Model
-from distlab._stored import releases
+from distlab._stored import client_rate, releases
 from distlab._stored.evidence import restore_designs
 from distlab._stored.keywords import list_inherited, restore_inner_models
 from distlab._stored.releases import ALONE
@@ -19,6 +19,9 @@ def upgrade_study(study: Any, release: str | None) -> None:
     """Change a study that was just unpickled in place. `release` is None if the pickle does not name it."""
     release = release or releases.UNSTAMPED
     kind = type(study).__name__
+    model = vars(study).get("model")
+    if client_rate.means_pace(model if isinstance(model, Model) else None, release):
+        client_rate.rename(study)
     if kind == "ModelSwarm":
         call = study._request
         inherited = list_inherited(call.model, call.parameters, release)

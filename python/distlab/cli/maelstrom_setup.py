@@ -70,8 +70,10 @@ def cluster_of(args: Namespace, program: Program, seed: int) -> Cluster:
         | _delay_settings(args)
         | _fault_settings(args, pairs, seed)
     )
-    if args.rate != 0 or "client_rate" in pairs:
+    if args.rate != 0 or pairs.keys() & {"client_rate", "client_pace"}:
         settings |= {"workload": args.workload} | _client_settings(args) | _workload_options(args)
+    if "client_rate" in pairs:
+        del settings["client_pace"]
     return MaelstromCluster([program] * args.node_count, **settings | pairs)
 
 
@@ -87,7 +89,7 @@ def _client_settings(args: Namespace) -> dict[str, Any]:
         timeout = min(timeout, max(10 * args.latency / 1000, args.time_limit / TIMEOUTS_PER_RUN))
     return {
         "clients": int(count) * (args.node_count if count != concurrency else 1),
-        "client_rate": args.rate,
+        "client_pace": args.rate,
         "op_timeout": timeout,
         # The final reads happen halfway through the healing time, after RECOVERY seconds.
         "heal_time": 0 if args.workload in NO_FINAL_READS else 2 * RECOVERY,

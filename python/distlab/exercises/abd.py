@@ -160,7 +160,7 @@ class WritesWithoutQuery(ABD):
 
 _CALM = {"workload": "lin-kv", "cas_fraction": 0, "key_count": 1, "duration": 1, "heal_time": 0.2}
 _FAULTS = {**_CALM, "op_timeout": 0.05, "loss": 0.1, "duplicate": 0.05, "crash_rate": 1, "partition_rate": 2}
-_BUSY = {**_CALM, "clients": 6, "client_rate": 2000, "read_fraction": 0.8}
+_BUSY = {**_CALM, "clients": 6, "client_pace": 2000, "read_fraction": 0.8}
 
 CASES: list[Case] = [
     (ABD, _FAULTS, None),

@@ -245,7 +245,7 @@ class NeedsNoLease(Chain):
 
 _CALM = {"workload": "lin-kv", "duration": 2, "heal_time": 1, "op_timeout": 0.05, "key_count": 1}
 _FAULTS = {**_CALM, "loss": 0.1, "duplicate": 0.05, "crash_rate": 0.5, "partition_rate": 2}
-_BUSY = {**_CALM, "duration": 1, "heal_time": 0.2, "clients": 6, "client_rate": 400, "op_timeout": 0.02}
+_BUSY = {**_CALM, "duration": 1, "heal_time": 0.2, "clients": 6, "client_pace": 400, "op_timeout": 0.02}
 
 CASES: list[Case] = [
     (Chain, _FAULTS, None),

@@ -130,7 +130,7 @@ class TakesTheOffsetFirst(LogPerRegister):
         super().store({**job, "offset": job["stamp"]}, log)
 
 
-_CALM = {"workload": "kafka", "duration": 0.5, "client_rate": 500, "op_timeout": 0.05}
+_CALM = {"workload": "kafka", "duration": 0.5, "client_pace": 500, "op_timeout": 0.05}
 
 CASES: list[Case] = [
     (LogPerRegister, {**_CALM, "loss": 0.05, "duplicate": 0.1, "reorder": 0.1, "crash_rate": 3}, None),
@@ -138,7 +138,7 @@ CASES: list[Case] = [
     (AppendsAgain, {**_CALM, "loss": 0.1}, "duplicate"),
     (
         TakesTheOffsetFirst,
-        {**_CALM, "clients": 12, "client_rate": 2000, "duration": 0.2, "key_count": 1},
+        {**_CALM, "clients": 12, "client_pace": 2000, "duration": 0.2, "key_count": 1},
         "int_poll_skip",
     ),
 ]

@@ -117,7 +117,7 @@ class TrustsLastWriteWins(OneRegister):
     service = "lww-kv"
 
 
-_CALM = {"workload": "lin-kv", "duration": 0.5, "heal_time": 0.2, "client_rate": 500, "op_timeout": 0.05}
+_CALM = {"workload": "lin-kv", "duration": 0.5, "heal_time": 0.2, "client_pace": 500, "op_timeout": 0.05}
 _ROUGH = {"loss": 0.05, "duplicate": 0.1, "reorder": 0.1, "crash_rate": 3}
 
 CASES: list[Case] = [

@@ -411,7 +411,7 @@ class ForgetsWhatPrepared(PBFT):
 def _case(node: type[PBFT], liar: int, broken: str | None = None) -> Case:
     """Four nodes, of which the one with the index `liar` lies. The first primary is n0."""
     nodes = [Liar if index == liar else node for index in range(4)]
-    run = {"workload": "lin-kv", "duration": 1.5, "heal_time": 1, "client_rate": 20, "partition_rate": 1}
+    run = {"workload": "lin-kv", "duration": 1.5, "heal_time": 1, "client_pace": 20, "partition_rate": 1}
     return node, {**run, "nodes": nodes, "crash_rate": 0, "checkpoint_interval": 8}, broken
 
 

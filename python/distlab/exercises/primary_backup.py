@@ -179,7 +179,7 @@ _FAULTS = {**_CALM, "loss": 0.1, "duplicate": 0.05, "crash_rate": 0.5, "partitio
 _BUSY = {
     **_CALM,
     "clients": 6,
-    "client_rate": 400,
+    "client_pace": 400,
     "op_timeout": 0.02,
     "key_count": 1,
     "partition_rate": 5,

@@ -96,11 +96,11 @@ _LISTS = {
     "workload": "txn-list-append",
     "duration": 0.5,
     "heal_time": 0.2,
-    "client_rate": 500,
+    "client_pace": 500,
     "op_timeout": 0.05,
 }
 _REGISTERS = {**_LISTS, "workload": "txn-rw-register"}
-_CROWDED = {**_LISTS, "clients": 6, "client_rate": 2000, "duration": 0.15, "heal_time": 0.05}
+_CROWDED = {**_LISTS, "clients": 6, "client_pace": 2000, "duration": 0.15, "heal_time": 0.05}
 _ROUGH = {"loss": 0.05, "duplicate": 0.1, "reorder": 0.1, "crash_rate": 3}
 
 CASES: list[Case] = [

@@ -58,7 +58,7 @@ class UsesTheClock(Node):
 
 
 _CALM = {"workload": "unique-ids", "duration": 2, "op_timeout": 0.05}
-_LOAD = {**_CALM, "clients": 12, "client_rate": 1000, "duration": 0.3}
+_LOAD = {**_CALM, "clients": 12, "client_pace": 1000, "duration": 0.3}
 
 CASES: list[Case] = [
     (UniqueIds, {**_CALM, "loss": 0.1, "crash_rate": 1, "partition_rate": 1}, None),

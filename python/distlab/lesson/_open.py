@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, get_args
 
 from distlab._base import curriculum, fast, notices
 from distlab._base.checks import integer, real, short, warn
+from distlab._stored import copies
 from distlab.lesson import _corrections, _guarantees, _keys, _page, _parameters, _prose, _record
 from distlab.lesson._activities import Activities
 from distlab.lesson._open_guess import OpenGuess
@@ -67,6 +68,7 @@ def _check_expects(expects: Expected) -> Expected:
         isinstance(sources, list | tuple) for sources in expects.values()
     ):
         raise TypeError(f"expects must be a dict with a list for each kind of notice, not {short(expects)}")
+    expects = copies.drop_former_kinds(expects)
     for kind in expects:
         _keys.check_among("expects=", kind, get_args(notices.Kind))
     return expects

@@ -100,7 +100,7 @@ def test_a_driver_does_the_same_alone(driver):
         faults=dl.fault("crash", node=2, at=2),
         delay="100us",
         clients=300,
-        client_rate=300,
+        client_pace=300,
         op_timeout=0.1,
         replica_timeout=0.01,
         warmup=1.9,
@@ -158,7 +158,7 @@ def test_resending_on_silence_spares_a_busy_store_alone():
         "duration": 6,
         "processing": "1ms",
         "clients": 50,
-        "client_rate": 1e5,
+        "client_pace": 1e5,
         "retry_timeout": 0.05,
     }
     runs = dl.sweep("consensus.raft", resend=["on_timeout", "on_silence"], seed=1, **busy)
@@ -183,7 +183,6 @@ def test_a_result_names_its_driver(design, driver):
     assert result.driver == driver
 
 
-@pytest.mark.may_warn("closed_loop")
 def test_a_retry_skips_a_server_that_was_killed():
     """The leader dies. One retry outlasts the election, and a second would mean a try at the dead server."""
     kill = dl.fault("crash", node=0, at="2s", disk="cached")

@@ -72,7 +72,7 @@ static void an_operation_needs_both_of_its_messages(void **unused)
     (void)unused;
     open_host(&x, "echo", NULL);
     outcome o = simulate(
-        &x, "loss=0.2, corrupt=0.1, op_timeout=5ms, delay=1ms, client_rate=2000, duration=6, heal_time=0",
+        &x, "loss=0.2, corrupt=0.1, op_timeout=5ms, delay=1ms, client_pace=2000, duration=6, heal_time=0",
         NULL, 0, 1);
     const dlab_ratio a = metrics_of(&o, 0)->availability;
     const double p = pow(0.8 * 0.9, 2);
@@ -99,7 +99,7 @@ static void a_reply_waits_for_the_disk(void **unused)
     (void)unused;
     open_host(&x, "requests", ADD READ_FIVE);
     outcome o = simulate(
-        &x, "nodes=1, clients=1, client_rate=1e7, delay=1ms, fsync=10ms, duration=20ms, heal_time=20ms",
+        &x, "nodes=1, clients=1, client_pace=1e7, delay=1ms, fsync=10ms, duration=20ms, heal_time=20ms",
         "kind=crash, node=0, time=15ms, duration=1ms", ALL, 1);
     assert_int_equal(metrics_of(&o, 0)->valid, DLAB_VERDICT_YES);
     const dlab_buffer *trace = &o.sweep.outputs[TABLE_TRACE].rows;
@@ -149,7 +149,7 @@ static void a_crash_keeps_only_what_was_durable(void **unused)
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
         char settings[200];
         snprintf(settings, sizeof settings,
-                 "nodes=1, client_rate=1e5, delay=1ms, fsync=10ms, duration=20ms%s", cases[k].more);
+                 "nodes=1, client_pace=1e5, delay=1ms, fsync=10ms, duration=20ms%s", cases[k].more);
         outcome o = simulate(&x, settings, cases[k].fault, 0, 1);
         if (metrics_of(&o, 0)->valid != (cases[k].kept ? DLAB_VERDICT_YES : DLAB_VERDICT_NO))
             fail_msg("case %zu", k);
@@ -191,7 +191,7 @@ static void a_counter_survives_faults_and_its_mistakes_do_not(void **unused)
 static void services_are_nodes(void **unused)
 {
     const char *settings =
-        "loss=0.02, delay=exponential(3ms), op_timeout=0.1, client_rate=300, duration=1, heal_time=0";
+        "loss=0.02, delay=exponential(3ms), op_timeout=0.1, client_pace=300, duration=1, heal_time=0";
     (void)unused;
     assert_int_equal(invalid((host){ .kind = PROXY, .service = "lin-kv" }, "lin-kv", NULL, settings, 5), 0);
     assert_in_range(invalid((host){ .kind = PROXY, .service = "seq-kv" }, "lin-kv", NULL, settings, 5), 4, 5);

@@ -99,7 +99,7 @@ static scene *set_scene(uint64_t key)
     set_stage(&s->stage, (dlab_core){ 0 }, "1ms", key);
     s->stage.ctx.wanted = 0;
     s->asks = (dlab_clients){
-        .clients = 3, .keys = 2, .client_rate = 100, .read_fraction = 0.5, .op_timeout = 0.1
+        .clients = 3, .keys = 2, .client_pace = 100, .read_fraction = 0.5, .op_timeout = 0.1
     };
     s->params = (dlab_trial_params){
         .network = quiet_network("1ms"), .duration = 5, .heal_time = 2, .check_history = true

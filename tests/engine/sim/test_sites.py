@@ -44,7 +44,7 @@ def sentences(result, subject):
 
 # From 257 nodes on, links are made when they are first used.
 CROWDS = pytest.mark.parametrize(
-    "crowd", [{"clients": 6}, {"clients": 300, "client_rate": 2000}], ids=["few", "many"]
+    "crowd", [{"clients": 6}, {"clients": 300, "client_pace": 2000}], ids=["few", "many"]
 )
 
 

@@ -24,7 +24,7 @@ from distlab.cli import main
 pytestmark = pytest.mark.filterwarnings("error:.* is a code")
 STORE = "replication.leaderless_quorum_kv"
 RACY = {
-    "w": 2, "coordinator": "client", "read_repair": "none", "keys": 1, "clients": 20, "client_rate": 500,
+    "w": 2, "coordinator": "client", "read_repair": "none", "keys": 1, "clients": 20, "client_pace": 500,
     "read_fraction": 0.9, "delay": "lognormal(median=1ms, p99=100ms)", "duration": 0.4, "warmup": 0,
     "heal_time": 0,
 }  # fmt: skip

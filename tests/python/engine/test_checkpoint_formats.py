@@ -96,7 +96,7 @@ def test_rows_that_differ_in_their_last_bit_are_outdated(tmp_path: Path) -> None
 @pytest.mark.may_warn("event: still open when a run ended", "unsettled")
 def test_rows_with_raft_s_probe_in_their_metrics_are_not_continued(tmp_path: Path) -> None:
     """The stored files measured it, so their rows and today's do not belong in one result."""
-    second = {"nodes": 3, "clients": 2, "client_rate": 40, "duration": 0.5, "warmup": 0.1, "heal_time": 0.2,
+    second = {"nodes": 3, "clients": 2, "client_pace": 40, "duration": 0.5, "warmup": 0.1, "heal_time": 0.2,
               "loss": [0, 0.1], "reps": 3, "seed": 3}  # fmt: skip
     for folder, call in (("checkpoints", cases.CHECKPOINTS["raft"]["call"]), ("checkpoints_2", second)):
         path = Path(shutil.copy(STORED / folder / "raft.sqlite", tmp_path / f"{folder}.sqlite"))

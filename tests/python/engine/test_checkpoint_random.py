@@ -42,7 +42,7 @@ class Echo(dl.Node):
 AXES = {
     "station": {"arrival_rate": [30, 60, 95, 150], "jobs": [20, 40, 400], "servers": [0, 1, 2]},
     "policy": {"retry": ["own", "backoff"], "error_probability": [0, 0.2, 0.4], "jobs": [10, 20, 150]},
-    "nodes": {"client_rate": [30, 60, 900], "clients": [1, 2, 3]},
+    "nodes": {"client_pace": [30, 60, 900], "clients": [1, 2, 3]},
 }
 KEEP = {
     "station": [{}, {"queue_length": None, "jobs": None}, {"queue_length": 7, "jobs": None}],

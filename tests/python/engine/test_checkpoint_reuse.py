@@ -129,7 +129,7 @@ def sweep_policy(file, **more):
 
 def sweep_nodes(file, **more):
     cluster = dl.Cluster([Repeating], workload="echo", duration=0.1, heal_time=0.1, path=str(file))
-    return cluster.sweep(client_rate=[100, 200], executor="threads", **more)
+    return cluster.sweep(client_pace=[100, 200], executor="threads", **more)
 
 
 @pytest.mark.parametrize("sweep", [sweep_policy, sweep_nodes])

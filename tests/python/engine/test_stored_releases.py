@@ -37,6 +37,7 @@ COMPUTED_ANEW = {
     ("0.2.0", "kafka"): {"0.16", "4.78", "30.9"},
 }
 each_release = pytest.mark.parametrize("release", RELEASES)
+CORRECTED_SWEEPS = {"cluster", "designs"}  # their models have a higher results_version than in 0.5.0
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # said to whoever made the calls
 
 
@@ -57,7 +58,7 @@ def stored(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def read_expected(folder: Path, part: str) -> dict[str, Any]:
     """Return what the release read from the files of a part."""
-    expected = json.loads((folder / "expected.json").read_text())
+    expected = json.loads((folder / "expected.json").read_text().replace("client_rate", "client_pace"))
     chosen = {name: content for name, content in expected.items() if name.startswith(f"{part}/")}
     assert chosen
     return chosen
@@ -191,7 +192,8 @@ def test_a_checkpoint_of_0_5_0_resumes(stored: Path, name: str, tmp_path: Path) 
     before = dl.load(path)
     unfinished = sum(failure["code"] == "UNFINISHED" for failure in before.failures)
     resumed = sweep(checkpoint=path)
-    assert resumed.reused == before.points * before.reps - unfinished > 0
+    finished = before.points * before.reps - unfinished
+    assert finished > 0 and resumed.reused == (0 if name in CORRECTED_SWEEPS else finished)
     assert resumed.array.tobytes() == sweep().array.tobytes()
 
 

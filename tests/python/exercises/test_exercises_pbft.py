@@ -43,7 +43,7 @@ def test_a_request_takes_five_delays_and_two_more_for_the_client_of_the_workload
 @pytest.mark.parametrize("liars_lead", [True, False])
 def test_f_liars_do_no_harm(f: int, liars_lead: bool) -> None:
     nodes = [Liar] * f + [PBFT] * (2 * f + 1)
-    cluster = store(nodes if liars_lead else nodes[::-1], duration=3, client_rate=15, op_timeout=3)
+    cluster = store(nodes if liars_lead else nodes[::-1], duration=3, client_pace=15, op_timeout=3)
     run = cluster.run(seed=1)
     assert run.valid is True, run.verdict
 

@@ -19,7 +19,7 @@ GRAPH, RAFT, STATION = "services.graph", "consensus.raft", "queueing.station"
         (GRAPH, "retries", "'max_attempts'? It is the number of attempts including the first"),
         ("messaging.partitioned_log", "max_attempts", "'max_deliveries'? It is the number of deliveries"),
         ("queueing.fanout_latency", "duration", "'jobs'? It is the length of the run as a count"),
-        (RAFT, "servers", "'nodes'?"), (RAFT, "arrival_rate", "'client_rate'? It is"),
+        (RAFT, "servers", "'nodes'?"), (RAFT, "arrival_rate", "'client_rate'?"),
         (STATION, "hosts", "'nodes'?"), ("queueing.fanout_latency", "warmup", "'warmup_fraction'? It is"),
         (STATION, "workers", "'servers'?); dl.sweep(threads=...)"), (GRAPH, "max_backoff", "'backoff_max'?"),
         (GRAPH, "retry_fraction", "'retry_share'?"), (STATION, "arival_rate", "'arrival_rate'?"),

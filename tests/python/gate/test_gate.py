@@ -239,7 +239,7 @@ def test_a_line_that_was_asked_for_must_run(how):
 @pytest.mark.parametrize(
     ("system", "line"),
     [
-        ("consensus.raft(nodes=1, client_rate=10)", "double_fault"),
+        ("consensus.raft(nodes=1, client_pace=10)", "double_fault"),
         ("replication.leader_follower_store(followers=0, write_rate=10)", "failover"),
         ("messaging.partitioned_log(brokers=1, replication_factor=1, min_insync=1, arrival_rate=9)",
          "broker_loss"),

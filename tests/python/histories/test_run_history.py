@@ -31,20 +31,18 @@ def event_by_event(run: dl.Run) -> dl.History:
 
 
 @pytest.mark.parametrize("seed", range(4))
-@pytest.mark.may_warn("closed_loop")
 def test_it_is_the_history_of_its_events(seed: int) -> None:
-    run = dl.run(RAFT, cas_fraction=0.3, client_rate=300, keep="history", seed=seed, **FAULTS)
+    run = dl.run(RAFT, cas_fraction=0.3, client_pace=300, keep="history", seed=seed, **FAULTS)
     history = run.history
     assert history.outcomes["info"] > 0 and history.functions["cas"] > 0
     assert history == event_by_event(run)
     assert len(history) == (run.tables["history"]["type"] == 0).sum()
 
 
-@pytest.mark.may_warn("closed_loop")
 def test_the_checker_agrees_with_the_run() -> None:
     good = dl.run(RAFT, cas_fraction=0.3, keep="history", seed=1, **FAULTS)
     assert good.history.check_linearizable("cas_register", fail="mismatch").valid is True
-    slow = {"r": 1, "w": 1, "read_repair": "none", "delay": "exponential(10ms)", "client_rate": 500}
+    slow = {"r": 1, "w": 1, "read_repair": "none", "delay": "exponential(10ms)", "client_pace": 500}
     bad = dl.run(STORE, keep="history", seed=1, **slow)
     assert bad.linearizable == 1 and dl.check_linearizable(bad.history).valid is False
     assert bad.history.check_sequential(seconds=0.001).valid in (False, None)

@@ -78,12 +78,11 @@ def test_a_service_may_be_called_like_a_role():
         assert same(*runs)
 
 
-@pytest.mark.may_warn("closed_loop")
 def test_regions_by_name():
     given = {"geography": "name=eu, rtt_1=80ms, rtt_2=90ms; name=us, rtt_2=70ms; name=asia", "clients": 9}
 
     def run(plan):
-        return dl.run("replication.multi_region", faults=plan, duration=20, client_rate=10, outage=0, **given)
+        return dl.run("replication.multi_region", faults=plan, duration=20, client_pace=10, outage=0, **given)
 
     named = dl.faults(
         dl.fault("one_way", node="us", peer="eu", at=6, lasts=3),

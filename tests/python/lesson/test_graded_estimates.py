@@ -2,8 +2,6 @@
 
 import functools
 
-import pytest
-
 import distlab as dl
 from distlab.lesson.graders import broker_kinds, gate_settings, stock_designs
 
@@ -23,7 +21,6 @@ def test_one_run_with_long_waits_does_not_rule_out_the_queue(monkeypatch):
     assert broker_kinds.measure.__wrapped__("Photos", "queue").wait < broker_kinds.WAIT_MAX
 
 
-@pytest.mark.may_warn("closed_loop")
 def test_consensus_sells_out_in_a_slow_run(monkeypatch):
     def run_with(other, model, **given):
         return dl.run(model, **given | {"seed": other})

@@ -174,7 +174,7 @@ def test_lines_and_their_closed_form_are_named():
 
 
 def test_measurements_follow_the_unit_of_their_line():
-    etcd = dl.preset("etcd", clients=1, client_rate=1, leader_crash=20, stop_at_leader=True, duration=40)
+    etcd = dl.preset("etcd", clients=1, client_pace=1, leader_crash=20, stop_at_leader=True, duration=40)
     real = dl.measurements("etcd", "failover", "downtime", members=3, fault="kill")
     sweep = dl.sweep(etcd, election_timeout=[1, 5], reps=2)
     ax = plots.lines({"simulated": (sweep, "downtime_mean", lambda value: value / 1000)}, real=real).axes

@@ -166,10 +166,10 @@ def test_a_run_does_not_pass_if_nothing_was_asked_after_a_restart():
 
     crash = dl.fault("crash", node="n0", at="1s", lasts="500ms")
     cluster = dl.Cluster([CountsInMemory], workload="unique-ids", faults=crash, duration=2, heal_time=0)
-    waiting = cluster.run(op_timeout=5, client_rate=50)
+    waiting = cluster.run(op_timeout=5, client_pace=50)
     assert waiting.valid is None
     assert "n0 restarted at 1.5 s" in waiting.why
-    assert cluster.run(op_timeout=0.1, client_rate=50).valid is False
+    assert cluster.run(op_timeout=0.1, client_pace=50).valid is False
 
 
 class Silent(dl.Node):

@@ -92,7 +92,7 @@ def test_an_invariant_sees_crashes_and_the_restarts_at_the_end_of_the_faults():
 
 
 def test_a_crowd_of_clients_keeps_its_rate_and_makes_its_final_reads():
-    run = run_gossip(900, workload="broadcast", duration=2, heal_time=1, client_rate=100, keep="history")
+    run = run_gossip(900, workload="broadcast", duration=2, heal_time=1, client_pace=100, keep="history")
     history = run.tables["history"]
     assert set(history["node"][history["final"]].tolist()) == set(range(900))
     assert abs(run.operations - 900 - 200) < 3 * math.sqrt(200)

@@ -135,7 +135,7 @@ def operations(run):
 def test_a_solution_passes_the_published_command(challenge, command):
     code, run = command(COMMANDS[challenge].replace("--rate 1000", "--rate 100"))
     assert code == 0, run.why
-    wanted = run.params["client_rate"] * run.params["duration"]
+    wanted = run.params["client_pace"] * run.params["duration"]
     assert run.count == pytest.approx(wanted, abs=3 * wanted**0.5 + 50 * challenge.startswith("5"))
     assert (run.params["faults"] is not None) == ("nemesis" in COMMANDS[challenge])
 
@@ -199,7 +199,7 @@ def test_requests_end_at_the_limit_and_final_reads_come_10_s_later(command):
 class Slow(dl.Node):
     def on_message(self, m):
         self.asked = [m.address, m.type + "_ok", m.body.get("echo"), f"{m.src} {m['msg_id']}"]
-        self.set_timer("answer", self.params.client_rate / 10 if self.id == "n0" else 0.01)
+        self.set_timer("answer", self.params.client_pace / 10 if self.id == "n0" else 0.01)
 
     def on_timer(self, name):
         self.reply(*self.asked[:2], echo=self.asked[2], id=self.asked[3])

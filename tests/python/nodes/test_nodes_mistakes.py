@@ -192,7 +192,7 @@ def test_random_numbers_from_elsewhere_are_noticed():
 
 def test_a_trace_that_has_lost_its_beginning_says_so():
     result = dl.Cluster(
-        [Echo], workload="echo", client_rate=1e6, delay="10us", duration=0.2, heal_time=0
+        [Echo], workload="echo", client_pace=1e6, delay="10us", duration=0.2, heal_time=0
     ).run(trace=True)
     with pytest.warns(dl.DistlabWarning, match="only the last events"):
         assert len(result.trace) > 0

@@ -26,7 +26,7 @@ GOSSIP = Path(__file__).parents[3] / "examples/maelstrom/gossip.py"
 PYTHON = [sys.executable, "-S", "-E"]
 PATIENCE = 600  # s for every wait in real time, so that a busy machine fails no test
 CUT = "kind=partition, node=0, time=0s, duration=0.3s"
-BRIEF = {"duration": 0.2, "heal_time": 0, "client_rate": 50}
+BRIEF = {"duration": 0.2, "heal_time": 0, "client_pace": 50}
 INIT_OK = """read line
 echo '{"src": "n0", "dest": "c999999", "body": {"type": "init_ok", "in_reply_to": 1}}'
 """
@@ -101,7 +101,7 @@ def test_a_program_without_timers_gives_the_run_of_the_same_node_in_python():
 
     slow = "reply(init)\nwhile m := read(): sum(range(20_000)); reply(m, echo=m['body']['echo'])"
     cluster = dl.Cluster([python(slow, timers=False)] * 2, workload="echo", loss=0.05, duration=1000)
-    cluster = cluster.replace(client_rate=0.05)
+    cluster = cluster.replace(client_pace=0.05)
     run, twin = cluster.run(seed=3), cluster.replace(nodes=[Echo] * 2).run(seed=3)
     assert run.valid and run.operations > 20
     assert run.fingerprint == twin.fingerprint
@@ -338,7 +338,7 @@ while message := read():
         assert sorted(message["body"]) == ["echo", "msg_id", "type"]
         reply(message, echo=message["body"]["echo"])
 """, timers=False)  # fmt: skip
-    run = dl.Cluster([node] * 2, workload="echo", duration=0.4, heal_time=0.2, client_rate=50).run(seed=1)
+    run = dl.Cluster([node] * 2, workload="echo", duration=0.4, heal_time=0.2, client_pace=50).run(seed=1)
     assert run.valid and run.results["ok_fraction"] == 1 and "noted" in run.logs["n0"]
 
 

@@ -67,7 +67,7 @@ def test_names_leave_out_ids_and_long_fields():
 def test_the_label_of_a_band_ends_inside_the_picture():
     write = ("n0", {"type": "write", "key": "price", "value": 12})
     read = {"dest": "n1", "body": {"type": "read", "key": "price"}, "final": True}
-    times = {"delay": "3ms", "client_rate": 1000, "duration": "20ms", "heal_time": "10ms"}
+    times = {"delay": "3ms", "client_pace": 1000, "duration": "20ms", "heal_time": "10ms"}
     scene = dl.Cluster([ReadsAtAnyServer] * 3, workload=[write, read], **times).run(seed=1).show()
     labels = [one.text for one in elements(scene) if (one.text or "").startswith("no more faults")]
     assert labels == ["no more faults"]

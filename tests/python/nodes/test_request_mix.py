@@ -68,7 +68,7 @@ def assert_share(count, total, expected):
     ],
 )
 def test_lin_kv_sends_the_chosen_shares(mix, reads, cas):
-    run = dl.Cluster([Store], workload="lin-kv", client_rate=400, duration=5, heal_time=0, **mix).run()
+    run = dl.Cluster([Store], workload="lin-kv", client_pace=400, duration=5, heal_time=0, **mix).run()
     asked = collections.Counter(run.nodes["n0"]["asked"])
     assert asked.total() > 1000
     assert_share(asked["read"], asked.total(), reads)

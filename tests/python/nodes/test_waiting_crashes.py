@@ -143,7 +143,7 @@ class Gossiper(dl.Node):
 def test_a_long_timeout_excuses_an_incomplete_final_read_only_if_a_node_waits_for_it(replies, valid):
     crash = "kind=crash, node=0, time=1.1s, duration=10ms"
     cluster = dl.Cluster([Gossiper] * 2, workload="g-set", timeout=60, replies=replies, faults=crash)
-    assert cluster.run(duration=1.2, heal_time=1, client_rate=20).valid is valid
+    assert cluster.run(duration=1.2, heal_time=1, client_pace=20).valid is valid
 
 
 def test_a_trace_shows_a_timeout_only_if_it_fires():

@@ -21,7 +21,7 @@ from distlab.exercises.unique_ids import UniqueIds
 
 
 def run(node: type[dl.Node], workload: str) -> Any:
-    settings = {"duration": 1, "heal_time": 0.2, "client_rate": 300, "op_timeout": 0.05}
+    settings = {"duration": 1, "heal_time": 0.2, "client_pace": 300, "op_timeout": 0.05}
     return dl.Cluster(nodes=[node] * 3, workload=workload, **settings).run(seed=1)
 
 
@@ -147,6 +147,6 @@ def test_a_counter_must_count_in_both_directions(sign: int, word: str) -> None:
     assert found.why.startswith(f"No add of a {word} delta succeeded")
 
 
-@pytest.mark.parametrize("settings", [{"lease_ms": 1}, {"client_rate": 5}, {"keys": 1000}, {"keys": 1}])
+@pytest.mark.parametrize("settings", [{"lease_ms": 1}, {"client_pace": 5}, {"keys": 1000}, {"keys": 1}])
 def test_a_correct_lock_needs_no_timely_release(settings: dict[str, int]) -> None:
     assert settled(LockService, "lock", **settings).valid is True

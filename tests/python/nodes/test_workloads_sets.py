@@ -56,7 +56,7 @@ class Flood(dl.Node):
 def test_flooding_costs_what_the_topology_says(topology: str, edges: int, diameter: int) -> None:
     """Each of 9 nodes sends on all its edges, except the one on which the message came."""
     cluster = dl.Cluster(nodes=[Flood] * 9, workload="broadcast", topology=topology, delay="10ms")
-    run = cluster.run(clients=18, client_rate=2000, duration=0.5, heal_time=1)
+    run = cluster.run(clients=18, client_pace=2000, duration=0.5, heal_time=1)
     results = run.results
     assert run.valid and results["stable_count"] == results["attempt_count"]
     per_broadcast = results["server_msgs_per_op"] * results["count"] / results["attempt_count"]

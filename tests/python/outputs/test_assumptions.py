@@ -171,8 +171,8 @@ class Echo(dl.Node):
 
 def test_nodes_in_python_name_their_clients():
     cluster = dl.Cluster([Echo], workload="echo", duration=0.3)
-    assert assumed(cluster.run()) == ["client_rate", "op_timeout", "delay", "ordering"]
-    cluster = cluster.replace(client_rate=100)
+    assert assumed(cluster.run()) == ["client_pace", "op_timeout", "delay", "ordering"]
+    cluster = cluster.replace(client_pace=100)
     sweep = cluster.sweep(delay=["1ms", "2ms"], reps=2, executor="threads")
     assert assumed(cluster.run()) == ["op_timeout", "delay", "ordering"]
     assert assumed(sweep) == ["op_timeout", "ordering"]

@@ -40,7 +40,7 @@ def test_a_headline_that_is_zero_throughout_is_left_out(nodes):
 
 def test_a_rare_election_does_not_hide_a_growing_throughput():
     disk = {"nodes": 3, "fsync": "10ms", "delay": "0.25ms", "storage": ["sync", "batched"]}
-    sweep = dl.sweep(RAFT, clients=[1, 16, 64], **disk, client_rate=1e6, read_fraction=0, reps=3)
+    sweep = dl.sweep(RAFT, clients=[1, 16, 64], **disk, client_pace=1e6, read_fraction=0, reps=3)
     assert np.count_nonzero(sweep["leaderless"]) == 1
     assert set(printed_columns(sweep)[:2]) == {"latency_mean", "throughput"}
     assert default_column(sweep, "clients").name == "latency_mean"  # from 11 to 970 ms

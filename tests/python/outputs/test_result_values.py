@@ -16,7 +16,7 @@ from distlab import cli
 from distlab._outputs import cells
 
 STATION = "queueing.station"
-RAFT: Any = {"nodes": 3, "duration": 1, "clients": 2, "client_rate": 50}
+RAFT: Any = {"nodes": 3, "duration": 1, "clients": 2, "client_pace": 50}
 
 
 def test_a_choice_is_shown_by_its_name(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:

@@ -20,13 +20,12 @@ import pytest
 
 import distlab as dl
 from distlab import cli
-from distlab._base.notices import Code, Notice, shorten
+from distlab._base.notices import Code, Notice
 from distlab._markup.markup import escape
 from distlab._plots.warning_marks import GID
 from distlab.cli.sweep_table import _print_sweep
 
 pytestmark = pytest.mark.may_warn(
-    "closed_loop",
     "event: already held 1024 requests",
     "event: still open when a run ended",
     "flat_axis",
@@ -100,10 +99,6 @@ CASES = {
         STATION, {"jobs": [3000, 20, 4000], "arrival_rate": 20, "precision": 0.1, "reps": 5, "reps_max": 5}
     ),
     "own_code": Case(GRAPH, {"error_probability": [0.1, 0.2, 0.3], "jobs": 20, "retry": Sleeping}, WHOLE),
-    "closed_loop": Case(
-        RAFT,
-        {"client_rate": [4, 100, 5], "clients": 4, "faults": "kind=crash, node=each, at=3", "duration": 5},
-    ),
 }
 each_code = pytest.mark.parametrize("code", CODES)
 
@@ -142,7 +137,7 @@ def find_rows(values):
 
 
 def get_sentence(code):
-    return next(shorten(notice).sentence for notice in make_sweep(code).warnings if notice.code == code)
+    return next(notice.sentence for notice in make_sweep(code).warnings if notice.code == code)
 
 
 def read_records(records):
@@ -230,7 +225,7 @@ def test_a_replayed_run_has_it_unless_it_is_about_the_sweep(code):
 def test_a_run_shows_it(code):
     pytest.importorskip("pandas", reason="optional: pandas is not installed")
     run = make_sweep(code).replay(1)
-    sentence = next(shorten(notice).sentence for notice in run.warnings if notice.code == code)
+    sentence = next(notice.sentence for notice in run.warnings if notice.code == code)
     assert sentence in str(run)
     assert sentence in run.summary()
     assert escape(sentence) in run._repr_html_()

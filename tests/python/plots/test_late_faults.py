@@ -5,7 +5,7 @@ import pytest
 import distlab as dl
 from distlab._plots import faults
 
-CLUSTER = {"nodes": 3, "clients": 100, "client_rate": 1000, "delay": "5ms", "warmup": 0}
+CLUSTER = {"nodes": 3, "clients": 100, "client_pace": 1000, "delay": "5ms", "warmup": 0}
 CLUSTER |= {"duration": 2, "leader_crash": 1}
 
 

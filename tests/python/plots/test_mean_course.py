@@ -136,7 +136,6 @@ def test_only_shared_faults_are_shaded_as_everybodys(storm, storms):
     assert faults.of_results({"": random}) == ([], ["faults that differ from run to run are not marked"])
 
 
-@pytest.mark.may_warn("closed_loop")
 def test_a_swept_crash_names_its_line_and_its_worst_run():
     sweep = dl.sweep(RAFT, leader_crash=[None, 1], election_timeout=0.5, duration=4, reps=3, threads=1)
     assert [span.name for span in faults.of_results({"": sweep})[0]] == ['leader crash (only the line "1 s")']

@@ -19,7 +19,7 @@ RUNS = {
     "timeline": ("consensus.raft", {"duration": 1, "trace": True}),
     "history": (
         "consensus.raft",
-        {"duration": 0.4, "warmup": 0, "clients": 1, "client_rate": 20, "keep": "history"},
+        {"duration": 0.4, "warmup": 0, "clients": 1, "client_pace": 20, "keep": "history"},
     ),
 }
 LOOP = {"up": ([1, 2, 3], [5, 5, 0]), "down": ([3, 2, 1], [0, 0, 5])}

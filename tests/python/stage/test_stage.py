@@ -57,7 +57,7 @@ def test_a_caption_counts_the_faults_that_begin_with_its_own():
 
 
 def test_a_window_begins_with_the_state_that_the_whole_run_has_there():
-    given = {"duration": 3, "client_rate": 20, "crash_rate": 0.5}
+    given = {"duration": 3, "client_pace": 20, "crash_rate": 0.5}
     whole, part = Staged(RAFT, 3, given), Staged(RAFT, 3, given, (1.7, 2.2))
     for time in np.linspace(1.7, 2.2, 9).tolist():
         for server in range(5):
@@ -179,7 +179,7 @@ def test_a_large_table_stays_out_of_a_recorded_page(tmp_path):
 
 
 def test_an_old_caption_says_its_time(tmp_path):
-    scene = dl.run(RAFT, nodes=3, client_rate=5).show((0, 5))
+    scene = dl.run(RAFT, nodes=3, client_pace=5).show((0, 5))
     assert "Earlier, at" in scene.still(4.9).svg and "Earlier" not in scene.still(scene.moments[1]).svg
     assert scene.still(".9s").svg == scene.still(0.9).svg
     with pytest.raises(ValueError, match="writes SVG"):

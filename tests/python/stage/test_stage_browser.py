@@ -246,7 +246,7 @@ def test_a_double_or_impatient_click_does_not_repair_the_node(driver, raft, tmp_
 
 @needs_core
 def test_the_time_in_which_a_run_takes_no_faults_is_marked(driver, tmp_path):
-    run = dl.run(RAFT, nodes=3, duration=1, heal_time=2, client_rate=5)
+    run = dl.run(RAFT, nodes=3, duration=1, heal_time=2, client_pace=5)
     page = Page(driver, run.show().to_html(tmp_path / "a.html"))
     assert "no more faults" in page.one(".line").get_attribute("textContent")
     page("transport.seek(1.5)")

@@ -138,7 +138,7 @@ def is_legal(order):
 
 def test_the_cited_operations_contradict_each_other():
     stale_count = 0
-    settings = {"key_count": 1, "clients": 3, "client_rate": 500, "duration": 0.03, "read_fraction": 0.3}
+    settings = {"key_count": 1, "clients": 3, "client_pace": 500, "duration": 0.03, "read_fraction": 0.3}
     cluster = dl.Cluster([Guesser], workload="lin-kv", cas_fraction=0.1, heal_time=0, **settings)
     for seed in range(60):
         run = cluster.run(seed=seed)

@@ -144,7 +144,7 @@ def test_the_sweeps_of_a_cluster_share_their_workers_and_no_checkpoint_outlives_
     def search(node: type[dl.Node]) -> Any:
         cluster = dl.Cluster([node], workload="echo", duration=0.1, heal_time=0.1)
         asked = {"cost": "latency_mean", "runs_max": 20, "checkpoint": tmp_path}
-        return dl.optimise(cluster, vary={"client_rate": (100, 200)}, **asked)
+        return dl.optimise(cluster, vary={"client_pace": (100, 200)}, **asked)
 
     monkeypatch.setattr(executor.concurrent.futures, ProcessPoolExecutor.__name__, started)
     assert search(Echo) and len(pools) == 1 < len(list(tmp_path.iterdir()))

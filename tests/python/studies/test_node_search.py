@@ -287,7 +287,7 @@ def case(exercise, name):
         ("transactions", "ReadsFromItsCache", {"timeouts": 0}),
     ],
 )
-@pytest.mark.may_warn("unused: client_rate", "unused: op_timeout")
+@pytest.mark.may_warn("unused: client_pace", "unused: op_timeout")
 def test_the_workload_judges_every_schedule(exercise, wrong, scope):
     found = dl.search_schedules(exercises.cluster(case(exercise, wrong)), **scope)
     assert found.broken == case(exercise, wrong)[2] and found.why

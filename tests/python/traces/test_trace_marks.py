@@ -60,7 +60,7 @@ def test_the_unit_and_the_ticks_of_the_time_axis():
 
 
 def test_a_short_window_late_in_a_run_has_ticks_that_need_no_factor():
-    run = dl.run("consensus.raft", duration=2.1, client_rate=10, trace=True)
+    run = dl.run("consensus.raft", duration=2.1, client_pace=10, trace=True)
     (ax,) = run.trace.plot(start=2.0005, stop=2.0008).figure.axes
     ax.figure.draw_without_rendering()
     assert ax.get_xlabel() == "Time (ms)"

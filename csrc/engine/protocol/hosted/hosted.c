@@ -86,7 +86,7 @@ const dlab_model *dlab_hosted_model(dlab_hosted *hosted) { return &hosted->model
 
 /* --- A run begins */
 
-/* Set the numbers of servers and clients. By default each server has a client, and there are at least two. */
+/* Set the numbers of servers and clients. */
 static int count_clients(dlab_hosted *hosted)
 {
     const int64_t nodes = hosted->p.nodes, wanted = hosted->p.clients;
@@ -100,7 +100,7 @@ static int count_clients(dlab_hosted *hosted)
         return dlab_hosted_fail(hosted, DLAB_EINVAL,
                                 "clients = %lld is below the %lld nodes; each needs a client",
                                 (long long)wanted, (long long)nodes);
-    hosted->clients = (uint32_t)(hosted->workload == NULL ? 0 : wanted > 0 ? wanted : nodes > 1 ? nodes : 2);
+    hosted->clients = (uint32_t)(hosted->workload == NULL ? 0 : dlab_hosted_client_count(&hosted->p));
     return DLAB_OK;
 }
 

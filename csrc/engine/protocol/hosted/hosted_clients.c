@@ -1,6 +1,8 @@
 /* See hosted.h. The clients of a simulation. Each thinks, asks its own server, and waits for the reply or
  * gives up; it never asks twice, so a request takes effect at most once unless the network copies it.
  *
+ * With a client_rate they do not think. The clients of each server then share its part of an open load.
+ *
  * In the first half of heal_time the servers settle: without requests if the workload has final reads, and
  * otherwise with further requests, which show whether they make progress. Then come the final reads.
  *
@@ -51,7 +53,7 @@ static void take_turn(const client_step *step)
     const int64_t turn = run->next_turn > step->now ? run->next_turn : step->now;
     const int64_t limit = dlab_ns(step->hosted->p.trial.duration);
     const int64_t until = turn < limit ? turn : limit, wait = until > step->now ? until - step->now : 0;
-    run->next_turn = turn + dlab_ns(2 * dlab_rng_unit(step->rng) / step->hosted->p.client_rate);
+    run->next_turn = turn + dlab_ns(2 * dlab_rng_unit(step->rng) / step->hosted->p.client_pace);
     dlab_set_timer(step->out, TIMER_THINK, wait, wait);
 }
 
@@ -61,6 +63,25 @@ static int64_t settled_at_ns(const dlab_hosted *hosted)
     const dlab_trial_params *params = &hosted->p.trial;
     const bool settles = hosted->workload->final_reads || !hosted->host.as_maelstrom;
     return dlab_ns(params->duration + (settles ? params->heal_time / 2 : 0));
+}
+
+static bool has_open_load(const dlab_hosted *hosted) { return hosted->p.client_rate > 0; }
+
+int dlab_hosted_begin_load(dlab_hosted *hosted, dlab_world *world)
+{
+    if (!has_open_load(hosted) || hosted->clients == 0) return DLAB_OK;
+    const int64_t duration_ns = dlab_ns(hosted->p.trial.duration);
+    hosted->run->load =
+        (dlab_open_load){ .world = world,
+                          .first_client = hosted->servers,
+                          .clients = hosted->clients,
+                          .timer = TIMER_THINK,
+                          .rate = hosted->p.client_rate,
+                          .period = hosted->servers,
+                          .reuses_clients = hosted->p.clients == 0,
+                          .measured_until = duration_ns,
+                          .until = hosted->workload->final_reads ? duration_ns : settled_at_ns(hosted) };
+    return dlab_open_load_begin(&hosted->run->load);
 }
 
 /* One of thousands of clients may think for longer than the run lasts. With uniform times the crowd would
@@ -73,14 +94,14 @@ static void think_in_crowd(const client_step *step, double mean)
     dlab_set_timer(step->out, TIMER_THINK, wait, wait);
 }
 
-/* Set the timer for the client's next operation, so that all clients together reach client_rate. */
+/* Set the timer for the client's next operation, so that all clients together reach client_pace. */
 static void think(const client_step *step)
 {
     if (step->hosted->host.as_maelstrom) {
         take_turn(step);
         return;
     }
-    const double mean = (double)step->hosted->clients / step->hosted->p.client_rate;
+    const double mean = (double)step->hosted->clients / step->hosted->p.client_pace;
     if (step->hosted->servers > FEW_SERVERS || step->hosted->clients > FEW_CLIENTS)
         think_in_crowd(step, mean);
     else dlab_set_timer(step->out, TIMER_THINK, 1, 1 + dlab_ns(2 * mean));
@@ -108,9 +129,9 @@ static int send_request(const client_step *step, int32_t phase, dlab_bytes body)
     step->self->state = sent->key;
     step->client->since = step->now;
     step->client->final = phase == DLAB_WORKLOAD_FINAL;
-    const int64_t usual = reply_timeout_ns(step),
-                  least = dlab_majority_patience(&hosted->run->majority, step->now);
-    const int64_t patience = usual > least ? usual : least;
+    const int64_t usual = reply_timeout_ns(step) - step->client->waited_ns;
+    const int64_t least = dlab_majority_patience(&hosted->run->majority, step->now);
+    const int64_t patience = usual > least ? usual : least > 0 ? least : 0;
     dlab_hosted_post(hosted, step->out, (uint32_t)step->number % hosted->servers, sent);
     dlab_set_timer(step->out, TIMER_WAIT, patience, patience);
     return emit_history(step, DLAB_HISTORY_INVOKE, sent);
@@ -133,6 +154,21 @@ static int send_next_request(const client_step *step)
     if (phase == DLAB_WORKLOAD_FINAL) hosted->run->finished++;
     else dlab_set_timer(step->out, TIMER_THINK, settled_at - step->now + 1, settled_at - step->now + 1);
     return DLAB_OK;
+}
+
+/* The client's timer has fired under an open load. */
+static int send_due_request(const client_step *step)
+{
+    dlab_open_load *load = &step->hosted->run->load;
+    const uint32_t client = (uint32_t)step->number;
+    if (step->now >= load->until) return send_next_request(step);
+    if (!dlab_open_load_has_chosen(load, client)) { /* it waits for the end, and its clock is fast */
+        dlab_set_timer(step->out, TIMER_THINK, load->until - step->now + 1, load->until - step->now + 1);
+        return DLAB_OK;
+    }
+    if (dlab_open_load_take(load, client, &step->client->waited_ns))
+        return dlab_hosted_take_error(step->hosted);
+    return send_next_request(step);
 }
 
 /* Send the request that completes the client's operation, such as the commit after a poll. */
@@ -161,7 +197,7 @@ static void add_to_tally(hosted_tally *tally, bool served, bool ok, int64_t late
 static int measure_request(const client_step *step, int32_t outcome, const dlab_piece *reply)
 {
     dlab_hosted *hosted = step->hosted;
-    const int64_t began_at = step->client->since, latency = step->now - began_at;
+    const int64_t began_at = step->client->since - step->client->waited_ns, latency = step->now - began_at;
     const bool ok =
         outcome == DLAB_HISTORY_OK || dlab_workload_run_was_mismatch(&hosted->workload_run, step->number);
     dlab_json body;
@@ -175,8 +211,8 @@ static int measure_request(const client_step *step, int32_t outcome, const dlab_
         code = dlab_json_says(dlab_json_get(body, "type"), "error") ? 0 : DATA_ERROR_LAST;
     const bool served = ok || (code >= DATA_ERROR_FIRST && code <= DATA_ERROR_LAST);
     add_to_tally(&hosted->run->window, served, ok, latency);
-    dlab_majority_note_request(&hosted->run->majority, (uint32_t)step->number % hosted->servers, began_at,
-                               served);
+    dlab_majority_note_request(&hosted->run->majority, (uint32_t)step->number % hosted->servers,
+                               step->client->since, served);
     if (began_at >= dlab_ns(hosted->p.trial.duration)) {
         add_to_tally(&hosted->run->healed, served, ok, latency);
     } else if (began_at >= dlab_ns(hosted->p.trial.warmup)) {
@@ -199,6 +235,7 @@ static int end_request(const client_step *step, dlab_piece *reply)
         emit_history(step, outcome, reply) || measure_request(step, outcome, reply))
         return hosted->err.code;
     step->self->state = 0;
+    step->client->waited_ns = 0;
     /* An operation with an unknown outcome may still take effect, so the client goes on as a new process. */
     if (outcome == DLAB_HISTORY_INFO) step->client->process += hosted->clients;
     dlab_cancel_timer(step->out, TIMER_WAIT);
@@ -211,7 +248,9 @@ static int end_request(const client_step *step, dlab_piece *reply)
     if (hosted->host.as_maelstrom && outcome == DLAB_HISTORY_OK && hosted->workload->has_follow_up != NULL &&
         hosted->workload->has_follow_up(&hosted->workload_run, step->number))
         return follow_up(step);
-    think(step);
+    if (!has_open_load(hosted)) think(step);
+    else if (dlab_open_load_release(&hosted->run->load, (uint32_t)step->number))
+        return dlab_hosted_take_error(hosted);
     return hosted->err.code;
 }
 
@@ -238,9 +277,11 @@ int dlab_hosted_client_step(dlab_hosted *hosted, uint32_t node, hosted_node *sel
     switch (in->kind) {
     case DLAB_ON_START:
         step.client->process = number;
-        think(&step);
+        if (!has_open_load(hosted)) think(&step);
         return DLAB_OK;
-    case DLAB_ON_TIMER: return in->timer == TIMER_THINK ? send_next_request(&step) : time_out(&step);
+    case DLAB_ON_TIMER:
+        if (in->timer != TIMER_THINK) return time_out(&step);
+        return has_open_load(hosted) ? send_due_request(&step) : send_next_request(&step);
     default:
         /* Ignore duplicates, and replies to requests that have timed out. */
         if (self->state == 0 || !dlab_hosted_answers(hosted, payload_key(in->message), self->sequence))

@@ -12,6 +12,7 @@
 #include "engine/protocol/hosted/pieces.h"
 #include "engine/protocol/stores/stores.h"
 #include "engine/protocol/workloads/workload.h"
+#include "engine/protocol/open_load.h"
 #include "engine/swarm/majority.h"
 
 enum { TABLE_TRACE, TABLE_HISTORY, TABLE_SERIES, TABLE_RESULTS };
@@ -45,12 +46,15 @@ static inline void note_write(dlab_outputs *out, const dlab_piece *bytes)
 
 typedef struct hosted_params {
     int64_t nodes, clients;
-    double client_rate, op_timeout;
+    double client_rate, client_pace, op_timeout;
     dlab_disks disks;
     dlab_distribution processing;
     dlab_trial_params trial;
     double sample_interval;
 } hosted_params;
+
+/* The number of clients of a run with a workload, also if the parameter is None. */
+int64_t dlab_hosted_client_count(const hosted_params *params);
 
 typedef struct hosted_metrics {
     int32_t valid;
@@ -106,7 +110,8 @@ typedef struct hosted_request {
 /* What a simulation knows of a client. */
 typedef struct hosted_client {
     int64_t since, process;
-    bool final; /* its open request belongs to the final phase */
+    int64_t waited_ns; /* from when its open request was due until it was sent */
+    bool final;        /* its open request belongs to the final phase */
 } hosted_client;
 
 typedef struct hosted_tally {
@@ -141,6 +146,7 @@ typedef struct hosted_run {
     int64_t longest_timer;   /* the longest timer that a server has set, in ns */
     int64_t longest_timeout; /* the same for timeouts of calls, which count only once they delay a server */
     bool has_long_timeout_fired; /* one that is longer than the time to settle */
+    dlab_open_load load;         /* used if there is a client_rate */
     int64_t next_turn;  /* as_maelstrom: the earliest time of an operation that no client has taken */
     int64_t follow_ups; /* as_maelstrom: requests that continued an operation */
     bool is_stopped;    /* a server has ended the run */
@@ -268,6 +274,9 @@ void dlab_hosted_report_promises(const dlab_hosted *hosted, dlab_swarm_run *swar
 /* hosted_clients.c: the step of a client. */
 int dlab_hosted_client_step(dlab_hosted *hosted, uint32_t node, hosted_node *self, const dlab_input *in,
                             dlab_outputs *out);
+
+/* Begin the open load, if there is a client_rate. The world is open. */
+int dlab_hosted_begin_load(dlab_hosted *hosted, dlab_world *world);
 
 /* Refuse a fault plan in which a row sets `message`: hosted messages have no numbers (hosted_model.c). */
 int dlab_hosted_check_faults(dlab_ref faults, const dlab_pool *pool, dlab_error *err);

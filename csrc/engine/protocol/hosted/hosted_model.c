@@ -1,4 +1,5 @@
 /* See hosted.h. The descriptor: parameters, metrics and tables of a simulation of hosted nodes. */
+#include "engine/protocol/client_load.h"
 #include "engine/protocol/hosted/hosted_internal.h"
 
 #include "engine/protocol/trial_rules.h"
@@ -39,10 +40,9 @@ static const dlab_field param_fields[] = {
     DLAB_FIELD(hosted_params, clients, .dflt = 0, DLAB_OFF(0), .min = 1, .max = HOSTED_CLIENTS_MAX, .low = 1,
                .high = 50, .log_scale = true, .group = "Clients",
                .doc = "Number of clients. Each asks one server and has at most one operation in progress. "
-                      "None: one for each server, and at least two."),
-    DLAB_FIELD(hosted_params, client_rate, .is_assumption = true, .unit = "1/s", .dflt = 100, .min = 1e-3,
-               .max = 1e7, .low = 1, .high = 10000, .log_scale = true, .label = "Target request rate",
-               .doc = "Operations per second that all clients together would start if replies took no time."),
+                      "None: one for each server, and at least two; or as many as client_rate needs."),
+    DLAB_FIELD(hosted_params, client_rate, DLAB_CLIENT_RATE),
+    DLAB_FIELD(hosted_params, client_pace, DLAB_CLIENT_PACE, .when = "not client_rate"),
     DLAB_FIELD(hosted_params, op_timeout, .is_assumption = true, .unit = "s", .display = "ms",
                .log_scale = true, .dflt = 1, .min = 1e-3, .max = 1e6, .low = 0.1, .high = 60,
                .label = "Operation timeout",
@@ -176,6 +176,15 @@ int dlab_hosted_check_faults(dlab_ref faults, const dlab_pool *pool, dlab_error 
     return DLAB_OK;
 }
 
+int64_t dlab_hosted_client_count(const hosted_params *params)
+{
+    if (params->clients > 0) return params->clients;
+    if (params->client_rate <= 0) return params->nodes > 1 ? params->nodes : 2;
+    const double needed =
+        dlab_open_load_clients(params->client_rate / (double)params->nodes, params->op_timeout);
+    return params->nodes * (int64_t)fmin(needed, floor(HOSTED_CLIENTS_MAX / (double)params->nodes));
+}
+
 static int check(const void *row, const dlab_pool *pool, dlab_error *err)
 {
     const hosted_params *params = row;
@@ -186,8 +195,7 @@ static int check(const void *row, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL, "warmup = %g s is not below duration = %g s", params->trial.warmup,
                          params->trial.duration);
     if (dlab_hosted_check_faults(params->trial.faults, pool, err)) return err->code;
-    const int64_t clients = params->clients > 0 ? params->clients : params->nodes > 2 ? params->nodes : 2;
-    const int64_t all = params->nodes + clients + DLAB_STORE_COUNT;
+    const int64_t all = params->nodes + dlab_hosted_client_count(params) + DLAB_STORE_COUNT;
     /* Tables cannot name the nodes from DLAB_NODES_MAX on, so the check of a trial need not know of them. */
     return dlab_trial_check(&params->trial, params->nodes, all < DLAB_NODES_MAX ? all : DLAB_NODES_MAX, pool,
                             err);
@@ -198,8 +206,8 @@ static double steps(const void *row, const dlab_pool *pool)
 {
     const hosted_params *params = row;
     (void)pool;
-    return (params->trial.duration + params->trial.heal_time / 2) * params->client_rate * 5 *
-           (double)(2 + params->nodes);
+    const double rate = params->client_rate > 0 ? params->client_rate : params->client_pace;
+    return (params->trial.duration + params->trial.heal_time / 2) * rate * 5 * (double)(2 + params->nodes);
 }
 
 /* The descriptor's own `run`. dlab_hosted_open replaces it in its copy. */
@@ -226,7 +234,7 @@ static const dlab_model descriptor = {
     .failures = "violations stuck 1-availability",
     .leaves_out = "changes of membership, and writes to disk that the node does not wait for",
     .rules =
-        DLAB_RULES(DLAB_RULE_CLOSED_LOOP("client_rate"),
+        DLAB_RULES(DLAB_RULE_CLOSED_LOOP("not client_rate"),
                    { .text = "The time that a node's code takes on your computer is not simulated time." },
                    DLAB_RULE_ONE_CORE, DLAB_RULE_INDEPENDENT_CRASHES),
     .params = param_fields,
@@ -239,6 +247,7 @@ static const dlab_model descriptor = {
     .steps = steps,
     .run = refuse,
     .conditions = conditions,
+    .results_version = 1,
 };
 
 const dlab_model *dlab_hosted_descriptor(void) { return &descriptor; }

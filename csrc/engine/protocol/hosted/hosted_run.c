@@ -250,6 +250,7 @@ static int begin(void *arg, dlab_world *world)
     dlab_hosted *hosted = arg;
     if (hosted->host.as_maelstrom && world->net.sites == NULL && colocate_clients(hosted, world))
         return hosted->err.code;
+    if (dlab_hosted_begin_load(hosted, world)) return world->ctx->err.code;
     world->view.now = NULL; /* no check reads the clocks, so the world need not after every event */
     dlab_view view;
     dlab_world_view(world, &view);

@@ -127,7 +127,7 @@ static int serve(dlab_hosted *hosted, const store_params *params, store_metrics 
     const dlab_distribution no_time = { .kind = DLAB_DIST_CONSTANT };
     const hosted_params cluster = {
         .nodes = params->nodes,
-        .clients = params->clients.clients,
+        .clients = dlab_client_count(&params->clients),
         .disks = { .fsync = has_disks ? params->fsync : no_time,
                    .fsync_spread = params->fsync_spread,
                    .group_commit = true,
@@ -209,7 +209,7 @@ static int check(const void *row, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL,
                          "checksum must be on: nodes get only messages that are valid JSON");
     if (dlab_hosted_check_faults(params->trial.faults, pool, err)) return err->code;
-    const int64_t all_nodes = params->nodes + params->clients.clients + DLAB_STORE_COUNT;
+    const int64_t all_nodes = params->nodes + dlab_client_count(&params->clients) + DLAB_STORE_COUNT;
     return dlab_trial_check(&params->trial, params->nodes, all_nodes, pool, err);
 }
 
@@ -217,7 +217,7 @@ static double steps(const void *row, const dlab_pool *pool)
 {
     const store_params *params = row;
     (void)pool;
-    return params->trial.duration * params->clients.client_rate * 5 * (double)(2 + params->nodes);
+    return params->trial.duration * params->clients.client_pace * 5 * (double)(2 + params->nodes);
 }
 
 static int fit(void *row, const dlab_demand *demand, dlab_error *err)

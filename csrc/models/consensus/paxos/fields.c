@@ -103,7 +103,7 @@ const dlab_model_rule dlab_paxos_model_rules[] = {
     { .text = "All proposers want different values for the same decision.", .when = "protocol = single" },
     { .text = "Any proposer can become the leader, however far behind its log is.",
       .when = "protocol = multi" },
-    DLAB_RULE_CLOSED_LOOP("protocol != single and clients"),
+    DLAB_RULE_CLOSED_LOOP("protocol != single and clients != 0 and not client_rate"),
     DLAB_RULE_ONE_CORE,
     DLAB_RULE_INDEPENDENT_CRASHES,
     { .text = NULL },

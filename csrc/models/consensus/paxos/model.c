@@ -41,7 +41,7 @@
       "agreement", DUEL "reps=1000")                                                                         \
     X(FORGET_NEXT_PROMISE, "forget_next_promise",                                                            \
       "An acceptor that accepts a value does not keep the promise of the next ballot.", "linearizable",      \
-      "protocol=cas one_round_trip=true keys=1 client_rate=500 duration=1 heal_time=0 reps=20")
+      "protocol=cas one_round_trip=true keys=1 client_pace=500 duration=1 heal_time=0 reps=20")
 
 DLAB_DEFINE_BUGS(BUGS);
 DLAB_DEFINE_VIOLATION_FIELDS(DLAB_PAXOS_INVARIANTS);
@@ -67,7 +67,7 @@ static const dlab_field param_fields[] = {
                "and at least one for every 256 bytes of a snapshot. With nodes, half of the entries can be "
                "pending, and None is 20000."),
     DLAB_GROUP(params, clients, dlab_retrying_client_fields, .when = "protocol != single"),
-    DLAB_GROUP(params, client_driver, dlab_driver_fields, .when = "protocol != single and clients"),
+    DLAB_GROUP(params, client_driver, dlab_driver_fields, .when = "protocol != single and clients != 0"),
     DLAB_GROUP(params, trial, dlab_trial_fields),
     DLAB_FIELD(params, interval, DLAB_READINGS_INTERVAL, .low = 1e-4, .high = 1, .group = "Run",
                .label = "Series interval",
@@ -186,6 +186,8 @@ static dlab_paxos_group group_of(const params *settings)
         .polls = paxos_has_machines(settings) || settings->thrifty || paxos_has_costs(settings),
         .rounds = rounds_in_lease(&settings->paxos)
     };
+    if (settings->paxos.protocol == DLAB_PAXOS_CAS && group.clients.clients > CAS_CLIENTS_MAX)
+        group.clients.clients = CAS_CLIENTS_MAX; /* check() lets only None ask for more */
     dlab_paxos_lay_out(&group);
     const uint32_t for_snapshots = 2 * group.machine_bytes / SNAPSHOT_BYTES_PER_ENTRY;
     if (!group.has_machines && group.window < for_snapshots) group.window = for_snapshots;
@@ -360,7 +362,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
             "client; use protocol=multi",
             too_many_keys ? "keys" : "clients", (long long)(too_many_keys ? clients->keys : clients->clients),
             too_many_keys ? CAS_KEYS_MAX : CAS_CLIENTS_MAX);
-    return dlab_trial_check(&settings->trial, nodes, nodes + settings->clients.basic.clients, pool, err);
+    return dlab_trial_check(&settings->trial, nodes, nodes + dlab_client_count(clients), pool, err);
 }
 
 static bool quorums_overlap(const void *params_, const dlab_pool *pool)
@@ -419,7 +421,7 @@ static double steps(const void *params_, const dlab_pool *pool)
     return settings->paxos.protocol == DLAB_PAXOS_SINGLE
                ? (double)settings->paxos.proposers * acceptors * 4
                : (settings->trial.duration + settings->trial.heal_time) *
-                     settings->clients.basic.client_rate * (2 * acceptors + 3);
+                     dlab_client_load(&settings->clients.basic) * (2 * acceptors + 3);
 }
 
 static const char *const theory_columns[] = { "rounds", "livelock", "latency_mean", NULL };
@@ -515,7 +517,7 @@ const dlab_model dlab_consensus_paxos = {
     .small = "clients=1 keys=1 acceptors=3 operations=2 timeouts=0",
     .recipes = dlab_paxos_recipes,
     .adapter = &dlab_paxos_adapter,
-    .results_version = 2,
+    .results_version = 3,
     .course = "series.throughput series.ballot_rate series.waiting",
     .shared_words = DLAB_SHARED_WORDS(DLAB_OTHER_MEANING("timeout")),
 };

@@ -55,7 +55,7 @@ typedef struct metrics {
 static const dlab_field client_fields[] = {
     DLAB_GROUP(dlab_retrying_clients, basic, dlab_client_fields, .group = "Clients"),
     DLAB_FIELD(dlab_retrying_clients, cas_fraction, DLAB_SHARE, .dflt = 0, .low = 0, .high = 1,
-               .when = "clients", .label = "Share of compare-and-sets",
+               .when = "clients != 0", .label = "Share of compare-and-sets",
                .doc = "Fraction of operations that are compare-and-sets. The rest are writes."),
     DLAB_FIELD(dlab_retrying_clients, retry_timeout, .unit = "s", .display = "ms", .log_scale = true,
                .dflt = 0.3, DLAB_OFF(0), .min = 1e-3, .max = 1e6, .low = 0.05, .high = 10,
@@ -83,16 +83,16 @@ static const dlab_field param_fields[] = {
                .doc = "The run begins with an election. Otherwise server 0 leads from the start, as it does "
                       "in a graph without cold_start. An exhaustive search always begins without a leader."),
     DLAB_GROUP(params, clients, client_fields),
-    DLAB_GROUP(params, client_driver, dlab_driver_fields, .when = "clients"),
-    DLAB_FIELD(params, endpoint, .choices = DLAB_NAMES(DLAB_RAFT_ENDPOINTS), .when = "clients",
+    DLAB_GROUP(params, client_driver, dlab_driver_fields, .when = "clients != 0"),
+    DLAB_FIELD(params, endpoint, .choices = DLAB_NAMES(DLAB_RAFT_ENDPOINTS), .when = "clients != 0",
                .label = "Server that clients ask",
                .doc = "Server that a client asks. leader: it follows redirects; follower: it stays with one "
                       "follower while that answers; any: a random server each time. With the last two, that "
                       "server forwards a write and answers when it has applied it, as in etcd. With "
                       "storage=batched or turns, it also holds requests while it knows no leader, and asks "
                       "for one read index at a time."),
-    DLAB_FIELD(params, client_delay, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.1, .when = "clients",
-               .label = "Network delay to clients",
+    DLAB_FIELD(params, client_delay, DLAB_TIME, .optional = true, .low = 1e-4, .high = 0.1,
+               .when = "clients != 0", .label = "Network delay to clients",
                .doc = "One-way delay between clients and servers, where links has no row for them. None: "
                       "the same as delay."),
     DLAB_GROUP(params, raft, dlab_raft_fields),
@@ -111,7 +111,7 @@ static const dlab_field param_fields[] = {
     "result.campaigns > 1 or result.stuck or processing or node_bandwidth or fsync_bytes or keep = trace " \
     "or " DISTURBED
 static const dlab_when conditions[] = {
-    DLAB_WHEN("reads_anywhere", "clients and read_fraction and endpoint = leader"),
+    DLAB_WHEN("reads_anywhere", "clients != 0 and read_fraction and endpoint = leader"),
     DLAB_WHEN(
         "driver",
         "resend = on_silence or ((endpoint = any or reads_anywhere or not retry_timeout) and (" DISTURBED
@@ -258,7 +258,8 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     if (ctx->port != NULL) dlab_raft_component_attach(&component, &trial);
     int code = dlab_raft_monitor_open(&driver->monitor, &raft, &m->raft, ctx);
     if (code == DLAB_OK) code = dlab_trial_run_with(&trial, &series, ctx);
-    if (code == DLAB_OK) dlab_raft_warn_of_reordering(&driver->monitor, &trial, p->clients.basic.client_rate);
+    if (code == DLAB_OK)
+        dlab_raft_warn_of_reordering(&driver->monitor, &trial, dlab_client_load(&p->clients.basic));
     if (code == DLAB_OK) code = dlab_raft_monitor_end(&driver->monitor, &trial.world);
     if (code == DLAB_OK && ctx->port != NULL) code = dlab_raft_component_end(&component);
     return dlab_trial_close(&trial, code);
@@ -279,7 +280,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (dlab_retrying_clients_check(&p->clients, err) || dlab_raft_params_check(&p->raft, p->nodes, err))
         return err->code;
     if (dlab_raft_driver_check(&p->driver, servers, pool, err)) return err->code;
-    return dlab_trial_check(&p->trial, servers, servers + p->clients.basic.clients, pool, err);
+    return dlab_trial_check(&p->trial, servers, servers + dlab_client_count(&p->clients.basic), pool, err);
 }
 
 /* A run begins without a leader. The earliest of n uniform timers ends after 1 / (n + 1) of their spread. */
@@ -325,7 +326,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
                         "disk_capacity = %g bytes: disks that fill stay full in heal_time, so a cluster that "
                         "is stuck counts as no violation",
                         p->disks.disk_capacity);
-    if (p->clients.basic.clients > 0 && p->clients.retry_timeout >= p->trial.duration)
+    if (p->clients.basic.clients != 0 && p->clients.retry_timeout >= p->trial.duration)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "retry_timeout",
                         "retry_timeout = %g s is not below duration = %g s: a client that asks before the "
                         "first leader is elected waits for the rest of the run",
@@ -340,8 +341,8 @@ static double steps(const void *params_, const dlab_pool *pool)
     const double servers = (double)(p->nodes + p->outsiders);
     const double seconds = p->trial.duration + p->trial.heal_time;
     (void)pool;
-    return seconds *
-           (servers * 2 / p->raft.heartbeat_interval + p->clients.basic.client_rate * (3 + 2.4 * servers));
+    return seconds * (servers * 2 / p->raft.heartbeat_interval +
+                      dlab_client_load(&p->clients.basic) * (3 + 2.4 * servers));
 }
 
 static int target(const void *params_, dlab_target *out, dlab_arena *arena, dlab_error *err)
@@ -467,7 +468,7 @@ const dlab_model dlab_consensus_raft = {
     DLAB_DESCRIPTOR,
     .name = "consensus.raft",
     .headline = "x=crash_rate:0.02:0.3 y=leaderless by=nodes:1|3|5 restart=1s duration=60 heal_time=0 "
-                "clients=20 client_rate=10 reps=15",
+                "clients=20 client_pace=10 reps=15",
     .failures = "violations lost 1-is_linearizable stale_reads stuck 1-success_ratio unavailability",
     .essentials = "nodes election_timeout crash_rate delay read_mode client_rate",
     .conditions = conditions,
@@ -482,9 +483,9 @@ const dlab_model dlab_consensus_raft = {
            "metric or table includes this test.",
     .leaves_out = "the application behind the log: commands read and write registers",
     .rules = DLAB_RULES(
-        DLAB_RULE_CLOSED_LOOP("clients"),
+        DLAB_RULE_CLOSED_LOOP("clients != 0 and not client_rate"),
         { .text = "Partitions cut only links between servers: clients reach every running server.",
-          .when = "clients and (partition_rate or faults)" },
+          .when = "clients != 0 and (partition_rate or faults)" },
         { .text = "All keys share one log and one leader." },
         { .text = "Any server can win the first election, so a mean mixes runs with near and far leaders; "
                   "see cold_start.",
@@ -507,7 +508,7 @@ const dlab_model dlab_consensus_raft = {
              "log_capacity=16 snapshot_every=15",
     .recipes = dlab_raft_recipes,
     .adapter = &adapter,
-    .results_version = 2,
+    .results_version = 3,
     .course = "series.throughput series.has_leader series.nodes_up leader_crash@leader_crash",
     .shared_words = DLAB_SHARED_WORDS(DLAB_ALIAS("timeout", "op_timeout")),
 };

@@ -127,6 +127,6 @@ const dlab_model dlab_lab_testbed = {
                                   .what = "requests from this site fail" }),
     .varying = DLAB_WHENS(DLAB_WHEN_NEVER("failure_timeout heartbeat_interval retry_timeout copies")),
     .vital = DLAB_FIRST_VITAL,
-    .results_version = 1,
+    .results_version = 2,
     .load = { .rates = "arrival_rate", .when = "not clients" },
 };

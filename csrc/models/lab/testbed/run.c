@@ -141,9 +141,6 @@ static int run_design(testbed *bed)
     if (dlab_testbed_emit_intervals(bed, DLAB_NEVER) || dlab_testbed_monitor_report(bed) ||
         dlab_testbed_machines_report(bed) || dlab_testbed_history_check(bed))
         return ctx->err.code;
-    dlab_happened(ctx, "closed_loop", bed->params->clients > 0 && bed->first_fault < bed->port.until,
-                  "clients that wait send no requests, so success and latency understate what the faults do: "
-                  "use arrival_rate instead of clients");
     dlab_happened(
         ctx, "connections", bed->port.waits,
         "requests waited for one of the %lld connections, so the results also depend on their number: %s",

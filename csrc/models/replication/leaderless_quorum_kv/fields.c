@@ -211,8 +211,9 @@ int dlab_leaderless_quorum_kv_params_check(const dlab_leaderless_quorum_kv_param
                                            const dlab_clients *clients, bool has_quorums, dlab_error *err)
 {
     const double read_fraction = clients->read_fraction;
-    const int64_t entries =
-        settings->siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_CLIENTS ? clients->clients : servers;
+    const int64_t entries = settings->siblings_policy == DLAB_LEADERLESS_QUORUM_KV_VV_CLIENTS
+                                ? dlab_client_count(clients)
+                                : servers;
     if (settings->n > servers)
         return dlab_fail(err, DLAB_EINVAL, "n = %lld replicas need as many servers: nodes = %lld",
                          (long long)settings->n, (long long)servers);

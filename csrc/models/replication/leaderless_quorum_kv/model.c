@@ -28,7 +28,7 @@
 #include "models/replication/leaderless_quorum_kv/monitor.h"
 #include "models/replication/leaderless_quorum_kv/params.h"
 
-#define TAIL "delay=lognormal(median=1ms,p99=50ms) keys=1 client_rate=5000 duration=2 heal_time=0 reps=20 "
+#define TAIL "delay=lognormal(median=1ms,p99=50ms) keys=1 client_pace=5000 duration=2 heal_time=0 reps=20 "
 #define BUGS(X)                                                                                             \
     X(NONE, "none", "The protocol as it should be.", NULL, NULL)                                            \
     X(NO_WRITE_BACK, "no_write_back", "A read replies before the value it found is on w replicas.",         \
@@ -40,7 +40,7 @@
       TAIL "write_back=true delete_fraction=0.2")                                                           \
     X(HINT_COUNTS_AS_WRITE, "hint_counts_as_write",                                                         \
       "A hint for a replica that does not answer counts towards w.", "linearizable",                        \
-      "write_back=true partition_rate=1 partition=1 replica_timeout=0.05 client_rate=1000 duration=5 "      \
+      "write_back=true partition_rate=1 partition=1 replica_timeout=0.05 client_pace=1000 duration=5 "      \
       "heal_time=0 reps=20")                                                                                \
     X(CONTEXT_IGNORED, "context_ignored", "No write replaces a sibling, whatever its client had read.",     \
       "versions exact", "conflict=siblings keys=1 reps=5")
@@ -68,7 +68,7 @@ static const dlab_field param_fields[] = {
                .doc = "Number of servers. Each stores some of the keys and coordinates operations."),
     DLAB_GROUP(params, store, dlab_leaderless_quorum_kv_fields),
     DLAB_GROUP(params, clients, dlab_client_fields),
-    DLAB_GROUP(params, client_driver, driver_fields, .when = "clients"),
+    DLAB_GROUP(params, client_driver, driver_fields, .when = "clients != 0"),
     DLAB_GROUP(params, trial, dlab_trial_fields),
     DLAB_FIELD(params, sample_interval, DLAB_TIMER, .dflt = 0.1, DLAB_OFF(INFINITY), .low = 0.01, .high = 10,
                .doc = "Time between looks at all replicas, for divergent_fraction and the output table "
@@ -113,7 +113,7 @@ static const dlab_when conditions[] = {
                                            " or hint_ttl = 0)) or handoff = rounds or keep = trace"),
     DLAB_WHEN("siblings_policy context sibling_limit", "conflict = siblings"),
     DLAB_WHEN("gc_grace", "delete_fraction"),
-    DLAB_WHEN("fsync_lie", "faults or crash_rate or bug != none or keep = trace"),
+    DLAB_WHEN("fsync_lie", "faults or crash_rate or processing or bug != none or keep = trace"),
     DLAB_WHEN("flush_interval", "faults or crash_rate or fsync or processing or keep = trace"),
     /* A coordinator judges a reply by its own clock, which a synchronisation can step. */
     DLAB_WHEN("skew", COMPARES_CLOCKS " or (drop_late_replies and sync_interval)"),
@@ -264,7 +264,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
         dlab_quorum_rule_check(dlab_phrase_text(pool, p->quorum_system), "n", p->store.n, err))
         return err->code;
     if (check_size(p, err)) return err->code;
-    return dlab_trial_check(&p->trial, p->nodes, p->nodes + p->clients.clients, pool, err);
+    return dlab_trial_check(&p->trial, p->nodes, p->nodes + dlab_client_count(&p->clients), pool, err);
 }
 
 /* Settings that change a result only by chance, so that no condition can rule them out. */
@@ -335,7 +335,7 @@ static double steps(const void *params_, const dlab_pool *pool)
     const double heartbeats =
         isfinite(p->store.failure_timeout) ? (double)(p->nodes * p->nodes) / p->store.heartbeat_interval : 0;
     const double seconds = p->trial.duration + p->trial.heal_time;
-    return seconds * p->clients.client_rate * (4 + 3 * (double)p->store.n) + seconds * heartbeats;
+    return seconds * dlab_client_load(&p->clients) * (4 + 3 * (double)p->store.n) + seconds * heartbeats;
 }
 
 /* A search checks linearizability even with settings that do not guarantee it. */
@@ -432,7 +432,7 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
     .theory_columns = theory_columns,
     .name = "replication.leaderless_quorum_kv",
     .headline = "x=loss:0:0.2 y=stale_fraction by=w:1|2|3 r=1 replica_timeout=None op_timeout=0.02 "
-                "client_rate=500 heal_time=0 check_history=false reps=10",
+                "client_pace=500 heal_time=0 check_history=false reps=10",
     .failures = "violations lost resurrected stuck 1-success_ratio stale_fraction",
     .essentials = "n r w read_repair loss crash_rate",
     .conditions = conditions,
@@ -448,7 +448,7 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
            "clients saw.",
     .leaves_out = "transactions, conditional writes and changes of membership",
     .rules =
-        DLAB_RULES(DLAB_RULE_CLOSED_LOOP("clients"),
+        DLAB_RULES(DLAB_RULE_CLOSED_LOOP("clients != 0 and not client_rate"),
                    { .text = "A write that fails is not undone at the replicas that it has reached." },
                    { .text = "A key's replicas are neighbours on a ring, without virtual nodes or racks.",
                      .when = "nodes > n" },
@@ -466,7 +466,7 @@ const dlab_model dlab_replication_leaderless_quorum_kv = {
              "read_repair=none replica_timeout=none hint_ttl=0 anti_entropy=none timeouts=0 operations=3",
     .recipes = recipes,
     .adapter = &adapter,
-    .results_version = 2,
+    .results_version = 3,
     .course = "replicas.divergent replicas.hints",
     .shared_words = DLAB_SHARED_WORDS(DLAB_ALIAS("timeout", "op_timeout")),
 };

@@ -54,6 +54,7 @@ static void count_round_trips(const params *settings, const dlab_pool *pool, dou
     const bool by_client = store->coordinator == DLAB_LEADERLESS_QUORUM_KV_BY_CLIENT;
     dlab_disks disks;
     *read = *write = NAN;
+    if (settings->clients.client_rate > 0 && settings->clients.clients >= 0) return; /* requests may wait */
     if (trial->network.delay.kind != DLAB_DIST_CONSTANT || !dlab_trial_is_quiet(trial) ||
         dlab_leaderless_quorum_kv_disks(store, &disks) ||
         store->conflict != DLAB_LEADERLESS_QUORUM_KV_LAST_WRITER ||

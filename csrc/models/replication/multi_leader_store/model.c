@@ -12,6 +12,7 @@
 #include <distlab/trial.h>
 
 #include "engine/frame/too_large.h"
+#include "engine/protocol/open_load.h"
 #include "engine/protocol/warmup.h"
 #include "engine/scene/scene.h"
 #include "engine/sim/sites.h"
@@ -34,6 +35,9 @@ DLAB_DEFINE_VIOLATION_FIELDS(DLAB_MULTI_LEADER_STORE_INVARIANTS);
 
 #define CUTS(X) X(CUT_SITES, "sites") X(CUT_LINK, "link")
 enum { CUTS(DLAB_CODE) };
+
+#define LOADS(X) X(LOAD_OPEN, "open") X(LOAD_CLOSED, "closed")
+enum { LOADS(DLAB_CODE) };
 
 enum { TRACE_TABLE };
 
@@ -60,11 +64,15 @@ static const dlab_field param_fields[] = {
                .label = "Key skew (Zipf exponent)",
                .doc = "Skew of the popularity of keys: the k-th most popular one has a share proportional to "
                       "k^-zipf. 0: all alike."),
-    DLAB_FIELD(params, clients, .dflt = 60, .min = 1, .max = DLAB_CLIENTS_MAX, .low = 10, .high = 300,
-               .log_scale = true,
-               .doc =
-                   "Number of clients, spread over the sites. Each has at most one operation in progress and "
-                   "asks less often while it waits for another site."),
+    DLAB_FIELD(params, clients, .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_CLIENTS_MAX, .low = 10,
+               .high = 300, .log_scale = true,
+               .doc = "Number of clients, spread over the sites. Each has at most one operation in progress. "
+                      "None: 60, or more if the rates need them, up to 10,000."),
+    DLAB_FIELD(
+        params, load, .choices = DLAB_NAMES(LOADS), .label = "Kind of load",
+        .when = "home_fraction or faults or loss or corrupt or duplicate or reorder or links or bandwidth",
+        .doc = "open: requests arrive at their rates, and wait for a free client of their site; closed: "
+               "a client asks less often while it waits for a reply."),
     DLAB_FIELD(params, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2, .min = 1e-3,
                .max = 1e6, .low = 1e-3, .high = 60, .label = "Operation timeout",
                .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),
@@ -181,22 +189,50 @@ static double rate_of(const params *settings)
     return (double)settings->store.sites * (settings->write_rate + settings->read_rate);
 }
 
-static dlab_multi_leader_store store_of(const params *settings, const dlab_pool *pool)
+/* Must requests arrive by themselves? Not while each is answered by the client's own site at once. Clients
+ * that think then send at the same rate, and allow the fast path of calm.h. */
+static bool needs_arrivals(const params *settings)
+{
+    const dlab_trial_params trial_params = trial_params_of(settings);
+    const bool may_wait = settings->store.home_fraction > 0 || !dlab_trial_is_quiet(&trial_params);
+    return settings->load == LOAD_OPEN && may_wait;
+}
+
+enum { USUAL_CLIENTS = 60 };
+
+static int64_t client_count(const params *settings, const dlab_pool *pool)
+{
+    if (settings->clients > 0) return settings->clients;
+    const double rate = rate_of(settings), reply = 2 * dlab_distribution_mean(&settings->client_delay, pool);
+    const bool is_open = needs_arrivals(settings);
+    if (!is_open && rate * reply < USUAL_CLIENTS) return USUAL_CLIENTS;
+    const double needed = dlab_open_load_clients(rate, is_open ? settings->op_timeout : 2 * reply);
+    return (int64_t)fmin(fmax(needed, USUAL_CLIENTS), DLAB_CLIENTS_MAX);
+}
+
+static dlab_clients clients_of(const params *settings, const dlab_pool *pool)
 {
     const double rate = rate_of(settings);
-    const dlab_clients clients = {
-        .clients = rate > 0 ? settings->clients : 0,
+    return (dlab_clients){
+        .clients = rate > 0 ? client_count(settings, pool) : 0,
         .keys = settings->keys,
-        .client_rate = fmax(rate, 1e-3),
+        .client_rate = needs_arrivals(settings) ? rate : 0,
+        .client_pace = fmax(rate, 1e-3),
         .read_fraction = rate > 0 ? settings->read_rate / (settings->write_rate + settings->read_rate) : 0,
         .op_timeout = settings->op_timeout
     };
+}
+
+static dlab_multi_leader_store store_of(const params *settings, const dlab_pool *pool)
+{
+    const dlab_clients clients = clients_of(settings, pool);
     dlab_multi_leader_store store = { .params = settings->store,
                                       .clients =
                                           dlab_client_rules_of(&clients, (uint32_t)settings->store.sites),
                                       .bugs = { .keeps_arrival = settings->bug == BUG_TIES_BY_ARRIVAL,
                                                 .echoes = settings->bug == BUG_ORIGIN_NOT_FILTERED } };
     store.clients.write_until_ns = dlab_ns(settings->duration);
+    if (clients.client_rate > 0) return store;
     /* Shorten the think time by the wait for a reply, so that the total rate is as requested. */
     store.clients.think_ns -= dlab_ns(4 * dlab_distribution_mean(&settings->client_delay, pool));
     return store;
@@ -351,11 +387,12 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(err, DLAB_EINVAL,
                          "links must not name sites, because each client stands beside its leader; number "
                          "the leaders, or use dl.topology without clients");
-    if (rate > 0 && (double)settings->clients <= rate * reply)
+    const int64_t clients = client_count(settings, pool);
+    if (rate > 0 && !needs_arrivals(settings) && (double)clients <= rate * reply)
         return dlab_fail(err, DLAB_EINVAL,
                          "%lld clients cannot ask %g times per second: a reply takes them %g s, so they need "
                          "clients > %g",
-                         (long long)settings->clients, rate, reply, rate * reply);
+                         (long long)clients, rate, reply, rate * reply);
     if (sites > 1 && is_cut(settings) && settings->cut == CUT_SITES && settings->cut_sites >= sites)
         return dlab_fail(err, DLAB_EINVAL, "cut_sites = %lld must be below sites = %lld",
                          (long long)settings->cut_sites, (long long)sites);
@@ -364,15 +401,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
             err, DLAB_EINVAL,
             "faults must not lose disks: a site would have to be copied from scratch, which this "
             "model leaves out");
-    return dlab_trial_check(&trial_params, sites, sites + settings->clients, pool, err);
+    return dlab_trial_check(&trial_params, sites, sites + clients, pool, err);
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *settings = params_;
-    (void)pool;
-    const dlab_clients clients = { .clients = rate_of(settings) > 0 ? settings->clients : 0,
-                                   .client_rate = rate_of(settings) };
+    const dlab_clients clients = clients_of(settings, pool);
     if (settings->store.sites > 1 && is_cut(settings) && settings->partition_start >= settings->duration)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "partition_start",
                         "there is no partition: partition_start = %g s is not before the end at %g s",
@@ -481,7 +516,7 @@ const dlab_model dlab_replication_multi_leader_store = {
     DLAB_DESCRIPTOR,
     DLAB_THEORY,
     .name = "replication.multi_leader_store",
-    .results_version = 1,
+    .results_version = 2,
     .headline = "x=partition:0:30 y=conflict_keys by=write_rate:10|30|100 read_rate=0 duration=45 reps=3",
     .failures = "violations lost stuck 1-success_ratio",
     .essentials = "sites resolution partition arrival_rate keys home_fraction",

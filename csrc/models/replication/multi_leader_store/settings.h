@@ -20,6 +20,7 @@ typedef struct dlab_multi_leader_settings {
     bool stop_on_violation, check_history;
     int32_t bug;
     double arrival_rate, read_fraction;
+    int32_t load;
 } dlab_multi_leader_settings;
 
 /* The rows of the descriptor's `shared_words`. */

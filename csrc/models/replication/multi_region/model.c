@@ -13,6 +13,7 @@
 #include <distlab/trial.h>
 
 #include "engine/frame/too_large.h"
+#include "engine/protocol/client_load.h"
 #include "engine/protocol/warmup.h"
 #include "engine/scene/scene.h"
 #include "engine/sim/sites.h"
@@ -40,7 +41,7 @@ enum { TRACE_TABLE };
 typedef struct params {
     dlab_multi_region_params store;
     int64_t clients, keys;
-    double client_rate, write_fraction, zipf, op_timeout, retry_timeout;
+    double client_rate, client_pace, write_fraction, zipf, op_timeout, retry_timeout;
     dlab_distribution delay;
     dlab_network network; /* its delay is overridden by `delay` */
     dlab_clocks clocks;
@@ -64,12 +65,15 @@ typedef struct metrics {
 
 static const dlab_field param_fields[] = {
     DLAB_GROUP(params, store, dlab_multi_region_fields),
-    DLAB_FIELD(params, clients, .dflt = 300, .min = 1, .max = DLAB_CLIENTS_MAX, .low = 30, .high = 1000,
-               .log_scale = true, .group = "Users",
-               .doc = "Number of users in all regions together. Each has at most one operation in progress."),
-    DLAB_FIELD(params, client_rate, .unit = "1/s", .dflt = 100, .min = 1e-3, .max = 1e7, .low = 10,
-               .high = 2000, .log_scale = true, .label = "Target request rate",
-               .doc = "Operations per second of all users together while nothing fails."),
+    DLAB_FIELD(params, clients, .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_CLIENTS_MAX, .low = 30,
+               .high = 1000, .log_scale = true, .group = "Users",
+               .doc = "Number of users in all regions together. Each has at most one operation in progress. "
+                      "None: 300, or more if client_rate needs them, up to 10,000."),
+    DLAB_FIELD(params, client_rate, DLAB_CLIENT_RATE),
+    DLAB_FIELD(
+        params, client_pace, .unit = "1/s", .dflt = 100, .min = 1e-3, .max = 1e7, .low = 10, .high = 2000,
+        .log_scale = true, .when = "not client_rate", .label = "Pace of the clients",
+        .doc = "Operations per second of a closed load while nothing fails. It sets the users' think time."),
     DLAB_FIELD(params, write_fraction, .is_assumption = true, DLAB_SHARE, .dflt = 0.1, .low = 0, .high = 1,
                .label = "Share of writes", .doc = "Fraction of operations that are writes."),
     DLAB_FIELD(params, keys, .dflt = 500, .min = 1, .max = DLAB_KEYS_MAX, .low = 10, .high = 2000,
@@ -194,13 +198,26 @@ static dlab_fault_row outage_of(const params *p, uint32_t region)
                              .disk = DLAB_KEEP_SYNCED };
 }
 
+enum { USUAL_USERS = 300 };
+
+static dlab_clients clients_of(const params *p)
+{
+    dlab_clients clients = { .clients = p->clients > 0 ? p->clients : -1,
+                             .keys = p->keys,
+                             .client_rate = p->client_rate,
+                             .client_pace = p->client_pace,
+                             .read_fraction = 1 - p->write_fraction,
+                             .op_timeout = p->op_timeout };
+    clients.clients = dlab_client_count(&clients);
+    if (p->clients == 0 && clients.clients < USUAL_USERS) clients.clients = USUAL_USERS;
+    return clients;
+}
+
+static double rate_of(const params *p) { return p->client_rate > 0 ? p->client_rate : p->client_pace; }
+
 static int open_store(const params *p, const dlab_pool *pool, dlab_multi_region *store, dlab_error *err)
 {
-    const dlab_clients clients = { .clients = p->clients,
-                                   .keys = p->keys,
-                                   .client_rate = p->client_rate,
-                                   .read_fraction = 1 - p->write_fraction,
-                                   .op_timeout = p->op_timeout };
+    const dlab_clients clients = clients_of(p);
     const dlab_ref table = p->store.geography;
     const dlab_multi_region_place *rows =
         table.count > 0 ? (const dlab_multi_region_place *)pool->tables[table.table].rows + table.first
@@ -210,7 +227,7 @@ static int open_store(const params *p, const dlab_pool *pool, dlab_multi_region 
                                   .bugs = { .unfenced = p->bug == BUG_FAILOVER_WITHOUT_FENCING,
                                             .unprepared = p->bug == BUG_FAILBACK_BEFORE_CATCH_UP,
                                             .halved = p->bug == BUG_HALF_IS_A_MAJORITY } };
-    if (dlab_multi_region_open(store, rows, table.count, p->client_rate * p->write_fraction, err))
+    if (dlab_multi_region_open(store, rows, table.count, rate_of(p) * p->write_fraction, err))
         return err->code;
     store->clients.retry_ns = isinf(p->retry_timeout) ? 0 : dlab_ns(p->retry_timeout);
     uint32_t largest = 0;
@@ -218,7 +235,7 @@ static int open_store(const params *p, const dlab_pool *pool, dlab_multi_region 
         if (store->users[i] > largest) largest = store->users[i];
     for (uint32_t i = 0; i < store->regions; i++) {
         const uint32_t users = store->users[i] > 0 ? store->users[i] : largest;
-        store->capacity[i] = p->store.headroom * p->client_rate * users / (double)p->clients;
+        store->capacity[i] = p->store.headroom * rate_of(p) * users / (double)clients.clients;
     }
     return DLAB_OK;
 }
@@ -228,7 +245,7 @@ static int open_store(const params *p, const dlab_pool *pool, dlab_multi_region 
 static double set_pace(const params *p, const dlab_pool *pool, dlab_multi_region *store)
 {
     const double wait = dlab_multi_region_latency(store, dlab_distribution_mean(&p->delay, pool), 0).wait;
-    const double think = (double)p->clients / p->client_rate - wait;
+    const double think = store->clients.clients / rate_of(p) - wait;
     if (think > 0) store->clients.think_ns = dlab_ns(2 * think);
     return wait;
 }
@@ -276,7 +293,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_trial_params trial_params = trial_params_of(p);
     dlab_multi_region *store = dlab_alloc(ctx, 1, sizeof *store);
     run_state *running = dlab_alloc(ctx, 1, sizeof *running);
-    uint16_t *beside = dlab_alloc(ctx, (size_t)p->clients, sizeof *beside);
+    uint16_t *beside = dlab_alloc(ctx, (size_t)clients_of(p).clients, sizeof *beside);
     dlab_zipf popularity;
     dlab_rng rng;
     if (store == NULL || running == NULL || beside == NULL || open_store(p, ctx->pool, store, &ctx->err) ||
@@ -329,6 +346,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
         .parks_timers = true,
         .sparse_links = true
     };
+    running->monitor.watch = &trial.watch;
     int code = dlab_trial_run(&trial, ctx);
     if (code == DLAB_OK) code = dlab_multi_region_monitor_end(&running->monitor, &trial.world);
     dlab_refuse_if_exhausted(ctx, (double)p->keys * store->regions, "copies of keys",
@@ -349,12 +367,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
             "links must not name sites, because this model has its own map; set geography instead");
     if (open_store(p, pool, &store, err)) return err->code;
     const double wait = set_pace(p, pool, &store);
-    if ((double)p->clients <= p->client_rate * wait)
+    const uint32_t users = store.clients.clients;
+    if (p->client_rate == 0 && users <= p->client_pace * wait)
         return dlab_fail(
             err, DLAB_EINVAL,
             "%lld users cannot ask %g times per second: a reply takes them %.3g s on average, so "
             "they need clients > %g",
-            (long long)p->clients, p->client_rate, wait, p->client_rate * wait);
+            (long long)users, p->client_pace, wait, p->client_pace * wait);
     if (p->lost_region >= store.regions)
         return dlab_fail(err, DLAB_EINVAL, "lost_region = %lld must be below regions = %u",
                          (long long)p->lost_region, store.regions);
@@ -362,13 +381,13 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
         return dlab_fail(
             err, DLAB_EINVAL,
             "faults must not lose disks: a region that comes back empty is left out of this model");
-    return dlab_trial_check(&trial_params, store.first_client, store.first_client + p->clients, pool, err);
+    return dlab_trial_check(&trial_params, store.first_client, store.first_client + users, pool, err);
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
-    const dlab_clients clients = { .clients = p->clients, .client_rate = p->client_rate };
+    const dlab_clients clients = clients_of(p);
     dlab_multi_region_warn(&p->store, to);
     if (dlab_takes_time(&p->outage) && !is_lost(p))
         dlab_warn_about(to, DLAB_WARNING_SETTING, "outage_start",
@@ -387,7 +406,7 @@ static double steps(const void *params_, const dlab_pool *pool)
 {
     const params *p = params_;
     (void)pool;
-    return p->duration * (p->client_rate * (5 + 8 * p->write_fraction) + 400 / p->store.detect);
+    return p->duration * (rate_of(p) * (5 + 8 * p->write_fraction) + 400 / p->store.detect);
 }
 
 /* --- Theory */
@@ -410,7 +429,9 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
     if (!dlab_assume(
             ctx, dlab_trial_is_quiet(&trial_params), NULL,
             "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth") ||
-        !dlab_assume(ctx, is_constant(&p->delay), NULL, "a constant delay"))
+        !dlab_assume(ctx, is_constant(&p->delay), NULL, "a constant delay") ||
+        !dlab_assume(ctx, p->client_rate == 0 || p->clients == 0, NULL,
+                     "that no request waits for a user: leave out clients or client_rate"))
         return DLAB_OK;
     dlab_explain_nan(ctx, "lost",
                      "a crash of one given region for a constant time that outlasts the failover, after a "
@@ -499,14 +520,14 @@ const dlab_model dlab_replication_multi_region = {
     .bugs = bugs,
     .trace = &dlab_multi_region_schema,
     .check = check,
-    .results_version = 2,
+    .results_version = 3,
     .warn_all = warn,
     .fault_times = DLAB_FAULT_TIMES({ .time = "outage_start", .length = "outage" }),
     .steps = steps,
     .target = target,
     .small =
         "regions=2 clients=1 keys=1 timeouts=0 operations=1 async_lag=0 failover_success=1 ttl_ignored=0 "
-        "headroom=None failback_delay=0 client_rate=0.1 detect=5",
+        "headroom=None failback_delay=0 client_pace=0.1 detect=5",
     .recipes = recipes,
     .course = "timeline.success_ratio timeline.latency_p99",
     .shared_words = DLAB_SHARED_WORDS(DLAB_ALIAS("timeout", "op_timeout"), DLAB_READ_FRACTION_ALIAS,

@@ -147,7 +147,7 @@ static void record(dlab_multi_region_monitor *monitor, const dlab_world *world, 
     const dlab_client *client_state = dlab_world_state(world, node);
     const int64_t now = dlab_world_now(world);
     const uint32_t region = dlab_multi_region_place_of(monitor->store, client);
-    const int64_t latency = now - monitor->users[client].begun;
+    const int64_t latency = now - monitor->watch->invoked[client]; /* since it was due */
     const bool reads = client_state->kind == DLAB_CLIENT_READ;
     if (dlab_recording(monitor->ctx)) dlab_multi_region_show_operation(monitor, world, node, latency, failed);
     if (dlab_wants(monitor->ctx, DLAB_MULTI_REGION_TIMELINE_TABLE)) {
@@ -207,7 +207,7 @@ int dlab_multi_region_monitor_output(void *monitor, dlab_world *world, uint32_t 
     if (output->kind == DLAB_NOTE && output->message.kind == DLAB_MULTI_REGION_NOTE_EARLY)
         dlab_happened(self->ctx, "async_lag", 1,
                       "a region sent a change before async_lag had passed, because %u were waiting, far more "
-                      "than client_rate leads to; too few reads are stale and too few writes are lost",
+                      "than the load leads to; too few reads are stale and too few writes are lost",
                       self->store->ring_size);
     if (output->kind != DLAB_APPLY) return DLAB_OK;
     if (output->message.kind == DLAB_MULTI_REGION_CONFLICTS)

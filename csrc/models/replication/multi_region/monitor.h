@@ -51,6 +51,7 @@ typedef struct dlab_multi_region_monitor {
     uint32_t lost;         /* the region that is lost */
     double between;        /* s between losses of regions */
     double interval;
+    const dlab_client_watch *watch; /* of the trial */
     dlab_ctx *ctx;
     bool records; /* the run keeps a table or a scene */
     dlab_multi_region_user_state *users;

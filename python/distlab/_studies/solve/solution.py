@@ -16,7 +16,7 @@ from distlab._base import codes, units
 from distlab._base.aliases import Array, Axes, Quantity
 from distlab._base.checks import naming, real, short, warn
 from distlab._base.descriptors import Field
-from distlab._base.notices import Notice, select_for_columns
+from distlab._base.notices import Notice
 from distlab._diagnostics.studies import HasWarnings, keeps_warnings, pass_on
 from distlab._engine.run import run
 from distlab._inputs import design, dotted, of_preset
@@ -226,7 +226,7 @@ def _solve(
         interval = span.around(line, answer) if answer else (value, value)
     with of_preset.treating_as_untouched(of_preset.list_untouched(model.name, own_keywords, unchanged)):
         one = run(model, seed=1 if model.exact else line.sweeps.seed, **params, **{vary: value})
-    pass_on(select_for_columns(one.warnings, [name, *(goal.column for goal in wanted)]))
+    pass_on(one.warnings)
     found = Solution(model, vary, name, level, value, one, answer.pair if answer else None)
     found.sign, found.goals, found.curves = sign, tuple(wanted), line.curves()
     found.interval = interval

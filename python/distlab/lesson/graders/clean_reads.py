@@ -50,7 +50,7 @@ def cluster(protocol: Any, can_answer: Rule) -> Cluster:
 @refuses_endless_runs
 def grader(protocol: Any, can_answer: Any) -> Finding:
     """Count the reads that the head and the middle answer in a busy run, then test under mixed faults."""
-    load = {"clients": 24, "client_rate": 3000, "key_count": 30, "duration": 0.2, "heal_time": 0}
+    load = {"clients": 24, "client_pace": 3000, "key_count": 30, "duration": 0.2, "heal_time": 0}
     store = cluster(protocol, can_answer)
     run = run_limited(store.replace(**load, stop_on_violation=False), varied(1))
     servers: list[Any] = list(run.nodes.values())

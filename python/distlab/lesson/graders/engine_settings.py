@@ -224,7 +224,7 @@ def cards_tested(key: str) -> list[Tested]:
         faults=CUT,
         keys=1,
         clients=2,
-        client_rate=3,
+        client_pace=3,
         delay="60ms",
         replica_timeout=0.3,
         warmup=0,

@@ -24,7 +24,7 @@ TAGS = [(0,), (1, "c0", 1), (1, "c1", 1), (2, "c0", 2)]
 # Settings for random runs in which many reads overlap slow writes, to find a violation by an unsafe rule.
 OVERLAPS = {
     "clients": 10,
-    "client_rate": 2000,
+    "client_pace": 2000,
     "delay": "lognormal(median=1ms, p99=100ms)",
     "op_timeout": 0.03,
     "duration": 0.2,

@@ -71,7 +71,7 @@ BROADCAST = {
 }
 BROADCAST_SWARM = Swarm({"workload": "broadcast", "interval": 0.1, "pause_rate": 0}, (3, 5), 20_000)
 
-_KEYS = {"workload": "lin-kv", "duration": 0.5, "heal_time": 0.3, "client_rate": 300, "op_timeout": 0.05}
+_KEYS = {"workload": "lin-kv", "duration": 0.5, "heal_time": 0.3, "client_pace": 300, "op_timeout": 0.05}
 _LATE = {"duplicate": 0.3, "delay": "lognormal(median=0.5ms, p99=20ms)", "key_count": 1}
 STORE = {
     "Concurrent clients": Trial(_KEYS, 0.9, runs=2),
@@ -89,10 +89,10 @@ _ELECTIONS = {
     "faults": "kind=crash, target=leader, rate=5, duration=1ms; kind=crash, node=2, rate=30, duration=1ms",
     "invariants": [one_leader_per_term],
 }
-_BUSY = {"duration": 1.2, "client_rate": 200, "heal_time": 0.5, "loss": 0.02, "duplicate": 0.5}
-_SLOW = _LOG | {"duration": 3.5, "client_rate": 50}
+_BUSY = {"duration": 1.2, "client_pace": 200, "heal_time": 0.5, "loss": 0.02, "duplicate": 0.5}
+_SLOW = _LOG | {"duration": 3.5, "client_pace": 50}
 RAFT = {
-    "Five nodes": Trial(_LOG | {"client_rate": 30}, 0.6, runs=1, nodes=5),
+    "Five nodes": Trial(_LOG | {"client_pace": 30}, 0.6, runs=1, nodes=5),
     "Loss and late duplicates": Trial(_LOG | _LATE | _BUSY, 0.3, runs=4),
     "Each node is cut off in turn": Trial(_SLOW | {"faults": _in_turn("isolate", 1, 1)}, 0.3),
     "All nodes crash": Trial(_LOG | {"key_count": 5, "faults": _in_turn("crash", 0, 0.1)}, 0.3, runs=2),

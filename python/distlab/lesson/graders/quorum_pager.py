@@ -54,7 +54,7 @@ def _random_cases() -> dict[str, tuple[str, int]]:
 def scrapes_of(faults: str, seed: int) -> tuple[Scrape, ...]:
     """The commit index of each server at each second; None while it is down."""
     timers = {"election_timeout": 1, "election_spread": None, "heartbeat_interval": 0.1}
-    load = {"client_rate": 50, "read_fraction": 0, "check_history": False}
+    load = {"client_pace": 50, "read_fraction": 0, "check_history": False}
     times = {"duration": SECONDS, "heal_time": 0, "sample_interval": 1}
     rows = run("consensus.raft", **timers, **load, **times, faults=faults, keep="servers", seed=seed)
     commits = rows.table("servers")["commit"].reshape(-1, SERVERS)[:SECONDS]

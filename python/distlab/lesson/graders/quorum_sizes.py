@@ -25,7 +25,7 @@ def works(n: int, quorum: int, down: int, *, reading: bool) -> bool:
 def stale_percent(n: int, r: int, w: int) -> float:
     """The share of reads that miss a completed write, on a network that loses many messages."""
     load = {
-        "client_rate": 1000,
+        "client_pace": 1000,
         "read_fraction": 0.9,
         "loss": 0.25,
         "replica_timeout": None,

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 # With this seed, S0 wins the first election.
 SMALL: JsonObject = {
     "clients": 2,
-    "client_rate": 8,
+    "client_pace": 8,
     "read_fraction": 0,
     "delay": "uniform(5ms,7ms)",
     "warmup": 0,
@@ -160,7 +160,7 @@ DISASTERS = (
         "S0 was cut off as the leader, and went on appending entries that were never committed.",
         (0, 4),
         0.8,
-        {"faults": "kind=isolate, node=0, at=0.45", "clients": 6, "client_rate": 16},
+        {"faults": "kind=isolate, node=0, at=0.45", "clients": 6, "client_pace": 16},
     ),
     Disaster(
         "S3 was cut off, and raised its term in elections that it could not win.",

@@ -56,7 +56,7 @@ DATA = {
 @functools.cache
 def latency_ms(name: str, mode: str) -> float:
     """The mean time of a read in a healthy store, with 50 ms between the servers."""
-    healthy = {"delay": 0.05, "client_delay": 0.0005, "clients": 1, "client_rate": 10, "read_fraction": 1}
+    healthy = {"delay": 0.05, "client_delay": 0.0005, "clients": 1, "client_pace": 10, "read_fraction": 1}
     settings = (
         STORE | healthy | SETTINGS[mode] | {"endpoint": DATA[name].endpoint, "warmup": 10, "duration": 30}
     )

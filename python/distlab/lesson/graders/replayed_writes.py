@@ -10,7 +10,7 @@ from distlab._engine.run import run
 from distlab.lesson._finding import Finding, Goal
 
 LAG, OUTAGE = 4, 6  # s
-USERS = {"clients": 2, "keys": 5, "locality": 0, "write_fraction": 1, "client_rate": 1, "headroom": None}
+USERS = {"clients": 2, "keys": 5, "locality": 0, "write_fraction": 1, "client_pace": 1, "headroom": None}
 REGIONS = {"geography": "name=Virginia, users=1, rtt_1=75ms; name=Ireland, users=0", "regions": 2}
 FAILOVER = {"detect": 2, "dns_ttl": 1, "ttl_ignored": 0, "failover_success": 1}
 TIMES = {"async_lag": LAG, "outage_start": OUTAGE, "outage": 100, "warmup": 0, "duration": 13}

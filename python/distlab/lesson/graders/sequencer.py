@@ -25,7 +25,7 @@ def swarm_cluster(replica: type[Node]) -> Cluster:
 def _check_busy_run(replica: type[Node]) -> Finding | None:
     """Run many concurrent requests, and return a finding if that fails, or else None."""
     busy = swarm_cluster(replica).replace(
-        delay="exponential(10ms)", clients=9, client_rate=1000, key_count=1, duration=0.1, heal_time=0.1
+        delay="exponential(10ms)", clients=9, client_pace=1000, key_count=1, duration=0.1, heal_time=0.1
     )
     run = run_limited(busy, varied(1))
     if not run.broken:
@@ -37,7 +37,7 @@ def _check_busy_run(replica: type[Node]) -> Finding | None:
 def _check_burst(replica: type[Node]) -> Finding | None:
     """Return a finding if a burst of requests is not fully delivered without later traffic, or else None."""
     writes = [(f"n{value % 3}", {"type": "write", "key": 0, "value": value}) for value in range(9)]
-    burst = Cluster([replica] * 3, workload=writes, delay="exponential(10ms)", clients=9, client_rate=1e5)
+    burst = Cluster([replica] * 3, workload=writes, delay="exponential(10ms)", clients=9, client_pace=1e5)
     for seed in range(5):
         run = run_limited(burst.replace(duration=1, heal_time=1), varied(seed))
         delivered = [(node or {}).get("delivered") for node in run.nodes.values()]

@@ -15,7 +15,7 @@ from distlab._histories.verdict import check_linearizable
 from distlab.lesson._finding import Finding, Goal
 from distlab.lesson.graders.seeds import varied
 
-CLUSTER = {"nodes": 3, "clients": 8, "keys": 3, "client_rate": 100, "delay": "exponential(3ms)", "fsync": 0}
+CLUSTER = {"nodes": 3, "clients": 8, "keys": 3, "client_pace": 100, "delay": "exponential(3ms)", "fsync": 0}
 TIMERS = {"election_timeout": 0.06, "election_spread": 0.03, "heartbeat_interval": 0.025}
 PATIENCE = {"retry_timeout": 0.02, "op_timeout": 0.04}
 TIMES = {"duration": 0.7, "warmup": 0, "heal_time": 0}

@@ -44,7 +44,7 @@ def _sale(design: str) -> Sale:
         "consensus.raft",
         nodes=3,
         clients=20,
-        client_rate=2 * RATE,
+        client_pace=2 * RATE,
         read_fraction=0,
         delay=DELAY,
         election_timeout=0.5,

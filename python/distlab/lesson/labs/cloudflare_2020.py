@@ -12,6 +12,7 @@ import random
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from distlab._stored.copies import LaboratorySettings
 from distlab.lesson._finding import Goal
 from distlab.lesson.labs import Change, Course, Input, Laboratory, Settings, Threshold, Trial
 
@@ -63,7 +64,7 @@ class Cloudflare2020(Laboratory):
 
     @property
     def system(self) -> Settings:
-        return {
+        settings = {
             "nodes": 3,
             "election_timeout": self.timeout,
             "heartbeat_interval": round(self.timeout / 10, 3),
@@ -77,7 +78,7 @@ class Cloudflare2020(Laboratory):
             "endpoint": "any",
             # The databases.
             "clients": 2,
-            "client_rate": round(4 / self.timeout, 1),
+            "client_pace": round(4 / self.timeout, 1),
             "read_fraction": 0,
             "op_timeout": round(1.2 * self.timeout, 2),
             "retry_timeout": round(0.8 * self.timeout, 2),
@@ -89,6 +90,7 @@ class Cloudflare2020(Laboratory):
             "heal_time": 0,
             "check_history": False,
         }
+        return LaboratorySettings(settings)
 
     def inputs(self) -> list[Input]:
         system = self.system
@@ -101,7 +103,7 @@ class Cloudflare2020(Laboratory):
             Input("Election timeout", f"{self.timeout:g} s, or 10 heartbeats", "your name"),
             Input("Length of a cut", f"{self.cut:g} s", "your name"),
             Input("Mean time until a leader's next cut", f"{self.gap:g} s", "your name"),
-            Input("Health reports", f"{system['client_rate']:g} a second", "your name"),
+            Input("Health reports", f"{system['client_pace']:g} a second", "your name"),
             Input("A report is sent again after", f"{system['retry_timeout']:g} s", "your name"),
             Input("A report is missed after", f"{system['op_timeout']:g} s", "your name"),
         ]

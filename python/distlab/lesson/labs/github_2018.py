@@ -95,7 +95,7 @@ class GitHub2018(Laboratory):
             "headroom": None,
             # The application.
             "clients": WORKERS,
-            "client_rate": self.rate,
+            "client_pace": self.rate,
             "write_fraction": self.write_fraction,
             "op_timeout": 1,
             "dns_ttl": 120,

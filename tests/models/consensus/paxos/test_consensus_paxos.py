@@ -125,7 +125,7 @@ def test_what_cannot_be_is_refused():
 # --- Many decrees: a log, and registers without one
 
 HARSH = {
-    "proposers": 3, "keys": 1, "client_rate": 500, "loss": 0.1, "duplicate": 0.05,
+    "proposers": 3, "keys": 1, "client_pace": 500, "loss": 0.1, "duplicate": 0.05,
     "crash_rate": 2, "restart": "exponential(50ms)",
     "partition_rate": 3, "partition": "exponential(50ms)", "backoff": "uniform(low=0s, high=10ms)",
     "timeout": 0.02, "heartbeat_interval": 0.005, "retry_timeout": 0.02, "duration": 2, "heal_time": 0,
@@ -138,7 +138,7 @@ def under_faults(reps, **setting):
 
 def test_a_leader_needs_one_round_trip_and_two_messages_an_acceptor():
     """And the client another round trip to the leader, which a lease lets answer reads alone."""
-    calm = EVEN | {"protocol": "multi", "clients": 1, "client_rate": 50, "duration": 10, "timeout": 0.1}
+    calm = EVEN | {"protocol": "multi", "clients": 1, "client_pace": 50, "duration": 10, "timeout": 0.1}
     run = dl.run(MODEL, **calm)
     assert run.latency_mean == pytest.approx(0.004, rel=1e-6) == run.theory["latency_mean"]
     leased = dl.run(MODEL, **calm, lease="200ms")
@@ -148,7 +148,7 @@ def test_a_leader_needs_one_round_trip_and_two_messages_an_acceptor():
 def test_messages_of_a_steady_leader():
     calm = EVEN | {"protocol": "multi", "clients": 1, "proposers": 1, "duration": 20, "warmup": 0}
     busy, idle = (
-        dl.run(MODEL, **calm, client_rate=rate, heartbeat_interval=1.0, seed=2) for rate in (100, 1e-3)
+        dl.run(MODEL, **calm, client_pace=rate, heartbeat_interval=1.0, seed=2) for rate in (100, 1e-3)
     )
     operations = busy.throughput * 20
     snapshots = 5 * operations / 32
@@ -169,7 +169,7 @@ def test_each_mistake_shows_there_too(protocol, bug):
 
 
 # One client on one register; the client's own round trip to the proposer takes 2 of these ms.
-ALONE = EVEN | {"protocol": "cas", "clients": 1, "keys": 1, "client_rate": 50, "duration": 100}
+ALONE = EVEN | {"protocol": "cas", "clients": 1, "keys": 1, "client_pace": 50, "duration": 100}
 
 
 def test_a_proposer_that_goes_on_needs_one_round_trip_instead_of_two():
@@ -216,13 +216,13 @@ def test_a_search_finds_the_forgotten_promise():
 
 
 def test_new_leaders_fill_holes():
-    assert under_faults(50, protocol="multi", client_rate=3000, clients=50)["holes"].sum() > 0
+    assert under_faults(50, protocol="multi", client_pace=3000, clients=50)["holes"].sum() > 0
 
 
 def test_a_lease_needs_a_margin_for_drift():
     drifting = {
         "protocol": "multi", "lease": 0.1, "drift": 100_000, "clock_spread": "worst", "read_fraction": 0.9,
-        "client_rate": 3000, "clients": 30, "crash_rate": 0, "loss": 0, "timeout": 0.005,
+        "client_pace": 3000, "clients": 30, "crash_rate": 0, "loss": 0, "timeout": 0.005,
         "heartbeat_interval": 0.002, "partition": "exponential(200ms)",
     }  # fmt: skip
     assert under_faults(60, **drifting, lease_margin=0.2)["violations"].sum() == 0

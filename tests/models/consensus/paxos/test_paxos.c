@@ -126,7 +126,7 @@ static void reductions_keep_the_same_patterns(void **state)
 static void faults_break_nothing(void **state)
 {
     static const char *const settings[][2] = {
-        { "proposers", "3" },      { "keys", "2" },       { "client_rate", "2000" },
+        { "proposers", "3" },      { "keys", "2" },       { "client_pace", "2000" },
         { "clients", "30" },       { "loss", "0.1" },     { "duplicate", "0.1" },
         { "reorder", "0.1" },      { "crash_rate", "2" }, { "restart", "exponential(50ms)" },
         { "partition_rate", "3" }, { "pause_rate", "2" }, { "partition", "exponential(50ms)" },

@@ -28,7 +28,7 @@ def test_five_servers_take_12000_writes_on_any_disk(fsync: str | None) -> None:
 def test_a_busy_leader_pays_for_one_vote_per_batch(
     roles: dict[str, int], batches: bool, inputs_per_write: int
 ) -> None:
-    load = {"clients": 500, "client_rate": 1e6, "keys": 1000, "warmup": 0.6, "duration": 2}
+    load = {"clients": 500, "client_pace": 1e6, "keys": 1000, "warmup": 0.6, "duration": 2}
     run = dl.run(PAXOS, **ALONE | load | roles, processing="100us", batch_while_busy=batches)
     assert run.throughput == pytest.approx(10_000 / inputs_per_write, rel=0.06)
 
@@ -40,7 +40,7 @@ def test_a_lone_write_waits_for_no_batch(storage: str) -> None:
     A follower that writes in the background has one more input, for the end of its fsync.
     """
     costs = {"delay": "1ms", "fsync": "2ms", "processing": "100us", "heartbeat_interval": 50, "timeout": 100}
-    lone = {"nodes": 2, "clients": 1, "client_rate": 20, "duration": 2}
+    lone = {"nodes": 2, "clients": 1, "client_pace": 20, "duration": 2}
     run = dl.run(PAXOS, **ALONE | costs | lone, storage=storage, batch_while_busy=True)
     inputs = 4 if storage == "async" else 3
     assert run.latency_max == pytest.approx(0.004 + 0.002 + inputs * 100e-6, rel=0.001)
@@ -71,7 +71,7 @@ def test_the_spread_of_fsyncs_is_that_of_a_lone_write() -> None:
     assert run.latency_max == pytest.approx(0.014, rel=0.01)
 
 
-@pytest.mark.may_warn("closed_loop", "warmup")
+@pytest.mark.may_warn("warmup")
 @pytest.mark.parametrize(("absence", "copies"), [("at=0.5s", 1), ("at=0.5s, lasts=0.5s", 2)])
 def test_only_live_followers_use_the_leaders_card(absence: str, copies: int) -> None:
     heavy = {"clients": 30, "value_size": 100_000, "node_bandwidth": 1.25e8, "keys": 20}

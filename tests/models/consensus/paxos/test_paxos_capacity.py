@@ -13,7 +13,7 @@ DELAY = 0.01
 
 def loaded(clients: int, **settings: Any) -> dl.Run:
     """Clients think for as long as a command takes: two round trips."""
-    load = {"clients": clients, "client_rate": clients / (4 * DELAY), "delay": DELAY, "warmup": 0.6}
+    load = {"clients": clients, "client_pace": clients / (4 * DELAY), "delay": DELAY, "warmup": 0.6}
     return dl.run(PAXOS, protocol="multi", duration=1.2, heal_time=0, check_history=False, **load | settings)
 
 
@@ -35,7 +35,7 @@ def test_a_log_of_a_given_capacity_limits_the_throughput() -> None:
 @pytest.mark.filterwarnings("error")
 def test_repeated_commands_that_fill_the_default_log_are_reported() -> None:
     """Clients hardly think, and repeat each command while its reply is on the way."""
-    eager = {"client_rate": 30_000, "retry_timeout": 1.7 * DELAY}
+    eager = {"client_pace": 30_000, "retry_timeout": 1.7 * DELAY}
     with pytest.warns(dl.DistlabWarning, match="log of 64 entries was full"):
         default = loaded(30, **eager)
     large = loaded(30, log_capacity=4096, **eager)
@@ -48,7 +48,7 @@ def test_a_log_that_fills_while_no_quorum_answers_is_not_reported() -> None:
     away = "kind=crash, node=1, time=1s, duration=5s"
     with pytest.warns(dl.DistlabWarning, match="held back"):
         run = dl.run(PAXOS, protocol="multi", proposers=1, acceptors=1, op_timeout=0.35, faults=away)
-    assert [warning.code for warning in run.warnings] == ["closed_loop", "omitted"]
+    assert [warning.code for warning in run.warnings] == ["omitted"]
     assert run.success_ratio < 0.9 and run.stuck == 0
 
 

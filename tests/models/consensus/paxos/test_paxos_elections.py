@@ -38,7 +38,7 @@ def test_the_only_machine_that_reaches_a_majority_leads(nodes: int, lags: bool) 
 
 def first_ballot_after_crash(seed: int, **settings: Any) -> float:
     """The time from the last heartbeat of a leader that crashes to the next ballot."""
-    idle = {"client_rate": 1e-3, "clients": 1, "delay": "1us", "duration": 1, "warmup": 0, "heal_time": 0}
+    idle = {"client_pace": 1e-3, "clients": 1, "delay": "1us", "duration": 1, "warmup": 0, "heal_time": 0}
     crash = "kind=crash, node=leader, at=0.51s"
     run = dl.run(PAXOS, protocol="multi", faults=crash, keep="trace", seed=seed, **idle | settings)
     sent = run.trace.frame().query("type == 'send'")

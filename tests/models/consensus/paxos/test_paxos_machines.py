@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("closed_loop", "event: still open when a run ended", "unused: keys")
+pytestmark = pytest.mark.may_warn("event: still open when a run ended", "unused: keys")
 PAXOS = "consensus.paxos"
 MULTI: dict[str, Any] = {"protocol": "multi", "duration": 2, "warmup": 0, "heal_time": 0, "seed": 1}
 HEADER = 64
@@ -23,7 +23,7 @@ def run_multi(**settings: Any) -> dl.Run:
 def test_long_links_carry_each_entry_once(clients: int, delay: str) -> None:
     """A command, five accepts, five votes and the reply are 12 messages."""
     patient = {"timeout": 2, "retry_timeout": 1.9, "duration": 200 / clients**0.5}
-    run = run_multi(proposers=1, delay=delay, clients=clients, client_rate=1000, **patient)
+    run = run_multi(proposers=1, delay=delay, clients=clients, client_pace=1000, **patient)
     assert run.messages / (run.throughput * patient["duration"]) == pytest.approx(12, rel=0.1)
 
 
@@ -42,13 +42,13 @@ def test_keys_that_nobody_wrote_weigh_nothing(roles: dict[str, int]) -> None:
 
 
 def test_a_register_carries_only_the_clients_that_changed_it() -> None:
-    run = run_multi(protocol="cas", clients=1000, client_rate=2000, keys=1000, duration=1, warmup=0.9)
+    run = run_multi(protocol="cas", clients=1000, client_pace=2000, keys=1000, duration=1, warmup=0.9)
     assert run["bytes"] / run.messages < 2 * HEADER
 
 
 def test_a_value_is_sent_once_to_each_machine_also_across_a_failover() -> None:
     """From the client and to two followers. Neither promises nor snapshots carry the whole store."""
-    writes = {"read_fraction": 0, "keys": 10_000, "value_size": 1e5, "client_rate": 1000, "duration": 4}
+    writes = {"read_fraction": 0, "keys": 10_000, "value_size": 1e5, "client_pace": 1000, "duration": 4}
     run = run_multi(nodes=3, faults="kind=crash, node=0, at=3s, lasts=0.2s", **writes)
     assert run["bytes"] / (4 * run.throughput) == pytest.approx(3e5, rel=0.03)
 
@@ -61,7 +61,7 @@ def test_a_stale_machine_gets_what_it_lacks_once(seed: int) -> None:
     """
     faults = "kind=crash, node=2, at=0.1s, lasts=1.9s; kind=crash, node=0, at=2s"
     heavy = {"value_size": 1e5, "node_bandwidth": 3e7, "keys": 10_000, "ordering": "fifo", "duration": 4}
-    run = run_multi(nodes=3, faults=faults, read_fraction=0, client_rate=50, seed=seed, **heavy)
+    run = run_multi(nodes=3, faults=faults, read_fraction=0, client_pace=50, seed=seed, **heavy)
     assert run.success_ratio == 1
     assert run["bytes"] / (4 * run.throughput) == pytest.approx(3e5, rel=0.15)
 
@@ -112,7 +112,7 @@ STORM: dict[str, Any] = MULTI | {
     "backoff": "uniform(0, 10ms)",
     "heartbeat_interval": 0.008,
     "retry_timeout": 0.03,
-    "client_rate": 1000,
+    "client_pace": 1000,
     "cas_fraction": 0.2,
     "heal_time": 0.5,
 }

@@ -35,7 +35,7 @@ def test_the_second_proposer_adopts_the_first_value_unless_it_has_the_bug():
 
 
 def test_a_quorum_shows_each_slot_when_it_is_executed():
-    params = {"protocol": "multi", "duration": 1, "warmup": 0, "heal_time": 0, "client_rate": 60}
+    params = {"protocol": "multi", "duration": 1, "warmup": 0, "heal_time": 0, "client_pace": 60}
     staged = Staged(MODEL, 2, params | {"faults": "kind=crash, node=leader, at=0.3s"})
     executed = [row for row in staged.states if row.name == "executed"]
     for row in executed:
@@ -45,7 +45,7 @@ def test_a_quorum_shows_each_slot_when_it_is_executed():
 
 
 def test_the_registers_show_only_what_clients_have_written():
-    params = {"protocol": "cas", "duration": 0.3, "warmup": 0, "heal_time": 0, "client_rate": 30}
+    params = {"protocol": "cas", "duration": 0.3, "warmup": 0, "heal_time": 0, "client_pace": 30}
     staged = Staged(MODEL, 1, params)
     sent = {row.value for row in staged.messages if row.kind == "command"}
     shown = {row.writer << 20 | row.write for row in staged.items if row.writer}

@@ -8,7 +8,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("closed_loop", "event: still open when a run ended", "left_out", "warmup")
+pytestmark = pytest.mark.may_warn("event: still open when a run ended", "left_out", "warmup")
 RAFT = "consensus.raft"
 QUICK = {"nodes": 3, "heal_time": 0, "check_history": False}
 SLOW_TIMERS = {"election_timeout": 1, "election_spread": 0.5, "heartbeat_interval": 0.1}
@@ -29,7 +29,7 @@ def rows(model: Any, **settings: Any) -> np.ndarray:
 def test_every_client_can_have_a_read_pending(clients: int) -> None:
     """A read takes a round trip to the leader, half a round of waiting, and its own round."""
     run = quiet_run(
-        RAFT, clients=clients, client_rate=10 * clients, read_fraction=1, delay="10ms", duration=3, **QUICK
+        RAFT, clients=clients, client_pace=10 * clients, read_fraction=1, delay="10ms", duration=3, **QUICK
     )
     assert run.latency_mean == pytest.approx(0.05, rel=0.02)
     assert run.throughput == pytest.approx(clients / (0.1 + 0.05), rel=0.04)
@@ -38,7 +38,7 @@ def test_every_client_can_have_a_read_pending(clients: int) -> None:
 def test_reads_whose_index_was_lost_do_not_fill_a_follower() -> None:
     """A follower keeps a read until the leader answers. Hundreds are lost here, and it still serves."""
     lossy = "kind=degrade, node=0, amount=0.5, time=2s, duration=20s"
-    load = {"clients": 20, "client_rate": 200, "read_fraction": 1, "endpoint": "any", "retry_timeout": 0.05}
+    load = {"clients": 20, "client_pace": 200, "read_fraction": 1, "endpoint": "any", "retry_timeout": 0.05}
     after = {"warmup": 25, "duration": 30, "delay": "5ms", "client_delay": 0, **SLOW_TIMERS, **QUICK}
     healed, calm = (rows(RAFT, faults=plan, **load, **after, reps=3) for plan in (lossy, None))
     assert healed["latency_mean"].mean() == pytest.approx(calm["latency_mean"].mean(), rel=0.03)
@@ -58,7 +58,7 @@ def test_etcd_keeps_up_because_writes_share_an_fsync(rate: int) -> None:
     fsync, think = 0.005, 1000 / rate
     measured = max(4000 / rate, 80 * fsync)  # replies come in batches, so it must hold many
     run = quiet_run(
-        dl.preset("etcd"), clients=1000, client_rate=rate, read_fraction=0, endpoint="leader", delay="10us",
+        dl.preset("etcd"), clients=1000, client_pace=rate, read_fraction=0, endpoint="leader", delay="10us",
         fsync=fsync, warmup=2.5, duration=2.5 + measured, heal_time=0, check_history=False,
     )  # fmt: skip
     assert fsync < run.latency_mean < 3 * fsync
@@ -79,7 +79,7 @@ def test_a_slow_disk_still_costs_a_batching_leader_its_office() -> None:
 
 
 def test_a_full_log_is_reported() -> None:
-    load = {"clients": 500, "client_rate": 5000, "read_fraction": 0, "delay": "20ms", "duration": 2, **QUICK}
+    load = {"clients": 500, "client_pace": 5000, "read_fraction": 0, "delay": "20ms", "duration": 2, **QUICK}
     with pytest.warns(dl.DistlabWarning, match="took no commands .* log_capacity = 128"):
         small = dl.run(RAFT, storage="async", log_capacity=128, snapshot_every=64, **load)
     assert small.throughput < quiet_run(RAFT, storage="async", **load).throughput / 2
@@ -118,14 +118,14 @@ def test_ticks_and_batches_violate_nothing(storage: str) -> None:
     runs = rows(
         RAFT, storage=storage, timeout_restart="ticks", nodes=3, outsiders=1, change_rate=1, crash_rate=1,
         restart="exponential(100ms)", crash_disk="torn", sector=64, partition_rate=1, pause_rate=0.5,
-        loss=0.05, duplicate=0.1, reorder=0.1, fsync="exponential(3ms)", clients=40, client_rate=400,
+        loss=0.05, duplicate=0.1, reorder=0.1, fsync="exponential(3ms)", clients=40, client_pace=400,
         snapshot_every=50, log_capacity=256, chunk_bytes=128, batch=4, duration=3, heal_time=1, reps=15,
         endpoint="any",
     )  # fmt: skip
     assert runs["violations"].sum() == runs["stuck"].sum() == runs["lost"].sum() == 0
 
 
-EAGER = {"clients": 20, "client_rate": 1e7, "read_fraction": 0, "fsync": 0, "duration": 2, "heal_time": 0}
+EAGER = {"clients": 20, "client_pace": 1e7, "read_fraction": 0, "fsync": 0, "duration": 2, "heal_time": 0}
 NARROW = {"bandwidth": 1e6, "command_bytes": 1000}
 
 
@@ -137,7 +137,7 @@ def test_reordering_that_limits_the_capacity_is_named(limit: dict[str, Any]) -> 
 
 
 @pytest.mark.parametrize(
-    "load", [{}, {"fsync": "1ms"}, {"processing": "100us"}, NARROW | {"client_rate": 300}]
+    "load", [{}, {"fsync": "1ms"}, {"processing": "100us"}, NARROW | {"client_pace": 300}]
 )
 def test_harmless_reordering_is_not_named(load: dict[str, Any]) -> None:
     reordered = quiet_run(RAFT, **EAGER | load)

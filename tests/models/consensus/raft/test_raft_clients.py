@@ -7,12 +7,12 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("closed_loop", "event: still open when a run ended")
+pytestmark = pytest.mark.may_warn("event: still open when a run ended")
 RAFT = "consensus.raft"
 TRIP = 0.1  # s, there and back between two servers
 FAR = {
     "nodes": 3, "election_timeout": 1, "election_spread": None, "heartbeat_interval": 0.1, "delay": TRIP / 2,
-    "client_delay": 0, "fsync": 0, "clients": 1, "client_rate": 10, "retry_timeout": 2, "warmup": 10,
+    "client_delay": 0, "fsync": 0, "clients": 1, "client_pace": 10, "retry_timeout": 2, "warmup": 10,
     "duration": 40, "heal_time": 0,
 }  # fmt: skip
 
@@ -39,7 +39,7 @@ def test_two_of_three_random_servers_are_followers(read_fraction: int) -> None:
 
 def test_a_read_waits_for_the_round_of_earlier_reads() -> None:
     """Many clients keep rounds running back to back, so a read waits for up to one more."""
-    result = run(read_fraction=1, clients=50, client_rate=50, duration=60)
+    result = run(read_fraction=1, clients=50, client_pace=50, duration=60)
     assert (result.latency_mean, result.latency_max) == pytest.approx((1.5 * TRIP, 2 * TRIP), rel=0.02)
 
 
@@ -104,7 +104,7 @@ def test_a_retry_timeout_that_outlasts_the_run_warns():
 
 def test_a_follower_of_etcd_asks_for_one_read_index_at_a_time() -> None:
     """A read waits for the request that is under way, and then for its own."""
-    busy = run(nodes=2, storage="batched", endpoint="follower", read_fraction=1, clients=20, client_rate=100)
+    busy = run(nodes=2, storage="batched", endpoint="follower", read_fraction=1, clients=20, client_pace=100)
     assert busy.latency_max == pytest.approx(4 * TRIP, rel=0.02)
 
 

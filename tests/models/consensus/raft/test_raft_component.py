@@ -21,7 +21,7 @@ def run(own: dict[str, Any] | None = None, **graph: Any) -> dl.Run:
 @pytest.mark.parametrize("own", [{}, {"endpoint": "any"}, {"read_mode": "lease"}])
 def test_it_agrees_with_raft_alone(own: dict[str, Any]) -> None:
     inside = [run(own, arrival_rate=50, workers=50, jobs=500, seed=k) for k in range(8)]
-    load = {"clients": 10, "client_rate": 50, "warmup": 3, "duration": 12, "heal_time": 0}
+    load = {"clients": 10, "client_pace": 50, "warmup": 3, "duration": 12, "heal_time": 0}
     alone = [dl.run(RAFT, **THREE | own | load, seed=k) for k in range(8)]
     stores.assert_agree(
         inside, alone, "latency_mean", "read_latency_mean", "commit_latency_mean", "throughput"
@@ -32,7 +32,7 @@ def test_it_agrees_with_raft_alone(own: dict[str, Any]) -> None:
 def test_it_agrees_when_the_leader_crashes() -> None:
     inside = [run(arrival_rate=50, jobs=300, faults=CRASH, seed=k) for k in range(30)]
     load = {
-        "client_rate": 50,
+        "client_pace": 50,
         "warmup": 0.6,
         "duration": 6,
         "heal_time": 0,
@@ -175,7 +175,7 @@ def test_keeping_its_tables_changes_no_result() -> None:
 @pytest.mark.parametrize(
     "own, graph, message",
     [
-        ({"client_rate": 5}, {}, "leave out client_rate"),
+        ({"client_pace": 5}, {}, "leave out client_pace"),
         ({"cas_fraction": 0.1}, {}, "leave out cas_fraction"),
         ({"heal_time": 1}, {}, "leave out heal_time"),
         ({"leader_crash": 1}, {}, "node=db.leader"),

@@ -20,7 +20,7 @@ def runs(settings: dict[str, Any], reps: int = 30, **changes: Any) -> np.ndarray
 def test_writes_that_are_forwarded_to_a_dead_leader_fail() -> None:
     """The experiment lost_requests: etcd 3.4.16 failed 4.41 % of the writes, and served 9.33 a second."""
     settings = {"endpoints": "follower", "command-timeout": "7s"}
-    load = {"clients": 6, "client_rate": 20, "fsync": 0, "warmup": 14, "duration": 28}
+    load = {"clients": 6, "client_pace": 20, "fsync": 0, "warmup": 14, "duration": 28}
     rows = runs(settings, **load, faults="kind=crash, disk=cached, node=leader, at=15")
     assert 1 - rows["success_ratio"].mean() == pytest.approx(0.0441, rel=0.15)
     assert rows["throughput"].mean() == pytest.approx(9.33, rel=0.15)
@@ -28,7 +28,7 @@ def test_writes_that_are_forwarded_to_a_dead_leader_fail() -> None:
 
 def test_clients_keep_asking_a_paused_member() -> None:
     """With etcd's Raft library 3.6.0, 6 % of these writes failed, and 10 a second succeeded."""
-    rows = runs({}, client_rate=20, duration=25, faults="kind=pause, node=follower, at=6, lasts=12")
+    rows = runs({}, client_pace=20, duration=25, faults="kind=pause, node=follower, at=6, lasts=12")
     assert 1 - rows["success_ratio"].mean() == pytest.approx(0.06, rel=0.15)
     assert rows["throughput"].mean() == pytest.approx(10, rel=0.15)
 
@@ -39,7 +39,7 @@ def test_a_follower_that_returns_without_pre_vote_causes_several_elections(membe
     settings = {"members": members, "pre-vote": False}
     world = {
         "clients": 1,
-        "client_rate": 1,
+        "client_pace": 1,
         "duration": 30,
         "faults": "kind=isolate, node=follower, at=6, lasts=13",
     }
@@ -99,7 +99,7 @@ def test_loss_spares_the_clients_unless_their_links_have_their_own(client_delay:
 
 def test_a_kill_fails_the_writes_at_that_member_after_a_round_trip() -> None:
     """Each client has a write at the only member. Its next one waits for the restart, and succeeds."""
-    load = {"clients": 4, "client_rate": 1e5, "fsync": 0.1, "duration": 9}
+    load = {"clients": 4, "client_pace": 1e5, "fsync": 0.1, "duration": 9}
     preset = dl.preset("etcd", settings={"members": 1}, **WRITERS | load)
     kill = "kind=crash, disk=cached, node=0, at=6, lasts=0.01"
     history = dl.run(preset, faults=kill, keep="history").history.frame()

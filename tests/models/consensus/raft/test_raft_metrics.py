@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("closed_loop", "setting: leader_crash", "warmup")
+pytestmark = pytest.mark.may_warn("setting: leader_crash", "warmup")
 YES, NO = 0, 1  # the codes of verdicts
 CALM = {"heal_time": 0, "warmup": 0.5, "duration": 3, "check_history": False}
 
@@ -17,7 +17,7 @@ CALM = {"heal_time": 0, "warmup": 0.5, "duration": 3, "check_history": False}
 def test_a_commit_takes_a_round_trip_and_a_write(nodes, delay, fsync):
     """The leader writes its own disk meanwhile (thesis 10.2.1); one entry at a time."""
     run = dl.run(
-        "consensus.raft", nodes=nodes, delay=delay, fsync=fsync, clients=1, client_rate=5.0, read_fraction=0,
+        "consensus.raft", nodes=nodes, delay=delay, fsync=fsync, clients=1, client_pace=5.0, read_fraction=0,
         **CALM,
     )  # fmt: skip
     assert run.commit_latency_p50 == pytest.approx(2 * delay + fsync, rel=0.01)
@@ -25,7 +25,7 @@ def test_a_commit_takes_a_round_trip_and_a_write(nodes, delay, fsync):
 
 
 def test_a_single_server_waits_for_its_own_disk():
-    run = dl.run("consensus.raft", nodes=1, fsync=0.004, clients=1, client_rate=5.0, read_fraction=0, **CALM)
+    run = dl.run("consensus.raft", nodes=1, fsync=0.004, clients=1, client_pace=5.0, read_fraction=0, **CALM)
     assert run.commit_latency_p50 == pytest.approx(0.004, rel=0.01)
 
 
@@ -91,7 +91,7 @@ def test_stale_reads_are_those_of_the_history():
     seen = 0
     for seed in range(12):
         run = dl.run(
-            "consensus.raft", read_mode="local", reads_anywhere=True, keys=2, clients=4, client_rate=60.0,
+            "consensus.raft", read_mode="local", reads_anywhere=True, keys=2, clients=4, client_pace=60.0,
             delay="exponential(3ms)", partition_rate=0.5, heal_time=0, duration=5, warmup=0, seed=seed,
             stop_on_violation=False, keep="history",
         )  # fmt: skip
@@ -107,7 +107,7 @@ def test_stale_reads_are_those_of_the_history():
 @pytest.mark.parametrize("mode", ["log", "read_index", "lease"])
 def test_no_read_is_stale_that_should_not_be(mode):
     runs = dl.sweep(
-        "consensus.raft", read_mode=mode, keys=1, clients=20, client_rate=1000.0, partition_rate=0.5,
+        "consensus.raft", read_mode=mode, keys=1, clients=20, client_pace=1000.0, partition_rate=0.5,
         crash_rate=0.2, duration=3, heal_time=0, reps=20, progress=False,
     )  # fmt: skip
     assert not runs.array["stale_reads"].any()
@@ -171,7 +171,7 @@ def test_a_leader_that_is_to_crash_after_the_run_is_a_mistake():
         dl.run("consensus.raft", duration=1, warmup=0, heal_time=0, leader_crash=3)
 
 
-@pytest.mark.parametrize("asks", [{"client_rate": 0.01}, {"read_fraction": 1.0}, {"clients": 0}])
+@pytest.mark.parametrize("asks", [{"client_pace": 0.01}, {"read_fraction": 1.0}, {"clients": 0}])
 def test_a_cluster_nobody_waits_for_is_not_stuck(asks):
     """Nothing is committed where nobody asks, or where everybody reads."""
     run = dl.run("consensus.raft", duration=2, heal_time=1, **asks)
@@ -208,7 +208,7 @@ def test_raft_says_that_it_reads_no_wall_clock():
 
 
 def test_throughput_is_measured_over_the_whole_duration():
-    run = dl.run("consensus.raft", client_rate=1, duration=10, warmup=0, heartbeat_interval=0.1, heal_time=0)
+    run = dl.run("consensus.raft", client_pace=1, duration=10, warmup=0, heartbeat_interval=0.1, heal_time=0)
     assert run.throughput * 10 == pytest.approx(round(run.throughput * 10), abs=1e-9) and run.throughput > 0
 
 

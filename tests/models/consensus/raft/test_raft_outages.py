@@ -9,7 +9,6 @@ import pytest
 import distlab as dl
 
 pytestmark = pytest.mark.may_warn(
-    "closed_loop",
     "event: ends before the leader is replaced",
     "event: still open when a run ended",
     "guarantee",
@@ -27,7 +26,7 @@ def inject(kind: str, **more: Any) -> Any:
     return dl.faults(dl.fault(kind, node="leader", **{"at": 2} | more))
 
 
-@pytest.mark.parametrize("setting", [{}, {"client_rate": 1}, ETCD, {"warmup": 0}, {"nodes": 1}])
+@pytest.mark.parametrize("setting", [{}, {"client_pace": 1}, ETCD, {"warmup": 0}, {"nodes": 1}])
 def test_a_healthy_cluster_has_no_outage(setting: dict[str, Any]) -> None:
     """Neither idle time nor the first election is one."""
     runs = sweep(**setting, reps=5).array
@@ -44,7 +43,7 @@ def test_an_outage_is_the_gap_that_busy_writers_see(kind: str, more: dict[str, A
     """They retry after 5 ms, so they find the new leader within a few of these times."""
     for seed in range(3):
         run = dl.run(
-            RAFT, nodes=3, clients=5, client_rate=1000, read_fraction=0, retry_timeout=0.005, fsync="1ms",
+            RAFT, nodes=3, clients=5, client_pace=1000, read_fraction=0, retry_timeout=0.005, fsync="1ms",
             faults=inject(kind, **more), duration=3.5, heal_time=0, check_history=False, keep="history",
             seed=seed,
         )  # fmt: skip
@@ -60,7 +59,7 @@ def test_an_outage_is_the_gap_that_busy_writers_see(kind: str, more: dict[str, A
 def test_a_failover_takes_as_long_as_in_etcd() -> None:
     """etcd 3.4.16 with three members, 30 trials each: 1.33 +- 0.09 s after a kill, and with timeouts of half
     the length 0.69 +- 0.06 s after SIGSTOP."""
-    world = {"nodes": 3, "clients": 1, "client_rate": 1, "warmup": 5, "heal_time": 0, "reps": 200}
+    world = {"nodes": 3, "clients": 1, "client_pace": 1, "warmup": 5, "heal_time": 0, "reps": 200}
     killed = sweep(**ETCD, **world, faults=inject("crash", at=6))
     stopped = sweep(**{k: v / 2 for k, v in ETCD.items()}, **world, faults=inject("pause", at=6))
     assert killed.mean("unavailability") == pytest.approx(1.33, abs=0.09)
@@ -70,7 +69,7 @@ def test_a_failover_takes_as_long_as_in_etcd() -> None:
 def test_the_share_of_outages_is_that_of_a_majority_quorum() -> None:
     """Servers are up for 90 s and down for 10 s; elections add about 0.2 s in 100 s."""
     runs = sweep(
-        nodes=3, clients=1, client_rate=0.5, crash_rate=1 / 90, restart="exponential(10s)", duration=3000,
+        nodes=3, clients=1, client_pace=0.5, crash_rate=1 / 90, restart="exponential(10s)", duration=3000,
         heal_time=0, reps=12,
     )  # fmt: skip
     exact = 3 * 0.1**2 * 0.9 + 0.1**3
@@ -81,7 +80,7 @@ def test_the_share_of_outages_is_that_of_a_majority_quorum() -> None:
 def test_a_leader_without_a_quorum_serves_nobody() -> None:
     """Without check_quorum it stays in office, and goes on when its followers are back."""
     down = dl.faults(dl.fault("isolate", node=0, at=2, lasts=3))
-    run = dl.run(RAFT, nodes=2, check_quorum=False, clients=1, client_rate=0.01, faults=down)
+    run = dl.run(RAFT, nodes=2, check_quorum=False, clients=1, client_pace=0.01, faults=down)
     assert run.leaders == 1
     assert (run.unavailability, run.downtime_max, run.leaderless) == pytest.approx((3, 3, 3 / 9))
 
@@ -116,7 +115,7 @@ SLOW = [
     {"check_quorum": False, "pre_vote": False},
     {"election_timeout": 20, "election_spread": 20, "heartbeat_interval": 2},
     {**ETCD, "delay": 0.3, "retry_timeout": 5, "op_timeout": 20},
-    {"client_rate": 0.5, "op_timeout": 0.1, "heal_time": 0.2, "read_fraction": 1},
+    {"client_pace": 0.5, "op_timeout": 0.1, "heal_time": 0.2, "read_fraction": 1},
     {"change_rate": 2, "retry_timeout": 5},
 ]
 
@@ -143,7 +142,7 @@ def test_progress_is_no_invariant_where_the_timers_rule_it_out(name: str, value:
 
 
 def test_the_progress_test_is_seen_only_where_it_fails() -> None:
-    world = {"duration": 1.5, "heal_time": 0.5, "clients": 2, "client_rate": 10, "keep": True}
+    world = {"duration": 1.5, "heal_time": 0.5, "clients": 2, "client_pace": 10, "keep": True}
     healthy = dl.run(RAFT, **world)
     broken = dl.run(RAFT, **world, bug="pre_vote_without_quorum_check")
     assert all(rows["time"].max() <= 2 for rows in healthy.tables.values())

@@ -25,7 +25,7 @@ def test_a_server_with_a_gap_in_its_log_stays_out() -> None:
 def test_writes_that_failed_or_were_torn_are_no_damage() -> None:
     runs = dl.sweep(
         RAFT, nodes=[1, 3], storage="async", write_error=0.01, crash_rate=1, restart=0.05, crash_disk="torn",
-        sector=64, fsync="5ms", clients=30, client_rate=1000, read_fraction=0, retry_timeout=0.05, duration=3,
+        sector=64, fsync="5ms", clients=30, client_pace=1000, read_fraction=0, retry_timeout=0.05, duration=3,
         heal_time=1, reps=15, threads=1, progress=False,
     ).array  # fmt: skip
     assert runs["violations"].sum() == runs["stuck"].sum() == 0

@@ -64,7 +64,7 @@ def test_a_server_that_is_down_is_not_said_to_crash_again():
 
 def test_the_scene_shows_two_leaders_and_each_stale_read_that_the_run_counts():
     cut_off = {"faults": "kind=isolate, node=leader, at=0.8s, lasts=0.9s", "check_quorum": False}
-    load = {"keys": 1, "clients": 5, "client_rate": 40, "read_fraction": 0.8}
+    load = {"keys": 1, "clients": 5, "client_pace": 40, "read_fraction": 0.8}
     for mode in ("local", "read_index"):
         params = example("consensus.raft") | cut_off | load | {"read_mode": mode}
         staged = Staged("consensus.raft", 21, params)
@@ -74,7 +74,7 @@ def test_the_scene_shows_two_leaders_and_each_stale_read_that_the_run_counts():
 
 
 def test_a_local_read_returns_the_value_that_its_server_shows():
-    local = {"read_mode": "local", "read_fraction": 0.5, "keys": 1, "client_rate": 40, "endpoint": "any"}
+    local = {"read_mode": "local", "read_fraction": 0.5, "keys": 1, "client_pace": 40, "endpoint": "any"}
     staged = Staged("consensus.raft", 21, example("consensus.raft") | local | {"stop_on_violation": False})
     events = walk(staged.scene, look={"roles": {"server": {"badge": "{key_0}"}}}).events
     shown, expected, answers = {}, {}, set()

@@ -45,7 +45,7 @@ ONCE_WRONG = {
         "check_quorum": False, "duplicate": 0.1, "reorder": 0.2, "delay": "exponential(200us)",
         "fsync": "exponential(10ms)", "partition_rate": 1.0, "partition": "exponential(150ms)",
         "pause_rate": 1.0,
-        "pause": "exponential(200ms)", "client_rate": 1000.0, "batch": 4, "pipeline": 1, "duration": 3.0,
+        "pause": "exponential(200ms)", "client_pace": 1000.0, "batch": 4, "pipeline": 1, "duration": 3.0,
         "heal_time": 0.0,
     },
     "entries of an earlier leader that become durable": {
@@ -53,7 +53,7 @@ ONCE_WRONG = {
         "reorder": 0.2,
         "delay": "exponential(200us)", "fsync": "exponential(20ms)", "storage": "async", "crash_rate": 0.5,
         "restart": "exponential(300ms)", "partition_rate": 10.0, "partition": "exponential(50ms)", "batch": 1,
-        "client_rate": 30.0, "clients": 20, "pipeline": 1, "retry_timeout": 0.02, "duration": 3.0,
+        "client_pace": 30.0, "clients": 20, "pipeline": 1, "retry_timeout": 0.02, "duration": 3.0,
         "heal_time": 0.0,
     },
     "a ring that is full, or begins right behind what a follower has": {

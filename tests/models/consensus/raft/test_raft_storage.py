@@ -52,7 +52,6 @@ def test_a_write_waits_for_whole_turns(endpoint, fsyncs):
     assert run.latency_mean == pytest.approx(fsyncs * 0.02, rel=0.1)
 
 
-@pytest.mark.may_warn("closed_loop")
 @pytest.mark.parametrize("storage, fsyncs_a_write", [("turns", 10), ("batched", 10), ("async", 1)])
 def test_storage_decides_whether_a_slow_leader_holds_up_writes(storage, fsyncs_a_write):
     """The leader's disk is ten times as slow. In the background, the two followers are a majority."""
@@ -85,7 +84,6 @@ def test_batching_does_not_delay_a_lone_write():
     assert batching.latency_mean == pytest.approx(plain.latency_mean, rel=1e-3)
 
 
-@pytest.mark.may_warn("closed_loop")
 def test_a_dead_follower_leaves_the_card_to_the_other():
     """The leader sends one copy of each value instead of two."""
     load = {"clients": 30, "value_size": 100_000, "warmup": 1, "duration": 2, **WRITERS}
@@ -93,7 +91,7 @@ def test_a_dead_follower_leaves_the_card_to_the_other():
     assert one.throughput == pytest.approx(2 * both.throughput, rel=0.05)
 
 
-@pytest.mark.may_warn("closed_loop", "event: still open")
+@pytest.mark.may_warn("event: still open")
 @pytest.mark.parametrize("read_mode", ["read_index", "lease"])
 @pytest.mark.parametrize("endpoint", ["leader", "any"])
 @pytest.mark.parametrize(
@@ -111,7 +109,7 @@ def test_no_way_of_batching_violates_anything(design, endpoint, read_mode):
         RAFT, **design, endpoint=endpoint, read_mode=read_mode, stream_snapshots=True, nodes=3, outsiders=1,
         change_rate=1, crash_rate=0.5, restart="exponential(100ms)", crash_disk="torn", sector=64,
         partition_rate=1, loss=0.02, duplicate=0.1, fsync="exponential(3ms)", processing="exponential(100us)",
-        clients=40, client_rate=400, snapshot_every=50, log_capacity=256, chunk_bytes=128, batch=4,
+        clients=40, client_pace=400, snapshot_every=50, log_capacity=256, chunk_bytes=128, batch=4,
         duration=3, heal_time=1, reps=6, threads=1, progress=False,
     ).array  # fmt: skip
     assert runs["violations"].sum() == runs["stuck"].sum() == runs["lost"].sum() == 0

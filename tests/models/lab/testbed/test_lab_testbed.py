@@ -120,7 +120,6 @@ def test_keeping_tables_changes_nothing_and_a_healthy_run_has_no_warning(store, 
 def test_a_closed_loop_sends_a_request_for_each_reply():
     """A request takes two round trips of 10 ms, so five clients get 250 replies a second."""
     assert run(clients=5, delay="5ms", read_fraction=0, **FREE).throughput == pytest.approx(250, rel=0.01)
-    assert ("closed_loop", "clients") in warned(run(clients=1, faults=pause_all(2, lasts=1)))
 
 
 @pytest.mark.parametrize("store", STORES)

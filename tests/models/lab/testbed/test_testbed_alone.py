@@ -53,7 +53,7 @@ TRANSLATED = {
     "command_bytes", "op_timeout", "client_delay", "applications", "beside_servers",
 }  # fmt: skip
 
-pytestmark = pytest.mark.may_warn("closed_loop", "unused")
+pytestmark = pytest.mark.may_warn("unused")
 
 
 def make_design(name: str, chosen: dict[str, Any]) -> str:
@@ -77,7 +77,7 @@ def run_both_sides(
     if is_primary:
         own |= {"write_rate": RATE, "read_rate": RATE, "reads": 0}
     else:
-        own |= {"clients": CLIENTS, "client_rate": 1e7, "read_fraction": 0.5}
+        own |= {"clients": CLIENTS, "client_pace": 1e7, "read_fraction": 0.5}
     if "cas_fraction" in fitted.model.fields:
         own["cas_fraction"] = 0
     given = chosen if "." in name else dict(dl.preset(name, **chosen))

@@ -232,11 +232,3 @@ def test_only_the_overridden_settings_that_the_user_has_changed_in_a_preset_are_
     assert not dl.run(BED, model="etcd", nodes=5, **SHORT).warnings
     with pytest.warns(dl.DistlabWarning, match="settings of the design: op_timeout$"):
         dl.run(BED, model=dl.preset("etcd", settings={"command-timeout": "2s"}), **SHORT)
-
-
-@pytest.mark.may_warn("unsettled", "left_out")
-def test_the_call_for_an_open_load_keeps_a_presets_values_that_are_defaults() -> None:
-    with pytest.warns(dl.DistlabWarning, match="for an open load"):
-        run = dl.run(dl.preset("etcd"), leader_crash="2s", duration=5)
-    (advice,) = (notice.sentence for notice in run.warnings if notice.code == "closed_loop")
-    assert "commit_notice=at_once" in advice

@@ -149,6 +149,6 @@ def test_an_asterisk_at_the_top_is_drawn_above_the_axes():
 
 
 def test_no_closed_loop_is_labelled_offered_load():
-    labels = [model.fields["client_rate"].label for model in dl.models() if "client_rate" in model.fields]
+    labels = [model.fields["client_pace"].label for model in dl.models() if "client_pace" in model.fields]
     assert labels
     assert "Offered load" not in labels

@@ -191,7 +191,7 @@ def test_a_store_with_messages_has_the_same_stale_reads(n: int, w: int) -> None:
     truth = at_once * paused / 2 / (1 - paused * read / 2)
     runs = dl.sweep(
         "replication.leaderless_quorum_kv", nodes=n, n=n, r=1, w=w, coordinator="client", read_repair="none",
-        clients=1, keys=1, client_rate=2 / pause, delay=f"exponential({mean}s)", replica_timeout=None,
+        clients=1, keys=1, client_pace=2 / pause, delay=f"exponential({mean}s)", replica_timeout=None,
         op_timeout=100, duration=200, heal_time=0, check_history=False, reps=20, progress=False,
     )  # fmt: skip
     agree(runs, "stale_fraction", truth)

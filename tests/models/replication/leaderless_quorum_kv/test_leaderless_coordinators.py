@@ -10,7 +10,6 @@ THREE = {"nodes": 3, "delay": "10ms", "warmup": 0, "heal_time": 0, "check_histor
 THREE |= {"anti_entropy": None}
 OK, FAIL = 1, 2  # types of events in a history
 
-pytestmark = pytest.mark.may_warn("closed_loop")
 
 
 def run(**settings):
@@ -30,7 +29,7 @@ def test_a_replica_that_coordinates_answers_from_its_own_copy():
 
 def test_a_server_has_a_copy_for_n_of_nodes_keys():
     """Half of the reads need a second round trip."""
-    result = run(nodes=6, r=1, keys=60, client_rate=400, clients=40, duration=10)
+    result = run(nodes=6, r=1, keys=60, client_pace=400, clients=40, duration=10)
     assert result.read_latency_mean == pytest.approx(0.030, rel=0.03)
 
 
@@ -38,7 +37,7 @@ def test_a_server_has_a_copy_for_n_of_nodes_keys():
 def test_a_quorum_read_asks_the_nearest_peer():
     """The nearest peers of the three servers are 40, 40 and 120 ms away and back."""
     links = links_of({(0, 1): 20, (0, 2): 80, (1, 2): 60})
-    result = run(links=links, read_fraction=1, clients=100, client_rate=200, duration=20)
+    result = run(links=links, read_fraction=1, clients=100, client_pace=200, duration=20)
     assert result.read_latency_mean == pytest.approx(0.020 + 0.200 / 3, rel=0.03)
 
 
@@ -47,7 +46,7 @@ def test_a_quorum_read_asks_the_nearest_peer():
 def test_a_killed_process_keeps_what_a_power_cut_loses(fsync):
     def lost(disk):
         stops = dl.faults(*(dl.fault("crash", node=node, at=2, lasts=0.5, disk=disk) for node in range(3)))
-        settings = {"keys": 5000, "read_fraction": 0, "clients": 100, "client_rate": 100, "duration": 3}
+        settings = {"keys": 5000, "read_fraction": 0, "clients": 100, "client_pace": 100, "duration": 3}
         return run(flush_interval=1000, fsync=fsync, faults=stops, **settings).lost
 
     assert lost("cached") == 0
@@ -58,7 +57,7 @@ def test_a_killed_process_keeps_what_a_power_cut_loses(fsync):
 def test_a_coordinator_that_is_cut_off_refuses_only_once_it_knows(settings, seconds):
     """Heartbeats notice a silence of 4 s between 4 and 5 s after the cut."""
     cut = dl.fault("isolate", node=2, at=2)
-    load = {"clients": 100, "client_rate": 200, "op_timeout": 0.3, "duration": 8, "read_fraction": 0}
+    load = {"clients": 100, "client_pace": 200, "op_timeout": 0.3, "duration": 8, "read_fraction": 0}
     history = run(faults=cut, keep="history", storage="async", **load, **settings).tables["history"]
     first_refusal = history["time"][history["type"] == FAIL].min()
     assert first_refusal - 2 == pytest.approx(seconds, abs=0.6 if settings else 0.1)
@@ -81,7 +80,7 @@ def test_its_own_pause_convicts_no_peer():
 
 def time_until_fresh(outage, **settings):
     """Return the time from the return of a server until no replica differs, where only hints repair."""
-    load = {"keys": 200, "client_rate": 10, "read_fraction": 0, "write_until": outage, "read_repair": "none"}
+    load = {"keys": 200, "client_pace": 10, "read_fraction": 0, "write_until": outage, "read_repair": "none"}
     crash = dl.fault("crash", node=2, at=0, lasts=outage)
     table = run(faults=crash, duration=outage + 25, keep="replicas", **load, **settings).tables["replicas"]
     return table["time"][table["divergent"] > 0].max() - outage
@@ -104,7 +103,7 @@ def test_hints_of_a_short_outage_wait_for_a_second_round():
 @pytest.mark.may_warn("unsettled")
 def test_a_replica_that_wakes_up_ignores_old_writes():
     """Of the writes of a pause of 2 s, those of the last 0.5 s are still in time."""
-    load = {"keys": 100_000, "read_fraction": 0, "clients": 1000, "client_rate": 500, "duration": 4.5}
+    load = {"keys": 100_000, "read_fraction": 0, "clients": 1000, "client_pace": 500, "duration": 4.5}
     pause = dl.fault("pause", node=2, at=2, lasts=2)
     settings = {"faults": pause, "failure_timeout": 20, "hint_ttl": 0, "write_until": 4.2, **load}
     assert run(**settings).divergent_keys == 0
@@ -150,7 +149,7 @@ def slow_reads(at, until, **settings):
     """Return the mean latency of quorum reads at server 0. From 3 s on, its nearest peer is slow."""
     sites = dl.topology({"a": {"a": 2, "b": 20, "c": 100}, "b": {"c": 100}}, clients=["a"])
     slow = dl.fault("slow_link", node=1, at=3, amount=29)  # one direction takes 290 ms
-    load = {"read_fraction": 1, "clients": 20, "client_rate": 50, "warmup": at, "duration": until}
+    load = {"read_fraction": 1, "clients": 20, "client_pace": 50, "warmup": at, "duration": until}
     return run(links=sites, **load, **{"faults": slow} | settings).read_latency_mean
 
 
@@ -165,7 +164,7 @@ def test_a_slow_replica_is_left():
 def test_a_replica_within_the_tolerance_keeps_its_keys():
     """From server 1, server 2 is 1.5 times as far as server 0. It comes next for the key whose ring begins
     at server 1. For the other two keys, the own copy is out of place, so the order is that of latency."""
-    load = {"read_fraction": 1, "clients": 100, "client_rate": 100, "keys": 3, "warmup": 2, "duration": 20}
+    load = {"read_fraction": 1, "clients": 100, "client_pace": 100, "keys": 3, "warmup": 2, "duration": 20}
     links = dl.topology({"a": {"b": 40, "c": 100}, "b": {"b": 2, "c": 60}}, clients=["b"])
     assert run(links=links, latency_tolerance=0, **load).read_latency_mean == pytest.approx(0.042)
     tolerant = run(links=links, latency_tolerance=1, **load).read_latency_mean
@@ -181,7 +180,7 @@ def test_a_read_hedges_after_its_usual_time():
 def test_an_old_write_that_waited_at_a_paused_coordinator(timestamps, wins):
     """Its client gave up a second before the last write. Only a coordinator's timestamp makes it newer."""
     pause = dl.fault("pause", node=2, at=0.5, lasts=2)
-    load = {"keys": 1, "write_until": 2, "op_timeout": 0.2, "duration": 3, "client_rate": 200}
+    load = {"keys": 1, "write_until": 2, "op_timeout": 0.2, "duration": 3, "client_pace": 200}
     history = run(faults=pause, timestamps=timestamps, keep="history", **load).tables["history"]
     last_read = history["value"][history["type"] == OK][-1]
     began = history["time"][history["value"] == last_read][0]

@@ -8,7 +8,7 @@ import distlab as dl
 import stores
 
 STORE = "replication.leaderless_quorum_kv"
-LOAD = {"client_rate": 100, "warmup": 1, "duration": 10, "heal_time": 0}
+LOAD = {"client_pace": 100, "warmup": 1, "duration": 10, "heal_time": 0}
 pytestmark = stores.NO_OTHER_WARNING
 
 

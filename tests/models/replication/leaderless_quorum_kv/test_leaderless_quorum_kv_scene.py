@@ -48,7 +48,7 @@ def test_the_ending_does_not_deny_a_stale_read_of_the_warm_up():
 
 def test_a_stale_read_is_blamed_on_the_quorums_only_if_they_need_not_overlap():
     for more, blamed in (({"r": 1}, True), ({"r": 1, "w": 3, "bug": "hint_counts_as_write"}, False)):
-        moments = Staged(NAME, 40, example(NAME) | {"keys": 2, "client_rate": 5} | more).moments("stale")
+        moments = Staged(NAME, 40, example(NAME) | {"keys": 2, "client_pace": 5} | more).moments("stale")
         assert {"r + w ≤ n" in moment.caption for moment in moments} == {blamed}
 
 
@@ -71,7 +71,7 @@ def test_the_example_draws_a_stale_read_as_two_sets_that_do_not_meet():
 
 
 def test_the_listed_answers_are_those_of_the_history_and_each_value_has_its_own_price():
-    staged = Staged(NAME, 1, example(NAME) | {"clients": 30, "client_rate": 60, "keys": 2})
+    staged = Staged(NAME, 1, example(NAME) | {"clients": 30, "client_pace": 60, "keys": 2})
     names = {(message.value, message.price) for message in staged.messages if message.kind == "write"}
     assert len(names) == len(dict(names)) == len({price for _, price in names}) > 50
     told = [item.outcome for item in staged.items if item.place == "replies"]

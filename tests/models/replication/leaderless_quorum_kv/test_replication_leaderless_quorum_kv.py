@@ -12,12 +12,12 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("closed_loop", "event: still open when a run ended")
+pytestmark = pytest.mark.may_warn("event: still open when a run ended")
 MODEL = "replication.leaderless_quorum_kv"
 NO = 1  # verdict
 TAIL = "lognormal(median=1ms, p99=50ms)"
 BUSY: dict[str, Any] = {
-    "keys": 1, "client_rate": 5000, "read_fraction": 0.9, "duration": 1, "warmup": 0, "heal_time": 0,
+    "keys": 1, "client_pace": 5000, "read_fraction": 0.9, "duration": 1, "warmup": 0, "heal_time": 0,
     "delay": TAIL, "progress": False, "reps": 300, "seed": 7,
 }  # fmt: skip
 
@@ -31,7 +31,7 @@ def refused(**params: Any) -> tuple[int, int]:
 @pytest.mark.parametrize(("n", "r", "w"), [(3, 1, 1), (3, 1, 2), (5, 2, 2), (5, 3, 2), (3, 2, 2)])
 def test_random_quorums_miss_each_other_as_often_as_the_closed_form_says(n: int, r: int, w: int) -> None:
     runs = dl.sweep(
-        MODEL, clients=1, keys=1, client_rate=200, n=n, r=r, w=w, write_to_all=False, read_repair="none",
+        MODEL, clients=1, keys=1, client_pace=200, n=n, r=r, w=w, write_to_all=False, read_repair="none",
         duration=20, heal_time=0, reps=30, seed=3, progress=False,
     )  # fmt: skip
     stats, exact = runs.stats("stale_fraction"), math.comb(n - w, r) / math.comb(n, r)
@@ -41,7 +41,7 @@ def test_random_quorums_miss_each_other_as_often_as_the_closed_form_says(n: int,
 
 def test_enumerating_who_is_asked_gives_the_closed_form_exactly() -> None:
     ways = dl.enumerate(
-        MODEL, clients=1, keys=1, r=1, w=1, write_to_all=False, read_repair="none", client_rate=100,
+        MODEL, clients=1, keys=1, r=1, w=1, write_to_all=False, read_repair="none", client_pace=100,
         duration=0.08, warmup=0, heal_time=0, seed=5,
     )  # fmt: skip
     assert ways.expect("stale_fraction") == pytest.approx(2 / 3)
@@ -74,7 +74,7 @@ def stale_by_hand(operations: int, rng: random.Random, mean: float = 5e-3, think
 
 def test_stale_reads_are_as_frequent_as_by_hand() -> None:
     runs = dl.sweep(
-        MODEL, clients=1, keys=1, client_rate=400, r=1, w=1, read_repair="none", delay="exponential(5ms)",
+        MODEL, clients=1, keys=1, client_pace=400, r=1, w=1, read_repair="none", delay="exponential(5ms)",
         op_timeout=100, duration=300, warmup=0, heal_time=0, reps=20, seed=11, progress=False,
     )  # fmt: skip
     stats = runs.stats("stale_fraction")
@@ -120,7 +120,7 @@ def test_a_store_goes_on_when_faults_end() -> None:
 def test_the_smallest_history_that_fails() -> None:
     """One write and two reads: the first returns the new value, the second the old one."""
     small = {
-        "nodes": 3, "keys": 1, "clients": 3, "client_rate": 1000, "read_fraction": 0.8, "duration": 0.04,
+        "nodes": 3, "keys": 1, "clients": 3, "client_pace": 1000, "read_fraction": 0.8, "duration": 0.04,
         "warmup": 0, "heal_time": 0, "read_repair": "none", "delay": TAIL,
     }  # fmt: skip
     runs = dl.sweep(MODEL, **small, reps=10_000, seed=8, progress=False)

@@ -12,7 +12,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("closed_loop", "unused: read_from_all")
+pytestmark = pytest.mark.may_warn("unused: read_from_all")
 MODEL = "replication.leaderless_quorum_kv"
 BUGS = ["no_write_back", "repair_with_older", "tombstone_collected_early", "hint_counts_as_write"]
 
@@ -33,18 +33,18 @@ def test_each_kind_of_repair_alone_makes_replicas_equal_again() -> None:
     common = {"faults": outage(0), "keys": 100, "anti_entropy": None, "hint_ttl": 0, "read_repair": "none"}
 
     def behind(**repair: Any) -> float:
-        return float(sweep(**(common | {"client_rate": 20} | repair)).mean("divergent_keys"))
+        return float(sweep(**(common | {"client_pace": 20} | repair)).mean("divergent_keys"))
 
     nobody = behind()
     assert nobody > 2
     assert behind(hint_ttl=60) < nobody / 10
     assert behind(anti_entropy=1) < nobody / 10
-    assert behind(read_repair="async", r=3, client_rate=60, read_fraction=0.95) < nobody / 4
+    assert behind(read_repair="async", r=3, client_pace=60, read_fraction=0.95) < nobody / 4
 
 
 def test_replicas_agree_some_time_after_the_last_write() -> None:
     run = dl.run(
-        MODEL, keys=200, client_rate=200, write_until=7, faults=outage(0, length="6s"), heal_time=20,
+        MODEL, keys=200, client_pace=200, write_until=7, faults=outage(0, length="6s"), heal_time=20,
         hint_ttl=0, anti_entropy=10, read_repair="none", seed=1, keep="replicas",
     )  # fmt: skip
     behind = run.tables["replicas"]["divergent"][80::20]
@@ -73,7 +73,7 @@ def test_a_sloppy_quorum_is_none() -> None:
         "partition_rate": 1,
         "partition": "500ms",
         "replica_timeout": 0.02,
-        "client_rate": 1000,
+        "client_pace": 1000,
         "write_back": True,
     }
     runs = sweep(sloppy=[False, True], duration=5, **cut)
@@ -90,7 +90,7 @@ def test_only_deletes_older_than_the_grace_period_come_back() -> None:
     common = {
         "faults": outage(0, begin=1, length="10s", kind="isolate"), "duration": 14, "heal_time": 6,
         "keys": 1000, "hint_ttl": 0, "read_repair": "none", "delete_fraction": 0.3, "read_fraction": 0.4,
-        "anti_entropy": 1, "client_rate": 300,
+        "anti_entropy": 1, "client_pace": 300,
     }  # fmt: skip
     with pytest.warns(dl.DistlabWarning, match="may bring the old value back"):
         back = sweep(gc_grace=[0.5, 8, 30], **common).mean("resurrected")
@@ -126,7 +126,7 @@ def test_dotted_version_vectors_keep_what_was_written_concurrently() -> None:
 
 def test_two_blind_writes_are_two_siblings_and_a_write_after_reading_replaces_both() -> None:
     blind = sweep(
-        conflict="siblings", context="none", keys=1, read_fraction=0, client_rate=2, duration=1, warmup=0,
+        conflict="siblings", context="none", keys=1, read_fraction=0, client_pace=2, duration=1, warmup=0,
         heal_time=0, sibling_limit=1000, reps=50,
     )  # fmt: skip
     writes, siblings = np.round(blind.array["throughput"]), blind.array["siblings_max"]
@@ -143,7 +143,7 @@ def test_no_fault_loses_a_sibling(policy: str, sloppy: bool) -> None:
     for seed in range(5):
         run = dl.run(
             MODEL, **world, conflict="siblings", context="none", siblings_policy=policy, sibling_limit=900,
-            w=1, sloppy=sloppy, keys=1, client_rate=30, replica_timeout=0.05, handoff_interval=0.2,
+            w=1, sloppy=sloppy, keys=1, client_pace=30, replica_timeout=0.05, handoff_interval=0.2,
             anti_entropy=0.5, write_until=8, duration=8, warmup=0, seed=seed, keep=["history", "replicas"],
         )  # fmt: skip
         writes = [op for op in run.history if op.f == "write"]
@@ -163,7 +163,7 @@ def test_too_many_siblings_are_refused() -> None:
 def test_power_fails_everywhere() -> None:
     """What is acknowledged before it is on disk is gone."""
     all_at_once = outage(*range(6), begin=4.5, length="100ms")
-    lost = sweep(faults=all_at_once, flush_interval=[0, 3], keys=500, client_rate=1000, read_fraction=0.7)
+    lost = sweep(faults=all_at_once, flush_interval=[0, 3], keys=500, client_pace=1000, read_fraction=0.7)
     stale = lost.mean("stale_fraction")
     assert stale[0] == 0 and stale[1] > 0.01
 
@@ -191,7 +191,7 @@ def test_operations_wait_for_the_fastest_replicas(n: int, k: int) -> None:
     at_once = dl.table([{"from": n, "delay": "0s"}])
     runs = sweep(
         nodes=n, n=n, r=k, w=k, coordinator="client", clients=1, links=at_once, delay="exponential(10ms)",
-        read_from_all=True, client_rate=1000, duration=20, heal_time=0, reps=10,
+        read_from_all=True, client_pace=1000, duration=20, heal_time=0, reps=10,
     )  # fmt: skip
     exact = 0.01 * sum(1 / (n - i) for i in range(k))
     for stats in (runs.stats("read_latency_mean"), runs.stats("write_latency_mean")):
@@ -204,7 +204,7 @@ def test_nobody_is_faster_than_light() -> None:
     near = dl.table([{end: client, "delay": "0s"} for client in range(3, 7) for end in ("from", "to")])
     for r, w, repair in itertools.product((1, 2, 3), (1, 2, 3), ({}, {"write_back": True})):
         runs = sweep(
-            nodes=3, r=r, w=w, clients=4, delay="10ms", links=near, keys=1, reps=5, client_rate=1000,
+            nodes=3, r=r, w=w, clients=4, delay="10ms", links=near, keys=1, reps=5, client_pace=1000,
             duration=5, heal_time=0, **repair,
         )  # fmt: skip
         together = runs.mean("read_latency_mean") + runs.mean("write_latency_mean")
@@ -216,7 +216,7 @@ def test_availability_is_that_of_a_quorum(n: int, k: int) -> None:
     """Servers are up nine tenths of the time. A client coordinates itself, asks rarely and gives up soon."""
     runs = sweep(
         nodes=n, n=n, r=k, w=k, coordinator="client", read_from_all=True, crash_rate=1 / 9,
-        restart="exponential(1s)", clients=500, client_rate=100, op_timeout=0.02, duration=300,
+        restart="exponential(1s)", clients=500, client_pace=100, op_timeout=0.02, duration=300,
         heal_time=0, warmup=20, check_history=False, reps=20,
     )  # fmt: skip
     stats = runs.stats("success_ratio")
@@ -229,7 +229,7 @@ def test_how_soon_a_write_is_visible(r: int, w: int, from_all: bool) -> None:
     """As quorum.probabilistic_staleness says of one write and one read with the same delays."""
     run = sweep(
         r=r, w=w, read_from_all=from_all, read_repair="none", coordinator="client", delay="exponential(10ms)",
-        keys=1, clients=1, client_rate=50, duration=300, heal_time=0, op_timeout=10, reps=40,
+        keys=1, clients=1, client_pace=50, duration=300, heal_time=0, op_timeout=10, reps=40,
         keep="visibility",
     )  # fmt: skip
     table = run.tables["visibility"].reshape(40, -1)
@@ -255,7 +255,7 @@ def test_quorums_that_overlap_keep_sessions_in_order() -> None:
 
 def test_reads_ask_as_many_replicas_as_they_are_told_to() -> None:
     """Two messages for each replica that is asked, and none of them to the coordinator itself."""
-    common = {"coordinator": "client", "read_fraction": 1, "r": 1, "client_rate": 1000, "reps": 5}
+    common = {"coordinator": "client", "read_fraction": 1, "r": 1, "client_pace": 1000, "reps": 5}
     runs = sweep(read_from_all=[False, True], **common)
     each = runs.array["messages"].mean(axis=1) / (runs.mean("throughput") * 10)
     assert each == pytest.approx([2, 6], rel=0.02)

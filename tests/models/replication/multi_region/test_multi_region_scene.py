@@ -15,7 +15,7 @@ def listed(staged, state, time):
 
 def test_the_recorded_latencies_and_losses_are_those_of_the_run():
     compared = 0
-    for staged in variations(NAME, 5, fixed={"warmup": 0, "clients": 6, "client_rate": 3}):
+    for staged in variations(NAME, 5, fixed={"warmup": 0, "clients": 6, "client_pace": 3}):
         run, saved = staged.run(), [event.latency for event in staged.events if event.kind == "saved"]
         if staged.whole and saved:
             assert statistics.mean(saved) == pytest.approx(run.write_latency_mean, rel=1e-6), staged

@@ -50,7 +50,7 @@ def test_your_own_regions() -> None:
 
 
 def test_a_crash_loses_the_writes_of_one_lag() -> None:
-    fast = {"client_rate": 2200, "clients": 1000, "write_fraction": 1, "keys": 2000}
+    fast = {"client_pace": 2200, "clients": 1000, "write_fraction": 1, "keys": 2000}
     runs = dl.sweep(MODEL, async_lag=[0.1, 0.2], **fast, **{**CRASH, "duration": 100}, reps=5, seed=4)
     stats = runs.stats("lost")
     assert runs.theory("lost") == pytest.approx([220, 440], rel=0.05)
@@ -191,7 +191,7 @@ def test_a_search_finds_each_bug_and_nothing_else(bug: str, broken: str, scope: 
 @pytest.mark.parametrize(
     ("params", "reason"),
     [
-        ({"clients": 1, "client_rate": 1000}, "need clients >"),
+        ({"clients": 1, "client_pace": 1000}, "need clients >"),
         ({"regions": 7}, "regions = 7, but geography has 6"),
         ({"regions": 2, "home": 2}, "home = 2 must be below regions = 2"),
         ({"regions": 2, "lost_region": 2}, "lost_region = 2 must be below regions = 2"),
@@ -217,7 +217,7 @@ def test_writes_in_flight_stop_waiting_for_a_region_that_counts_as_lost(copies: 
     ]
     rows = [{key: value for key, value in row.items() if key != f"rtt_{len(names)}"} for row in rows]
     store = {"geography": dl.table(rows), "regions": None, "sync_copies": copies, "headroom": None}
-    users = {"clients": 400, "client_rate": 200, "write_fraction": 1, "op_timeout": 15, "retry_timeout": 1}
+    users = {"clients": 400, "client_pace": 200, "write_fraction": 1, "op_timeout": 15, "retry_timeout": 1}
     outage = {"lost_region": copies, "detect": 5, "outage_start": 5, "outage": 100, "failover_success": 1}
     run = dl.run(MODEL, **store, **users, **outage, warmup=0, duration=30, seed=1)
     assert (run.success_ratio, run.lost, run.violations) == (1, 0, 0)
@@ -233,7 +233,7 @@ def test_manual_failover_matters_only_after_a_failed_failover() -> None:
     assert fails.downtime > works.downtime + 10
 
 
-REAL_SIZE: dict[str, Any] = {"keys": 1_000_000, "clients": 10_000, "client_rate": 2000}
+REAL_SIZE: dict[str, Any] = {"keys": 1_000_000, "clients": 10_000, "client_pace": 2000}
 BRIEF: dict[str, Any] = {"outage_start": 6, "outage": 4, "duration": 20, "detect": 2, "dns_ttl": 1}
 
 
@@ -296,7 +296,7 @@ RESTLESS: dict[str, Any] = {
     "dns_ttl": 1,
     "outage": 0,
 }
-RESTLESS |= {"duration": 100, "clients": 20, "client_rate": 20, "write_fraction": 0.5, "keys": 10}
+RESTLESS |= {"duration": 100, "clients": 20, "client_pace": 20, "write_fraction": 0.5, "keys": 10}
 
 
 @pytest.mark.filterwarnings("error::distlab.GuaranteeWarning")

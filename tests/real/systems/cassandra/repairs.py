@@ -112,7 +112,7 @@ def measure_hints(lab: Lab, fault: str) -> Values:
 
 
 def hints_preset(fault: str) -> dl.Preset:
-    load = {"keys": 200, "client_rate": 10, "read_fraction": 0, "write_until": LEAD + LASTS - 4}
+    load = {"keys": 200, "client_pace": 10, "read_fraction": 0, "write_until": LEAD + LASTS - 4}
     faults = fault_plan(fault, FAILING, LEAD, LASTS)
     return store(Stream("QUORUM"), **load, delay="20ms", faults=faults, duration=LEAD + LASTS + AFTER)
 
@@ -162,7 +162,7 @@ def measure_kill(lab: Lab) -> Values:
 
 
 def kill_preset() -> dl.Preset:
-    load = {"keys": 5000, "client_rate": WRITE_RATE, "read_fraction": 0, "write_until": LEAD - 0.2}
+    load = {"keys": 5000, "client_pace": WRITE_RATE, "read_fraction": 0, "write_until": LEAD - 0.2}
     faults = fault_plan("kill", FAILING, LEAD, 5)
     return store(Stream("ALL"), **load, delay="20ms", faults=faults, duration=2 * LEAD, check_history=False)
 

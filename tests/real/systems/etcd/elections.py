@@ -37,7 +37,7 @@ def repeated(
 
 
 def failover_preset(fault: str, **settings: Any) -> dl.Preset:
-    etcd = dl.preset("etcd", settings=settings, clients=1, client_rate=1, duration=40)
+    etcd = dl.preset("etcd", settings=settings, clients=1, client_pace=1, duration=40)
     if fault == "kill":
         return etcd | {"leader_crash": FAULT_AT, "stop_at_leader": True}
     return etcd | {"faults": dl.faults(dl.fault(fault, node="leader", at=FAULT_AT)), "heal_time": 0}

@@ -25,7 +25,7 @@ def think() -> None:
 
 
 def latency_preset(operation: str, delay: float, clients: int, **settings: Any) -> dl.Preset:
-    load = {"clients": clients, "client_rate": clients / THINK, "read_fraction": int(operation == "read")}
+    load = {"clients": clients, "client_pace": clients / THINK, "read_fraction": int(operation == "read")}
     rig = {"delay": delay, "client_delay": 0, "fsync": 0}
     return dl.preset("etcd", settings=settings, **load, **rig, warmup=10, duration=30, heal_time=0)
 
@@ -59,7 +59,7 @@ def reads_preset(**settings: Any) -> dl.Preset:
         "etcd",
         settings=settings | {"command-timeout": PATIENCE},
         clients=CLIENTS,
-        client_rate=CLIENTS / THINK,
+        client_pace=CLIENTS / THINK,
         keys=len(KEYS),
         faults=dl.faults(dl.fault("isolate", node="leader", at=6, lasts=4)),
         warmup=5,

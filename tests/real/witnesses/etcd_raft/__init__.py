@@ -22,7 +22,7 @@ KINDS = (
 )
 REPEATS = 3  # of the fault in one run
 WARMUP, FIRST_FAULT = 5, 6  # in election timeouts
-SAME_IN_THE_MODEL = ("fsync", "clients", "client_rate", "read_fraction", "warmup", "duration")
+SAME_IN_THE_MODEL = ("fsync", "clients", "client_pace", "read_fraction", "warmup", "duration")
 
 
 def draw_fault(rng: random.Random, kind: str, settings: Settings, election_timeout: float) -> dict[str, Any]:
@@ -60,7 +60,7 @@ def draw(rng: random.Random, kind: str) -> tuple[Settings, Faults]:
         "delay": log_uniform(rng, 0.0003, heartbeat / 3),
         "fsync": log_uniform(rng, 0.0005, 0.02),
         "clients": rng.randint(4, 20),
-        "client_rate": log_uniform(rng, 5 / election_timeout, 20 / election_timeout),
+        "client_pace": log_uniform(rng, 5 / election_timeout, 20 / election_timeout),
         "read_fraction": rng.choice([0, 0.5, 0.9, 1]),
         "warmup": WARMUP * election_timeout,
     }

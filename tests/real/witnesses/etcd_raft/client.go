@@ -35,7 +35,7 @@ type request struct {
 
 func (c *client) think() {
 	scenario := c.cluster.scenario
-	meanTime := scenario.Number("clients") / scenario.Number("client_rate")
+	meanTime := scenario.Number("clients") / scenario.Number("client_pace")
 	c.cluster.after(2*meanTime*rand.Float64(), func() {
 		isRead := harness.Chance(scenario.Number("read_fraction"))
 		op := &operation{client: c, isRead: isRead, began: c.cluster.now}

@@ -128,7 +128,7 @@ static const char *const setups[STORES] = {
     "think_time=0.3, "
     "apply_time=1ms, failover_timeout=0.1, heartbeat_interval=0.02, op_timeout=0.3, duration=0.9, warmup=0, "
     "check_history=true",
-    "consensus.raft(nodes=3, clients=12, client_rate=300, keys=2, read_fraction=0.6, check_quorum=false, "
+    "consensus.raft(nodes=3, clients=12, client_pace=300, keys=2, read_fraction=0.6, check_quorum=false, "
     "election_timeout=0.06, election_spread=0.03, heartbeat_interval=0.025, fsync=0, delay=1ms, "
     "retry_timeout=0.02, "
     "op_timeout=0.3, log_capacity=512, snapshot_every=400, duration=0.9, warmup=0, heal_time=0, "
@@ -141,7 +141,7 @@ static const char *const setups[STORES] = {
 static const char *const conditions[STORES][TESTS + 1] = {
     { "write_rate*=2", "slow_follower=40", "slow_follower=40, " CRASH, ISOLATE, "loss=0.01", "keys=2",
       "slow_follower=40, " CRASH },
-    { "client_rate*=2", BEHIND, CRASH ", " BEHIND, ISOLATE, "loss=0.15", "keys=1", "loss=0.1, " ISOLATE },
+    { "client_pace*=2", BEHIND, CRASH ", " BEHIND, ISOLATE, "loss=0.15", "keys=1", "loss=0.1, " ISOLATE },
     { [SOAK] = "concurrency*=2", [HOT_KEYS] = "keys=6", [PRODUCTION] = "keys=6" },
 };
 

@@ -260,7 +260,7 @@ static int simulate(dlab_drill *d)
     s->end = end_of_fault(d);
     dlab_drill_write(
         d,
-        "replication.leaderless_quorum_kv(nodes=%d, n=1, r=1, w=1, keys=%d, clients=4, client_rate=15, "
+        "replication.leaderless_quorum_kv(nodes=%d, n=1, r=1, w=1, keys=%d, clients=4, client_pace=15, "
         "op_timeout=50ms, replica_timeout=none, anti_entropy=none, hint_ttl=0, sample_interval=none, "
         "duration=%d, warmup=0, heal_time=0, check_history=false",
         NODES, KEYS, DURATION);

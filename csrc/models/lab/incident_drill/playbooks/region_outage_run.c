@@ -200,7 +200,7 @@ static int open_store(run *r, dlab_error *err)
     const uint32_t regions = s->seen.regions;
     const dlab_clients users = { .clients = USERS * regions,
                                  .keys = KEYS,
-                                 .client_rate = RATE * regions,
+                                 .client_pace = RATE * regions,
                                  .read_fraction = 1 - write_fraction,
                                  .op_timeout = 3 };
     dlab_multi_region *c = &r->store;
@@ -225,7 +225,7 @@ static int open_store(run *r, dlab_error *err)
                    s->seen.utilisation);
     dlab_drill_log(r->drill, 0, OUTAGE_SAYS_RULES, DLAB_DRILL_NONE, DLAB_DRILL_NONE, s->async_lag,
                    c->p.dns_ttl);
-    return dlab_multi_region_open(c, NULL, 0, users.client_rate * write_fraction, err);
+    return dlab_multi_region_open(c, NULL, 0, users.client_pace * write_fraction, err);
 }
 
 static int begin(run *r, dlab_world *w)
