@@ -3,7 +3,7 @@
 STORE = "replication.multi_leader_store"
 SITES = dict(sites=2, clients=2, keys=1, delay="250ms", partition_start="2s", partition="3s")
 STAGE = dict(write_rate=0.3, read_rate=0.3, client_delay="100ms", site_timeout=0.6, op_timeout=0.8)
-SCENE = SITES | STAGE | dict(warmup=0, duration=6, seed=3015)
+SCENE = SITES | STAGE | dict(warmup=0, duration=6, load="closed", seed=3015)
 failed, stale = 1 - cut_off.mean("success_ratio"), cut_off.mean("stale_fraction")
 writes_only = dict(pharmacy, read_rate=0)
 collided = dl.sweep(STORE, **writes_only, duration=[5, 10, 30, 60], reps=10, seed=1)

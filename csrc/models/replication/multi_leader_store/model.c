@@ -12,7 +12,6 @@
 #include <distlab/trial.h>
 
 #include "engine/frame/too_large.h"
-#include "engine/protocol/open_load.h"
 #include "engine/protocol/warmup.h"
 #include "engine/scene/scene.h"
 #include "engine/sim/sites.h"
@@ -35,9 +34,6 @@ DLAB_DEFINE_VIOLATION_FIELDS(DLAB_MULTI_LEADER_STORE_INVARIANTS);
 
 #define CUTS(X) X(CUT_SITES, "sites") X(CUT_LINK, "link")
 enum { CUTS(DLAB_CODE) };
-
-#define LOADS(X) X(LOAD_OPEN, "open") X(LOAD_CLOSED, "closed")
-enum { LOADS(DLAB_CODE) };
 
 enum { TRACE_TABLE };
 
@@ -68,11 +64,11 @@ static const dlab_field param_fields[] = {
                .high = 300, .log_scale = true,
                .doc = "Number of clients, spread over the sites. Each has at most one operation in progress. "
                       "None: 60, or more if the rates need them, up to 10,000."),
-    DLAB_FIELD(
-        params, load, .choices = DLAB_NAMES(LOADS), .label = "Kind of load",
-        .when = "home_fraction or faults or loss or corrupt or duplicate or reorder or links or bandwidth",
-        .doc = "open: requests arrive at their rates, and wait for a free client of their site; closed: "
-               "a client asks less often while it waits for a reply."),
+    DLAB_FIELD(params, load, .choices = DLAB_NAMES(LOADS), .label = "Kind of load",
+               .doc =
+                   "open: requests arrive at their rates, and wait for a free client of their site; closed: "
+                   "a client asks less often while it waits. Both are the same unless clients wait for a "
+                   "home site, or there are faults or losses."),
     DLAB_FIELD(params, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2, .min = 1e-3,
                .max = 1e6, .low = 1e-3, .high = 60, .label = "Operation timeout",
                .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),
@@ -144,23 +140,6 @@ static const dlab_field metric_fields[] = {
 
 /* --- Network and faults */
 
-static dlab_trial_params trial_params_of(const params *settings)
-{
-    /* A counter returns values that nobody wrote, so its history cannot be checked. */
-    const bool registers = settings->store.resolution != DLAB_MULTI_LEADER_STORE_COUNTER;
-    dlab_network network = settings->network;
-    network.delay = settings->delay;
-    network.ordering = settings->ordering;
-    return (dlab_trial_params){ .network = network,
-                                .clocks = settings->clocks,
-                                .faults = settings->faults,
-                                .duration = settings->duration,
-                                .warmup = settings->warmup,
-                                .heal_time = settings->heal_time,
-                                .stop_on_violation = settings->stop_on_violation,
-                                .check_history = settings->check_history && registers };
-}
-
 static bool is_cut(const params *settings) { return dlab_takes_time(&settings->partition); }
 
 static dlab_fault_row cut_of(const params *settings)
@@ -184,48 +163,9 @@ static dlab_fault_row cut_of(const params *settings)
 
 /* --- A run */
 
-static double rate_of(const params *settings)
-{
-    return (double)settings->store.sites * (settings->write_rate + settings->read_rate);
-}
-
-/* Must requests arrive by themselves? Not while each is answered by the client's own site at once. Clients
- * that think then send at the same rate, and allow the fast path of calm.h. */
-static bool needs_arrivals(const params *settings)
-{
-    const dlab_trial_params trial_params = trial_params_of(settings);
-    const bool may_wait = settings->store.home_fraction > 0 || !dlab_trial_is_quiet(&trial_params);
-    return settings->load == LOAD_OPEN && may_wait;
-}
-
-enum { USUAL_CLIENTS = 60 };
-
-static int64_t client_count(const params *settings, const dlab_pool *pool)
-{
-    if (settings->clients > 0) return settings->clients;
-    const double rate = rate_of(settings), reply = 2 * dlab_distribution_mean(&settings->client_delay, pool);
-    const bool is_open = needs_arrivals(settings);
-    if (!is_open && rate * reply < USUAL_CLIENTS) return USUAL_CLIENTS;
-    const double needed = dlab_open_load_clients(rate, is_open ? settings->op_timeout : 2 * reply);
-    return (int64_t)fmin(fmax(needed, USUAL_CLIENTS), DLAB_CLIENTS_MAX);
-}
-
-static dlab_clients clients_of(const params *settings, const dlab_pool *pool)
-{
-    const double rate = rate_of(settings);
-    return (dlab_clients){
-        .clients = rate > 0 ? client_count(settings, pool) : 0,
-        .keys = settings->keys,
-        .client_rate = needs_arrivals(settings) ? rate : 0,
-        .client_pace = fmax(rate, 1e-3),
-        .read_fraction = rate > 0 ? settings->read_rate / (settings->write_rate + settings->read_rate) : 0,
-        .op_timeout = settings->op_timeout
-    };
-}
-
 static dlab_multi_leader_store store_of(const params *settings, const dlab_pool *pool)
 {
-    const dlab_clients clients = clients_of(settings, pool);
+    const dlab_clients clients = dlab_multi_leader_store_clients(settings, pool);
     dlab_multi_leader_store store = { .params = settings->store,
                                       .clients =
                                           dlab_client_rules_of(&clients, (uint32_t)settings->store.sites),
@@ -251,7 +191,7 @@ extern const dlab_model dlab_replication_multi_leader_store;
 /* Does the later one of two writes of a key win, wherever they were made? */
 static bool later_wins(const params *settings, const dlab_pool *pool)
 {
-    const dlab_trial_params trial_params = trial_params_of(settings);
+    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
     return settings->store.resolution == DLAB_MULTI_LEADER_STORE_LAST_WRITER &&
            dlab_trial_knows_time(&trial_params, pool);
 }
@@ -296,7 +236,7 @@ static uint32_t written_max(const params *settings, const dlab_client_rules *rul
 /* Return true if the run can take the fast path of calm.h. */
 static bool is_calm(const params *settings, const dlab_multi_leader_store *store, const dlab_ctx *ctx)
 {
-    const dlab_trial_params trial_params = trial_params_of(settings);
+    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
     return dlab_trial_is_quiet(&trial_params) && dlab_clocks_agree(&settings->clocks) &&
            settings->bug == BUG_NONE && !store->persists && ctx->chooser == NULL &&
            settings->store.home_fraction == 0 && store->clients.clients > 0 && store->clients.think_ns > 0 &&
@@ -308,7 +248,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *settings = params_;
     metrics *measured = metrics_;
-    const dlab_trial_params trial_params = trial_params_of(settings);
+    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
     const dlab_fault_row cut = cut_of(settings);
     const bool crashes = dlab_trial_has_crashes(&trial_params, ctx->pool);
     dlab_zipf popularity;
@@ -381,18 +321,19 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *settings = params_;
     const int64_t sites = settings->store.sites;
-    const double rate = rate_of(settings), reply = 2 * dlab_distribution_mean(&settings->client_delay, pool);
-    const dlab_trial_params trial_params = trial_params_of(settings);
+    const double rate = dlab_multi_leader_store_rate(settings),
+                 reply = 2 * dlab_distribution_mean(&settings->client_delay, pool);
+    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
     if (dlab_network_has_sites(&settings->network, pool))
         return dlab_fail(err, DLAB_EINVAL,
                          "links must not name sites, because each client stands beside its leader; number "
                          "the leaders, or use dl.topology without clients");
-    const int64_t clients = client_count(settings, pool);
-    if (rate > 0 && !needs_arrivals(settings) && (double)clients <= rate * reply)
+    const dlab_clients clients = dlab_multi_leader_store_clients(settings, pool);
+    if (rate > 0 && clients.client_rate == 0 && (double)clients.clients <= rate * reply)
         return dlab_fail(err, DLAB_EINVAL,
                          "%lld clients cannot ask %g times per second: a reply takes them %g s, so they need "
                          "clients > %g",
-                         (long long)clients, rate, reply, rate * reply);
+                         (long long)clients.clients, rate, reply, rate * reply);
     if (sites > 1 && is_cut(settings) && settings->cut == CUT_SITES && settings->cut_sites >= sites)
         return dlab_fail(err, DLAB_EINVAL, "cut_sites = %lld must be below sites = %lld",
                          (long long)settings->cut_sites, (long long)sites);
@@ -401,13 +342,14 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
             err, DLAB_EINVAL,
             "faults must not lose disks: a site would have to be copied from scratch, which this "
             "model leaves out");
-    return dlab_trial_check(&trial_params, sites, sites + clients, pool, err);
+    return dlab_trial_check(&trial_params, sites,
+                            sites + dlab_multi_leader_store_client_count(settings, pool), pool, err);
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *settings = params_;
-    const dlab_clients clients = clients_of(settings, pool);
+    const dlab_clients clients = dlab_multi_leader_store_clients(settings, pool);
     if (settings->store.sites > 1 && is_cut(settings) && settings->partition_start >= settings->duration)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "partition_start",
                         "there is no partition: partition_start = %g s is not before the end at %g s",
@@ -420,8 +362,9 @@ static double steps(const void *params_, const dlab_pool *pool)
     const params *settings = params_;
     const double sites = (double)settings->store.sites;
     (void)pool;
-    return settings->duration * (rate_of(settings) * 3 + settings->write_rate * sites * (sites - 1) * 2 +
-                                 2 / settings->sample_interval);
+    return settings->duration *
+           (dlab_multi_leader_store_rate(settings) * 3 + settings->write_rate * sites * (sites - 1) * 2 +
+            2 / settings->sample_interval);
 }
 
 /* --- Theory */
@@ -456,7 +399,7 @@ static bool has_theory(const params *settings, const dlab_trial_params *trial_pa
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *settings = params_;
-    const dlab_trial_params trial_params = trial_params_of(settings);
+    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
     dlab_multi_leader_store store = store_of(settings, ctx->pool);
     dlab_zipf popularity;
     (void)dlab_multi_leader_store_core(&store);

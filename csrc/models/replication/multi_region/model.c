@@ -18,6 +18,7 @@
 #include "engine/scene/scene.h"
 #include "engine/sim/sites.h"
 #include "models/replication/multi_region/monitor.h"
+#include "models/replication/multi_region/settings.h"
 
 #define BUGS(X)                                                                                            \
     X(NONE, "none", "The store as it should be.", NULL, NULL)                                              \
@@ -38,23 +39,7 @@ enum { OUTAGES(DLAB_CODE) };
 
 enum { TRACE_TABLE };
 
-typedef struct params {
-    dlab_multi_region_params store;
-    int64_t clients, keys;
-    double client_rate, client_pace, write_fraction, zipf, op_timeout, retry_timeout;
-    dlab_distribution delay;
-    dlab_network network; /* its delay is overridden by `delay` */
-    dlab_clocks clocks;
-    dlab_distribution outage;
-    double outage_start;
-    int32_t outage_kind;
-    int64_t lost_region;
-    double gray_loss, region_mttf;
-    dlab_ref faults;
-    double duration, warmup, interval;
-    bool stop_on_violation, check_history;
-    int32_t bug;
-} params;
+typedef dlab_multi_region_settings params;
 
 typedef struct metrics {
     dlab_multi_region_metrics seen;
@@ -198,26 +183,11 @@ static dlab_fault_row outage_of(const params *p, uint32_t region)
                              .disk = DLAB_KEEP_SYNCED };
 }
 
-enum { USUAL_USERS = 300 };
-
-static dlab_clients clients_of(const params *p)
-{
-    dlab_clients clients = { .clients = p->clients > 0 ? p->clients : -1,
-                             .keys = p->keys,
-                             .client_rate = p->client_rate,
-                             .client_pace = p->client_pace,
-                             .read_fraction = 1 - p->write_fraction,
-                             .op_timeout = p->op_timeout };
-    clients.clients = dlab_client_count(&clients);
-    if (p->clients == 0 && clients.clients < USUAL_USERS) clients.clients = USUAL_USERS;
-    return clients;
-}
-
 static double rate_of(const params *p) { return p->client_rate > 0 ? p->client_rate : p->client_pace; }
 
 static int open_store(const params *p, const dlab_pool *pool, dlab_multi_region *store, dlab_error *err)
 {
-    const dlab_clients clients = clients_of(p);
+    const dlab_clients clients = dlab_multi_region_clients(p);
     const dlab_ref table = p->store.geography;
     const dlab_multi_region_place *rows =
         table.count > 0 ? (const dlab_multi_region_place *)pool->tables[table.table].rows + table.first
@@ -293,7 +263,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
     const dlab_trial_params trial_params = trial_params_of(p);
     dlab_multi_region *store = dlab_alloc(ctx, 1, sizeof *store);
     run_state *running = dlab_alloc(ctx, 1, sizeof *running);
-    uint16_t *beside = dlab_alloc(ctx, (size_t)clients_of(p).clients, sizeof *beside);
+    uint16_t *beside = dlab_alloc(ctx, (size_t)dlab_multi_region_clients(p).clients, sizeof *beside);
     dlab_zipf popularity;
     dlab_rng rng;
     if (store == NULL || running == NULL || beside == NULL || open_store(p, ctx->pool, store, &ctx->err) ||
@@ -387,7 +357,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
-    const dlab_clients clients = clients_of(p);
+    const dlab_clients clients = dlab_multi_region_clients(p);
     dlab_multi_region_warn(&p->store, to);
     if (dlab_takes_time(&p->outage) && !is_lost(p))
         dlab_warn_about(to, DLAB_WARNING_SETTING, "outage_start",

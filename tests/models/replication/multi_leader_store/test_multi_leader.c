@@ -115,7 +115,8 @@ static void a_write_replaces_only_what_its_site_knew(void **state)
 static int first_broken(bool bug, bool by_monitor, int64_t *time)
 {
     dlab_multi_leader_store c = { .params = { .sites = SITES, .timestamp_step = 10, .site_timeout = 1 },
-                                  .clients = dlab_client_rules_of(&(dlab_clients){ 6, 1, 100, 0, 1 }, SITES),
+                                  .clients =
+                                      dlab_client_rules_of(&(dlab_clients){ 6, 1, 100, 0, 1, 0 }, SITES),
                                   .bugs = { .keeps_arrival = bug } };
     dlab_multi_leader_store_metrics m = { 0 };
     dlab_multi_leader_store_monitor x = { .store = &c,
