@@ -56,6 +56,7 @@ def test_only_the_short_run_warns(model, params, metric, length, short, long):
     assert cut[metric] < 0.8 * dl.run(model, **params, **{length: long}, seed=1)[metric]
 
 
+@pytest.mark.may_warn("event: still open when a run ended")
 def test_an_outage_that_no_election_can_end_is_a_result():
     plan = "; ".join(f"kind=crash, node={node}, at=3" for node in range(3))
     assert dl.run(RAFT, faults=plan, duration=5, seed=1).unavailability == pytest.approx(2, abs=0.1)

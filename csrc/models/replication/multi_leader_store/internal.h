@@ -180,9 +180,6 @@ void dlab_multi_leader_store_show(const dlab_core *core, const dlab_shown *node)
 void dlab_multi_leader_store_describe(const dlab_core *core, const dlab_message *message, char *text,
                                       size_t size);
 
-/* Make room for the writes that a scene lists. */
-int dlab_multi_leader_store_open_scene(dlab_multi_leader_store *store, dlab_ctx *ctx);
-
 /* A site is about to apply a client's write. */
 DLAB_SCENE_CALL void dlab_multi_leader_store_show_write(const step_context *step, uint32_t key,
                                                         uint32_t value);

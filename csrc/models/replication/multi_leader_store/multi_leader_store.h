@@ -170,4 +170,7 @@ typedef struct dlab_multi_leader_store_search_target {
 void dlab_multi_leader_store_search_target_open(dlab_multi_leader_store_search_target *search,
                                                 const dlab_multi_leader_store *like, bool linearizable);
 
+/* Make room for the writes that a scene lists. */
+int dlab_multi_leader_store_open_scene(dlab_multi_leader_store *store, dlab_ctx *ctx);
+
 #endif
