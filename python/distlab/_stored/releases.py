@@ -30,6 +30,16 @@ CHANGES: list[Change] = [
     Change("0.6.0", "services.graph", "queue", "128"),
     Change("0.6.0", "services.graph", "timeout", "1"),
     Change("0.6.0", "services.graph", "max_attempts", "3"),
+    Change("0.6.0", "consensus.paxos", "clients", "10"),
+    Change("0.6.0", "consensus.paxos", "client_rate", None),
+    Change("0.6.0", "consensus.raft", "clients", "10"),
+    Change("0.6.0", "consensus.raft", "client_rate", None),
+    Change("0.6.0", "replication.leaderless_quorum_kv", "clients", "10"),
+    Change("0.6.0", "replication.leaderless_quorum_kv", "client_rate", None),
+    Change("0.6.0", "replication.multi_leader_store", "clients", "60"),
+    Change("0.6.0", "replication.multi_leader_store", "load", "closed"),
+    Change("0.6.0", "replication.multi_region", "clients", "300"),
+    Change("0.6.0", "replication.multi_region", "client_rate", None),
 ]
 
 

@@ -12,21 +12,64 @@ from distlab.lesson import _page
 
 HEADING = "**The simulator has been corrected since this copy was made.**"
 NEWER = "`python -m distlab notebooks NEW_FOLDER` copies the corrected lesson."
+FORMER_CLIENT_RATE = (
+    "`client_rate` is now an open load, so results may differ from the text. For its figures, write"
+    " `client_pace` in its place."
+)
+
+
+def former_defaults(model: str, settings: str) -> str:
+    """Return the correction for a lesson whose figures rest on `settings`, once the defaults of `model`."""
+    return (
+        f"The defaults of `{model}` have changed, so results may differ from the text. For its figures,"
+        f" give that model `{settings}` wherever the code sets no other value."
+    )
+
+
 # For each lesson: the first edition that has a correction, and what earlier editions get wrong.
 CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L02.01": {
         3: "In etcd, other readers at most double the time of a read, also at a follower. The text says that"
-        " it can grow more there."
+        " it can grow more there.",
+        4: FORMER_CLIENT_RATE,
     },
     "L17.02": {
         2: "Clients now need a timeout to notice a crash. A failover therefore takes longer than the text"
-        " says, and the plot may not judge your guess. The answer is the same."
+        " says, and the plot may not judge your guess. The answer is the same.",
+        3: FORMER_CLIENT_RATE,
     },
     "L17.05": {
         2: "On the test bed, Raft's leader now sends writes in batches, and this PBFT does not. The guess and"
         " its answer hold only without batches. To race the two as the text describes, replace"
         ' `"consensus.raft"` in `designs` with `dl.setup("consensus.raft", batch_while_busy=False)`.'
     },
+    "L00.01": {3: FORMER_CLIENT_RATE},
+    "L01.07": {3: former_defaults("replication.multi_leader_store", 'load="closed"')},
+    "L01.08": {3: FORMER_CLIENT_RATE},
+    "L02.02": {3: FORMER_CLIENT_RATE},
+    "L02.06": {3: FORMER_CLIENT_RATE},
+    "L03.02": {3: FORMER_CLIENT_RATE},
+    "L03.03": {3: FORMER_CLIENT_RATE},
+    "L03.04": {3: FORMER_CLIENT_RATE},
+    "L03.05": {3: FORMER_CLIENT_RATE},
+    "L03.06": {3: FORMER_CLIENT_RATE},
+    "L04.01": {3: FORMER_CLIENT_RATE},
+    "L04.04": {3: FORMER_CLIENT_RATE},
+    "L04.10": {3: FORMER_CLIENT_RATE},
+    "L06.10": {3: FORMER_CLIENT_RATE},
+    "L08.07": {3: FORMER_CLIENT_RATE},
+    "L10.03": {3: FORMER_CLIENT_RATE},
+    "L10.08": {3: FORMER_CLIENT_RATE},
+    "L10.09": {3: FORMER_CLIENT_RATE},
+    "L10.10": {3: FORMER_CLIENT_RATE},
+    "L16.01": {3: FORMER_CLIENT_RATE},
+    "L16.02": {3: FORMER_CLIENT_RATE},
+    "L16.03": {3: FORMER_CLIENT_RATE},
+    "L17.03": {2: FORMER_CLIENT_RATE},
+    "lab-cloudflare-2020": {3: FORMER_CLIENT_RATE},
+    "lab-github-2018": {3: FORMER_CLIENT_RATE},
+    "project-2": {2: FORMER_CLIENT_RATE},
+    "project-3": {2: FORMER_CLIENT_RATE},
 }
 
 
