@@ -92,6 +92,16 @@ CHANGES: list[Change] = [
         "subject",
         "services.graph(timeout=1, jobs=100, workers=1, queue=2, max_attempts=1)",
     ),
+    Change("0.6.0", "consensus.paxos", "clients", "10"),
+    Change("0.6.0", "consensus.paxos", "client_rate", None),
+    Change("0.6.0", "consensus.raft", "clients", "10"),
+    Change("0.6.0", "consensus.raft", "client_rate", None),
+    Change("0.6.0", "replication.leaderless_quorum_kv", "clients", "10"),
+    Change("0.6.0", "replication.leaderless_quorum_kv", "client_rate", None),
+    Change("0.6.0", "replication.multi_leader_store", "clients", "60"),
+    Change("0.6.0", "replication.multi_leader_store", "load", "closed"),
+    Change("0.6.0", "replication.multi_region", "clients", "300"),
+    Change("0.6.0", "replication.multi_region", "client_rate", None),
 ]
 
 

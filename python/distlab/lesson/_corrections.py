@@ -12,6 +12,10 @@ from distlab.lesson import _page
 
 HEADING = "**The simulator has been corrected since this copy was made.**"
 NEWER = "`python -m distlab notebooks NEW_FOLDER` copies the corrected lesson."
+FORMER_CLIENT_RATE = (
+    "`client_rate` is now an open load, so results may differ from the text. For its figures, write"
+    " `client_pace` in its place."
+)
 
 
 def former_defaults(model: str, settings: str) -> str:
@@ -24,20 +28,34 @@ def former_defaults(model: str, settings: str) -> str:
 
 # For each lesson: the first edition that has a correction, and what earlier editions get wrong.
 CORRECTIONS: Mapping[str, Mapping[int, str]] = {
+    "L00.01": {3: FORMER_CLIENT_RATE},
     "L01.01": {
         3: former_defaults("links.rpc_ambiguity", "request_loss=0.01, reply_loss=0.01, crash_before=0.001")
     },
+    "L01.07": {3: former_defaults("replication.multi_leader_store", 'load="closed"')},
+    "L01.08": {3: FORMER_CLIENT_RATE},
     "L02.01": {
         3: "In etcd, other readers at most double the time of a read, also at a follower. The text says that"
-        " it can grow more there."
+        " it can grow more there.",
+        4: FORMER_CLIENT_RATE,
     },
+    "L02.02": {3: FORMER_CLIENT_RATE},
+    "L02.06": {3: FORMER_CLIENT_RATE},
     "L02.07": {3: former_defaults("transactions.engine", "max_attempts=10")},
+    "L03.02": {3: FORMER_CLIENT_RATE},
+    "L03.03": {3: FORMER_CLIENT_RATE},
+    "L03.04": {3: FORMER_CLIENT_RATE},
+    "L03.05": {3: FORMER_CLIENT_RATE},
+    "L03.06": {3: FORMER_CLIENT_RATE},
+    "L04.01": {3: FORMER_CLIENT_RATE},
+    "L04.04": {3: FORMER_CLIENT_RATE},
+    "L04.10": {3: FORMER_CLIENT_RATE},
     "L05.03": {3: former_defaults("messaging.queue", 'timeout="5s", max_attempts=3')},
     "L05.10": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
     "L06.02": {3: former_defaults("services.graph", "queue=128")},
     "L06.04": {3: former_defaults("services.graph", "queue=128")},
     "L06.09": {3: former_defaults("services.graph", 'timeout="1s", queue=128')},
-    "L06.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3')},
+    "L06.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3') + " " + FORMER_CLIENT_RATE},
     "L07.03": {
         3: former_defaults(
             "transactions.saga",
@@ -46,25 +64,38 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     },
     "L07.04": {3: former_defaults("transactions.saga", 'timeout="30s", retries=3')},
     "L07.05": {3: former_defaults("transactions.saga", "step_failure=0.02, retries=3")},
+    "L08.07": {3: FORMER_CLIENT_RATE},
     "L09.03": {3: former_defaults("services.autoscaler", 'deadline="1s", min_replicas=2, max_replicas=100')},
     "L09.04": {3: former_defaults("queueing.fanout_latency", "hedge_budget=0.05")},
     "L10.01": {3: former_defaults("links.partition_probe", "probe_loss=0.01")},
-    "L10.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3, queue=128')},
+    "L10.03": {3: FORMER_CLIENT_RATE},
+    "L10.08": {3: FORMER_CLIENT_RATE},
+    "L10.09": {3: FORMER_CLIENT_RATE},
+    "L10.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3, queue=128') + " " + FORMER_CLIENT_RATE},
     "L11.05": {3: former_defaults("transactions.engine", "max_attempts=10")},
     "L15.01": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
     "L15.02": {3: former_defaults("messaging.partitioned_log", 'assignor="cooperative_sticky"')},
     "L15.04": {3: former_defaults("messaging.event_store", "retries=3")},
     "L15.05": {3: former_defaults("messaging.event_store", "retries=3")},
     "L15.10": {3: former_defaults("transactions.saga", "retries=3")},
+    "L16.01": {3: FORMER_CLIENT_RATE},
+    "L16.02": {3: FORMER_CLIENT_RATE},
+    "L16.03": {3: FORMER_CLIENT_RATE},
     "L17.02": {
         2: "Clients now need a timeout to notice a crash. A failover therefore takes longer than the text"
-        " says, and the plot may not judge your guess. The answer is the same."
+        " says, and the plot may not judge your guess. The answer is the same.",
+        3: FORMER_CLIENT_RATE,
     },
+    "L17.03": {2: FORMER_CLIENT_RATE},
     "L17.05": {
         2: "On the test bed, Raft's leader now sends writes in batches, and this PBFT does not. The guess and"
         " its answer hold only without batches. To race the two as the text describes, replace"
         ' `"consensus.raft"` in `designs` with `dl.setup("consensus.raft", batch_while_busy=False)`.'
     },
+    "lab-cloudflare-2020": {3: FORMER_CLIENT_RATE},
+    "lab-github-2018": {3: FORMER_CLIENT_RATE},
+    "project-2": {2: FORMER_CLIENT_RATE},
+    "project-3": {2: FORMER_CLIENT_RATE},
 }
 
 

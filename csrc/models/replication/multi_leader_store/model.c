@@ -60,11 +60,15 @@ static const dlab_field param_fields[] = {
                .label = "Key skew (Zipf exponent)",
                .doc = "Skew of the popularity of keys: the k-th most popular one has a share proportional to "
                       "k^-zipf. 0: all alike."),
-    DLAB_FIELD(params, clients, .dflt = 60, .min = 1, .max = DLAB_CLIENTS_MAX, .low = 10, .high = 300,
-               .log_scale = true,
+    DLAB_FIELD(params, clients, .dflt = 0, DLAB_OFF(0), .min = 1, .max = DLAB_CLIENTS_MAX, .low = 10,
+               .high = 300, .log_scale = true,
+               .doc = "Number of clients, spread over the sites. Each has at most one operation in progress. "
+                      "None: 60, or more if the rates need them, up to 10,000."),
+    DLAB_FIELD(params, load, .choices = DLAB_NAMES(LOADS), .label = "Kind of load",
                .doc =
-                   "Number of clients, spread over the sites. Each has at most one operation in progress and "
-                   "asks less often while it waits for another site."),
+                   "open: requests arrive at their rates, and wait for a free client of their site; closed: "
+                   "a client asks less often while it waits. Both are the same unless clients wait for a "
+                   "home site, or there are faults or losses."),
     DLAB_FIELD(params, op_timeout, .unit = "s", .display = "ms", .log_scale = true, .dflt = 2, .min = 1e-3,
                .max = 1e6, .low = 1e-3, .high = 60, .label = "Operation timeout",
                .doc = "Time after which a client gives up an operation. Its outcome is then unknown."),
@@ -136,23 +140,6 @@ static const dlab_field metric_fields[] = {
 
 /* --- Network and faults */
 
-static dlab_trial_params trial_params_of(const params *settings)
-{
-    /* A counter returns values that nobody wrote, so its history cannot be checked. */
-    const bool registers = settings->store.resolution != DLAB_MULTI_LEADER_STORE_COUNTER;
-    dlab_network network = settings->network;
-    network.delay = settings->delay;
-    network.ordering = settings->ordering;
-    return (dlab_trial_params){ .network = network,
-                                .clocks = settings->clocks,
-                                .faults = settings->faults,
-                                .duration = settings->duration,
-                                .warmup = settings->warmup,
-                                .heal_time = settings->heal_time,
-                                .stop_on_violation = settings->stop_on_violation,
-                                .check_history = settings->check_history && registers };
-}
-
 static bool is_cut(const params *settings) { return dlab_takes_time(&settings->partition); }
 
 static dlab_fault_row cut_of(const params *settings)
@@ -176,27 +163,16 @@ static dlab_fault_row cut_of(const params *settings)
 
 /* --- A run */
 
-static double rate_of(const params *settings)
-{
-    return (double)settings->store.sites * (settings->write_rate + settings->read_rate);
-}
-
 static dlab_multi_leader_store store_of(const params *settings, const dlab_pool *pool)
 {
-    const double rate = rate_of(settings);
-    const dlab_clients clients = {
-        .clients = rate > 0 ? settings->clients : 0,
-        .keys = settings->keys,
-        .client_rate = fmax(rate, 1e-3),
-        .read_fraction = rate > 0 ? settings->read_rate / (settings->write_rate + settings->read_rate) : 0,
-        .op_timeout = settings->op_timeout
-    };
+    const dlab_clients clients = dlab_multi_leader_store_clients(settings, pool);
     dlab_multi_leader_store store = { .params = settings->store,
                                       .clients =
                                           dlab_client_rules_of(&clients, (uint32_t)settings->store.sites),
                                       .bugs = { .keeps_arrival = settings->bug == BUG_TIES_BY_ARRIVAL,
                                                 .echoes = settings->bug == BUG_ORIGIN_NOT_FILTERED } };
     store.clients.write_until_ns = dlab_ns(settings->duration);
+    if (clients.client_rate > 0) return store;
     /* Shorten the think time by the wait for a reply, so that the total rate is as requested. */
     store.clients.think_ns -= dlab_ns(4 * dlab_distribution_mean(&settings->client_delay, pool));
     return store;
@@ -215,7 +191,7 @@ extern const dlab_model dlab_replication_multi_leader_store;
 /* Does the later one of two writes of a key win, wherever they were made? */
 static bool later_wins(const params *settings, const dlab_pool *pool)
 {
-    const dlab_trial_params trial_params = trial_params_of(settings);
+    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
     return settings->store.resolution == DLAB_MULTI_LEADER_STORE_LAST_WRITER &&
            dlab_trial_knows_time(&trial_params, pool);
 }
@@ -260,7 +236,7 @@ static uint32_t written_max(const params *settings, const dlab_client_rules *rul
 /* Return true if the run can take the fast path of calm.h. */
 static bool is_calm(const params *settings, const dlab_multi_leader_store *store, const dlab_ctx *ctx)
 {
-    const dlab_trial_params trial_params = trial_params_of(settings);
+    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
     return dlab_trial_is_quiet(&trial_params) && dlab_clocks_agree(&settings->clocks) &&
            settings->bug == BUG_NONE && !store->persists && ctx->chooser == NULL &&
            settings->store.home_fraction == 0 && store->clients.clients > 0 && store->clients.think_ns > 0 &&
@@ -272,7 +248,7 @@ static int run(const void *params_, void *metrics_, dlab_ctx *ctx)
 {
     const params *settings = params_;
     metrics *measured = metrics_;
-    const dlab_trial_params trial_params = trial_params_of(settings);
+    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
     const dlab_fault_row cut = cut_of(settings);
     const bool crashes = dlab_trial_has_crashes(&trial_params, ctx->pool);
     dlab_zipf popularity;
@@ -345,17 +321,19 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
 {
     const params *settings = params_;
     const int64_t sites = settings->store.sites;
-    const double rate = rate_of(settings), reply = 2 * dlab_distribution_mean(&settings->client_delay, pool);
-    const dlab_trial_params trial_params = trial_params_of(settings);
+    const double rate = dlab_multi_leader_store_rate(settings),
+                 reply = 2 * dlab_distribution_mean(&settings->client_delay, pool);
+    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
     if (dlab_network_has_sites(&settings->network, pool))
         return dlab_fail(err, DLAB_EINVAL,
                          "links must not name sites, because each client stands beside its leader; number "
                          "the leaders, or use dl.topology without clients");
-    if (rate > 0 && (double)settings->clients <= rate * reply)
+    const dlab_clients clients = dlab_multi_leader_store_clients(settings, pool);
+    if (rate > 0 && clients.client_rate == 0 && (double)clients.clients <= rate * reply)
         return dlab_fail(err, DLAB_EINVAL,
                          "%lld clients cannot ask %g times per second: a reply takes them %g s, so they need "
                          "clients > %g",
-                         (long long)settings->clients, rate, reply, rate * reply);
+                         (long long)clients.clients, rate, reply, rate * reply);
     if (sites > 1 && is_cut(settings) && settings->cut == CUT_SITES && settings->cut_sites >= sites)
         return dlab_fail(err, DLAB_EINVAL, "cut_sites = %lld must be below sites = %lld",
                          (long long)settings->cut_sites, (long long)sites);
@@ -364,15 +342,14 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
             err, DLAB_EINVAL,
             "faults must not lose disks: a site would have to be copied from scratch, which this "
             "model leaves out");
-    return dlab_trial_check(&trial_params, sites, sites + settings->clients, pool, err);
+    return dlab_trial_check(&trial_params, sites,
+                            sites + dlab_multi_leader_store_client_count(settings, pool), pool, err);
 }
 
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *settings = params_;
-    (void)pool;
-    const dlab_clients clients = { .clients = rate_of(settings) > 0 ? settings->clients : 0,
-                                   .client_rate = rate_of(settings) };
+    const dlab_clients clients = dlab_multi_leader_store_clients(settings, pool);
     if (settings->store.sites > 1 && is_cut(settings) && settings->partition_start >= settings->duration)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "partition_start",
                         "there is no partition: partition_start = %g s is not before the end at %g s",
@@ -385,8 +362,9 @@ static double steps(const void *params_, const dlab_pool *pool)
     const params *settings = params_;
     const double sites = (double)settings->store.sites;
     (void)pool;
-    return settings->duration * (rate_of(settings) * 3 + settings->write_rate * sites * (sites - 1) * 2 +
-                                 2 / settings->sample_interval);
+    return settings->duration *
+           (dlab_multi_leader_store_rate(settings) * 3 + settings->write_rate * sites * (sites - 1) * 2 +
+            2 / settings->sample_interval);
 }
 
 /* --- Theory */
@@ -421,7 +399,7 @@ static bool has_theory(const params *settings, const dlab_trial_params *trial_pa
 static int theory(const void *params_, double *values, dlab_ctx *ctx)
 {
     const params *settings = params_;
-    const dlab_trial_params trial_params = trial_params_of(settings);
+    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
     dlab_multi_leader_store store = store_of(settings, ctx->pool);
     dlab_zipf popularity;
     (void)dlab_multi_leader_store_core(&store);

@@ -233,11 +233,3 @@ def test_only_the_settings_that_the_user_has_changed_in_a_preset_win_over_the_te
     assert dl.run(BED, model="etcd", **SHORT).params["timeout"] == 1
     patient = dl.preset("etcd", settings={"command-timeout": "2s"})
     assert dl.run(BED, model=patient, **SHORT).params["timeout"] == 2
-
-
-@pytest.mark.may_warn("unsettled", "left_out")
-def test_the_call_for_an_open_load_keeps_a_presets_values_that_are_defaults() -> None:
-    with pytest.warns(dl.DistlabWarning, match="for an open load"):
-        run = dl.run(dl.preset("etcd"), leader_crash="2s", duration=5)
-    (advice,) = (notice.sentence for notice in run.warnings if notice.code == "closed_loop")
-    assert "commit_notice=at_once" in advice
