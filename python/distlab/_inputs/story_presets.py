@@ -61,7 +61,7 @@ STORIES: dict[str, Story] = {
     "broken_traces": Story(
         "observability.trace_pipeline",
         "One hop in 50 drops the trace headers, and the clocks of the hosts disagree.",
-        {"propagate": 0.98, "clock_skew": "5ms", "export_queue": 2048, "buffer_traces": 50_000},
+        {"propagate": 0.98, "clock_skew": "5ms", "export_queue": 2048},
     ),
     "slow_server": Story(
         "queueing.quantile_pipeline",
@@ -124,7 +124,6 @@ STORIES: dict[str, Story] = {
             "compensation_retries": 3,
             "timeout": 30,
             "retries": 3,
-            "caller_timeout": 3600,
         },
     ),
     "vetoed_commits": Story(

@@ -295,10 +295,11 @@ typedef struct dlab_consensus_coordination_service_params {
     double tick_time;
     /* [s, 0.001 .. 1e+06] Time without a reply after which a client sends its request again. */
     double retry_timeout;
-    /* [s, 0.001 .. 1e+06] Shortest election timeout of the servers. With failover=raft, the longest one is
-     * twice that. */
+    /* [s, 0.001 .. 1e+06, 0: off] Shortest election timeout of the servers. With failover=raft, the
+     * longest one is twice that. None: 5 ticks with ZooKeeper's failover=zab, otherwise 1 s, as in etcd. */
     double election_timeout;
-    /* [s, 0.001 .. 1e+06] Time between heartbeats of the leading server. */
+    /* [s, 0.001 .. 1e+06, 0: off] Time between heartbeats of the leading server. None: half a tick with
+     * ZooKeeper's failover=zab, otherwise 100 ms, as in etcd. */
     double heartbeat_interval;
     /* [s, 0.001 .. 1e+06, inf: off] Time between compactions. Each removes the history before the previous
      * one, as Kubernetes does. None: never. */
@@ -428,7 +429,7 @@ typedef struct dlab_consensus_coordination_service_metrics {
     double granted_timeout;
     /* [1/s, 0 .. inf] Operations completed per second. */
     double throughput;
-    /* [s, 0 .. inf] Time from the start of an operation to its reply, including retries. */
+    /* [s, 0 .. inf] Time from when an operation is due to its reply, including retries. */
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
@@ -1013,17 +1014,22 @@ typedef struct dlab_consensus_paxos_params {
     bool one_round_trip;
     /* [s, 0 .. 1e+06] Time between the start of one proposer and the next. */
     double stagger;
-    /* [0 .. 10000] Number of clients. Each has at most one operation in progress. */
+    /* [0 .. 10000, -1: off] Number of clients. Each has at most one operation in progress. None: 10, or as
+     * many as client_rate needs, up to 10,000. */
     int64_t clients;
     /* [1 .. 1e+06] Number of registers that clients read and write. */
     int64_t keys;
-    /* [1/s, 0.001 .. 1e+07] Operations per second that all clients together would start if replies took no
-     * time. */
-    double client_rate;
+    /* [1/s, 0.001 .. 1e+07] Operations per second of a closed load if replies took no time. After each
+     * reply, a client thinks for clients / client_pace on average. */
+    double client_pace;
     /* [0 .. 1] Fraction of operations that are reads. */
     double read_fraction;
     /* [s, 0.001 .. 1e+06] Time after which a client gives up an operation. Its outcome is then unknown. */
     double op_timeout;
+    /* [1/s, 0.001 .. 1e+07, 0: off] Operations per second of an open load, which arrive whether or not
+     * earlier ones have been answered. Latency and op_timeout include the wait for a free client. None: a
+     * closed load. */
+    double client_rate;
     /* [0 .. 1] Fraction of operations that are compare-and-sets. The rest are writes. */
     double cas_fraction;
     /* [s, 0.001 .. 1e+06] Time without a reply after which a client sends the operation to the next
@@ -1152,7 +1158,7 @@ typedef struct dlab_consensus_paxos_params {
     /* No machine leads at first, so the run begins with an election. */
     bool cold_start;
 } dlab_consensus_paxos_params;
-_Static_assert(sizeof(dlab_consensus_paxos_params) == 832, "dlab_consensus_paxos_params");
+_Static_assert(sizeof(dlab_consensus_paxos_params) == 840, "dlab_consensus_paxos_params");
 typedef struct dlab_consensus_paxos_metrics {
     /* [0 .. inf] single: number of ballots that were started, by anybody, up to the first one that
      * succeeded. */
@@ -1173,7 +1179,7 @@ typedef struct dlab_consensus_paxos_metrics {
     int64_t fault_count;
     /* [1/s, 0 .. inf] Operations completed per second. */
     double throughput;
-    /* [s, 0 .. inf] Time from the start of an operation to its reply, including retries. */
+    /* [s, 0 .. inf] Time from when an operation is due to its reply, including retries. */
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
@@ -1391,17 +1397,22 @@ typedef struct dlab_consensus_raft_params {
     int64_t nodes;
     /* [0 .. 15] Number of further servers that are not members yet; changes and change_rate add them. */
     int64_t outsiders;
-    /* [0 .. 10000] Number of clients. Each has at most one operation in progress. */
+    /* [0 .. 10000, -1: off] Number of clients. Each has at most one operation in progress. None: 10, or as
+     * many as client_rate needs, up to 10,000. */
     int64_t clients;
     /* [1 .. 1e+06] Number of registers that clients read and write. */
     int64_t keys;
-    /* [1/s, 0.001 .. 1e+07] Operations per second that all clients together would start if replies took no
-     * time. */
-    double client_rate;
+    /* [1/s, 0.001 .. 1e+07] Operations per second of a closed load if replies took no time. After each
+     * reply, a client thinks for clients / client_pace on average. */
+    double client_pace;
     /* [0 .. 1] Fraction of operations that are reads. */
     double read_fraction;
     /* [s, 0.001 .. 1e+06] Time after which a client gives up an operation. Its outcome is then unknown. */
     double op_timeout;
+    /* [1/s, 0.001 .. 1e+07, 0: off] Operations per second of an open load, which arrive whether or not
+     * earlier ones have been answered. Latency and op_timeout include the wait for a free client. None: a
+     * closed load. */
+    double client_rate;
     /* [0 .. 1] Fraction of operations that are compare-and-sets. The rest are writes. */
     double cas_fraction;
     /* [s, 0.001 .. 1e+06, 0: off] Time without a reply after which a client sends the operation to the
@@ -1630,11 +1641,11 @@ typedef struct dlab_consensus_raft_params {
      * waiting while its server answers older requests, and avoids the servers that the driver has left. */
     int32_t resend;
 } dlab_consensus_raft_params;
-_Static_assert(sizeof(dlab_consensus_raft_params) == 992, "dlab_consensus_raft_params");
+_Static_assert(sizeof(dlab_consensus_raft_params) == 1000, "dlab_consensus_raft_params");
 typedef struct dlab_consensus_raft_metrics {
     /* [1/s, 0 .. inf] Operations completed per second. */
     double throughput;
-    /* [s, 0 .. inf] Time from the start of an operation to its reply, including retries. */
+    /* [s, 0 .. inf] Time from when an operation is due to its reply, including retries. */
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;

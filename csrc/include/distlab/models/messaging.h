@@ -793,6 +793,7 @@ enum {
     DLAB_MESSAGING_PARTITIONED_LOG_ASSIGNOR_ROUND_ROBIN = 1,
     DLAB_MESSAGING_PARTITIONED_LOG_ASSIGNOR_STICKY = 2,
     DLAB_MESSAGING_PARTITIONED_LOG_ASSIGNOR_COOPERATIVE_STICKY = 3,
+    DLAB_MESSAGING_PARTITIONED_LOG_ASSIGNOR_AUTO = 4,
 };
 enum {
     DLAB_MESSAGING_PARTITIONED_LOG_COMMIT_AUTO = 0, DLAB_MESSAGING_PARTITIONED_LOG_COMMIT_BEFORE = 1,
@@ -1027,8 +1028,9 @@ typedef struct dlab_messaging_partitioned_log_params {
     /* Rebalance protocol: classic waits for all members, server_side (KIP-848) moves partitions member by
      * member. */
     int32_t group_protocol;
-    /* How partitions are divided; Kafka's default is range. In the classic protocol, all but
-     * cooperative_sticky revoke every partition in a rebalance. */
+    /* How partitions are divided. auto: as Kafka does by default, range in the classic protocol and sticky
+     * in server_side. In the classic protocol, all but cooperative_sticky revoke every partition in a
+     * rebalance. */
     int32_t assignor;
     /* A consumer keeps its identity and its partitions if it restarts within its session. */
     bool static_members;
@@ -1673,8 +1675,9 @@ typedef struct dlab_messaging_queue_params {
     /* [0 .. 1] Share of the messages with high priority. They overtake others at the broker, but not in a
      * session or a consumer's buffer. */
     double urgent_share;
-    /* [s, 1e-06 .. 1e+06] Time that a producer waits for the broker's confirmation, or for the reply
-     * (rpc). The work goes on after it. */
+    /* [s, 1e-06 .. 1e+06, inf: off] Time that a producer waits for the broker's confirmation, or for the
+     * reply (rpc). The work goes on after it. None: no limit, and a send whose answer is lost stays
+     * unanswered. */
     double timeout;
     unsigned char padding_0[4];
     /* How the arrival rate changes. ramp: it grows to peak_factor times arrival_rate in one period;

@@ -1424,7 +1424,7 @@ typedef struct dlab_observability_trace_pipeline_topology_cell {
      * writes. */
     int32_t called_for;
     /* Whether the service is one node in `faults`, or each of its `replicas` is one. Nodes are numbered in
-     * the order of the topology. */
+     * the order of the topology. A name such as db.0 is always one replica. */
     int32_t fault_scope;
     /* [0 .. 1] Probability that a caller makes each of these calls, for example after a cache miss. */
     double call_probability;

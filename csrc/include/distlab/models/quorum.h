@@ -142,7 +142,8 @@ typedef struct dlab_quorum_system_params {
      * each; tree: a path, with detours around failed nodes; hierarchical: a majority in a majority of the
      * zones. */
     int32_t system;
-    /* [1 .. 10000] Number of nodes. A grid, witnesses and `quorums` allow at most 20. */
+    /* [1 .. 10000] Number of nodes. A grid and witnesses allow at most 20. With `quorums`, only the nodes
+     * that it names take part. */
     int64_t nodes;
     /* [1 .. 2e+06, 0: off] Votes that a read needs. None: more than half. */
     int64_t read_quorum;
@@ -164,7 +165,8 @@ typedef struct dlab_quorum_system_params {
     double node_availability;
     /* [0 .. 10000] Number of nodes that are known to be down: 2 means a and b. */
     int64_t nodes_down;
-    /* [1 .. 10000] Number of zones (racks, data centres), of equal size as far as possible. */
+    /* [1 .. 10000] Number of zones (racks, data centres), of equal size as far as possible. If zones can
+     * fail and the nodes of `quorums` have different roles, give each its zone in `members`. */
     int64_t zones;
     /* [0 .. 1] Probability that a zone is up. If it is down, so are all of its nodes. */
     double zone_availability;

@@ -136,7 +136,7 @@ typedef struct dlab_replication_causal_store_metrics {
     int64_t turned_away;
     /* [1/s, 0 .. inf] Operations completed per second. */
     double throughput;
-    /* [s, 0 .. inf] Time from the start of an operation to its reply, including retries. */
+    /* [s, 0 .. inf] Time from when an operation is due to its reply, including retries. */
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
@@ -655,9 +655,9 @@ typedef struct dlab_replication_leader_follower_store_params {
     /* [0 .. 1000] Number of reads in a session, all of the same key. */
     int64_t reads;
     /* Which followers must confirm a write before it is acknowledged. async: none; first: the first
-     * ack_count that are connected, in the order of their numbers; any: any ack_count; majority: enough to
-     * form a majority with the leader; all: every one; chain: all that are connected, and each passes the
-     * log on to the next. */
+     * ack_count that are connected, in the order of their numbers; any: any ack_count; majority: any
+     * majority of the servers, which must include the leader only if failover is none or manual; all:
+     * every one; chain: all that are connected, and each passes the log on to the next. */
     int32_t ack;
     /* What is confirmed. memory: the leader has the write in memory; local: the leader has it on disk;
      * received, flushed, applied: followers have it too, in memory, on disk or visible to reads. The first
@@ -911,7 +911,7 @@ typedef struct dlab_replication_leader_follower_store_metrics {
     double utilisation;
     /* [1/s, 0 .. inf] Operations completed per second. */
     double throughput;
-    /* [s, 0 .. inf] Time from the start of an operation to its reply, including retries. */
+    /* [s, 0 .. inf] Time from when an operation is due to its reply, including retries. */
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
@@ -1252,17 +1252,25 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
     /* A coordinating server spends no time on a replica's reply to a read that has timed out. Otherwise
      * such replies can keep it overloaded after a surge. */
     bool drop_late_replies;
-    /* [0 .. 10000] Number of clients. Each has at most one operation in progress. */
+    /* A read first only compares its replicas' copies, as Cassandra does with digests. If they differ, it
+     * asks these replicas again for their data, which takes another round trip. */
+    bool digest_reads;
+    /* [0 .. 10000, -1: off] Number of clients. Each has at most one operation in progress. None: 10, or as
+     * many as client_rate needs, up to 10,000. */
     int64_t clients;
     /* [1 .. 1e+06] Number of registers that clients read and write. */
     int64_t keys;
-    /* [1/s, 0.001 .. 1e+07] Operations per second that all clients together would start if replies took no
-     * time. */
-    double client_rate;
+    /* [1/s, 0.001 .. 1e+07] Operations per second of a closed load if replies took no time. After each
+     * reply, a client thinks for clients / client_pace on average. */
+    double client_pace;
     /* [0 .. 1] Fraction of operations that are reads. */
     double read_fraction;
     /* [s, 0.001 .. 1e+06] Time after which a client gives up an operation. Its outcome is then unknown. */
     double op_timeout;
+    /* [1/s, 0.001 .. 1e+07, 0: off] Operations per second of an open load, which arrive whether or not
+     * earlier ones have been answered. Latency and op_timeout include the wait for a free client. None: a
+     * closed load. */
+    double client_rate;
     /* How clients notice a failed server. keepalive: they leave it when a request has timed out there and
      * it answers no ping, or when its process was killed (a crash with disk=cached); passive: only when it
      * was killed, as in etcd; ideal: they know its true health as soon as a reply is late. cassandra: as
@@ -1361,11 +1369,11 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
      * it is the first replica of each key. */
     dlab_phrase quorum_system;
 } dlab_replication_leaderless_quorum_kv_params;
-_Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_params) == 848, "dlab_replication_leaderless_quorum_kv_params");
+_Static_assert(sizeof(dlab_replication_leaderless_quorum_kv_params) == 856, "dlab_replication_leaderless_quorum_kv_params");
 typedef struct dlab_replication_leaderless_quorum_kv_metrics {
     /* [1/s, 0 .. inf] Operations completed per second. */
     double throughput;
-    /* [s, 0 .. inf] Time from the start of an operation to its reply, including retries. */
+    /* [s, 0 .. inf] Time from when an operation is due to its reply, including retries. */
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
@@ -1722,6 +1730,9 @@ enum {
     DLAB_REPLICATION_MULTI_LEADER_STORE_READ_FROM_HOME = 1,
 };
 enum {
+    DLAB_REPLICATION_MULTI_LEADER_STORE_LOAD_OPEN = 0, DLAB_REPLICATION_MULTI_LEADER_STORE_LOAD_CLOSED = 1,
+};
+enum {
     DLAB_REPLICATION_MULTI_LEADER_STORE_ORDERING_NONE = 0,
     DLAB_REPLICATION_MULTI_LEADER_STORE_ORDERING_FIFO = 1,
 };
@@ -1766,8 +1777,8 @@ typedef struct dlab_replication_multi_leader_store_params {
     double site_timeout;
     /* [1 .. 1e+06] Number of keys. */
     int64_t keys;
-    /* [1 .. 10000] Number of clients, spread over the sites. Each has at most one operation in progress
-     * and asks less often while it waits for another site. */
+    /* [1 .. 10000, 0: off] Number of clients, spread over the sites. Each has at most one operation in
+     * progress. None: 60, or more if the rates need them, up to 10,000. */
     int64_t clients;
     /* [1 .. 15] Number of sites that a partition cuts off. */
     int64_t cut_sites;
@@ -1856,8 +1867,12 @@ typedef struct dlab_replication_multi_leader_store_params {
     double arrival_rate;
     /* [0 .. 1] Share of requests that are reads. */
     double read_fraction;
+    /* open: requests arrive at their rates, and wait for a free client of their site; closed: a client
+     * asks less often while it waits. Both are the same unless clients wait for a home site, or there are
+     * faults or losses. */
+    int32_t load;
 } dlab_replication_multi_leader_store_params;
-_Static_assert(sizeof(dlab_replication_multi_leader_store_params) == 552, "dlab_replication_multi_leader_store_params");
+_Static_assert(sizeof(dlab_replication_multi_leader_store_params) == 560, "dlab_replication_multi_leader_store_params");
 typedef struct dlab_replication_multi_leader_store_metrics {
     /* [0 .. 9e+15] Number of accepted writes. */
     int64_t writes;
@@ -1884,7 +1899,7 @@ typedef struct dlab_replication_multi_leader_store_metrics {
     double convergence_time;
     /* [1/s, 0 .. inf] Operations completed per second. */
     double throughput;
-    /* [s, 0 .. inf] Time from the start of an operation to its reply, including retries. */
+    /* [s, 0 .. inf] Time from when an operation is due to its reply, including retries. */
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;
@@ -2126,12 +2141,18 @@ typedef struct dlab_replication_multi_region_params {
     /* Where the DNS sends the users of a lost region. nearest: to the region nearest to them; spread:
      * evenly to all that are left. */
     int32_t reroute;
-    /* [1 .. 10000] Number of users in all regions together. Each has at most one operation in progress. */
+    /* [1 .. 10000, 0: off] Number of users in all regions together. Each has at most one operation in
+     * progress. None: 300, or more if client_rate needs them, up to 10,000. */
     int64_t clients;
     /* [1 .. 1e+06] Number of keys. They belong to the regions in turn. */
     int64_t keys;
-    /* [1/s, 0.001 .. 1e+07] Operations per second of all users together while nothing fails. */
+    /* [1/s, 0.001 .. 1e+07, 0: off] Operations per second of an open load, which arrive whether or not
+     * earlier ones have been answered. Latency and op_timeout include the wait for a free client. None: a
+     * closed load. */
     double client_rate;
+    /* [1/s, 0.001 .. 1e+07] Operations per second of a closed load while nothing fails. It sets the users'
+     * think time. */
+    double client_pace;
     /* [0 .. 1] Fraction of operations that are writes. */
     double write_fraction;
     /* [0 .. 3] Skew of the popularity of keys: the k-th most popular one has a share proportional to
@@ -2211,7 +2232,7 @@ typedef struct dlab_replication_multi_region_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
 } dlab_replication_multi_region_params;
-_Static_assert(sizeof(dlab_replication_multi_region_params) == 560, "dlab_replication_multi_region_params");
+_Static_assert(sizeof(dlab_replication_multi_region_params) == 568, "dlab_replication_multi_region_params");
 typedef struct dlab_replication_multi_region_metrics {
     /* [s, 0 .. inf] Latency of writes. */
     dlab_histogram write_latency;
@@ -2238,7 +2259,7 @@ typedef struct dlab_replication_multi_region_metrics {
     dlab_ratio availability;
     /* [1/s, 0 .. inf] Operations completed per second. */
     double throughput;
-    /* [s, 0 .. inf] Time from the start of an operation to its reply, including retries. */
+    /* [s, 0 .. inf] Time from when an operation is due to its reply, including retries. */
     dlab_histogram latency;
     /* [s, 0 .. inf] Latency of reads. */
     dlab_histogram read_latency;

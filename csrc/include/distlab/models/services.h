@@ -76,7 +76,7 @@ typedef struct dlab_services_autoscaler_params {
     double target_concurrency;
     /* [0 .. 1e+06] Fewest replicas; 0: none after `scale_down_window` without a request, as with KEDA. */
     int64_t min_replicas;
-    /* [1 .. 1e+06] Most replicas that the autoscaler asks for. */
+    /* [1 .. 1e+06, 0: off] Most replicas that the autoscaler asks for. None: no limit. */
     int64_t max_replicas;
     /* [s, 0 .. 1e+06] Time from the decision to add a replica until it serves requests. */
     double startup_time;
@@ -340,7 +340,7 @@ typedef struct dlab_services_container_pod_params {
     dlab_ref arrival_times;
     /* [1 .. 1e+08] Number of simulated requests; the pods are empty at the start. */
     int64_t jobs;
-    /* [0.001 .. 1024, inf: off] CPU limit of the application's container, in cores. */
+    /* [0.001 .. 1024, inf: off] CPU limit of the application's container, in cores. None: no limit. */
     double cpu_quota;
     /* [0.001 .. 1024, inf: off] CPU limit of the proxy's container, in cores. */
     double proxy_quota;
@@ -358,7 +358,7 @@ typedef struct dlab_services_container_pod_params {
     double proxy_memory;
     /* [byte, 0 .. 1e+12] Memory of a request, in the container where it waits or runs. */
     double request_memory;
-    /* [byte, 1 .. 1e+15, inf: off] Memory above which the application is killed. */
+    /* [byte, 1 .. 1e+15, inf: off] Memory above which the application is killed. None: no limit. */
     double memory_limit;
     /* [byte, 1 .. 1e+15, inf: off] Memory above which the proxy is killed. */
     double proxy_memory_limit;
@@ -369,7 +369,8 @@ typedef struct dlab_services_container_pod_params {
     double leak_rate;
     /* Container that leaks memory. */
     int32_t leaking;
-    /* [s, 0.001 .. 1e+10, inf: off] Mean running time of a container until it crashes. */
+    /* [s, 0.001 .. 1e+10, inf: off] Mean running time of a container until it crashes. None: it never
+     * does. */
     double container_mttf;
     /* What restarts after a crash or a kill: that container, or all of the pod in turn. */
     int32_t restart_scope;
@@ -889,7 +890,7 @@ typedef struct dlab_services_graph_params {
      * writes. */
     int32_t called_for;
     /* Whether the service is one node in `faults`, or each of its `replicas` is one. Nodes are numbered in
-     * the order of the topology. */
+     * the order of the topology. A name such as db.0 is always one replica. */
     int32_t fault_scope;
     /* [0 .. 1] Probability that a caller makes each of these calls, for example after a cache miss. */
     double call_probability;
@@ -1137,7 +1138,8 @@ typedef struct dlab_services_graph_params {
     double zipf;
     /* [0 .. 1, -1: off] Share of requests that are reads. None: 0.9, or 0 if no component takes reads. */
     double read_fraction;
-    /* [s, 0 .. 1e+06] Longest time after the last reply in which components work off their backlogs. */
+    /* [s, 0 .. 1e+06] Longest time after the last reply in which components work off their backlogs. If
+     * they answer nothing for this long, and at least 60 s, the open requests count as unanswered. */
     double drain_time;
     /* Whether components begin without a leader and with empty caches, instead of in their steady state. */
     bool cold_start;
@@ -1229,6 +1231,9 @@ typedef struct dlab_services_graph_metrics {
     int64_t failed_attempts;
     /* [0 .. 9e+15] Number of attempts in the whole run that found all workers of their replica busy. */
     int64_t queued_attempts;
+    /* [0 .. 1] Share of requests that get no reply and have no timeout, for example after a lost message.
+     * Once all clients wait like this, it includes those that they cannot send. */
+    dlab_ratio unanswered;
     /* [0 .. 1] 1 if the history that users saw is linearizable, 0 if not; NaN without check_history, or if
      * it was too hard to check. */
     dlab_ratio is_linearizable;
@@ -1261,7 +1266,7 @@ typedef struct dlab_services_graph_metrics {
     /* [s, 0 .. inf] Age of the oldest copy that was used as a fallback in the whole run; 0 if none was. */
     double oldest_fallback;
 } dlab_services_graph_metrics;
-_Static_assert(sizeof(dlab_services_graph_metrics) == 600, "dlab_services_graph_metrics");
+_Static_assert(sizeof(dlab_services_graph_metrics) == 616, "dlab_services_graph_metrics");
 typedef struct dlab_services_graph_services_row {
     /* [0 .. 1024] The service. */
     int64_t service;
@@ -1619,7 +1624,7 @@ typedef struct dlab_services_graph_topology_cell {
      * writes. */
     int32_t called_for;
     /* Whether the service is one node in `faults`, or each of its `replicas` is one. Nodes are numbered in
-     * the order of the topology. */
+     * the order of the topology. A name such as db.0 is always one replica. */
     int32_t fault_scope;
     /* [0 .. 1] Probability that a caller makes each of these calls, for example after a cache miss. */
     double call_probability;

@@ -75,7 +75,9 @@ typedef struct dlab_sharding_hash_placement_metrics {
     dlab_ratio lookup_steps;
     /* [0 .. 1] Share of the keys with two copies on the same node. */
     dlab_ratio colocated;
-    /* [0 .. 1] Probability that the failure destroys all copies of at least one key. */
+    /* [0 .. 1] Probability that the failure destroys all copies of at least one key. It is exact for the
+     * run's placement, unless more fail than a key has copies and there are too many such failures to try,
+     * or there are millions of copysets. */
     dlab_ratio data_loss;
     /* [0 .. 1] Mean share of the keys that the failure destroys. */
     dlab_ratio keys_lost;

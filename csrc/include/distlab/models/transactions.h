@@ -328,7 +328,7 @@ enum {
 enum {
     DLAB_TRANSACTIONS_ENGINE_WRITE_CONFLICT_FIRST_UPDATER = 0,
     DLAB_TRANSACTIONS_ENGINE_WRITE_CONFLICT_FIRST_COMMITTER = 1,
-    DLAB_TRANSACTIONS_ENGINE_WRITE_CONFLICT_OVERWRITE = 2,
+    DLAB_TRANSACTIONS_ENGINE_WRITE_CONFLICT_OVERWRITE = 2, DLAB_TRANSACTIONS_ENGINE_WRITE_CONFLICT_AUTO = 3,
 };
 enum {
     DLAB_TRANSACTIONS_ENGINE_DEADLOCK_DETECT = 0, DLAB_TRANSACTIONS_ENGINE_DEADLOCK_TIMEOUT = 1,
@@ -369,8 +369,9 @@ typedef struct dlab_transactions_engine_params {
     int32_t isolation;
     /* What happens when a snapshot transaction writes a row that has changed since its snapshot.
      * first_updater: it waits for the lock, then aborts; first_committer: it takes no locks and aborts at
-     * its commit; overwrite: writes and reads for update act on the newest row. With system=mariadb,
-     * two_phase_locking has such a snapshot too. */
+     * its commit; overwrite: writes and reads for update act on the newest row; auto: overwrite with
+     * system=mysql, otherwise first_updater. With system=mariadb, two_phase_locking has such a snapshot
+     * too. */
     int32_t write_conflict;
     /* [1 .. 1e+06] Number of adjacent rows that share a page, and so a shard. ssi tracks reads by page,
      * and snapshot detects write conflicts by page. */
@@ -379,11 +380,14 @@ typedef struct dlab_transactions_engine_params {
      * lock_timeout; wait_die: a transaction aborts rather than wait for an older one; wound_wait: it
      * aborts the younger ones in its way. */
     int32_t deadlock;
-    /* [s, 0 .. 1e+06] Time a transaction waits before it looks for a deadlock. */
+    /* [s, 0 .. 1e+06, -1: off] Time a transaction waits before it looks for a deadlock. None: 1 s with
+     * system=postgresql, otherwise 0. */
     double deadlock_timeout;
-    /* [s, 1e-06 .. 1e+06, inf: off] Time after which a transaction that waits for a lock aborts. None: no
-     * limit. In a script it expires only after the last step, however long it is. With system=postgresql
-     * it starts again when the row has a new holder; with mysql it expires up to a second late. */
+    /* [s, 1e-06 .. 1e+06, inf: off] Time after which a transaction that waits for a lock aborts. None: 50
+     * s with system=mysql or mariadb, which always have a limit; otherwise no limit, or 1 s with
+     * deadlock=timeout. In a script it expires only after the last step, however long it is. With
+     * system=postgresql it starts again when the row has a new holder; with mysql it expires up to a
+     * second late. */
     double lock_timeout;
     /* [1 .. 10000] Number of shards. Each has a clock, and coordinates the transactions of some clients. */
     int64_t shards;
@@ -445,7 +449,7 @@ typedef struct dlab_transactions_engine_params {
     dlab_distribution delay;
     /* [s, 0 .. 1e+06] Time between two transactions of a client. */
     dlab_distribution think_time;
-    /* [1 .. 1000] Number of attempts at a transaction, the first one included. */
+    /* [1 .. 1000] Number of attempts at a transaction, the first one included; 1: no retries. */
     int64_t max_attempts;
     /* [s, 0 .. 1e+06] Longest wait before the first retry. It doubles with each retry; the wait is uniform
      * up to it. */
@@ -474,10 +478,10 @@ typedef struct dlab_transactions_engine_params {
     /* A textbook mistake that the model makes on purpose. */
     int32_t bug;
     unsigned char padding_1[4];
-    /* Whose rules the level follows in detail. postgresql: reads for update skip the rows that they cannot
-     * see, and ssi uses predicate locks and aborts as soon as it can; mysql and mariadb: InnoDB's locks on
-     * rows and gaps, a snapshot at the first plain read, and the smallest transaction as the victim of a
-     * deadlock. */
+    /* Whose rules the level follows in detail, and whose defaults write_conflict, deadlock_timeout and
+     * lock_timeout have. postgresql: reads for update skip the rows that they cannot see, and ssi uses
+     * predicate locks and aborts as soon as it can; mysql and mariadb: InnoDB's locks on rows and gaps, a
+     * snapshot at the first plain read, and the smallest transaction as the victim of a deadlock. */
     int32_t system;
     /* [0 .. 1e+09] Largest table that statements read by a sequential scan, which takes a predicate lock
      * on the whole table. They read a larger one through its index. The table of a script counts as ten
@@ -797,7 +801,8 @@ typedef struct dlab_transactions_saga_params {
     double compensation_failure;
     /* [s, 1e-06 .. 1e+06] Wait before a failed step, compensation or callback is repeated. */
     double retry_delay;
-    /* [s, 1e-06 .. 1e+06, inf: off] Time that the orchestrator waits for a reply. */
+    /* [s, 1e-06 .. 1e+06, inf: off] Time that the orchestrator waits for a reply. None: no limit, and a
+     * saga that loses a message is stuck. */
     double timeout;
     /* [s, 1e-06 .. 1e+07, inf: off] Time after which a watchdog publishes the first event of an unfinished
      * saga again. */
@@ -819,7 +824,8 @@ typedef struct dlab_transactions_saga_params {
     double poll_interval;
     /* [0 .. 1] Probability that a callback is lost. */
     double callback_loss;
-    /* [s, 1e-06 .. 1e+07] Time from the start of a saga until its caller gives up. */
+    /* [s, 1e-06 .. 1e+07, inf: off] Time from the start of a saga until its caller gives up. None: no
+     * limit. */
     double caller_timeout;
     /* [0 .. 1] Share of its interval over which each poll is spread at random. Polls and durable timers
      * that became due during an outage are spread in the same way after the restart. */
