@@ -288,7 +288,7 @@ int page_sweep(void)
     if (s->err.code == DLAB_OK && s->model == NULL)
         (void)dlab_fail(&s->err, DLAB_EINVAL, "a request begins with its model");
     if (s->err.code == DLAB_OK && s->model->exact) s->reps = 1;
-    /* A page shows every switch, and hides the controls of a mechanism that is off. They keep their values. */
+    /* A page shows every switch. The hidden controls of a mechanism that is off keep their values. */
     if (dlab_study_open(s) != NULL) s->plan->is_exact = true;
     if (s->err.code == DLAB_OK && page.scene.rows_max > 0)
         s->sweep.scene = dlab_scene_open(&page.scene, &s->err);

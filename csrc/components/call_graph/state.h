@@ -335,11 +335,11 @@ typedef struct first_timeout {
 } first_timeout;
 
 /* The watch for requests that will never be answered; see stalls.c. Times are in ns. */
-typedef struct stall_watch {
+typedef struct stall_monitor {
     int64_t checked_at, next_check;
     int64_t changes, quiet_since; /* beginnings and ends of requests so far, and the time of the latest */
     bool has_stalled;
-} stall_watch;
+} stall_monitor;
 
 typedef struct graph {
     dlab_scheduler scheduler;
@@ -380,7 +380,7 @@ typedef struct graph {
     double missing;
     double work, useful; /* ns */
     recovery recovery;
-    stall_watch stall;
+    stall_monitor stall;
     int64_t next_interval;
     dlab_load_interval load;
     dlab_intervals intervals, service_intervals, replica_intervals;

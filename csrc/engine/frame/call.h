@@ -17,7 +17,7 @@ typedef struct dlab_call {
     dlab_catalogue catalogue;
     struct dlab_watch *watch; /* may be NULL */
     /* For each parameter, whether it was switched on, in the rows or in a cell of their tables. It begins all
-     * false. NULL: the rows are exact, as those of a recipe or a form are, and nothing is switched or idle. */
+     * false. NULL: the rows are exact, like those of a recipe, so nothing is switched or idle. */
     bool *switched;
     struct dlab_warnings *idle; /* takes the settings that can apply to no run; NULL: they are errors */
 } dlab_call;

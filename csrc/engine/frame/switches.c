@@ -27,7 +27,7 @@ static bool holds_in_trial(const dlab_switches *trial, const dlab_condition *con
     return dlab_condition_holds(condition, test, &situation);
 }
 
-/* The only value of a bool, a choice or a set of flags that passes a test; NaN if there is none or several. */
+/* The only value of a bool, a choice or a set of flags that passes a test, or else NaN. */
 static double find_only_value(const dlab_clause *test, const dlab_field *field, const void *row)
 {
     if (field->type == DLAB_BOOL) return 1;

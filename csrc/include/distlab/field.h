@@ -144,8 +144,8 @@ typedef struct dlab_field {
 } dlab_field;
 
 /* A parameter applies if it can change a result. Its condition, such as "breaker != none and (faults or
- * loss)", gives the sentence in the help, the controls that pages hide, and what a call switches on or refuses.
- * Tests are joined by `and`, `or` and parentheses, and `not` may stand before a test:
+ * loss)", gives the sentence in the help, the controls that pages hide, and what a call switches on or
+ * refuses. Tests are joined by `and`, `or` and parentheses, and `not` may stand before a test:
  *
  *     loss                    true, not 0, or not empty; for an optional parameter: not None
  *     policy = lru|lfu        one of these choices, or has one of these flags; also !=
@@ -156,8 +156,9 @@ typedef struct dlab_field {
  *     keep = series           this output table is kept
  *     result.retries          a test of a metric, for what depends on the course of a run
  *
- * `upon` before a test or a parenthesis marks a trigger, as in "max_attempts > 1 and upon (loss or queue)": the
- * mechanism exists without it, and merely never fires. Tests of `faults`, `keep` and results are triggers too.
+ * `upon` before a test or a parenthesis marks a trigger, as in "max_attempts > 1 and upon (loss or queue)":
+ * without it the mechanism exists, and merely never fires. Tests of `faults`, `keep` and results are triggers
+ * too, as is a rate or probability that the call has set to 0.
  *
  * If a call sets a parameter whose condition fails at all its points, apart from triggers, the switches that
  * the call leaves out are turned on: a bool, a choice of which only one value fits, or a field with `on`. Of

@@ -45,7 +45,7 @@ def resolve(
     """Return the plan of a call with the arguments of ``dl.sweep``.
 
     With `check`, the core checks every row. `single_for` is the name of a call that takes one value for each
-    parameter, such as "dl.run". With `exact`, the settings are those of an earlier run, and switch nothing on.
+    parameter, such as "dl.run". With `exact`, the settings repeat earlier runs, and switch nothing on.
     """
     first_argument = model
     axes = list(axes)

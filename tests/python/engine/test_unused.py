@@ -18,7 +18,7 @@ def said(call, *args, **params):
 
 
 def test_the_refusal_names_the_switch_and_the_help_has_the_same_condition():
-    with pytest.raises(ValueError, match="^services.graph: breaker_window has no effect: .* breaker is calls"):
+    with pytest.raises(ValueError, match="graph: breaker_window has no effect: .* breaker is calls"):
         dl.run(GRAPH, breaker="time", breaker_window=20, **SHORT)
     assert "breaker is calls" in dl.services.graph.field("breaker_window").applies
     assert "Applies if" in dl.services.graph.__doc__

@@ -18,7 +18,7 @@ from distlab._base import notices, policy_text, units
 from distlab._base.checks import short, unknown
 from distlab._base.late import public
 from distlab._base.node_classes import is_node_class, is_node_design
-from distlab._inputs import of_preset, params, setup_text
+from distlab._inputs import of_preset, phrase, setup_text
 from distlab._inputs.dotted import DESIGN
 from distlab._inputs.model import Model, find
 from distlab._inputs.model_cells import is_model, is_preset
@@ -80,14 +80,14 @@ def _list_replaced_changes(preset_name: str) -> tuple[str, ...]:
     """Return the changes of an untouched preset, such as "nodes=3", that any test bed overrides."""
     with notices.recording(silent=True):
         text = _write_in_full(public("setup")(public("preset")(preset_name)))
-    bed, pool = find(TESTBED), params.Pool()
-    row = np.reshape(params.base_row(bed, pool), 1)
-    row[DESIGN] = np.array(pool.text(text), row.dtype[DESIGN])
+    letters = phrase.rows(text)
+    row = np.array(_core.defaults(TESTBED)).reshape(1)
+    row[DESIGN] = (0, 0, len(letters))  # the only table of the pool
     try:
-        _, _, imposed = _core.fitted_design(TESTBED, row, pool.arrays)
+        _, _, imposed = _core.fitted_design(TESTBED, row, [letters])
     except ValueError:  # it is no store, which the call itself will say
         return ()
-    replaced = {*bed.fields.names, *imposed}
+    replaced = {*find(TESTBED).fields.names, *imposed}
     return tuple(change for name, change in setup_text.split(text)[1] if name in replaced)
 
 

@@ -124,5 +124,3 @@ def remove(model: Model, name: str, points: Array, pool: params.Pool) -> None:
         [policy and without(policy) for policy in texts_at(model, name, points, pool.arrays)],
         pool,
     )
-
-

@@ -72,7 +72,7 @@ class Request(NamedTuple):
         return self._without_hidden()._write_line(mask)
 
     def _without_hidden(self) -> Request:
-        """Return the request without the values of hidden controls, which a call would switch on or refuse."""
+        """Return the request without the values of hidden controls, on which a call would act."""
         if not self.model.built_in:
             return self
         params, axes = self.sweep_arguments
