@@ -155,9 +155,8 @@ static int check_follows(const dlab_model *model, const void *params, const dlab
     const char *hosts = "; put the row into the faults of a lab.testbed or services.graph that runs it";
     if (model->load.rates == NULL)
         return dlab_fail(err, DLAB_EINVAL,
-                         "row %d of table 'faults': this model cannot change its load, because it has no "
-                         "requests, or they wait for replies or keep to a fixed schedule%s",
-                         row, model->adapter != NULL ? hosts : "");
+                         "row %d of table 'faults': this model cannot change its load by itself%s", row,
+                         model->adapter != NULL ? hosts : "");
     if (dlab_load_rule_check(model, err)) return err->code;
     if (model->load.when == NULL) return DLAB_OK;
 

@@ -14,6 +14,7 @@ typedef struct setting {
     bool is_met;     /* it can apply at some point */
     bool fails_here; /* of a cell: it cannot apply at the current point */
     dlab_warning *idle;
+    const char *rival; /* another setting, which its switches would leave without effect */
 } setting;
 
 typedef struct survey {
@@ -120,6 +121,8 @@ static void note_value(survey *s, setting *noted, const char *name, const dlab_c
 static void report_idle(survey *s, const setting *noted)
 {
     if (noted->is_met || !noted->is_changed || s->err->code != DLAB_OK) return;
+    dlab_appender text = { noted->idle->text, sizeof noted->idle->text, strlen(noted->idle->text) };
+    if (noted->rival != NULL) dlab_append(&text, ", but then %s has none", noted->rival);
     dlab_warnings *to = s->call->idle;
     if (to != NULL) to->take(to->arg, noted->idle);
     else
@@ -140,8 +143,8 @@ static void begin_trial(survey *s, size_t point)
 
 /* --- Parameters */
 
-/* Whether the trial ends the effect of another setting, as a closed load does for an arrival rate. */
-static bool trial_disables_setting(survey *s, size_t point)
+/* A setting whose effect the trial would end, as a closed load does for an arrival rate; or NULL. */
+static const char *find_disabled_setting(survey *s, size_t point)
 {
     const dlab_call *call = s->call;
     const dlab_situation before = situation_of(s, s->ready.row);
@@ -151,9 +154,9 @@ static bool trial_disables_setting(survey *s, size_t point)
         if (condition != NULL &&
             dlab_value_is_on(&call->params->fields[k], row_at(call, point), &call->pool) &&
             dlab_condition_holds(condition, 0, &before) && !dlab_condition_holds(condition, 0, &after))
-            return true;
+            return call->params->names[k];
     }
-    return false;
+    return NULL;
 }
 
 /* Note which chosen parameters can apply at the prepared point. Returns whether all of them can by now. */
@@ -182,7 +185,9 @@ static void switch_for_parameter(survey *s, size_t point, int k)
 {
     const dlab_call *call = s->call;
     begin_trial(s, point);
-    if (!dlab_switches_satisfy(&s->trial, s->conditions[k]) || trial_disables_setting(s, point)) return;
+    if (!dlab_switches_satisfy(&s->trial, s->conditions[k])) return;
+    s->settings[k].rival = find_disabled_setting(s, point);
+    if (s->settings[k].rival != NULL) return;
     for (int i = 0; i < call->params->count; i++) {
         if (!s->trial.is_switched[i]) continue;
         const dlab_field *field = &call->params->fields[i];

@@ -358,7 +358,7 @@ int dlab_trial_fit(dlab_trial_params *params, dlab_clients *clients, int64_t ser
     clients->clients = demand->connections;
     clients->keys = demand->keys;
     if (demand->terms != NULL) clients->op_timeout = fmin(fmax(demand->terms->timeout, 1e-3), 1e6);
-    clients->client_rate = 0; /* the host sends the requests */
+    clients->client_rate = -1; /* the host sends the requests */
     clients->client_pace = fmin(fmax(rate, 1e-3), 1e7);
     if (rate > 0) clients->read_fraction = demand->read_rate / rate;
     params->duration = params->warmup =

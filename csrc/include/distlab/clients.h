@@ -20,7 +20,7 @@ enum { DLAB_CLIENTS_MAX = 10000, DLAB_KEYS_MAX = 1000000 };
 typedef struct dlab_clients {
     int64_t clients, keys; /* clients -1: None; see dlab_client_count */
     double client_pace, read_fraction, op_timeout;
-    double client_rate; /* 1/s of an open load; 0: the load is closed, and client_pace sets the think time */
+    double client_rate; /* 1/s of an open load; -1: the load is closed, and client_pace sets the think time */
 } dlab_clients;
 extern const dlab_field dlab_client_fields[];
 

@@ -150,3 +150,33 @@ def test_the_settings_of_a_study_s_point_are_a_call():
         space = Space(GRAPH, {"breaker": ["none", "calls"]}, {"breaker_wait": 7})
     settings = [space.settings(point) for point in space.numbers(np.array([[0.0], [1.0]]))]
     assert settings == [{"breaker": "none"}, {"breaker": "calls", "breaker_wait": 7}]
+
+
+def test_a_result_says_what_was_switched_on():
+    assert "max_attempts=3" in str(dl.run(GRAPH, backoff="1ms", **FLAKY | {"jobs": 300}))
+    assert "limiter=token_bucket" in str(dl.run(GRAPH, rate_limit=40, jobs=300))
+
+
+def test_a_refusal_names_the_setting_that_stands_against_the_switch():
+    with pytest.raises(ValueError, match="but then arrival_rate has none"):
+        dl.run("queueing.station", clients=5, arrival_rate=50)
+
+
+@pytest.mark.may_warn("flat_axis")
+def test_a_sweep_cannot_grow_into_another_mechanism():
+    saved = dl.sweep(GRAPH, retry_budget=["none"], reps=1, **FLAKY | {"jobs": 300})
+    with pytest.raises(ValueError, match="need max_attempts at all points"):
+        dl.grow(saved, retry_budget=["throttle"])
+
+
+def test_a_campaign_refuses_a_fault_that_would_change_nothing():
+    campaign = {"subject": dl.setup(GRAPH, jobs=500), "metric": "success_ratio", "seed": 1}
+    with pytest.raises(ValueError, match="rate_limit has no effect"):
+        dl.run("lab.fault_campaign", fault="rate_limit=20", **campaign)
+    limited = dl.run("lab.fault_campaign", fault="limiter=gcra, rate_limit=20", **campaign)
+    assert limited.effect < -0.5
+
+
+def test_a_rate_of_zero_is_no_closed_load():
+    with pytest.raises(ValueError, match="client_rate"):
+        dl.run("consensus.raft", client_rate=0)

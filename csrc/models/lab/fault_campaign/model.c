@@ -7,6 +7,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "engine/frame/switches.h"
 #include "engine/frame/warning.h"
 #include "models/lab/fault_campaign/internal.h"
 
@@ -175,12 +176,63 @@ static void pass_warning_on(void *arg, const dlab_warning *w)
     c->to->take(c->to->arg, &own);
 }
 
+/* The settings of designs and faults that are idle in an experiment, and those that take effect in one. */
+typedef struct changed_settings {
+    const dlab_setup *subject;
+    dlab_layout params;
+    bool is_idle_here[DLAB_FIELDS_MAX], takes_effect[DLAB_FIELDS_MAX];
+    bool has_idle;       /* in any experiment */
+    bool gives_warnings; /* in the second pass over the experiments */
+    dlab_warnings *to;
+} changed_settings;
+
+static void note_idle_change(void *arg, const dlab_warning *w)
+{
+    changed_settings *changes = arg;
+    const int k = w->code == DLAB_WARNING_UNUSED ? dlab_layout_number(&changes->params, w->subject) : -1;
+    dlab_pool pool;
+    if (k < 0 ||
+        !dlab_field_is_default(&changes->params.fields[k], dlab_setup_params(changes->subject, &pool)))
+        return;
+    changes->is_idle_here[k] = true;
+    changes->has_idle = true;
+    if (!changes->gives_warnings || changes->takes_effect[k]) return;
+    changes->takes_effect[k] = true; /* one warning is enough */
+    changes->to->take(changes->to->arg, w);
+}
+
+static void note_changes(dlab_experiment *x, void *arg)
+{
+    changed_settings *changes = arg;
+    memset(changes->is_idle_here, 0, sizeof changes->is_idle_here);
+    dlab_setup_warnings(x->faulty, &(dlab_warnings){ note_idle_change, changes });
+    dlab_pool pool;
+    const void *row = dlab_setup_params(x->faulty, &pool);
+    for (int k = 0; k < changes->params.count; k++)
+        changes->takes_effect[k] |=
+            !changes->is_idle_here[k] && !dlab_field_is_default(&changes->params.fields[k], row);
+}
+
+/* A change switches nothing on. Name the settings that a design or a fault brings, and that never apply. */
+static void warn_of_idle_changes(const campaign_warnings *c, const dlab_setup *subject)
+{
+    changed_settings changes = { .subject = subject, .to = c->to };
+    dlab_error err = { .code = DLAB_OK };
+    if (dlab_layout_init(&changes.params, dlab_setup_model(subject)->params, &err) ||
+        dlab_lab_fault_campaign_each_cell(c->p, c->pool, note_changes, &changes, &err) || !changes.has_idle)
+        return;
+    changes.gives_warnings = true;
+    (void)dlab_lab_fault_campaign_each_cell(c->p, c->pool, note_changes, &changes, &err);
+}
+
 /* A fault may overload the subject on purpose, so only the subject's own warnings count. */
 static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     campaign_warnings c = { params_, pool, to };
     const dlab_setup *subject = dlab_setup_of(pool, c.p->subject);
-    if (subject != NULL) dlab_setup_warnings(subject, &(dlab_warnings){ pass_warning_on, &c });
+    if (subject == NULL) return;
+    dlab_setup_warnings(subject, &(dlab_warnings){ pass_warning_on, &c });
+    warn_of_idle_changes(&c, subject);
 }
 
 static const char *const theory_columns[] = { "effect", "significant", NULL };

@@ -329,7 +329,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
                          "links must not name sites, because each client stands beside its leader; number "
                          "the leaders, or use dl.topology without clients");
     const dlab_clients clients = dlab_multi_leader_store_clients(settings, pool);
-    if (rate > 0 && clients.client_rate == 0 && (double)clients.clients <= rate * reply)
+    if (rate > 0 && clients.client_rate <= 0 && (double)clients.clients <= rate * reply)
         return dlab_fail(err, DLAB_EINVAL,
                          "%lld clients cannot ask %g times per second: a reply takes them %g s, so they need "
                          "clients > %g",

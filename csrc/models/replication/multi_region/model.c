@@ -338,7 +338,7 @@ static int check(const void *params_, const dlab_pool *pool, dlab_error *err)
     if (open_store(p, pool, &store, err)) return err->code;
     const double wait = set_pace(p, pool, &store);
     const uint32_t users = store.clients.clients;
-    if (p->client_rate == 0 && users <= p->client_pace * wait)
+    if (p->client_rate <= 0 && users <= p->client_pace * wait)
         return dlab_fail(
             err, DLAB_EINVAL,
             "%lld users cannot ask %g times per second: a reply takes them %.3g s on average, so "
@@ -400,7 +400,7 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
             ctx, dlab_trial_is_quiet(&trial_params), NULL,
             "no faults, and a perfect network: no loss, duplicate, reorder, corrupt, links or bandwidth") ||
         !dlab_assume(ctx, is_constant(&p->delay), NULL, "a constant delay") ||
-        !dlab_assume(ctx, p->client_rate == 0 || p->clients == 0, NULL,
+        !dlab_assume(ctx, p->client_rate <= 0 || p->clients == 0, NULL,
                      "that no request waits for a user: leave out clients or client_rate"))
         return DLAB_OK;
     dlab_explain_nan(ctx, "lost",
