@@ -92,31 +92,38 @@ static job_survey survey_jobs(const graph *g)
     return survey;
 }
 
-/* Whether a fault of a component has yet to end, or a repair is yet to come. */
-static bool component_will_heal(const graph *g, int64_t now)
+static double patience_of(const graph *g)
 {
+    return g->system != NULL ? fmax(g->what.system->drain_time, PATIENCE_MIN) : 0;
+}
+
+/* Whether a fault of a component has yet to end, or a repair is yet to come. There is always a next recurring
+ * fault, so one counts only if it is long, and began while the latest change of a request was recent. */
+static bool component_will_heal(graph *g, int64_t now)
+{
+    const bool is_recent = dlab_seconds(now - g->stall.changed_at) <= patience_of(g);
+    bool will_heal = false;
     for (int k = 0; g->system != NULL && k < g->system->count; k++) {
         const dlab_faults *faults = g->system->components[k].port.faults;
         for (size_t i = 0; faults != NULL && i < faults->count; i++) {
             const dlab_fault *process = &faults->processes[i];
             const dlab_fault_row *row = &faults->rows[process->row];
-            const bool is_repair = row->kind == DLAB_FAULT_REPAIR && row->time >= dlab_seconds(now);
-            const bool is_long = row->rate <= 0 || process->ends_at - now > dlab_ns(PATIENCE_MIN);
-            if (is_repair || (will_end(process) && is_long)) return true;
+            will_heal |= row->kind == DLAB_FAULT_REPAIR && row->time >= dlab_seconds(now);
+            if (!will_end(process)) continue;
+            will_heal |= row->rate <= 0;
+            const bool is_long = process->ends_at - now > dlab_ns(PATIENCE_MIN);
+            if (row->rate > 0 && is_recent && is_long && process->ends_at > g->stall.awaited_until)
+                g->stall.awaited_until = process->ends_at;
         }
     }
-    return false;
-}
-
-static double patience_of(const graph *g)
-{
-    return g->system != NULL ? fmax(g->what.system->drain_time, PATIENCE_MIN) : 0;
+    return will_heal || now < g->stall.awaited_until;
 }
 
 /* Whether requests can still begin or end. `now` is the time of the latest check. */
 static bool can_go_on(graph *g, int64_t now, int64_t next)
 {
     const int64_t changes = 2 * g->started - (int64_t)g->load.in_system; /* beginnings and ends */
+    if (changes != g->stall.changes) g->stall.changed_at = next;
     if (changes != g->stall.changes || component_will_heal(g, now)) g->stall.quiet_since = next;
     g->stall.changes = changes;
     if (g->next_arrival != NEVER) return true;

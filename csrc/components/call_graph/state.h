@@ -337,7 +337,9 @@ typedef struct first_timeout {
 /* The watch for requests that will never be answered; see stalls.c. Times are in ns. */
 typedef struct stall_watch {
     int64_t checked_at, next_check;
-    int64_t changes, quiet_since; /* beginnings and ends of requests so far, and the time of the latest */
+    int64_t changes, changed_at; /* beginnings and ends of requests so far, and the time of the latest */
+    int64_t awaited_until;       /* the end of the recurring faults that may have caused the silence */
+    int64_t quiet_since;         /* the latest change, or the end of a fault that was waited for */
     bool has_stalled;
 } stall_watch;
 

@@ -64,7 +64,6 @@ def test_leaked_workers_leave_the_queue_unanswered():
     assert run(**CLOCKWORK, workers=20, leak_probability=1).unanswered == 0.9
 
 
-@pytest.mark.may_warn("unused")
 @pytest.mark.parametrize("upkeep", UPKEEP[:2])
 @pytest.mark.parametrize(
     ("faults", "successes", "errors"),
@@ -110,6 +109,19 @@ def test_a_silent_component_is_given_up_although_its_timers_go_on():
     with pytest.warns(dl.DistlabWarning, match="a component answered no request for 60 s"):
         result = run(**CLOCKWORK, topology=topology, faults="kind=crash, node=log, at=5.05s")
     assert (result.success_ratio, result.unanswered) == (0.25, 0.75)
+
+
+@pytest.mark.parametrize("faults", ["broker_crash_rate=0.2", "crash_rate=0.2", "crash_rate=1, restart=100s"])
+def test_recurring_faults_of_a_queue_do_not_keep_an_unconfirmed_send_alive(faults):
+    topology = f"name=api, calls=orders; name=orders, model=messaging.queue(confirm_loss=1, {faults})"
+    with pytest.warns(dl.DistlabWarning, match="a component answered no request for 60 s"):
+        assert run(**CLOCKWORK, topology=topology, budget={"steps": 1_000_000}).unanswered == 1
+
+
+def test_a_run_waits_for_the_long_recurring_fault_that_holds_its_requests_up():
+    topology = "name=api, calls=work; name=work, model=messaging.queue(mode=rpc, consumers=1, service=1ms)"
+    result = run(**CLOCKWORK, topology=topology, faults="kind=pause, node=work.0, rate=0.2, lasts=300s")
+    assert result.success_ratio == 1 and result.latency_max > 299
 
 
 def test_endless_redeliveries_do_not_keep_a_run_alive():
