@@ -41,7 +41,8 @@ const dlab_field dlab_gossip_fields[] = {
                  "`stop_after`. Not with mode=lpbcast. Membership updates have their own limit, "
                  "`retransmit_mult`."),
     PARAM(stop_after, .dflt = 2, .min = 1, .max = 200, .low = 1, .high = 5,
-          .when = RUMOUR " and stop != never", .label = "Useless contacts before stopping",
+          .when = RUMOUR " and mode != lpbcast and stop != never",
+          .label = "Useless contacts before stopping",
           .doc = "Useless contacts that make a node stop; see `stop`."),
     PARAM(probe_interval, .is_assumption = true, DLAB_TIMER, .dflt = 1, .low = 0.1, .high = 10,
           .group = "Membership", .when = MEMBERSHIP, .doc = "Time between two probes by the same node."),

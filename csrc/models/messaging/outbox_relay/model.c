@@ -186,7 +186,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("cdc_* snapshot_* chunk_rows log_retention on_purge schema_*", "pattern = log_tailing"),
     DLAB_WHEN("snapshot_rows snapshot_rate chunk_rows", "snapshot_mode != never"),
     DLAB_WHEN("on_purge", "log_retention"),
-    DLAB_WHEN("schema_every", "not schema_history"),
+    DLAB_WHEN("schema_every", "upon not schema_history"),
     DLAB_WHEN("schema_history", "schema_every"),
     DLAB_WHEN("offset_interval",
               "step_crash or faults or result.crashes or result.settled < 1 or keep = trace|progress or "
