@@ -18,11 +18,17 @@ FORMER_CLIENT_RATE = (
 )
 
 
-def former_defaults(model: str, settings: str) -> str:
-    """Return the correction for a lesson whose figures rest on `settings`, once the defaults of `model`."""
+def former_defaults(model: str, settings: str, further: str = "") -> str:
+    """Return the correction for a lesson whose figures rest on `settings`, once the defaults of `model`.
+
+    A plain call must accept `settings`. The text `further` names those that need a mechanism, and the calls
+    that have it.
+    """
+    additions = ", and ".join(filter(None, [settings and f"`{settings}`", further]))
     return (
         f"The defaults of `{model}` have changed, so results may differ from the text. For its figures,"
-        f" give that model `{settings}` wherever the code sets no other value."
+        f" give that model {additions}. Keep the values that the code sets itself, and leave a setting out"
+        " where it is refused for having no effect."
     )
 
 
@@ -59,14 +65,17 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L07.03": {
         3: former_defaults(
             "transactions.saga",
-            "step_failure=0.02, compensation_failure=0.05, compensation_retries=3, retries=3",
+            "step_failure=0.02, compensation_failure=0.05, compensation_retries=3",
+            "`retries=3` in calls with a `timeout` or a semantic lock",
         )
     },
     "L07.04": {3: former_defaults("transactions.saga", 'timeout="30s", retries=3')},
-    "L07.05": {3: former_defaults("transactions.saga", "step_failure=0.02, retries=3")},
+    "L07.05": {
+        3: former_defaults("transactions.saga", "step_failure=0.02", "`retries=3` in calls with a `watchdog`")
+    },
     "L08.07": {3: FORMER_CLIENT_RATE},
     "L09.03": {3: former_defaults("services.autoscaler", 'deadline="1s", min_replicas=2, max_replicas=100')},
-    "L09.04": {3: former_defaults("queueing.fanout_latency", "hedge_budget=0.05")},
+    "L09.04": {3: former_defaults("queueing.fanout_latency", "", "`hedge_budget=0.05` in calls that hedge")},
     "L10.01": {3: former_defaults("links.partition_probe", "probe_loss=0.01")},
     "L10.03": {3: FORMER_CLIENT_RATE},
     "L10.08": {3: FORMER_CLIENT_RATE},
@@ -77,7 +86,7 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L15.02": {3: former_defaults("messaging.partitioned_log", 'assignor="cooperative_sticky"')},
     "L15.04": {3: former_defaults("messaging.event_store", "retries=3")},
     "L15.05": {3: former_defaults("messaging.event_store", "retries=3")},
-    "L15.10": {3: former_defaults("transactions.saga", "retries=3")},
+    "L15.10": {3: former_defaults("transactions.saga", "", "`retries=3` in calls with a `timeout`")},
     "L16.01": {3: FORMER_CLIENT_RATE},
     "L16.02": {3: FORMER_CLIENT_RATE},
     "L16.03": {3: FORMER_CLIENT_RATE},
