@@ -107,7 +107,6 @@ def test_no_worker_is_idle_while_a_task_waits_and_barriers_hold() -> None:
         ("expired_fraction", {"tasks": 20, "workers": 10, "lease": 3, "renew_lease": False}),
     ],
 )
-@pytest.mark.filterwarnings("ignore:.*no effect")
 def test_closed_forms(column: str, how: dict[str, Any]) -> None:
     agrees(column, **how)
 
@@ -152,7 +151,6 @@ def test_copies_respect_the_cap_and_go_to_other_hosts() -> None:
 
 
 @pytest.mark.parametrize(("renew", "attempts"), [(True, 1), (False, 3)])
-@pytest.mark.filterwarnings("ignore:.*no effect")
 def test_a_short_lease_runs_a_task_again_unless_it_is_renewed(renew: bool, attempts: int) -> None:
     run = listed([10], lease=4, renew_lease=renew)
     assert run["attempts"] == attempts and run["makespan_mean"] == pytest.approx(10)
@@ -263,6 +261,6 @@ def test_what_does_not_fit_is_refused(how: dict[str, Any], text: str) -> None:
         dl.run(MODEL, **how)
 
 
-def test_a_setting_without_effect_is_a_warning() -> None:
-    with pytest.warns(dl.DistlabWarning, match="workers is above workers_per_host"):
+def test_a_setting_without_effect_is_refused() -> None:
+    with pytest.raises(ValueError, match="workers is above workers_per_host"):
         dl.run(MODEL, workers=4, workers_per_host=4, speculate_at=0.5)

@@ -79,10 +79,15 @@ def test_a_failed_job_has_wrong_results_but_violates_no_invariant():
 def test_settings_that_do_not_fit():
     with pytest.raises(ValueError, match="leave out wait_for"):
         dl.run(MODEL, **JOB, wait_for=3)
-    extras = [{"salt": 2}, {"combiner_keys": 5}, {"tasks": 5}, {"task_time": "lognormal(2s, 1)"}]
+    extras = [
+        {"salt": 2},
+        {"combiner": False, "combiner_keys": 5},
+        {"tasks": 5},
+        {"task_time": "lognormal(2s, 1)"},
+    ]
     extras.append({"task_time": "lognormal(1s, 1) + 1s"})
     for idle in [{"zipf": 1}, *(JOB | extra for extra in extras)]:
-        with pytest.warns(dl.DistlabWarning, match="no effect"):
+        with pytest.raises(ValueError, match="no effect"):
             dl.run(MODEL, **idle)
 
 

@@ -128,16 +128,13 @@ def test_what_is_refused_or_warned_of():
         ({"memory": 100}, "needs sizes"),
         ({"requests": own([1, 2], time=[2, 1])}, "sort the rows"),
         ({"requests": own([1, 2], size=[2, None])}, "all rows or in none"),
-    ):
-        with pytest.raises(ValueError, match=text):
-            run(**params)
-    for params, text in (
-        ({"capacity": 900, "request_count": 100}, "still filling"),
         ({"requests": own([1]), "zipf": 1}, "no effect"),
         ({"requests": own([1], time=[0]), "arrival_rate": 1}, "no effect"),
     ):
-        with pytest.warns(dl.DistlabWarning, match=text):
+        with pytest.raises(ValueError, match=text):
             run(**params)
+    with pytest.warns(dl.DistlabWarning, match="still filling"):
+        run(capacity=900, request_count=100)
 
 
 def columns(table):

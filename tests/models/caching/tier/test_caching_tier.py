@@ -103,7 +103,6 @@ def test_jitter_spreads_the_expiries():
     assert np.all(np.abs(load[3:] - 25) < 4 * math.sqrt(100 * 0.25 * 0.75))
 
 
-@pytest.mark.may_warn("unused: write_time")
 def test_negative_caching_and_revalidation():
     absent = INSTANT | {"absent_share": 1, "write_rate": 0, "duration": 5}
     assert run(**absent).metrics["hit_ratio"] == 0
@@ -148,7 +147,6 @@ def test_a_bounded_cache_has_the_exact_hit_ratio():
 
 
 @pytest.mark.parametrize(("algorithm", "moved"), [("modulo", 10 / 11), ("ring", 1 / 11), ("jump", 1 / 11)])
-@pytest.mark.may_warn("unused: write_time")
 def test_keys_that_change_their_shard_miss(algorithm, moved):
     shards = INSTANT | {"shards": 10, "change": 1, "change_at": 1, "algorithm": algorithm, "ttl": None}
     shards |= {"keys": 500, "read_rate": 5000, "write_rate": 0, "warmup": 1, "duration": 2}
@@ -251,6 +249,7 @@ def test_what_else_the_search_finds():
     assert broken(pattern="write_through", crashes=1) is None
 
 
+@pytest.mark.exact_rows
 def test_random_designs_keep_their_invariants():
     plans = [f"kind={kind}, target=random, rate=5, duration=0.1s" for kind in ("pause", "isolate", "crash")]
     choices = {
@@ -304,14 +303,17 @@ def test_refusals(params, words):
     ("params", "setting"),
     [
         ({"queue": 5}, "queue"),
-        ({"pattern": "refresh_ahead", "ttl": None}, "refreshing ahead"),
-        ({"age_counts": False}, "age_counts"),
         ({"pattern": "write_through", "invalidate_loss": 0.5}, "invalidate_loss"),
     ],
 )
 def test_settings_without_effect(params, setting):
-    with pytest.warns(UserWarning, match=f"{setting} has no effect"):
+    with pytest.raises(ValueError, match=f"{setting} has no effect"):
         run(**params, duration=1)
+
+
+def test_refreshing_ahead_needs_entries_that_expire():
+    with pytest.warns(dl.DistlabWarning, match="refreshing ahead has no effect"):
+        run(pattern="refresh_ahead", ttl=None, duration=1)
 
 
 def test_a_search_has_one_cache():

@@ -8,7 +8,7 @@ import pytest
 import distlab as dl
 from staging import Staged
 
-pytestmark = [pytest.mark.filterwarnings("error:.*cache"), pytest.mark.may_warn("unreached", "unused: queue")]
+pytestmark = [pytest.mark.filterwarnings("error:.*cache"), pytest.mark.may_warn("unreached")]
 PATTERNS = ["cache_aside", "read_through", "write_through", "write_behind", "refresh_ahead"]
 PATIENT = {"timeout": None, "max_attempts": 1, "workers": 1000, "queue": None}
 DATABASE = "name=db, service=10ms"

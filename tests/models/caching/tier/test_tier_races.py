@@ -6,8 +6,6 @@ import distlab as dl
 
 MODEL = "caching.tier"
 
-pytestmark = pytest.mark.may_warn("unused: version_check")
-
 
 @pytest.mark.parametrize(
     "more", [{}, {"coalesce": True}, {"invalidate": "update"}, {"levels": 2, "edges": 2}]

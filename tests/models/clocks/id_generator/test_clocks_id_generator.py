@@ -19,7 +19,7 @@ import distlab as dl
 from distlab.cli import main
 
 # Tests give every scheme the same settings, of which each uses only some.
-pytestmark = pytest.mark.filterwarnings("ignore:.*(no effect|changed nothing)")
+pytestmark = [pytest.mark.exact_rows, pytest.mark.filterwarnings("ignore:.*changed nothing")]
 
 MODEL = "clocks.id_generator"
 ERRORS = 4  # standard errors between a simulation and the truth

@@ -193,7 +193,6 @@ def test_changes_need_messages_in_order():
 @pytest.mark.parametrize(("policy", "siblings", "lost"), [
     ("vv", 1, 0.5), ("vv_shared", 2, 0), ("vv_clients", 2, 0), ("dvv", 2, 0),
 ])  # fmt: skip
-@pytest.mark.filterwarnings("ignore:.*no effect")
 def test_two_clients_write_without_knowing_of_each_other(policy, siblings, lost):
     """Both read, both write, one reads again: it finds both writes, unless the vector has hidden one."""
     every = dl.enumerate(MODEL, processes=1, clients=2, events=5, siblings_policy=policy, send_fraction=0)

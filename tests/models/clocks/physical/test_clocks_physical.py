@@ -83,7 +83,8 @@ def test_a_clock_alone_is_off_by_drift_times_time():
 @pytest.mark.parametrize(
     "more", [{}, {"rate_correction": 0.5}, {"loss": 0.3, "samples": 4, "filter": "mean"}]
 )
-@pytest.mark.filterwarnings("ignore:.*no effect")
+@pytest.mark.exact_rows
+@pytest.mark.may_warn("flat_axis: path_asymmetry")  # GPS needs no network
 def test_no_clock_leaves_its_bound(sync, more):
     hard = {
         "drift": [50, 50_000],

@@ -88,11 +88,10 @@ def test_lpbcast_sends_each_node_s_copies_once():
 
 
 @pytest.mark.parametrize("mode", ["push", "pull", "push_pull", "lpbcast"])
-@pytest.mark.filterwarnings("ignore:.*no effect")
 def test_every_way_to_spread_a_rumour_ends(mode):
-    rules = {"stop": ["never", "counter", "coin"], "timing": ["rounds", "random"]}
+    rules = {"stop": ["never", "counter", "coin"], "stop_after": [1, 5], "timing": ["rounds", "random"]}
     sweep = rumour(
-        mode=mode, nodes=[2, 3, 40], fanout=[1, 10], stop_after=[1, 5], loss=[0, 0.5], partition=[None, 5],
+        mode=mode, nodes=[2, 3, 40], fanout=[1, 10], loss=[0, 0.5], partition=[None, 5],
         reps=2, budget={"steps": 10**5}, **({} if mode == "lpbcast" else rules),
     )  # fmt: skip
     assert sweep.array["rounds_max"].max() < 1000

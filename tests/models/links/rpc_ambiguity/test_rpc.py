@@ -45,7 +45,7 @@ def test_keys_make_retries_harmless():
 
 
 @pytest.mark.parametrize("medium", ["call", "queue", "log"])
-@pytest.mark.filterwarnings("ignore:.*no effect")
+@pytest.mark.exact_rows
 def test_every_way_the_coins_can_fall(medium):
     """The hand-over stays a coin toss whatever stands behind it."""
     e = dl.enumerate(RPC, medium=medium, request_loss=0.1, reply_loss=0.1, max_deliveries=2, **QUIET)

@@ -8,7 +8,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unsettled", "unused: zipf")
+pytestmark = pytest.mark.may_warn("unsettled")
 RETRYING = dl.preset("conflicting_commands")
 NO_COMMANDS = {"commands": 1, "aggregates": 1}
 HOT = {"aggregates": 5, "commands": 1500, "snapshot_every": 7, "crashes": 0}
@@ -216,16 +216,17 @@ def test_youngs_interval_is_a_little_above_the_best(mttf: int, young: int) -> No
     assert young - 2 < best < young
 
 
-def test_settings_without_effect_are_warned_of() -> None:
-    for unused in (
-        {"wait_limit": 1},
+def test_settings_without_effect_are_refused() -> None:
+    for idle in (
+        {"read_source": "stream", "wait_limit": 1},
         {"snapshot_every": None, "discard_snapshots": True},
-        {"bug": "wait_for_loaded_version"},
-        {"timeout": 5},
         {"upcast_time": 1},
     ):
-        with pytest.warns(dl.DistlabWarning, match="has no effect"):
-            dl.run(RETRYING, **NO_COMMANDS, **unused)
+        with pytest.raises(ValueError, match="has no effect"):
+            dl.run(RETRYING, **NO_COMMANDS, **idle)
+    with pytest.warns(dl.DistlabWarning, match="wait_for_loaded_version has no effect"):
+        dl.run(RETRYING, **NO_COMMANDS, bug="wait_for_loaded_version")
+    assert not dl.run(RETRYING, **NO_COMMANDS, timeout=5).warnings  # it merely never fires
 
 
 @pytest.mark.parametrize("size", [1, 5, 40])

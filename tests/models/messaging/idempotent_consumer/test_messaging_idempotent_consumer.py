@@ -198,7 +198,8 @@ def test_what_is_refused():
             dl.search_schedules(MODEL, **more)
 
 
-@pytest.mark.parametrize("params", [{"dedup_window": 60}, {"bug": "window_too_short"}])
-def test_a_table_has_no_window(params):
-    with pytest.warns(dl.DistlabWarning, match="store (is|=) window"):
-        run(commands=10, **params)
+def test_a_table_has_no_window():
+    with pytest.raises(ValueError, match="store is window"):
+        run(commands=10, store="table", dedup_window=60)
+    with pytest.warns(dl.DistlabWarning, match="store = window"):
+        run(commands=10, bug="window_too_short")

@@ -193,7 +193,6 @@ def test_a_purged_position():
     assert skip["lost_events"] == skip["divergent_keys"] > 0
 
 
-@pytest.mark.may_warn("unused: schema_every")
 def test_deletes_need_tombstones_and_old_entries_their_schema():
     assert runs(1, **COPY, delete_fraction=1)["divergent_keys"] == 0
     assert runs(1, **COPY, delete_fraction=1, tombstones=False)["divergent_keys"] == 1000
@@ -216,7 +215,7 @@ def test_tasks_share_the_work_of_a_slow_sink():
 
 
 @pytest.mark.parametrize("mode", ["never", "initial", "incremental"])
-@pytest.mark.may_warn("unused: snapshot_rows")
+@pytest.mark.exact_rows
 def test_long_runs_with_every_fault_end_equal(mode):
     table = COPY | {
         "snapshot_mode": mode,
@@ -239,7 +238,7 @@ def test_long_runs_with_every_fault_end_equal(mode):
 
 
 @pytest.mark.parametrize("pattern", DUAL + RELAYED)
-@pytest.mark.may_warn("unused: retries")
+@pytest.mark.exact_rows
 def test_the_trace_gives_the_same_counts(pattern):
     work = {
         "pattern": pattern,
@@ -266,7 +265,7 @@ def test_the_trace_gives_the_same_counts(pattern):
 @pytest.mark.parametrize(
     ("params", "words"),
     [
-        ({"snapshot_mode": "initial"}, "pattern = log_tailing"),
+        ({"pattern": "polling", "snapshot_mode": "initial"}, "pattern = log_tailing"),
         ({"on_purge": "snapshot"}, "snapshot_mode = initial"),
         (COPY | {"snapshot_rows": 5}, "fewer keys"),
         (COPY | {"snapshot_rows": 10**10, "chunk_rows": 1}, "raise chunk_rows"),
@@ -302,10 +301,14 @@ def test_a_day_of_futile_retries_is_refused(params):
     [
         (COPY | {"snapshot_rate": 1}, "takes at least"),
         (COPY | {"snapshot_rate": 70, "crash_rate": "1/h"}, "each crash restarts"),
-        ({"pattern": "log_tailing", "relay_workers": 2}, "relay_workers has no effect"),
-        ({"log_retention": 60}, "only if pattern is log_tailing"),
     ],
 )
 def test_warnings(params, words):
     with pytest.warns(dl.DistlabWarning, match=words):
         dl.run(MODEL, **params, events=1)
+
+
+def test_a_setting_of_another_pattern_is_refused():
+    with pytest.raises(ValueError, match="relay_workers has no effect"):
+        dl.run(MODEL, pattern="log_tailing", relay_workers=2)
+    assert dl.run(MODEL, log_retention=60, events=1).params["pattern"] == "log_tailing"

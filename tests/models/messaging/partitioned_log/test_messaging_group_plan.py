@@ -5,7 +5,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unused: min_insync")
 LOG = "messaging.partitioned_log"
 BASE = {
     "brokers": 1,
@@ -48,7 +47,6 @@ def test_consumers_beyond_the_partitions_add_nothing(consumers):
         ("change=hot_partition, target=0, value=1", 40 - 20),
     ],
 )
-@pytest.mark.may_warn("unused: max_deliveries")
 def test_lag_grows_by_the_difference_of_the_rates_and_not_before_the_step(step, growth):
     case = {"service": 0.05 if "hot" in step else 0.025}
     stuck = {"retry_blocks": "partition"} if "poison" in step else {}

@@ -28,8 +28,9 @@ def test_a_partition_waits_until_the_fetch_of_another_is_used_up(fetch_bytes, fe
 def test_the_size_of_a_fetch_matters_only_after_a_full_poll():
     single = dl.run(LOG, poll_records=1)
     assert single.full_polls == single.consumed > 0
-    with pytest.warns(dl.DistlabWarning, match="fetch_bytes.* has no effect"):
-        assert dl.run(LOG, fetch_bytes=2000).full_polls == 0
+    small = dl.run(LOG, fetch_bytes=2000, seed=1)
+    assert small.full_polls == 0
+    assert small.consumer_wait_max == dl.run(LOG, seed=1).consumer_wait_max
 
 
 @pytest.mark.parametrize(("repeats", "times"), [(True, [20]), (False, [])])

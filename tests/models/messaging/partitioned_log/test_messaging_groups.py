@@ -10,7 +10,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unused: min_insync")
 LOG = "messaging.partitioned_log"
 PLAIN = {
     "brokers": 1,
@@ -307,11 +306,11 @@ def test_contradictions_are_refused(params, message):
 
 
 @pytest.mark.parametrize("more", [{"group_partitions": 1}, {"group_records": 1}, {"explored": "replication"}])
-def test_what_only_a_search_reads_changes_the_search_and_is_warned_of_in_a_run(more):
+def test_what_only_a_search_reads_changes_the_search_and_is_refused_in_a_run(more):
     small = {"explored": "group", "scope": {"crashes": 0, "timeouts": 0}}
     states = [dl.search_schedules(LOG, **small | change).states for change in ({}, more)]
     assert states[0] != states[1]
-    with pytest.warns(dl.DistlabWarning, match="only if schedules are searched"):
+    with pytest.raises(ValueError, match="only if schedules are searched"):
         dl.run(LOG, duration=0.1, **{"explored": "group"} if "explored" in more else more)
 
 

@@ -4,8 +4,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unused: min_insync")
-
 LOG = "messaging.partitioned_log"
 PLAIN = {"delay": 0, "linger": 0, "partitioner": "round_robin", "seed": 1}
 FAR = PLAIN | {"brokers": 2, "replication_factor": 2, "partitions": 4, "replica_delay": 0.1, "consumers": 0}

@@ -49,7 +49,6 @@ def test_crash_points_and_search_agree_with_the_argument_by_hand(commit, sink):
     assert search({"crashes": 2}, commit=commit, sink=sink).holds is clean
 
 
-@pytest.mark.may_warn("unused: isolation")
 def test_a_crash_in_a_batch_repeats_its_start_or_loses_its_rest():
     batch = {"input_records": 30, "poll_records": 10, "crash_point": "after_write", "crash_record": 13}
     assert run(commit="after", **batch)["effects_repeated"] == 4
@@ -85,7 +84,6 @@ def test_after_a_timeout_the_processor_seeks_back():
 
 
 @pytest.mark.parametrize(("commit", "trips"), [("after", 2), ("txn", 5)])
-@pytest.mark.may_warn("unused: isolation")
 def test_the_rate_follows_from_the_round_trips(commit, trips):
     r = run(commit=commit, input_records=100, poll_records=10, service="3ms", delay="1ms")
     assert r["effect_rate"] == pytest.approx(100 / (100 * 0.005 + (10 * trips + 2) * 0.002))
@@ -108,6 +106,6 @@ def test_bad_input():
     with pytest.raises(ValueError, match="below input_records"):
         run(crash_record=1)
     with pytest.raises(ValueError, match="scenario = processor"):
-        dl.run(LOG, crash_point="after_write")
+        dl.run(LOG, scenario="cluster", crash_point="after_write")
     with pytest.raises(ValueError, match="at most 16"):
         search({}, input_records=17)

@@ -68,11 +68,10 @@ def test_a_replay_at_twice_the_rate_takes_as_long_as_it_is_behind():
     assert run(replay_at=300, replay_rate=2)["replay_time"] == pytest.approx(300, abs=2)
 
 
-@pytest.mark.may_warn("unused: retention")
 def test_a_replay_finds_all_keys_after_compaction_but_not_after_deletion():
-    late = COMPACT | {"retention": 50, "replay_at": 1002.2}
+    late = COMPACT | {"replay_at": 1002.2}
     assert run(**late)["replay_missing"] == 0
-    r = run(**late | {"cleanup": "delete"}, keep="records")
+    r = run(**late | {"cleanup": "delete", "retention": 50}, keep="records")
     keys = r.table("records")["key"]
     assert r["replay_missing"] == len(set(keys) - set(keys[int(r["records_expired"]) :])) > 0
 
@@ -93,7 +92,7 @@ def test_a_replay_that_outlasts_the_tombstones_misses_deletes():
 
 
 @pytest.mark.parametrize("cleanup", ["compact", "compact_delete"])
-@pytest.mark.may_warn("unused: retention")
+@pytest.mark.exact_rows
 def test_open_and_aborted_transactions_replace_no_value(cleanup):
     aborts = {"transaction_interval": 30, "transaction_aborts": 0.4, "producers": 2, "tombstone_share": 0.2}
     r = run(**COMPACT | {"cleanup": cleanup}, **aborts, retention=300, tombstone_retention=20)
@@ -107,7 +106,7 @@ def test_compaction_needs_keys_that_stay_in_their_partition():
 
 @pytest.mark.filterwarnings("error:.*before a consumer is back")
 @pytest.mark.parametrize("change", ["outage", "crash"])
-@pytest.mark.may_warn("event: when a run ended", "unused: cleanup_interval")
+@pytest.mark.may_warn("event: when a run ended")
 def test_a_run_that_ends_before_the_consumer_is_back_names_the_expired_records(change):
     away = SMALL | {"consumers": 1, "group_change": change, "change_at": 200.5}
     with pytest.warns(dl.DistlabWarning, match="before a consumer is back") as caught:

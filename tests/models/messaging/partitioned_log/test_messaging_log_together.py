@@ -7,7 +7,7 @@ import pytest
 import distlab as dl
 
 LOG = "messaging.partitioned_log"
-COMPACT = {"cleanup": "compact", "segment_bytes": 5000, "cleanup_interval": 1, "tombstone_retention": 1}
+COMPACT = {"cleanup": "compact", "segment_bytes": 5000, "cleanup_interval": 1}
 EXACT = {"transaction_interval": 0.2, "isolation": "read_committed", "commit": "txn"}
 
 
@@ -20,10 +20,9 @@ def test_a_producer_that_restarts_aborts_its_transaction():
     assert run["consumed"] == run["records_sent"] - run["records_aborted"] > 0
 
 
-@pytest.mark.may_warn("unused: commit")
 def test_fenced_batches_do_not_hold_up_the_next_transaction():
     busy = {"partitions": 1, "arrival_rate": 10_000, "duration": 3, "consumers": 0}
-    run = dl.run(LOG, seed=1, producer_crash_rate=2, **busy, **EXACT)
+    run = dl.run(LOG, seed=1, producer_crash_rate=2, **busy, **EXACT | {"commit": "auto"})
     assert run["writes_fenced"] > 5
     assert run["records_pending"] == 0
 
@@ -37,10 +36,10 @@ def test_records_that_wait_for_a_transaction_are_pending():
     assert 0.45 < run["success_ratio"] < 0.57
 
 
-@pytest.mark.may_warn("unused: tombstone_retention")
 def test_a_key_that_moves_keeps_a_value_in_each_partition():
     grown = COMPACT | {"partitions": 1, "partitions_added": 1, "keys": 50, "dirty_ratio": 0.01}
-    assert dl.run(LOG, seed=1, tombstone_share=0.3, **grown | {"keys": 300})["violations"] == 0
+    deletes = {"keys": 300, "tombstone_share": 0.3, "tombstone_retention": 1}
+    assert dl.run(LOG, seed=1, **grown | deletes)["violations"] == 0
     run = dl.run(LOG, seed=1, **grown)
     assert run["records_per_key"] == pytest.approx(run["records_retained"] / 50)
     assert run["records_per_key"] > 1.3
@@ -49,7 +48,6 @@ def test_a_key_that_moves_keeps_a_value_in_each_partition():
 
 
 @pytest.mark.parametrize("blocks", ["consumer", "partition"])
-@pytest.mark.may_warn("unused: tombstone_retention")
 def test_a_record_does_not_inherit_the_failures_of_a_compacted_one(blocks):
     """Each record is replaced within about a second, long before its fifth attempt."""
     run = dl.run(LOG, seed=1, keys=1, poison=1, max_deliveries=5, heal_time=0, retry_blocks=blocks, **COMPACT)
@@ -63,6 +61,7 @@ def test_added_partitions_count_in_the_closed_form_of_moves():
     assert run.theory["partitions_moved"] == run["partitions_moved"] == 6
 
 
+@pytest.mark.exact_rows
 def test_committed_records_take_effect_once_under_any_mix_of_faults():
     quick = {"broker_session": 1, "restart": 1, "session_timeout": 6, "arrival_rate": 40, "heal_time": 200}
     options = {

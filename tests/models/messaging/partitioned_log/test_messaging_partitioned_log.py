@@ -185,7 +185,6 @@ STORM = {
     "producers": 2,
     "arrival_rate": 40,
     "heal_time": 20,
-    "restart": "exponential(0.3)",
     "broker_session": 0.2,
     "replica_lag_max": 0.3,
     "request_timeout": 0.5,
@@ -226,7 +225,6 @@ def test_safe_settings_keep_every_record_once_and_in_order():
         assert not rows[name].any(), name
 
 
-@pytest.mark.may_warn("unused: restart")
 def test_the_history_gives_the_counts_of_the_ledger():
     result = run(**STORM, acks="leader", duration=60, keep="records")
     rows = result.tables["records"]

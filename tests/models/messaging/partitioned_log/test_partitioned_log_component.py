@@ -6,7 +6,7 @@ import pytest
 import distlab as dl
 
 LOG = "messaging.partitioned_log"
-pytestmark = [pytest.mark.filterwarnings(rule) for rule in ("error", "ignore:.*max_attempts has no effect")]
+pytestmark = pytest.mark.filterwarnings("error")
 STORE = "name=store, workers=64, service=1ms"
 LOAD = {"arrival_rate": 200, "jobs": 2000, "warmup_fraction": 0, "max_attempts": 1}
 QUICK_FAILOVER = "broker_session=0.3, request_timeout=0.3"
@@ -263,6 +263,6 @@ def test_what_cannot_work_is_refused(settings, store, words):
         system(settings, store=store)
 
 
-def test_settings_of_retries_apply_only_if_attempts_can_fail():
-    with pytest.warns(dl.DistlabWarning, match="max_deliveries has no effect"):
-        system("max_deliveries=2")
+def test_a_limit_on_deliveries_changes_nothing_if_no_attempt_can_fail():
+    (limited, _), (plain, _) = system("max_deliveries=2"), system()
+    assert limited.fingerprint == plain.fingerprint and not limited.warnings

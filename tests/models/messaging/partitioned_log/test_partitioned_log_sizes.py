@@ -5,7 +5,8 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unreached", "unused")
+# All runs share the timers of QUICK, so each ignores some of them.
+pytestmark = [pytest.mark.exact_rows, pytest.mark.may_warn("unreached")]
 
 LOG = "messaging.partitioned_log"
 LARGE = {"partitions": 10_000, "producers": 1000, "brokers": 100, "consumers": 1000, "keys": 10**6}

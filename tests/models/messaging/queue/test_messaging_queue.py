@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from exact_rows import exact_rows
 
 BROKER = dl.preset("poison_messages")
 ONE = {"arrival_rate": 0, "initial_messages": 1, "producers": 1, "consumers": 1, "service": "1s"}
@@ -124,11 +125,11 @@ def test_when_the_message_of_a_crashed_consumer_returns(params: dict[str, Any], 
     )
 
 
-@pytest.mark.may_warn("unused: fsync")
 def test_delays_add_up() -> None:
     made = run(ONE, delay="10ms", fsync="5ms", delivery_delay=2, faults="kind=slow,node=0,time=0,amount=3")
     assert (made.response_time_mean, made.latency_mean) == pytest.approx((0.025, 5.025))
-    assert run(ONE, fsync="5ms", durable=False).response_time_mean == 0
+    with exact_rows():
+        assert run(ONE, fsync="5ms", durable=False).response_time_mean == 0
     agrees(sweep(consumers=1, service="1us", idle_wait=1), "wait_mean", 0.5)
 
 
@@ -284,7 +285,7 @@ def test_the_story_of_a_lost_acknowledgement() -> None:
     ]
 
 
-@pytest.mark.filterwarnings("ignore:.* no effect")
+@pytest.mark.exact_rows
 def test_messages_are_conserved_under_random_settings() -> None:
     anywhere: dict[str, list[Any]] = {
         "consumers": [1, 3], "prefetch": [1, 5, None], "poison": [0, 0.1],
@@ -346,9 +347,19 @@ def test_bad_input(params: dict[str, Any], words: str) -> None:
 @pytest.mark.parametrize(
     ("params", "words"),
     [
-        ({"match_share": 0.5}, "only if mode is pubsub"),
+        ({"mode": "queue", "match_share": 0.5}, "only if mode is pubsub"),
         ({"redrive_rate": 5}, "redrive_at is set"),
         ({"redrive_at": 5, "dead_letter": False}, "dead_letter is True"),
+    ],
+)
+def test_settings_without_effect_are_refused(params: dict[str, Any], words: str) -> None:
+    with pytest.raises(ValueError, match=words):
+        run(ONE | params)
+
+
+@pytest.mark.parametrize(
+    ("params", "words"),
+    [
         ({"visibility_timeout": None, "ack_loss": 0.1}, "stay locked"),
         ({"initial_messages": 1000}, "about 1000 s"),
     ],
@@ -372,6 +383,8 @@ def test_a_lock_is_overdue_whether_it_expires_or_is_renewed(renewal: float, dupl
 @pytest.mark.may_warn("overload")
 def test_without_locks_their_renewal_changes_nothing():
     setting = {"ack": "before", "duration": 3, "consumers": 1, "service": "exponential(100ms)"}
-    with pytest.warns(dl.DistlabWarning, match="lock_renewal"):
+    with pytest.raises(ValueError, match="lock_renewal"):
+        dl.run("messaging.queue", lock_renewal=5, **setting)
+    with exact_rows():
         renewed = dl.run("messaging.queue", lock_renewal=5, visibility_timeout=0.02, **setting)
     assert renewed.fingerprint == dl.run("messaging.queue", **setting).fingerprint

@@ -289,7 +289,9 @@ def test_what_does_not_fit_is_refused(params, words):
         dl.run(MODEL, **params)
 
 
-@pytest.mark.parametrize("params", [{"versions": 3}, {"upgrade_order": "random", "upgrade_lead": 5}])
-def test_a_setting_without_effect_is_warned_of(params):
-    with pytest.warns(dl.DistlabWarning, match="no effect"):
+@pytest.mark.parametrize(
+    "params", [{"schema_change": "rename", "versions": 3}, {"upgrade_order": "random", "upgrade_lead": 5}]
+)
+def test_a_setting_without_effect_is_refused(params):
+    with pytest.raises(ValueError, match="no effect"):
         dl.run(MODEL, **params)

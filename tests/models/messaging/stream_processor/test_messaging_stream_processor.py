@@ -9,11 +9,11 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from exact_rows import exact_rows
 
 MODEL = "messaging.stream_processor"
-# All operators share the settings of SMALL, so each ignores some of them.
-pytestmark = pytest.mark.filterwarnings("ignore:.* no effect")
 SECOND = 10**9
+# All operators share the settings of SMALL, so each ignores some of them.
 SMALL = {"event_rate": 8, "duration": 60, "keys": 4, "partitions": 2, "watermark_lag": 0.5, "lateness": 1}
 SMALL |= {
     "window_size": 6,
@@ -117,6 +117,7 @@ def merge_sessions(result):
 
 @pytest.mark.parametrize("trigger", ["on_watermark", "every_update", "final"])
 @pytest.mark.parametrize("job", JOBS)
+@pytest.mark.exact_rows
 def test_the_sink_equals_sql_on_the_kept_events(job, trigger):
     params, query = JOBS[job]
     result = run(**SMALL | params, **CRASHING, trigger=trigger, sink="transactional")
@@ -131,6 +132,7 @@ def test_the_sink_equals_sql_on_the_kept_events(job, trigger):
 
 @pytest.mark.parametrize("job", JOBS)
 @pytest.mark.may_warn("flat_axis")
+@pytest.mark.exact_rows
 def test_the_sink_equals_the_batch_run_in_every_combination(job):
     options = {
         "final_flush": [False, True],
@@ -149,6 +151,7 @@ def test_the_sink_equals_the_batch_run_in_every_combination(job):
 
 
 @pytest.mark.parametrize("timeout", [math.inf, 0.2, 3])
+@pytest.mark.exact_rows
 def test_the_watermark_is_the_minimum_over_the_partitions_that_are_not_idle(timeout):
     quiet = {
         "partitions": 3,
@@ -217,6 +220,7 @@ def test_closed_forms_of_the_default_case():
         ("join_completeness", {"operation": "funnel", "delay": 0.1, "join_window": 600}),
     ],
 )
+@pytest.mark.exact_rows
 def test_the_simulation_agrees_with_the_closed_form(column, params):
     params = {"event_rate": 30, "duration": 300, "watermark_lag": 1, "window_size": 6, "keys": 20} | params
     values = np.array([dl.run(MODEL, **params, seed=seed).metrics[column] for seed in range(12)], float)
@@ -224,6 +228,7 @@ def test_the_simulation_agrees_with_the_closed_form(column, params):
     assert error < 0.03 * expected and abs(values.mean() - expected) < 4 * error
 
 
+@pytest.mark.exact_rows
 def test_hopping_multiplies_the_counts_by_size_over_advance():
     result = run(**SMALL | {"lateness": 100, "window_kind": "hopping", "final_flush": True, "duration": 120})
     assert result.windows_per_event == 3
@@ -264,6 +269,7 @@ def test_a_state_limit_acts_as_a_shorter_window():
     assert result.join_completeness == pytest.approx(1 - math.exp(-3), abs=0.01)
 
 
+@pytest.mark.exact_rows
 def test_the_funnel_table_counts_the_log():
     result = run(**SMALL, operation="funnel")
     steps = result.tables["funnel"]
@@ -272,6 +278,7 @@ def test_the_funnel_table_counts_the_log():
     assert steps["seen"][2] < steps["in_window"][2] < steps["actual"][2]
 
 
+@pytest.mark.exact_rows
 def test_a_funnel_drops_only_the_steps_whose_window_has_closed():
     result = run(**SMALL, operation="funnel")
     log = result.tables["events"]
@@ -339,10 +346,14 @@ def test_what_does_not_fit_is_refused(params, words):
         ({"restart": 1}, {}, {"crash_at": 50}),
     ],
 )
-def test_a_setting_without_effect_is_warned_of(setting, ignored_by, used_by):
-    with pytest.warns(Warning, match=f"{next(iter(setting))} has no effect"):
+def test_a_setting_without_effect_is_refused(setting, ignored_by, used_by):
+    plain = run(event_rate=2, **ignored_by)
+    switches = {name: plain.params[name] for name in used_by.keys() - setting.keys() - ignored_by.keys()}
+    with pytest.raises(ValueError, match=f"{next(iter(setting))} has no effect"):
+        run(event_rate=2, **setting, **ignored_by, **switches)
+    with exact_rows():
         ignored = run(event_rate=2, **setting, **ignored_by)
-    assert sink(ignored) == sink(run(event_rate=2, **ignored_by))
+    assert sink(ignored) == sink(plain)
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         run(event_rate=2, **setting, **used_by)

@@ -13,7 +13,6 @@ from scipy import stats
 import distlab as dl
 from distlab import plots
 
-pytestmark = pytest.mark.may_warn("unused: incident_rate")
 MODEL = "observability.alert_policy"
 ERRORS = 4  # standard errors between a simulation and the truth
 QUIET: dict[str, Any] = {"services": 1, "incident_rate": 0, "grouping": False}
@@ -91,7 +90,6 @@ def test_the_rule_of_three() -> None:
 
 
 @pytest.mark.parametrize(("direction", "sign"), [("above", 1), ("below", -1)])
-@pytest.mark.may_warn("unused: error_ratio")
 def test_the_roc_of_a_gauge_is_binormal(direction: str, sign: int) -> None:
     cuts = np.array([0.5, 1.5, 2.5])
     gauge = CRUDE | {"signal": "gauge", "direction": direction, "threshold": sign * cuts, "duration": "1d"}
@@ -102,7 +100,6 @@ def test_the_roc_of_a_gauge_is_binormal(direction: str, sign: int) -> None:
     assert agrees(dl.sweep(MODEL, **gauge, reps=20, seed=7), "false_positive_rate")
 
 
-@pytest.mark.may_warn("unused: error_ratio")
 def test_the_noise_of_a_gauge_has_its_correlation_time() -> None:
     gauge = CRUDE | {"signal": "gauge", "gauge_noise": 3, "noise_time": 120, "duration": "30d"}
     values = dl.run(MODEL, **gauge, keep="timeline", seed=8).series["timeline"]["value"]
@@ -183,9 +180,7 @@ def slowly(policy: str, values: Any, weights: Any, sign: int) -> str:
 
 
 @pytest.mark.parametrize("policy", ["threshold", "quantile", "ewma", "cusum", "burn_rate"])
-@pytest.mark.may_warn(
-    "unused: alert_window", "unused: cusum_limit", "unused: quantile", "unused: ticket_burn"
-)
+@pytest.mark.exact_rows
 def test_detectors_equal_their_definitions(policy: str) -> None:
     values, weights = np.random.default_rng(1).random((2, 200))
     rule = {"policy": policy, "quantile": 0.625, "cusum_limit": 0.6}
@@ -307,7 +302,7 @@ def test_it_judges_the_output_of_a_service_graph() -> None:
         ({"incidents": "time=5, service=5"}, "from 0 to 4"),
         ({"incident_start": "8d"}, "outside the metric"),
         ({"dependents": 5}, "less than the 5 services"),
-        ({"direction": "below"}, "needs direction=above"),
+        ({"policy": "burn_rate", "direction": "below"}, "needs direction=above"),
         ({"bad_above": 1}, "needs a stream"),
         ({"interval": 0.001, "services": 100}, "longer interval"),
     ],
@@ -326,10 +321,13 @@ def test_doubtful_input_is_warned_about() -> None:
         judge([0] * 10, interval=60)
     with pytest.warns(dl.DistlabWarning, match="their spacing"):
         judge([1] * 30, interval=0.75, for_duration=5)
-    with pytest.warns(dl.DistlabWarning, match="only if policy is threshold"):
-        dl.run(MODEL, **CLEAN, threshold=0.05)
-    with pytest.warns(dl.DistlabWarning, match="only if policy is classifier"):
-        dl.run(MODEL, **CLEAN, specificity=0.9)
+
+
+def test_settings_of_another_policy_are_refused() -> None:
+    with pytest.raises(ValueError, match="only if policy is threshold"):
+        dl.run(MODEL, **CLEAN, policy="burn_rate", threshold=0.05)
+    with pytest.raises(ValueError, match="only if policy is classifier"):
+        dl.run(MODEL, **CLEAN, policy="burn_rate", specificity=0.9)
 
 
 def test_scrapes_that_are_a_little_early_do_not_restart_the_wait() -> None:

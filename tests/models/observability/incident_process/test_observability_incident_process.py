@@ -150,7 +150,7 @@ def test_bad_input() -> None:
         dl.run(MODEL, runbooks=31)
     with pytest.raises(ValueError, match="per second"):
         dl.run(MODEL, incident_rate=8)
-    with pytest.warns(dl.DistlabWarning, match="runbook_factor"):
+    with pytest.raises(ValueError, match="runbook_factor"):
         dl.run(MODEL, runbook_factor=0.5)
-    with pytest.warns(dl.DistlabWarning, match="action_order"):
+    with pytest.raises(ValueError, match="action_order"):
         dl.run(MODEL, action_items=0, action_order="frequent")

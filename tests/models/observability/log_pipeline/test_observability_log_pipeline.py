@@ -135,7 +135,7 @@ def line_by_line(requests: Any, rotate_lines: float | None) -> list[int]:
 
 
 @pytest.mark.parametrize("source", ["socket", "file"])
-@pytest.mark.filterwarnings("ignore:.* no effect")
+@pytest.mark.exact_rows
 def test_the_agent_loses_the_same_lines_as_an_event_simulation(source: str) -> None:
     run = dl.run(MODEL, **BURST, log_source=source, rotate_size=50_000, rotate_wait=2, keep=True, seed=2)
     requests, seconds = run.tables["request_log"], run.tables["timeline"]
@@ -149,7 +149,7 @@ def test_a_file_that_is_never_rotated_loses_nothing() -> None:
     assert run.lost_line_share == 0 < run.lines_pending
 
 
-@pytest.mark.may_warn("unused: error_lines")
+@pytest.mark.exact_rows
 def test_chunks_are_abandoned_after_their_last_retry() -> None:
     outage = (
         SMALL
@@ -163,7 +163,7 @@ def test_chunks_are_abandoned_after_their_last_retry() -> None:
     assert dl.run(MODEL, **outage, flush_retries=None).lost_line_share == 0
 
 
-@pytest.mark.may_warn("unused: error_lines")
+@pytest.mark.exact_rows
 def test_with_endless_retries_rotation_takes_one_block_of_lines() -> None:
     # The agent catches up at once; a slow one would also lose the ends of later files.
     agent = {"agent_buffer": 30_000, "rotate_size": 50_000, "flush_retries": None, "agent_bandwidth": 1e8}
@@ -174,7 +174,6 @@ def test_with_endless_retries_rotation_takes_one_block_of_lines() -> None:
     assert run.lines_abandoned == run.lines_dropped == 0
 
 
-@pytest.mark.filterwarnings("ignore:.* no effect")
 def test_every_line_is_accounted_for() -> None:
     axes = {
         "log_source": ["file", "socket"],
@@ -206,7 +205,7 @@ def test_drift_and_personal_data_are_counted(enforced: bool) -> None:
     assert run.pii_planted > run.pii_leaked == run.tables["request_log"]["leaked"].sum() > 0
 
 
-@pytest.mark.filterwarnings("ignore:.* no effect")
+@pytest.mark.exact_rows
 def test_the_load_of_a_service_graph_is_a_feed() -> None:
     crash = dl.faults(dl.fault("crash", node=0, at="20s", lasts="10s"))
     load = dl.run("services.graph", arrival_rate=50, jobs=2500, faults=crash, keep="load", seed=1).table(
@@ -235,13 +234,13 @@ def test_bad_input() -> None:
         dl.run(MODEL, feed=dl.table({"time": [1, 0], "offered": [1, 1]}))
     with pytest.raises(ValueError, match="offered"):
         dl.run(MODEL, feed=dl.table({"time": [0, 1]}))
-    with pytest.warns(dl.DistlabWarning, match="keep_share"):
+    with pytest.raises(ValueError, match="keep_share"):
         dl.run(MODEL, **BURST, sample_by="line")
-    with pytest.warns(dl.DistlabWarning, match="only if backend_down_at is set"):
-        dl.run(MODEL, **BURST, backend_down_for=60)
-    with pytest.warns(dl.DistlabWarning, match="only if log_source"):
+    with pytest.raises(ValueError, match="only if backend_down_at is set"):
+        dl.run(MODEL, **BURST, backend_down_at=None, backend_down_for=60)
+    with pytest.raises(ValueError, match="only if log_source"):
         dl.run(MODEL, log_source="socket", rotate_wait=60, duration=11)
-    with pytest.warns(dl.DistlabWarning, match="only if feed is empty"):
+    with pytest.raises(ValueError, match="only if feed is empty"):
         dl.run(MODEL, feed=dl.table({"time": [0, 1], "offered": [1, 1]}), duration=600)
 
 

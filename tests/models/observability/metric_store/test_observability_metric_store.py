@@ -9,7 +9,6 @@ import pytest
 import distlab as dl
 from distlab import cli
 
-pytestmark = pytest.mark.may_warn("unused: scrapes")
 STORE = "observability.metric_store"
 SMALL = {"jobs": 10, "scrapes": 2}
 CHURN = {"rollout_rate": "5/d"}
@@ -17,7 +16,8 @@ HOUR = 3600
 
 
 def run(**params):
-    result = dl.run(STORE, **SMALL | params)
+    size = {"jobs": SMALL["jobs"]} if "counter_samples" in params else SMALL
+    result = dl.run(STORE, **size | params)
     assert result.violations == 0 or "bug" in params
     return result
 
@@ -99,10 +99,11 @@ def test_a_query_reads_only_what_is_kept():
     assert year.rollup_query_time == pytest.approx(2 * kept.rollup_query_time, rel=0.01)
 
 
-@pytest.mark.parametrize("params", [{"rate_window": "3h", "scrapes": 480}, {"rollup_retention": "30d"}])
-def test_settings_that_come_to_nothing_are_warned_of(params):
-    with pytest.warns(UserWarning, match=next(iter(params))):
-        run(**params)
+def test_settings_that_come_to_nothing_are_warned_of_or_refused():
+    with pytest.warns(UserWarning, match="rate_window"):
+        run(rate_window="3h", scrapes=480)
+    with pytest.raises(ValueError, match="rollup_retention has no effect"):
+        run(rollup_retention="30d")
 
 
 @pytest.mark.parametrize(

@@ -40,7 +40,7 @@ def near(share, expected, n):
         ({"propagate": 0.98, "depth": 4, "fanout": 2, "sample_rate": 0.5}, 0.5 * 0.98**30),
         (dict(ALL, async_share=0.5, async_propagate=0.8), 0.9**6),
         (dict(ALL, flag_loss=0.1), 0.9**6),
-        (
+        pytest.param(
             {
                 "propagate": 1,
                 "sampling": "consistent",
@@ -49,11 +49,11 @@ def near(share, expected, n):
                 "flag_loss": 1,
             },
             0.3,
+            marks=pytest.mark.exact_rows,  # consistent sampling needs no flag
         ),
         ({"propagate": 1, "sampling": "independent", "sample_rate": 0.7}, 0.7**7),
     ],
 )
-@pytest.mark.may_warn("unused: flag_loss")
 def test_complete_traces(given, expected):
     result = run(**given)
     assert near(result.complete_ratio, expected, 2000)
@@ -70,7 +70,7 @@ def test_an_old_library_in_a_chain(library, fragments, spans):
 
 
 @pytest.mark.parametrize(("policy", "share"), [("sample", 0.3), ("always", 1), ("never", 0)])
-@pytest.mark.may_warn("unused: restart_policy")
+@pytest.mark.exact_rows
 def test_the_restart_policy_decides_on_new_traces(policy, share):
     """The client records nothing, and the only service gets no header."""
     result = run(depth=1, propagate=0, sample_rate=0, inner_sample_rate=0.3, restart_policy=policy)
@@ -282,9 +282,9 @@ def test_settings_that_do_not_fit():
         run(depth=20, fanout=3)
     with pytest.raises(ValueError, match="above the 6 services"):
         run(old_services=6)
-    with pytest.warns(Warning, match="decision_wait has no effect"):
-        run(decision_wait=1)
-    with pytest.warns(Warning, match="async_delay has no effect"):
+    with pytest.raises(ValueError, match="decision_wait has no effect"):
+        run(sampling="head", decision_wait=1)
+    with pytest.raises(ValueError, match="async_delay has no effect"):
         run(jobs=1, topology=SHOP, async_share=1, async_delay="5s")
 
 

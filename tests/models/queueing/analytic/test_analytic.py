@@ -192,15 +192,15 @@ def test_no_steady_state_is_said():
 @pytest.mark.parametrize(
     ("params", "text"),
     [
-        ({"servers": 4}, "system = mm1 has no use for servers = 4; mmc has"),
+        ({"system": "mm1", "servers": 4}, "system = mm1 has no use for servers = 4; mmc has"),
         ({"capacity": 9}, "system = mm1 has no use for capacity = 9; mmck has"),
         ({"system": "mg1", "servers": 2, "scv_service": 3}, "has no use for servers = 2; ggc has"),
         ({"scv_service": 2}, "system = mm1 has no use for scv_service = 2; mg1 has"),
         ({"system": "md1", "servers": 8}, "has no use for servers = 8; mdc has"),
         ({"system": "mg1_ps", "servers": 2}, "no system here combines these settings, but queueing.station"),
         ({"system": "md1", "scv_service": 2}, "system = md1 has no use for scv_service = 2"),
-        ({"batch_overhead": "1ms"}, "batch_service has"),
-        ({"patience_mean": 1}, "mmc_patience has"),
+        ({"system": "mm1", "batch_overhead": "1ms"}, "batch_service has"),
+        ({"system": "mm1", "patience_mean": 1}, "mmc_patience has"),
         ({"system": "mmck", "servers": 5, "capacity": 4}, "capacity = 4 is below servers = 5"),
     ],
     ids=lambda case: "" if isinstance(case, str) else " ".join(case),

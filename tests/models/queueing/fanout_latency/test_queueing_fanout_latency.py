@@ -169,6 +169,7 @@ def test_without_copies_events_and_recursion_agree() -> None:
 
 @pytest.mark.parametrize("cancel", ["none", "reply", "start"])
 @pytest.mark.parametrize("delay", ["0ms", "3ms"])
+@pytest.mark.exact_rows
 def test_queues_visit_by_visit(cancel: str, delay: str) -> None:
     """The servers are work-conserving and serve in the order of arrival, copies are sent where no reply was
     there, and the replies give the latencies."""
@@ -196,7 +197,6 @@ def test_queues_visit_by_visit(cancel: str, delay: str) -> None:
     assert np.nansum(served["end"] - served["start"]) / 9_000 == pytest.approx(run.server_time)
 
 
-@pytest.mark.may_warn("unused: hedge_budget")
 def test_copies_that_nobody_cancels_can_stop_a_service() -> None:
     """20 servers behind a random choice: the same rule helps at a load of 0.3 and is a disaster at 0.7."""
     service = "mixture(0.99: lognormal(median=10ms, sigma=0.5), 0.01: exponential(100ms))"

@@ -7,11 +7,12 @@ import distlab as dl
 MODEL = "queueing.flow_control_pipeline"
 MODES = dl.models()[MODEL].field("mode").choices
 
-pytestmark = pytest.mark.may_warn("overload", "unused: buffer", "unused: credits")
+pytestmark = pytest.mark.may_warn("overload")
 
 
 @pytest.mark.parametrize("mode", MODES)
 @pytest.mark.parametrize("when_blocked", ["wait", "pause", "refuse"])
+@pytest.mark.exact_rows
 def test_crashes_lose_items_but_no_credit(mode, when_blocked):
     tight = {
         "mode": mode,

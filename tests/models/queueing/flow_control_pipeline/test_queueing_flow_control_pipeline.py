@@ -9,7 +9,7 @@ import pytest
 import distlab as dl
 
 MODEL = "queueing.flow_control_pipeline"
-pytestmark = pytest.mark.may_warn("overload", "unused: rtt")
+pytestmark = pytest.mark.may_warn("overload")
 STEADY = {"interarrival": "constant(1)", "warmup_fraction": 0}
 
 

@@ -44,4 +44,4 @@ def test_a_run_ends_although_a_fault_does_not(kind, succeeds):
 
 def test_the_exact_method_refuses_faults():
     with pytest.raises(ValueError, match="method=simulation"):
-        dl.run(MODEL, faults="kind=crash, node=0, time=1")
+        dl.run(MODEL, method="exact", faults="kind=crash, node=0, time=1")

@@ -19,9 +19,7 @@ DISCIPLINES = [
     "priority",
     "priority_preemptive",
 ]
-pytestmark = pytest.mark.may_warn(
-    "overload", "unreached", "unsettled", "unused: capacity", "unused: discipline"
-)
+pytestmark = pytest.mark.may_warn("overload", "unreached", "unsettled")
 
 
 def simulate(**settings):

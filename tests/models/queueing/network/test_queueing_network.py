@@ -180,7 +180,7 @@ def test_without_a_stall_both_measures_agree():
     ("wrong", "text"),
     [
         ({"load": "skipping"}, "use method=simulation"),
-        ({"pause": "1s"}, "use method=simulation"),
+        ({"method": "exact", "pause": "1s"}, "use method=simulation"),
         ({"discipline": "fifo", "service": "10ms"}, "use ps, or method=simulation"),
         ({"method": "simulation", "warmup": 60}, "leaves nothing"),
         (
@@ -197,7 +197,6 @@ def test_without_a_stall_both_measures_agree():
         ({"stations": dl.table({"visits": [0, 0]})}, "visit no station"),
     ],
 )
-@pytest.mark.may_warn("unused: discipline")
 def test_what_has_no_answer_is_refused(wrong, text):
     with pytest.raises(ValueError, match=text):
         dl.run("queueing.network", **wrong)

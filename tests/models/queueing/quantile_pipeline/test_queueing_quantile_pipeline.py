@@ -10,7 +10,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unused: clients")
 MODEL = "queueing.quantile_pipeline"
 ERRORS = 4  # standard errors between a simulation and the truth
 ALIKE: dict[str, Any] = {"slow_servers": 0, "scrape_interval": None}
@@ -61,6 +60,7 @@ def test_the_mean_with_freezes_meets_theory() -> None:
     assert far(sweep, "true_latency_mean") <= ERRORS
 
 
+@pytest.mark.exact_rows
 def test_a_freeze_hides_from_a_client_that_waits() -> None:
     """100 s of replies in 1 ms, then a freeze of 100 s (Tene): the tool says 11 ms, users wait 25 s."""
     tool = dl.run(MODEL, load="skipping", quantile=0.9999, sketch="exact", **FREEZE)
@@ -115,6 +115,7 @@ def second_simulation(
 @pytest.mark.parametrize(
     "clients, stall, stalls, service", [(1, 700, 1, 3), (3, 150, 4, 14), (2, 55, 20, 26)]
 )
+@pytest.mark.exact_rows
 def test_freezes_and_clients_step_by_step(
     load: str, measure: str, clients: int, stall: float, stalls: int, service: float
 ) -> None:
@@ -189,6 +190,7 @@ WAITS = np.concatenate(
 
 
 @pytest.mark.parametrize("quantile", [0.25, 0.6, 0.9, 0.999])
+@pytest.mark.exact_rows
 def test_ddsketch_agrees_with_its_authors(quantile: float) -> None:
     theirs = pytest.importorskip("ddsketch", reason="optional: ddsketch is not installed").DDSketch(0.01)
     for value in WAITS:
@@ -200,6 +202,7 @@ def test_ddsketch_agrees_with_its_authors(quantile: float) -> None:
 
 
 @pytest.mark.parametrize("quantile", [0.6, 0.9, 0.999])
+@pytest.mark.exact_rows
 def test_tdigest_agrees_with_another(quantile: float) -> None:
     """Values in descending order above a gap are the hardest: both may be off by one centroid."""
     package = pytest.importorskip("datasketches", reason="optional: datasketches is not installed")

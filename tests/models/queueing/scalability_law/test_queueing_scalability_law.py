@@ -23,7 +23,8 @@ def test_known_points_of_the_laws():
 
 
 @pytest.mark.parametrize("law", ["usl", "amdahl", "gustafson"])
-@pytest.mark.may_warn("unused: contention", "unused: serial")
+@pytest.mark.exact_rows
+@pytest.mark.may_warn("flat_axis")  # each law reads only its own coefficients
 def test_every_law_agrees_with_the_account_of_time(law):
     sweep = dl.sweep(
         MODEL,

@@ -21,9 +21,7 @@ from station_witness import (
     station,
 )
 
-pytestmark = pytest.mark.may_warn(
-    "overload", "setting: service", "unsettled", "unused: burst_share", "unused: peak_factor"
-)
+pytestmark = pytest.mark.may_warn("overload", "setting: service", "unsettled")
 OVERLOAD = {"arrival_rate": 120, "jobs": 20_000, "warmup_fraction": 0, "seed": 51}
 
 
@@ -119,6 +117,7 @@ def jobs_of_draws(**options):
 
 @pytest.mark.parametrize("rate, profile", [(120, "steady"), (99, "steady"), (300, "steady"), (80, "bursts")])
 @pytest.mark.parametrize("target, interval", [(0.02, 0.1), (0.005, 0.1), (0.1, 0.5)])
+@pytest.mark.exact_rows
 def test_codel_is_the_pseudocode_of_the_rfc(rate, profile, target, interval):
     options = OVERLOAD | {"arrival_rate": rate, "profile": profile, "peak_factor": 3, "burst_share": 0.2,
                           "period": 5, "jobs": 6000}  # fmt: skip
@@ -260,6 +259,7 @@ def test_constant_patience_is_unfinished_work_against_a_limit(rate):
 
 @pytest.mark.parametrize("discipline", ["fifo", "lifo", "random", "adaptive_lifo"])
 @pytest.mark.parametrize("servers", [1, 4])
+@pytest.mark.exact_rows
 def test_erlang_a_loses_the_same_share_in_any_blind_order(discipline, servers):
     """Exponential patience and service: the number present does not see who is next."""
     options = {

@@ -15,7 +15,7 @@ STORM = (
     "kind=slow, target=random, rate=5, duration=0.2s, amount=3"
 )
 
-pytestmark = pytest.mark.may_warn("overload", "unused: arrival_rate")
+pytestmark = pytest.mark.may_warn("overload")
 
 
 def jobs_of(**params):
@@ -59,6 +59,7 @@ def test_a_pause_delays_the_job_in_service_by_its_length():
 @pytest.mark.parametrize(
     "more", [{}, {"load": "closed", "think_time": 0.05, "pause": 0.1, "pause_interval": 0.5}]
 )
+@pytest.mark.exact_rows
 def test_the_jobs_give_the_metrics_under_many_faults(discipline, more):
     patience = {} if discipline == "ps" else {"patience": "exponential(0.2s)"}
     load = of(discipline, servers=2, arrival_rate=100, warmup_fraction=0, faults=STORM) | more | patience

@@ -64,7 +64,8 @@ def near(values, expected, what):
 
 
 @pytest.mark.parametrize("discipline, name", EVERY)
-@pytest.mark.may_warn("overload", "unused: codel_target", "unused: patience")
+@pytest.mark.may_warn("overload")
+@pytest.mark.exact_rows
 def test_little_law_and_bookkeeping_hold_on_every_run(discipline, name):
     """From empty to empty: the integral of what is present is the sum of what each was there, in whole
     nanoseconds; every arrival leaves once, one way or another, and the metrics say so."""
@@ -291,7 +292,7 @@ PROFILES = [("steady", 1, 60), ("ramp", 3, 50), ("ramp", 1, 50), ("diurnal", 2, 
 
 
 @pytest.mark.parametrize("profile, peak, period", PROFILES)
-@pytest.mark.may_warn("unused: peak_factor")
+@pytest.mark.exact_rows
 def test_a_clock_on_operational_time_shows_the_profile_exactly(profile, peak, period):
     """With gaps of exactly 1 the k-th arrival is where the integral of the rate is k."""
     jobs = by_number(station(profile=profile, peak_factor=peak, period=period, interarrival="1",
@@ -313,7 +314,8 @@ def test_poisson_arrivals_follow_the_rate(profile, peak, period):
     assert np.abs(z).max() < 5.5
 
 
-@pytest.mark.may_warn("overload", "unused: peak_factor")
+@pytest.mark.may_warn("overload")
+@pytest.mark.exact_rows
 def test_one_stream_of_draws_serves_every_rate_and_profile():
     """Common random numbers: the k-th arrival comes at the same operational time, with the same work."""
     expected = None

@@ -38,7 +38,6 @@ def agree(values, expected, what):
 
 @pytest.mark.parametrize("discipline", [*ORDERS, "ps"])
 @pytest.mark.parametrize("servers", [1, 3])
-@pytest.mark.may_warn("unused: codel_target")
 def test_keeping_tables_changes_no_metric(discipline, servers):
     """Without tables the loop for simple stations runs, and with them the general one."""
     rules = [{"capacity": 8}, {"deadline": 0.05}]
@@ -57,7 +56,8 @@ def test_keeping_tables_changes_no_metric(discipline, servers):
 @pytest.mark.parametrize("servers", [1, 3, 17])  # the departures of more than 16 go through the scheduler
 @pytest.mark.parametrize("discipline", [d for d in ORDERS if d != "random"])
 @pytest.mark.parametrize("service", ["exponential(10ms)", "hyperexponential(mean=10ms, scv=9)"])
-@pytest.mark.may_warn("unsettled", "unused: lifo_threshold")
+@pytest.mark.may_warn("unsettled")
+@pytest.mark.exact_rows
 def test_every_job_starts_and_leaves_when_brute_force_says(discipline, servers, service):
     options = PLAIN | {"arrival_rate": 90 * servers, "servers": servers, "service": service}
     options |= {"lifo_threshold": 3} if discipline == "adaptive_lifo" else {}

@@ -237,10 +237,10 @@ def test_what_is_refused(how: dict[str, Any], text: str) -> None:
 
 @pytest.mark.parametrize(
     "how",
-    [{"sticky": False}, {"scrape_cpu": 1}, {"cpu_quota": None, "quota_burst": 1}, ALONE | {"proxy_quota": 1}],
+    [ALONE | {"scrape_cpu": 1}, {"cpu_quota": None, "quota_burst": 1}, ALONE | {"proxy_quota": 1}],
 )
-def test_settings_without_effect_are_warned_of(how: dict[str, Any]) -> None:
-    with pytest.warns(Warning, match="no effect"):
+def test_settings_without_effect_are_refused(how: dict[str, Any]) -> None:
+    with pytest.raises(ValueError, match="no effect"):
         dl.run(MODEL, jobs=1, **how)
 
 
@@ -253,5 +253,5 @@ def test_settings_without_effect_are_warned_of(how: dict[str, Any]) -> None:
     ],
 )
 def test_settings_of_an_absent_part_are_named(name: str, how: dict[str, Any]) -> None:
-    with pytest.warns(Warning, match=f"{name} has no effect"):
+    with pytest.raises(ValueError, match=f"{name} has no effect"):
         dl.run(MODEL, jobs=1, **how)

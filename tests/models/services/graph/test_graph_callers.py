@@ -13,8 +13,6 @@ from graphs import mixed
 from policies import assert_same
 from staging import Staged
 
-pytestmark = pytest.mark.may_warn("unused: fault_scope")
-
 GRAPH = "services.graph"
 FLEET = {"state_per": "caller", "warmup_fraction": 0}
 FIVE_RETRIES = {"retry_budget": "quota", "retry_tokens": 5, "max_attempts": 2, "backoff": None}
@@ -22,6 +20,7 @@ BREAKERS = {"breaker": "calls", "breaker_window": 2, "breaker_trials": 1, "max_a
 TRACED = {"span_sampling": 1, "keep": "spans"}
 
 
+@pytest.mark.exact_rows
 def test_one_caller_equals_shared_state():
     for seed in range(20):
         params = mixed(seed) | {"clients": 1, "keep": ["services", "spans", "timeline"]}
@@ -29,6 +28,7 @@ def test_one_caller_equals_shared_state():
         assert_same(GRAPH, {}, {"state_per": "caller"}, **params)
 
 
+@pytest.mark.exact_rows
 def test_mixed_features_keep_the_invariants():
     for seed in range(16):
         params = mixed(seed) | FLEET

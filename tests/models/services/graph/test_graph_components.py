@@ -17,7 +17,6 @@ INVOKE, OK = 0, 1
 LOSSY = {"loss": 0.1, "delay": "exponential(5ms)", "timeout": "40ms"}
 RETRIED = {"max_attempts": 3}
 pytestmark = [
-    pytest.mark.filterwarnings("ignore:.*no effect:distlab.DistlabWarning"),
     pytest.mark.may_warn("overload"),
 ]
 
@@ -58,6 +57,7 @@ def api(callees="db", **cells):
         {"hedge_after": "1ms", "hedge_cancel": False},
     ],
 )
+@pytest.mark.exact_rows
 def test_a_component_is_called_like_a_plain_service_with_the_same_time(db):
     plain = run({"api": api(), "db": {"service": "2ms", "workers": 100} | db}, arrival_rate=400)
     own = run({"api": api(), "db": store(**db)}, arrival_rate=400)

@@ -7,8 +7,6 @@ import distlab as dl
 from graphs import mixed
 from policies import assert_same
 
-pytestmark = pytest.mark.may_warn("unused: clients")
-
 GRAPH = "services.graph"
 MINUTE = {"arrival_rate": 20, "jobs": 1200, "warmup_fraction": 0, "fault_scope": "replica"}
 CONNECTED = MINUTE | {"reconnect_backoff": 1, "max_attempts": 1, "service": "1us"}
@@ -107,6 +105,7 @@ def test_a_health_check_does_not_end_the_back_off_of_pick_first():
         assert 5 + 10 + 0.8 * (16 + 25.6) < first_success < 6 + 10 + 1.2 * (16 + 25.6)
 
 
+@pytest.mark.exact_rows
 def test_each_caller_has_its_own_back_off():
     """Calls fail until the shared connection is back; with many connections, they recover one by one."""
     for state_per, recovers_at_once in (("service", True), ("caller", False)):
@@ -142,6 +141,7 @@ def test_an_attempt_without_a_connection_fails_without_a_round_trip():
     assert np.array_equal(unsent["start"], unsent["end"])
 
 
+@pytest.mark.exact_rows
 def test_connections_change_nothing_without_a_crash():
     for seed in range(20):
         parameters = mixed(seed) | {"faults": "kind=slow, node=0, at=1, lasts=1, amount=2"}
@@ -150,6 +150,7 @@ def test_connections_change_nothing_without_a_crash():
             assert_same(GRAPH, {}, {"reconnect_backoff": 1}, **parameters)
 
 
+@pytest.mark.exact_rows
 def test_mixed_features_keep_the_invariants():
     crashes = {"faults": "kind=crash, target=each, rate=1, duration=0.3s", "reconnect_backoff": 0.1}
     for seed in range(40):

@@ -5,7 +5,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unused: max_attempts", "warmup")
+pytestmark = pytest.mark.may_warn("warmup")
 
 STORM = {"workers": 4, "service": "exponential(40ms)", "queue": 200, "timeout": "500ms", "max_attempts": 4}
 STORM |= {"arrival_rate": 60, "jobs": 7000, "faults": "kind=pause, node=0, time=5, duration=4", "seed": 1}

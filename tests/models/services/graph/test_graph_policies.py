@@ -10,9 +10,7 @@ import distlab as dl
 from graphs import mixed
 from staging import Staged
 
-pytestmark = pytest.mark.may_warn(
-    "event: add a method current_state", "unreached", "unused: max_attempts", "unused: queue"
-)
+pytestmark = pytest.mark.may_warn("event: add a method current_state", "unreached")
 
 GRAPH = "services.graph"
 ERRORS = [None, "error", "timeout", "rejected", "unavailable", "refused", "cancelled", "unfinished"]
@@ -123,6 +121,7 @@ def check_against_spans(seed):
     assert dl.run(GRAPH, **params).fingerprint == run.fingerprint, seed
 
 
+@pytest.mark.exact_rows
 def test_policies_hear_of_each_attempt_what_its_span_says():
     for seed in range(12):
         check_against_spans(seed)

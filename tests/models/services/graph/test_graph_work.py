@@ -172,8 +172,9 @@ def test_a_retry_storm_agrees_with_a_simulation_in_python(share):
     assert_mean([simulate_storm(seed, share) for seed in range(40)], attempts)
 
 
-@pytest.mark.may_warn("unused", "unreached", "setting", "overload", "unsettled", "fault")
+@pytest.mark.may_warn("unreached", "setting", "overload", "unsettled", "fault")
 @pytest.mark.parametrize("seed", range(12))
+@pytest.mark.exact_rows
 def test_no_feature_breaks_an_invariant_and_tables_change_nothing(seed):
     parameters = mixed(seed) | {"inherent_share": 0.5, "contention": 0.2, "coherency": 0.01}
     plain, traced = dl.run(GRAPH, **parameters), dl.run(GRAPH, **parameters, keep="spans")
@@ -181,7 +182,6 @@ def test_no_feature_breaks_an_invariant_and_tables_change_nothing(seed):
     assert (plain.failed_attempts, plain.replica_time) == (traced.failed_attempts, traced.replica_time)
 
 
-@pytest.mark.may_warn("unused: queue")
 @pytest.mark.parametrize("workers", [4, 100_000])
 def test_an_overload_by_contention_is_reported(workers):
     with pytest.warns(dl.DistlabWarning, match="backlog grows"):

@@ -83,7 +83,6 @@ def test_a_retry_storm_outlives_its_cause_unless_something_limits_it(how: dict[s
     assert dl.sweep("services.graph", **STORM, **how).mean("goodput").item() > 680
 
 
-@pytest.mark.may_warn("unused: queue")
 def test_a_crash_refuses_calls_and_its_end_brings_them_back() -> None:
     plan = "kind=crash, node=1, time=5s, duration=5s"
     r = dl.run(

@@ -7,9 +7,6 @@ import pytest
 
 import distlab as dl
 
-# The cases share base settings, and most of them use only a part.
-pytestmark = pytest.mark.filterwarnings("ignore:.* no effect. (it applies|they apply) only if")
-
 GRAPH = "services.graph"
 PLAIN: dict[str, Any] = {"workers": 1, "queue": None, "timeout": None, "max_attempts": 1, "jobs": 20_000}
 
@@ -194,6 +191,7 @@ def test_a_fixed_dimmer_is_pollaczek_khinchine() -> None:
 
 
 @pytest.mark.parametrize(("dimmer", "load", "busy"), [("wait", 1.6, 1), ("utilisation", 1.2, 0.9)])
+@pytest.mark.exact_rows
 def test_a_dimmer_leaves_out_what_does_not_fit(dimmer: str, load: float, busy: float) -> None:
     made = sweep(
         arrival_rate=1000 * load,

@@ -10,9 +10,6 @@ import pytest
 import distlab as dl
 from graphs import mixed
 
-# The cases share base settings, and most of them use only a part.
-pytestmark = pytest.mark.filterwarnings("ignore:.* no effect. (it applies|they apply) only if")
-
 # No queues, timeouts or retries, unless a case asks for them.
 IDLE = {"workers": 10_000, "queue": None, "timeout": None, "max_attempts": 1, "arrival_rate": 100}
 PAIR = "name=a, calls=b, service=0; name=b"
@@ -132,6 +129,7 @@ RANDOM = {
 
 @pytest.mark.parametrize("name", RANDOM)
 @pytest.mark.may_warn("unsettled")
+@pytest.mark.exact_rows
 def test_means_are_those_of_the_closed_form(name: str) -> None:
     params, expected = RANDOM[name]
     result = sweep(**params)
@@ -336,6 +334,7 @@ def check_mixture(seed: int) -> None:
     assert (np.diff(times, axis=0) >= 0).all(), seed
 
 
+@pytest.mark.exact_rows
 def test_mixed_features_keep_the_invariants_and_spans_tell_the_same_run() -> None:
     for seed in range(60):
         check_mixture(seed)
@@ -352,12 +351,11 @@ def test_failed_and_queued_attempts_are_those_of_the_spans() -> None:
     assert made.queued_attempts == (attempts["began"] != attempts["arrived"]).sum() > 0
 
 
-def test_retry_settings_are_named_only_if_nothing_can_use_them() -> None:
-    with pytest.warns(dl.DistlabWarning, match="only if the measured failed_attempts is above 0"):
-        run(max_attempts=5)
-    with pytest.warns(dl.DistlabWarning, match="only if max_attempts is above 1"):
+def test_retry_settings_are_refused_only_if_nothing_can_use_them() -> None:
+    with pytest.raises(ValueError, match="only if max_attempts is above 1"):
         run(error_probability=0.5, backoff="5ms")
     with warnings.catch_warnings(action="error"):
+        assert run(max_attempts=5).attempts_per_request == 1  # no call fails
         failing = {"error_probability": 0.5, "max_attempts": 1, "backoff": "5ms", "jobs": 500}
         dl.run("services.graph", interventions="time=1s, setting=max_attempts, value=2", **failing)
         dl.run("services.graph", topology="name=a, calls=b; name=b, max_attempts=2", **failing)

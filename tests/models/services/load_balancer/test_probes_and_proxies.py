@@ -152,7 +152,7 @@ def test_what_the_presets_derive(name, settings, some):
 
 
 def test_settings_of_checks_without_check_are_reported():
-    with pytest.warns(dl.DistlabWarning, match="no effect"):
+    with pytest.raises(ValueError, match="no effect"):
         dl.run(dl.preset("haproxy", settings={"option httpchk": True}), **FARM)
 
 

@@ -11,9 +11,6 @@ import pytest
 
 import distlab as dl
 
-# The cases share base settings, and most of them use only a part.
-pytestmark = pytest.mark.filterwarnings("ignore:.* no effect. (it applies|they apply) only if")
-
 MODEL = "services.load_balancer"
 LIGHT = {"offered_load": 0.02, "warmup": 0, "duration": 100}
 ROLLOUT = LIGHT | {"servers": 4, "offered_load": 0.1, "duration": 200, "rollout_at": 10, "startup_time": 30}
@@ -241,7 +238,7 @@ def test_a_closing_server_gets_requests_until_the_balancer_knows() -> None:
     assert run(late, stop_delay=5, grace_period=5, service="1s", workers=100).success_ratio < 1
 
 
-@pytest.mark.filterwarnings("ignore:.*info_delay has no effect")
+@pytest.mark.exact_rows
 def test_requests_are_conserved_and_tables_change_nothing_whatever_is_combined() -> None:
     rng = random.Random(1)
     plan = "; ".join(
@@ -286,12 +283,22 @@ def test_what_does_not_fit_is_refused(params: dict[str, Any], text: str) -> None
 @pytest.mark.parametrize(
     ("params", "text"),
     [
+        ({"balancer": "least_request", "info_delay": 1}, "info_delay has no effect"),
+        ({"balancer": "ring", "zipf": 1}, "only if keys is set"),
+    ],
+)
+def test_settings_without_effect_are_refused(params: dict[str, Any], text: str) -> None:
+    with pytest.raises(ValueError, match=text):
+        run(params)
+
+
+@pytest.mark.parametrize(
+    ("params", "text"),
+    [
         ({"slow_servers": 1}, "4.5 times the work"),
         ({"slow_servers": 1, "balancer": "maglev"}, "4.5 times the work"),
         ({"balancer": "pick_first"}, "18 times the work"),
         ({"offered_load": 0.99}, "raise warmup"),
-        ({"balancer": "least_request", "info_delay": 1}, "info_delay has no effect"),
-        ({"balancer": "ring", "zipf": 1}, "only if keys is set"),
         ({"rollout_at": 30}, "rollout_at has no effect"),
         ({"added_servers": 1, "added_at": 30}, "before added_at"),
         ({"dependency_outage": 5, "dependency_fails_at": 30}, "before dependency_fails_at"),

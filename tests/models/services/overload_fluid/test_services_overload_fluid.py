@@ -13,9 +13,7 @@ LOADS = np.array([150, 225, 290, 400, 560, 700, 880])
 SERVICE = {"workers": 10, "queue": 500, "timeout": 0.2}
 POOL = {"overload_law": "queue", "nodes": 1, "pool_capacity": 1000}
 
-pytestmark = pytest.mark.may_warn(
-    "input: gives a single pulse", "unused: retry_floor", "unused: retry_rate", "warmup"
-)
+pytestmark = pytest.mark.may_warn("input: gives a single pulse", "warmup")
 
 
 def after_overload(load: float, **how: Any) -> Any:
@@ -180,6 +178,6 @@ def test_what_is_refused(how: dict[str, Any], text: str) -> None:
 
 
 @pytest.mark.parametrize("name", SERVICE)
-def test_a_queue_that_the_cliff_ignores_is_warned_about(name: str) -> None:
-    with pytest.warns(dl.DistlabWarning, match="only if overload_law is queue"):
-        dl.run(MODEL, **{name: SERVICE[name]})
+def test_a_queue_that_the_cliff_ignores_is_refused(name: str) -> None:
+    with pytest.raises(ValueError, match="only if overload_law is queue"):
+        dl.run(MODEL, overload_law="cliff", **{name: SERVICE[name]})

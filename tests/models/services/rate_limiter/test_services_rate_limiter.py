@@ -9,9 +9,6 @@ import pytest
 
 import distlab as dl
 
-# The cases share base settings, and most of them use only a part.
-pytestmark = pytest.mark.filterwarnings("ignore:.* no effect. (it applies|they apply) only if")
-
 MODEL = "services.rate_limiter"
 LIMITERS = ["token_bucket", "leaky_bucket", "gcra", "fixed_window", "sliding_window", "sliding_log"]
 COORDINATIONS = ["local", "split", "central", "gossip", "leased"]
@@ -39,6 +36,7 @@ def fits(limiter: str, past: list[int], now: int) -> bool:
 
 @pytest.mark.parametrize("limiter", LIMITERS)
 @pytest.mark.parametrize("ties", [False, True])
+@pytest.mark.exact_rows
 def test_every_decision_follows_the_definition(limiter: str, ties: bool) -> None:
     even = {"profile": "steady", "interarrival": "1s", "arrival_rate": 50, "duration": 10}
     rows = decisions(limiter=limiter, **even if ties else {})
@@ -51,6 +49,7 @@ def test_every_decision_follows_the_definition(limiter: str, ties: bool) -> None
     assert 100 < len(past) < 0.8 * len(rows)
 
 
+@pytest.mark.exact_rows
 def test_gcra_stays_a_token_bucket_in_a_long_overload() -> None:
     long = {"profile": "steady", "rate_limit": 3e6, "rate_burst": 50, "arrival_rate": 5e6, "duration": 0.05}
     bucket, gcra = (decisions(limiter=name, **long) for name in ("token_bucket", "gcra"))
@@ -78,6 +77,7 @@ def test_a_leaky_bucket_delays_the_excess_like_nginx(burst: int) -> None:
 
 @pytest.mark.parametrize("limiter", ["token_bucket", "fixed_window", "sliding_log"])
 @pytest.mark.parametrize("coordination", ["local", "split", "central"])
+@pytest.mark.exact_rows
 def test_rejections_agree_with_queueing_theory(limiter: str, coordination: str) -> None:
     how = {"limiter": limiter, "coordination": coordination, "nodes": 3, "rate_limit": 6, "rate_burst": 3}
     how |= {"node_zipf": 1, "pinned_share": 0.2, "tenants": 2, "tenant_zipf": 1, "per_tenant": True}

@@ -93,7 +93,7 @@ def place(run: Any, hosts: Hosts, after: bool, zone_aware: bool) -> list[list[st
 
 @pytest.mark.parametrize("zone_aware", [True, False])
 @pytest.mark.parametrize("algorithm", ALGORITHMS)
-@pytest.mark.may_warn("unused: vnodes")
+@pytest.mark.exact_rows
 def test_every_copy_and_every_count_again_in_python(algorithm: str, zone_aware: bool) -> None:
     keys, both = 400, {"cluster": cluster(BEFORE), "cluster_after": cluster(AFTER)}
     run = dl.run(MODEL, algorithm=algorithm, vnodes=4, keys=keys, zone_aware=zone_aware, keep=ALL, **both)
@@ -170,7 +170,7 @@ def test_the_copyset_formula_predicts_the_losses(failures: int) -> None:
 
 
 @pytest.mark.parametrize("algorithm", ["modulo", "ring", "jump", "rendezvous"])
-@pytest.mark.may_warn("unused: vnodes")
+@pytest.mark.exact_rows
 def test_copysets_meet_the_occupancy_formula(algorithm: str) -> None:
     made = dl.sweep(MODEL, algorithm=algorithm, nodes=20, vnodes=1, keys=60, reps=200)
     assert abs(made.mean("copysets") - made.theory("copysets")) <= 4 * made.stats("copysets")["se"]
@@ -212,10 +212,11 @@ def test_impossible_clusters_are_refused(wrong: dict[str, Any], text: str) -> No
 
 
 @pytest.mark.parametrize(
-    "idle", [{"nodes": 5}, {"slots": 100}, {"change": 2, "cluster_after": cluster(AFTER)}]
+    "idle",
+    [{"nodes": 5}, {"algorithm": "ring", "slots": 100}, {"change": 2, "cluster_after": cluster(AFTER)}],
 )
-def test_settings_without_effect_are_warned_of(idle: dict[str, Any]) -> None:
-    with pytest.warns(dl.DistlabWarning, match="no effect"):
+def test_settings_without_effect_are_refused(idle: dict[str, Any]) -> None:
+    with pytest.raises(ValueError, match="no effect"):
         dl.run(MODEL, cluster=cluster(BEFORE), keys=10, **idle)
 
 

@@ -153,7 +153,7 @@ def test_a_popular_key_cannot_be_spread() -> None:
 @pytest.mark.parametrize(
     "algorithm", ["modulo", "ring", "jump", "rendezvous", "maglev", "bounded", "slots", "chosen"]
 )
-@pytest.mark.may_warn("unused: vnodes")
+@pytest.mark.exact_rows
 def test_a_node_has_its_share_by_weight(algorithm: str) -> None:
     """Weights 1, 2 and 5, repeated for nodes 3 to 5: no node is far from its share, whatever it is."""
     weights = dl.table({"weight": [1, 2, 5]})
@@ -217,7 +217,7 @@ def test_nothing_is_warned_of_at_the_defaults() -> None:
 
 
 @pytest.mark.parametrize("algorithm", ["modulo", "ring", "maglev", "slots", "chosen"])
-@pytest.mark.may_warn("unused: vnodes", "unused: zone_aware")
+@pytest.mark.exact_rows
 def test_keys_by_the_class_give_what_single_lookups_do(algorithm: str) -> None:
     """The first 1000 keys are looked up one by one if the table of lookups is kept."""
     rng = random.Random(algorithm)

@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unsettled", "unused: chunks")
+pytestmark = pytest.mark.may_warn("unsettled")
 STORE = "sharding.partitioned_store"
 POINTS = {"scan_fraction": 0, "zipf": 0, "keys": 4000}
 BUSY = POINTS | {"shards": 4, "write_fraction": 0.5, "batch": 10, "duration": 20}
@@ -71,6 +71,7 @@ def test_salt_divides_one_kind_of_access(mode: str, write_fraction: float) -> No
     agrees("top_key_share", salt=7, salt_mode=mode, write_fraction=write_fraction, scan_fraction=0)
 
 
+@pytest.mark.exact_rows
 def test_cache_and_directory_are_renewal_processes() -> None:
     valid = (1 - np.exp(-50 * 0.02)) / 50  # until the entry expires or a write comes
     one = {"keys": 1, "shards": 1, "chunks": 1, "scan_fraction": 0}
@@ -205,6 +206,8 @@ def test_the_ledger_catches_both_bugs() -> None:
         ({"change": 1, "keys": 10**8}, "ledger"),
         ({"split_keys": 10, "merge_keys": 20}, "merge_keys"),
         ({"sequential": True, "layout": "graph"}, "layout"),
+        ({"migration_share": 0.3}, "migration_share has no effect"),
+        ({"fanout": 5}, "fanout has no effect"),
     ],
 )
 def test_what_does_not_fit_is_refused(params: dict[str, Any], text: str) -> None:
@@ -212,14 +215,6 @@ def test_what_does_not_fit_is_refused(params: dict[str, Any], text: str) -> None
         dl.run(STORE, **params)
 
 
-@pytest.mark.parametrize(
-    ("params", "text"),
-    [
-        ({"migration_share": 0.3}, "migration_share has no effect"),
-        ({"fanout": 5}, "fanout has no effect"),
-        ({"layout": "document"}, "13.9 times as many followers"),
-    ],
-)
-def test_what_has_no_effect_or_cannot_be_is_warned_of(params: dict[str, Any], text: str) -> None:
-    with pytest.warns(Warning, match=text):
-        dl.run(STORE, **params, duration=0.01, seed=1)
+def test_what_cannot_be_is_warned_of() -> None:
+    with pytest.warns(Warning, match="13.9 times as many followers"):
+        dl.run(STORE, layout="document", duration=0.01, seed=1)

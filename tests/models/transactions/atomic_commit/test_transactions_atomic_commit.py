@@ -7,7 +7,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unused: partition")
 MODEL = "transactions.atomic_commit"
 VETOED = dl.preset("vetoed_commits")
 TWO_PHASE = ["two_phase", "presumed_abort", "presumed_commit"]
@@ -17,9 +16,9 @@ ONE = {"transaction_count": 1, "vote_no": 0}
 
 def every(**params):
     """The metrics of one transaction with every single fault, unless the parameters ask for more."""
-    return dl.enumerate(
-        VETOED, **ONE | {"fault_limit": 1, "restart": "20s", "partition": "20s"} | params
-    ).metrics
+    lengths = {"restart": "20s"} if "step_crash" in params else {}
+    lengths |= {"partition": "20s"} if "step_partition" in params else {}
+    return dl.enumerate(VETOED, **ONE | {"fault_limit": 1} | lengths | params).metrics
 
 
 def points(rows):
@@ -89,7 +88,6 @@ def test_one_crash_does_not_block_the_others(protocol):
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
-@pytest.mark.may_warn("unused: restart")
 def test_only_three_phase_commit_is_inconsistent_under_a_partition(protocol):
     rows = every(protocol=protocol, step_partition=0.1)
     split = rows[rows["inconsistent"] == 1]
@@ -104,7 +102,6 @@ def test_only_three_phase_commit_is_inconsistent_under_a_partition(protocol):
 
 
 @pytest.mark.parametrize("protocol", [*TWO_PHASE, "paxos_commit"])
-@pytest.mark.may_warn("unused: restart")
 def test_lost_messages_are_made_up_for(protocol):
     rows = every(protocol=protocol, step_loss=0.1, fault_limit=2)
     assert rows["violations"].sum() == rows["unresolved"].sum() == 0
@@ -222,9 +219,9 @@ def test_the_trace_tells_who_is_blocked():
     assert "is blocked" in run.trace.text()
 
 
-def test_a_setting_without_effect_is_warned_of():
-    with pytest.warns(dl.DistlabWarning, match="termination has no effect: .* protocol is two_phase"):
-        dl.run(VETOED, **ONE, protocol="three_phase", termination="none")
+def test_a_setting_without_effect_is_refused_or_warned_of():
+    with pytest.raises(ValueError, match="termination has no effect: .* protocol is two_phase"):
+        dl.run(VETOED, **ONE, protocol="three_phase", termination="cooperative")
     with pytest.warns(dl.DistlabWarning, match="no such step"):
         dl.run(VETOED, **ONE, crash_step="send_precommit")
 

@@ -215,8 +215,8 @@ def test_innodb_leaves_no_deadlock_to_the_timeout(system: str) -> None:
         assert runs.mean("lock_timeouts") == 0 < runs.mean("deadlocks")
 
 
-def test_a_product_without_that_level_is_warned_of() -> None:
-    with pytest.warns(dl.DistlabWarning, match="system has no effect"):
+def test_a_product_without_that_level_is_refused() -> None:
+    with pytest.raises(ValueError, match="system has no effect"):
         dl.run(dl.preset("mysql_serializable", deadlock="wound_wait"), transaction_count=10)
 
 

@@ -321,10 +321,10 @@ def test_what_is_refused(params: dict[str, Any], message: str) -> None:
         run(**params)
 
 
-def test_a_setting_without_effect_is_warned_of() -> None:
-    with pytest.warns(dl.DistlabWarning, match="skew has no effect.*timestamps is clock or hybrid"):
+def test_a_setting_without_effect_is_refused() -> None:
+    with pytest.raises(ValueError, match="skew has no effect.*timestamps is clock or hybrid"):
         run(transaction_count=10, skew=0.1)
-    with pytest.warns(dl.DistlabWarning, match="concurrency has no effect: it applies only if script is"):
+    with pytest.raises(ValueError, match="concurrency has no effect: it applies only if script is"):
         run(script=LOST_UPDATE, concurrency=4)
 
 

@@ -49,9 +49,8 @@ def test_the_numbers_of_the_defaults():
         {"plan": dl.table([{"step_failure": 0.1}, {"step_time": "1s", "compensation_failure": 0.5}, {}])},
     ],
 )
-@pytest.mark.may_warn("unused: steps")
 def test_all_coins_add_up_to_the_closed_form(design):
-    params = EXACT | {"steps": 4} | design
+    params = EXACT | ({} if "plan" in design else {"steps": 4}) | design
     every, theory = dl.enumerate(FAILING, **params), run(**params).theory
     for column in ("success_ratio", "compensated_fraction", "stuck_fraction", "messages_per_saga"):
         assert every.expect(column) == pytest.approx(theory[column], rel=1e-10)
@@ -213,10 +212,14 @@ def test_the_trace_shows_compensations_in_reverse_order():
     assert found.trace.diagram()._repr_html_()
 
 
-def test_what_is_refused_or_warned_of():
+def test_what_is_refused():
     for wrong in ({"pivot": 6}, {"services": 6}, {"isolation": "reread"}):
         with pytest.raises(ValueError, match=next(iter(wrong))):
             run(**wrong)
-    for unused in ({"watchdog": 1}, {"style": "choreography", "crash_at": 1}, {"callback_loss": 0.1}):
-        with pytest.warns(dl.DistlabWarning, match="no effect"):
-            run(sagas=1, **unused)
+    for idle in (
+        {"style": "orchestration", "watchdog": 1},
+        {"style": "choreography", "crash_at": 1},
+        {"callback_loss": 0.1},
+    ):
+        with pytest.raises(ValueError, match="no effect"):
+            run(sagas=1, **idle)

@@ -35,7 +35,6 @@ def run(*faults, **params):
         ({"kind": "slow_link", "node": 3, "amount": 10}, {"delay": "100ms"}, 3.5 + 1),
     ],
 )
-@pytest.mark.may_warn("unused: fsync", "unused: retries")
 def test_a_fault_in_the_second_step(fault, design, seconds):
     found = run({"time": 1.5, "duration": "5s"} | fault, **ONE | design, trace=True)
     assert found["completion_time_mean"] == pytest.approx(seconds)
@@ -52,14 +51,13 @@ def test_a_planned_crash_equals_crash_at(persistence):
         assert planned[column] == own[column]
 
 
-@pytest.mark.may_warn("unused: fsync")
 def test_degraded_links_equal_loss():
     lossy = dl.table([{"kind": "degrade", "target": "each", "time": 0, "amount": 0.1}])
     ways = dl.enumerate(FAILING, **ONE, **EVENTS, faults=lossy)
     assert ways.expect("success_ratio") == pytest.approx(0.9**3)
 
 
-@pytest.mark.may_warn("event: when a run ended", "unused: fsync")
+@pytest.mark.may_warn("event: when a run ended")
 def test_a_service_that_never_returns_leaves_sagas_unfinished():
     for design in ({}, EVENTS):
         found = run({"kind": "crash", "node": 2, "time": 0}, **ONE, **design, drain_limit=1000)
@@ -103,7 +101,7 @@ def test_the_preset_gates_run(gate):
     assert dl.run("lab.fault_campaign", **how, gate=gate)["gate_score"] == 1
 
 
-def test_what_is_refused_or_warned_of():
+def test_what_is_refused():
     crash = {"kind": "crash", "node": 0, "time": 1}
     with pytest.raises(ValueError, match=r"nodes are 0 \.\. 5"):
         run(crash | {"node": 6})
@@ -111,9 +109,9 @@ def test_what_is_refused_or_warned_of():
         run(crash | {"kind": "clock_jump", "amount": 1})
     with pytest.raises(ValueError, match="chooses its own faults"):
         dl.search_schedules(MODEL, faults=dl.table([crash]))
-    for unused in (EVENTS | {"timeout": 5}, {"poll_interval": 5}):
-        with pytest.warns(dl.DistlabWarning, match="no effect"):
-            run(sagas=1, **unused)
+    for idle in (EVENTS | {"timeout": 5}, {"poll_interval": 5}):
+        with pytest.raises(ValueError, match="no effect"):
+            run(sagas=1, **idle)
 
 
 @pytest.mark.may_warn("event: when a run ended")
