@@ -24,6 +24,22 @@ static bool name_is_good(const char *name)
     return dot[1] != '\0';
 }
 
+/* Fail unless a field's `on` is one of its values. Otherwise a call would be refused, not switched on. */
+static int check_on(const dlab_model *model, dlab_field field, dlab_error *err)
+{
+    union {
+        dlab_distribution distribution;
+        dlab_name name;
+    } value = { 0 }; /* has room for each type that can be written as text */
+    dlab_error why = { .code = DLAB_OK };
+    field.offset = 0;
+    if (dlab_field_set_text(&field, &value, field.on, NULL, NULL, &why) ||
+        dlab_field_check(&field, &value, &(dlab_pool){ 0 }, &why))
+        return dlab_fail(err, DLAB_EINVAL, "model %s: .on of %s is invalid: %s", model->name, field.name,
+                         why.text);
+    return DLAB_OK;
+}
+
 /* Fail unless every field lies inside its struct. */
 static int check_fields(const dlab_model *model, const dlab_field *fields, size_t size, dlab_error *err)
 {
@@ -36,6 +52,7 @@ static int check_fields(const dlab_model *model, const dlab_field *fields, size_
                              "model %s: %s ends at byte %zu of a struct that has %zu: is params_size or "
                              "metrics_size that of the struct?",
                              model->name, f->name, f->offset + dlab_type_size(f->type), size);
+        if (f->on != NULL && check_on(model, *f, err)) return DLAB_EINVAL;
     }
     if (fields != model->params) return dlab_metric_rules_check(model, &layout, err);
     if (dlab_conditions_check(model, &layout, err) || dlab_load_rule_check(model, err)) return DLAB_EINVAL;
