@@ -162,6 +162,8 @@ static void wrong_settings_are_errors(void **unused)
     expect(dlab_test_search, test, "operations=1", DLAB_TEST_ERROR, "no .request");
     expect(dlab_test_runs, test, "runs=1, crash_rate=0, restart=1s", DLAB_TEST_PASSED,
            "restart has no effect");
+    /* Only one of the mixes has pauses. */
+    expect(dlab_test_runs, test, "runs=4, pause=1s", DLAB_TEST_PASSED, "no violation");
 }
 
 /* --- Code that does not repeat itself */

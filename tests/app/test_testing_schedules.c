@@ -156,6 +156,8 @@ static void a_sound_store_is_linearizable(void **unused)
     flaw = SOUND;
     expect(dlab_test_runs, registers, "runs=100, duplicate=0.3", DLAB_TEST_PASSED, "answered operations");
     expect(dlab_test_runs, registers, "runs=8, clients=16, keys=64", DLAB_TEST_PASSED, "answered operations");
+    expect(dlab_test_runs, registers, "runs=8, client_rate=20", DLAB_TEST_PASSED, "answered operations");
+    assert_null(strstr(printed, "no effect"));
     expect(dlab_test_search, registers, "operations=3, timeouts=1, duplicates=1", DLAB_TEST_PASSED,
            "operations=3");
 }
