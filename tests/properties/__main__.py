@@ -6,6 +6,7 @@ have a closed form that is far from the simulation. Every other setting has a ra
 reduced to the parameters that it needs and printed as a call.
 Models that guarantee availability also get lasting faults that spare a majority of the servers.
 services.graph also gets random systems, whose results must not depend on threads or kept tables.
+A setting is run exactly as drawn: it switches no mechanism on, and may hold values that have no effect.
 Setting k of a model depends only on the seed, the model and k. The exit status is 1 if there were faults.
 """
 
@@ -15,8 +16,10 @@ import argparse
 import os
 import sys
 from functools import partial
+from pathlib import Path
 
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # its threads would spin in every child
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 
 from walk import walk
 

@@ -14,6 +14,7 @@ import distlab as dl
 from distlab import _core
 from distlab._base.checks import notices_of
 from distlab._inputs.call import resolve
+from exact_rows import exact_rows
 
 Findings = dict[str, str]
 
@@ -27,7 +28,7 @@ NOT_BOUNDED = ("rank_error", "budget_spent", "overshoot", "capacity_lost")
 def guaranteed(model: dl.Model, setting: Setting) -> list[str]:
     """The invariants that the descriptor guarantees with this setting; none if the model refuses it."""
     try:
-        plan = resolve(model, setting, single_for="guaranteed")
+        plan = resolve(model, setting, single_for="guaranteed", exact=True)
         return _core.guaranteed(model.name, plan.rows, plan.pool)
     except (ValueError, dl.UnknownNameError):
         return []
@@ -124,6 +125,7 @@ def check_run(model: dl.Model, setting: Setting, seed: int) -> Findings:
     return found
 
 
+@exact_rows()
 def examine(model: dl.Model, setting: Setting, seed: int) -> Findings:
     """The findings of any setting. `refused` is no fault: a refusal that names a parameter is an answer."""
     try:

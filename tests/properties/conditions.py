@@ -41,6 +41,10 @@ from distlab import _core
 from distlab._inputs.call import resolve
 from distlab._outputs.block import parse_keep
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+
+from exact_rows import exact_rows
+
 MODELS = Path(__file__).resolve().parents[1] / "models"
 BUDGET = {"steps": 30_000_000}
 NEVER = "never the case in this model"  # the words for a condition "never: ..."
@@ -280,7 +284,7 @@ def faults(
 ) -> list[str]:
     """The faults of one model, with one line for each parameter and kind. `partly` tries a twelfth."""
     found: dict[tuple[str, ...], str] = {}
-    with warnings.catch_warnings(action="ignore"):
+    with warnings.catch_warnings(action="ignore"), exact_rows():
         for line in Walk(model, seed).faults(randoms, only or [], partly):
             found.setdefault(tuple(line.split(": ")[:2]), line)
     return list(found.values())

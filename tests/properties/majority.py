@@ -13,6 +13,7 @@ import plans
 from draw import Setting, draw, is_drawn
 
 import distlab as dl
+from exact_rows import exact_rows
 
 SETTLED = 12  # timeouts after which measurements begin; the last fault begins after 4
 
@@ -84,6 +85,7 @@ def setting(model: dl.Model, seed: int, index: int) -> Setting:
             return own
 
 
+@exact_rows()
 def examine(model: dl.Model, setting: Setting, seed: int) -> checks.Findings:
     """The invariants hold, and writes complete once the election has had its time."""
     with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from draw import Setting
 
 import distlab as dl
+from exact_rows import exact_rows
 
 NODES_MAX = 7  # nodes that a row can name
 BUDGETS = (10**3, 10**4, 10**5, 10**6, 10**8)  # steps; some models prepare much before they read the plan
@@ -69,6 +70,7 @@ def _takes(model: dl.Model, steps: int, kind: str, **cells: Any) -> bool:
     return True
 
 
+@exact_rows()
 def accepted(model: dl.Model) -> Accepted:
     """Ask the model, with its defaults and a budget that ends each run soon after it has read its plan."""
 

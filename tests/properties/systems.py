@@ -13,6 +13,7 @@ import plans
 from draw import Setting, draw, is_drawn
 
 import distlab as dl
+from exact_rows import exact_rows
 
 CALLERS = (
     "timeout", "max_attempts", "deadline", "deadline_propagation", "hedge_after", "breaker", "queue",
@@ -67,6 +68,7 @@ def system(graph: dl.Model, seed: int, index: int, accepted: Callable[[dl.Model]
     return own | quick | _values(graph, list(WHOLE), 2, rng) | {"faults": plans.text(faults)}
 
 
+@exact_rows()
 def examine(graph: dl.Model, setting: Setting, seed: int) -> checks.Findings:
     """The findings of any setting; and neither threads nor kept tables may change a bit."""
     found = checks.examine(graph, setting, seed)
