@@ -23,7 +23,7 @@ SWEEPS = 40
 # Settings with which no job is late or lost.
 CALM = {
     STATION: {"servers": 4, "arrival_rate": 50, "deadline": "1000s", "jobs": 2000},
-    GRAPH: {"max_attempts": 1, "jobs": 2000},
+    GRAPH: {"timeout": "1s", "queue": 128, "jobs": 2000},
     BALANCER: {"offered_load": 0.2, "servers": 2, "timeout": "100s", "duration": 40},
     FANOUT: {"fanout": 4, "service": "exponential(10ms)", "deadline": "100s", "jobs": 2000},
 }
@@ -102,6 +102,7 @@ def test_a_steady_system_without_feedback_counts_pieces(model, changes):
         (FANOUT, {"utilisation": 0.3, "hedge_after": "50ms"}),
     ],
 )
+@pytest.mark.exact_rows  # the closed load has no use for the arrival_rate in CALM
 def test_a_run_counts_as_a_whole_where_one_event_can_decide_it(model, changes):
     assert bound_on_failures(model, **changes) == pytest.approx(OF_WHOLE_RUNS)
 

@@ -34,10 +34,8 @@ def small(model: Any) -> dict[str, float]:
     "setting: outage_start",
     "setting: partition_start",
     "unsettled",
-    "unused: duration",
-    "unused: heal_time",
-    "unused: keys",
 )
+@pytest.mark.exact_rows  # some models have no use for a size in SMALL
 def test_no_interval_of_any_model_leaves_its_range(model: Any) -> None:
     """With two repetitions, t is 12.7: most intervals would."""
     first, second = (dl.sweep(model, reps=2, seed=seed, **small(model), **CALL) for seed in (1, 2))

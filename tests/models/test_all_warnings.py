@@ -54,6 +54,7 @@ def test_independent_warnings_come_together(model, setting, starts):
     assert [start for start in starts if not any(one.startswith(start) for one in said)] == []
 
 
+@pytest.mark.exact_rows  # otherwise the call is refused for its lease_margin
 def test_each_component_gives_each_kind():
     store = {"model": RAFT + "(heartbeat_interval=1, lease_margin=0.2)"}
     rows = [{"name": "api", "calls": ["a", "b"]}, {"name": "a", **store}, {"name": "b", **store}]

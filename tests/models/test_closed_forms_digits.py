@@ -13,7 +13,7 @@ import distlab as dl
 
 
 @pytest.mark.parametrize(("units", "required"), [(1, 1), (3, 2), (8, 1), (10, 2), (24, 1), (24, 20)])
-@pytest.mark.may_warn("unused: repair_crews")
+@pytest.mark.exact_rows  # a single unit has no use for more repair crews
 def test_time_to_data_loss(units: int, required: int) -> None:
     for mttf, mttr, crews in itertools.product([1, 3_600_000, 10**9], [1, 3600], [1, 3]):
         step = exact = Fraction(0)

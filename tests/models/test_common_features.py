@@ -19,6 +19,9 @@ from conditions import hints_of
 ALL = [name for name in dl.models().names if name != "lab.probe"]
 SIMULATED = [name for name in ALL if not dl.models()[name].exact and not name.startswith(("check.", "lab."))]
 
+# The quick settings also shorten mechanisms that are off by default.
+pytestmark = pytest.mark.exact_rows
+
 
 def run(name, **more):
     """A short run. The table [simulated] has what a model needs to simulate anything at all."""

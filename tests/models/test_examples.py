@@ -1,11 +1,14 @@
 """The example of every model shows an effect with finite intervals. Neither it nor the defaults warn."""
 
 import warnings
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
 
 import distlab as dl
+from distlab import _core
+from distlab._inputs.call import resolve
 
 NAMES = [name for name in dl.models().names if name != "lab.probe"]
 
@@ -42,3 +45,18 @@ def test_the_database_says_that_its_default_run_is_too_short_for_retries():
     with warnings.catch_warnings(action="error"):
         long = dl.sweep("transactions.engine", transaction_count=30000, reps=4, **how)
     assert short.stats("latency_mean")["low"] > 1.3 * long.stats("latency_mean")["high"]
+
+
+def plan_of_sweep(name, /, **arguments):
+    return resolve(name, {key: value for key, value in arguments.items() if key not in ("reps", "seed")})
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_the_example_and_the_scopes_of_bugs_name_all_their_mechanisms(name):
+    """They run as they are written: none of their settings is refused or switches anything on."""
+    model = dl.models()[name]
+    plans = [eval(model.example.rpartition(".plot(")[0], {"dl": SimpleNamespace(sweep=plan_of_sweep)})]
+    for bug in _core.describe(name)["bugs"][1:]:
+        scope = dict(word.split("=", 1) for word in bug["scope"].split())
+        plans.append(plan_of_sweep(name, bug=bug["name"], **scope))
+    assert [(plan.switched, plan.idle) for plan in plans if plan.switched or plan.idle] == []

@@ -68,10 +68,12 @@ def test_a_broken_assumption_is_named(model, params, words):
         ("transactions.atomic_commit", {"protocol": "three_phase", "transaction_count": 10}),
     ],
 )
+@pytest.mark.exact_rows  # one setting has a skew that nothing reads
 def test_a_design_without_the_guarantee_and_a_planted_bug_get_no_warning(model, params):
     assert not voided(dl.run, model, **params)[1]
 
 
+@pytest.mark.exact_rows  # one setting has a skew that nothing reads
 def test_the_warning_comes_exactly_where_ssi_is_not_serializable():
     for more in ({}, {"skew": 0.01}, {"skew": 0.01, "timestamps": "hybrid"}, {"skew": 0.01, "shards": 1}):
         sweep, said = voided(dl.sweep, "transactions.engine", **SSI | more, reps=4, progress=False)

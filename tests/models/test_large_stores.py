@@ -22,7 +22,7 @@ STORES = {
 }
 pytestmark = [
     pytest.mark.filterwarnings(
-        "ignore:.*(less often than set|max_attempts has no effect|a round takes|siblings of each key takes)"
+        "ignore:.*(less often than set|a round takes|siblings of each key takes)"
     ),
     pytest.mark.may_warn("warmup"),
 ]

@@ -18,7 +18,6 @@ pytestmark = pytest.mark.may_warn(
     "setting: duration",
     "unreached",
     "unsettled",
-    "unused: versions",
     "warmup",
 )
 STATION, GRAPH, BED = "queueing.station", "services.graph", "lab.testbed"

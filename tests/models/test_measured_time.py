@@ -48,14 +48,13 @@ def differing(name: str, **params: Any) -> list[str]:
 
 
 @pytest.mark.parametrize("name, params", models_with("heal_time"), ids=str)
-@pytest.mark.may_warn("event: when a run ended", "unused: heal_time")
+@pytest.mark.may_warn("event: when a run ended")
 def test_without_faults_the_healing_changes_no_measurement(name: str, params: dict[str, Any]) -> None:
     assert differing(name, **NO_FAULTS.get(name, {}), **params) == []
 
 
 @pytest.mark.filterwarnings("ignore:.*may end before a failover")
 @pytest.mark.parametrize("name, params", models_with("heal_time", "warmup", "partition_rate", "crash_rate"))
-@pytest.mark.may_warn("unused: crash_rate", "unused: heal_time")
 def test_the_healing_does_not_dilute_what_faults_cost(name: str, params: dict[str, Any]) -> None:
     """An outage or a repair under way is followed to its end, and what is lost shows then."""
     changed = differing(name, crash_rate=0.1, partition_rate=0.2, **params)

@@ -87,6 +87,7 @@ def list_settings(model: dl.Model) -> list[dict[str, object]]:
 
 
 @pytest.mark.parametrize("model", [m for m in dl.models() if m.built_in], ids=lambda m: m.name)
+@pytest.mark.exact_rows  # the quick settings also shorten mechanisms that are off by default
 def test_the_padding_of_parameters_has_no_effect(model):
     """A member of a shared struct that is no parameter of the model is padding for NumPy."""
     for setting in list_settings(model):

@@ -6,7 +6,7 @@ import pytest
 import distlab as dl
 from distlab import cli
 
-pytestmark = pytest.mark.may_warn("left_out", "setting: queue", "unused: queue")
+pytestmark = pytest.mark.may_warn("left_out", "setting: queue")
 GRAPH = "services.graph"
 # Two workers get 1.5 Erlang. Erlang's loss formula is (a^2 / 2) / (1 + a + a^2 / 2).
 ERLANG_SUCCESS = 1 - 1.125 / 3.625
@@ -114,7 +114,7 @@ def test_zero_and_none_stay_apart_in_a_saved_sweep(arguments, tmp_path):
 
 def test_texts_and_recipes_say_zero(capsys):
     assert dl.setup(GRAPH, queue=0) == f"{GRAPH}(queue=0)"
-    assert dl.setup(GRAPH, "queue*=0") == f"{GRAPH}(queue=0)"
+    assert dl.setup(GRAPH, "queue=8, queue*=0") == f"{GRAPH}(queue=0)"
     assert dl.setup(GRAPH, queue=None) == f"{GRAPH}(queue=none)"
     assert "queue=0" in dl.setup(GRAPH, topology="name=db, queue=0")
     assert "queue=0" in dl.sweep(GRAPH, queue=[0, 1], jobs=100, reps=1).recipe(0, 0)

@@ -65,7 +65,7 @@ def differing(model: dl.Model, reps: int) -> dict[str, str]:
     return {name: text for name, text in found.items() if not ABSOLUTE.search(name)}
 
 
-@pytest.mark.filterwarnings("ignore:.*no effect")  # of times that wait for a switch
+@pytest.mark.exact_rows  # the times of mechanisms that are off are scaled too
 @pytest.mark.parametrize(
     "model", [m for m in dl.models() if m.name not in {*OWN_TIMES, "lab.probe"}], ids=lambda m: m.name
 )

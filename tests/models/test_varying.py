@@ -52,6 +52,7 @@ def differing(sweep, names):
 
 
 @pytest.mark.parametrize("name", [m.name for m in dl.models() if not m.exact and m.name != "lab.probe"])
+@pytest.mark.exact_rows  # a random setting can hold values that have no effect
 def test_what_cannot_vary_is_the_same_in_all_runs(name):
     model = dl.models()[name]
     drawn = [setting for how, setting in walk.cases(model, 1, SETTINGS, always=False) if how is walk.examine]
