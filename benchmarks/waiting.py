@@ -4,6 +4,7 @@ The reference is the Lindley loop of limits.c on ten million customers. Goals ar
 cores; the ratio tells a slow machine from a slow program.
 """
 
+import re
 import statistics
 import warnings
 from collections.abc import Mapping
@@ -49,12 +50,19 @@ def default_axis(model: dl.Model) -> dict[str, list[float]]:
     return {name: example.values(model.field(name), count=POINTS)}
 
 
+def settings_for_axis(model: dl.Model) -> dict[str, str]:
+    """Those settings of the model's headline on which its axis depends."""
+    name, _, settings = model.headline
+    words = re.findall(r"\w+", model.field(name).applies or "")
+    return {word: settings[word] for word in words if word in settings}
+
+
 def default_sweep(model: dl.Model) -> float:
     """Return the seconds of a sweep along `default_axis` on two threads, as the better of two tries."""
-    axis = default_axis(model)
+    arguments = settings_for_axis(model) | default_axis(model)
     with warnings.catch_warnings(action="ignore", category=dl.DistlabWarning):
         return min(
-            timed(lambda: dl.sweep(model, threads=CORES, progress=False, errors="mask", **axis))
+            timed(lambda: dl.sweep(model, threads=CORES, progress=False, errors="mask", **arguments))
             for _ in range(2)
         )
 
