@@ -54,14 +54,18 @@ def test_independent_warnings_come_together(model, setting, starts):
     assert [start for start in starts if not any(one.startswith(start) for one in said)] == []
 
 
-@pytest.mark.exact_rows  # otherwise the call is refused for its lease_margin
-def test_each_component_gives_each_kind():
-    store = {"model": RAFT + "(heartbeat_interval=1, lease_margin=0.2)"}
+def run_two_stores(setting):
+    store = {"model": f"{RAFT}({setting})"}
     rows = [{"name": "api", "calls": ["a", "b"]}, {"name": "a", **store}, {"name": "b", **store}]
-    said = notices(dl.run, "services.graph", topology=dl.table(rows), jobs=20)
+    return notices(dl.run, "services.graph", topology=dl.table(rows), jobs=20)
+
+
+def test_each_component_gives_each_kind():
+    said = run_two_stores("heartbeat_interval=1")
     for name in "ab":
         assert any(notice.sentence.startswith(f"{name}: heartbeat_interval = 1 s") for notice in said)
-        assert any(notice.kind == "unused" and notice.names == (f"{name}.lease_margin",) for notice in said)
+    with pytest.raises(ValueError, match=r"a\.lease_margin has no effect.*b\.lease_margin has no effect"):
+        run_two_stores("heartbeat_interval=1, lease_margin=0.2")
 
 
 def test_a_sweep_gives_each_warning_once_with_its_first_point():

@@ -115,7 +115,8 @@ def test_zero_and_none_stay_apart_in_a_saved_sweep(arguments, tmp_path):
 def test_texts_and_recipes_say_zero(capsys):
     assert dl.setup(GRAPH, queue=0) == f"{GRAPH}(queue=0)"
     assert dl.setup(GRAPH, "queue=8, queue*=0") == f"{GRAPH}(queue=0)"
-    assert dl.setup(GRAPH, queue=None) == f"{GRAPH}(queue=none)"
+    assert dl.setup(GRAPH, queue=None) == f"{GRAPH}()"
+    assert "queue=none" in dl.setup(GRAPH, queue=0, topology="name=db, queue=none")
     assert "queue=0" in dl.setup(GRAPH, topology="name=db, queue=0")
     assert "queue=0" in dl.sweep(GRAPH, queue=[0, 1], jobs=100, reps=1).recipe(0, 0)
     assert cli.main(["sweep", GRAPH, "queue=0,7", "jobs=100", "--reps", "1"]) == cli.EXIT_DONE
