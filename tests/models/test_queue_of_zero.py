@@ -112,6 +112,7 @@ def test_zero_and_none_stay_apart_in_a_saved_sweep(arguments, tmp_path):
     np.testing.assert_array_equal(sweep.dataset["queue"], [0, np.nan])
 
 
+@pytest.mark.may_warn("flat_axis: queue")
 def test_texts_and_recipes_say_zero(capsys):
     assert dl.setup(GRAPH, queue=0) == f"{GRAPH}(queue=0)"
     assert dl.setup(GRAPH, "queue=8, queue*=0") == f"{GRAPH}(queue=0)"
