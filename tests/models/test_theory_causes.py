@@ -8,6 +8,7 @@ BURST = "time=0; time=0.01; time=0.02; time=1"
 CASES = [
     ("replication.crdt_replica", "entries", {"bandwidth": 1e7}, "bandwidth"),
     ("replication.multi_region", "write_latency_mean", {"bandwidth": 1e7, "duration": 5}, "bandwidth"),
+    ("replication.multi_region", "read_latency_mean", {"retry_timeout": 0.1, "duration": 5}, "retry_timeout"),
     ("replication.leaderless_quorum_kv", "stale_fraction", {"timestamps": "quorum"}, "timestamps"),
     ("services.rate_limiter", "admitted", {"limiter": "sliding_log", "warmup": 0}, "warmup of one"),
     ("services.rate_limiter", "admitted", {"rate_burst": 63.1}, "rate_burst"),

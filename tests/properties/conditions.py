@@ -57,6 +57,7 @@ SILENT = {
     ("consensus.raft", "fsync_bytes"),  # the default load never fills the smallest typical fsync
     ("lab.incident_drill", "noise"),  # it changes the telemetry, but the default triage is right at any noise
     ("links.rpc_ambiguity", "retries"),  # no call fails unless something is lost, slow or down
+    ("messaging.queue", "ack"),  # no delivery fails unless something is lost, slow or down
     ("queueing.network", "discipline"),  # it decides whether there is an exact solution, but not its means
     ("services.container_pod", "quota_burst"),  # it can act in the run without proxies, which has no metrics
     ("transactions.saga", "recovery_limit"),  # it ends only runs that would otherwise go on and on

@@ -407,13 +407,16 @@ static int theory(const void *params_, double *values, dlab_ctx *ctx)
                      "a crash of one given region for a constant time that outlasts the failover, after a "
                      "steady start, with sync_copies = 0");
     dlab_assume(ctx, !is_lost(p), NULL, "that no region is lost");
-    dlab_explain_nan(ctx, NULL, "a write_fraction that leaves operations of this kind");
     if (open_store(p, ctx->pool, &store, &ctx->err)) return ctx->err.code;
     (void)set_pace(p, ctx->pool, &store);
     const double delay = dlab_distribution_mean(&p->delay, ctx->pool);
     const dlab_multi_region_theory expected =
         dlab_multi_region_latency(&store, delay, (uint32_t)fmax(0, (double)p->lost_region));
     if (!is_lost(p)) {
+        if (!dlab_assume(ctx, expected.longest < fmin(p->retry_timeout, p->op_timeout), NULL,
+                         "that every reply arrives within retry_timeout and op_timeout"))
+            return DLAB_OK;
+        dlab_explain_nan(ctx, NULL, "a write_fraction that leaves operations of this kind");
         if (p->write_fraction > 0) values[0] = expected.write;
         if (p->write_fraction < 1) values[1] = expected.read;
         return DLAB_OK;

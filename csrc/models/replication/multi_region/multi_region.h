@@ -272,6 +272,7 @@ typedef struct dlab_multi_region_theory {
     double read, write; /* of an average operation */
     double wait;        /* the mean latency of a user, averaged over users */
     double home_writes; /* per second, at the region `lost` */
+    double longest;     /* the latency of the slowest operation */
     double reads[DLAB_MULTI_REGION_REGIONS_MAX],
         writes[DLAB_MULTI_REGION_REGIONS_MAX]; /* by region of the user */
 } dlab_multi_region_theory;

@@ -23,6 +23,18 @@ static double share_of(const dlab_multi_region *store, uint32_t user, uint32_t h
     return store->p.locality * (user == home) + (1 - store->p.locality) * anywhere;
 }
 
+/* The latency of the slowest write of a user in region `user`, if keys have homes. No read is slower. */
+static double longest_to_a_home(const dlab_multi_region *store, uint32_t user, double delay)
+{
+    double longest = 0;
+    for (uint32_t home = 0; home < store->regions; home++) {
+        const double copying = others(store, home, (uint32_t)store->p.sync_copies, delay);
+        if (share_of(store, user, home) > 0)
+            longest = fmax(longest, trip(store, user, home, delay) + copying);
+    }
+    return 2 * delay + longest;
+}
+
 static void latency_of(const dlab_multi_region *store, uint32_t user, double delay, double *read,
                        double *write)
 {
@@ -49,6 +61,9 @@ dlab_multi_region_theory dlab_multi_region_latency(const dlab_multi_region *stor
         const double wait = reads * theory.reads[i] + (1 - reads) * theory.writes[i];
         const double rate = store->users[i] / (think + wait); /* users wait for replies */
         rates += rate;
+        const double longest =
+            dlab_multi_region_has_homes(store) ? longest_to_a_home(store, i, delay) : theory.writes[i];
+        if (store->users[i] > 0) theory.longest = fmax(theory.longest, longest);
         theory.read += rate * theory.reads[i];
         theory.write += rate * theory.writes[i];
         const double at_lost = dlab_multi_region_has_homes(store) ? share_of(store, i, lost) : i == lost;
