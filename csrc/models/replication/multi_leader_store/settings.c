@@ -29,9 +29,13 @@ double dlab_multi_leader_store_rate(const params *settings)
 
 /* Must requests arrive by themselves? Not while each is answered by the client's own site at once. Clients
  * that think then send at the same rate, and allow the fast path of calm.h. */
-static bool needs_arrivals(const params *settings)
+static bool needs_arrivals(const params *settings, const dlab_pool *pool)
 {
-    const dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
+    dlab_trial_params trial_params = dlab_multi_leader_store_trial_params(settings);
+    /* A fault that is added by hand must not change the requests before it. */
+    dlab_ref *plan = &trial_params.faults;
+    const dlab_fault_row *rows = plan->count > 0 ? pool->tables[plan->table].rows : NULL;
+    while (plan->count > 0 && rows[plan->first + plan->count - 1].by_hand) plan->count--;
     const bool may_wait = settings->store.home_fraction > 0 || !dlab_trial_is_quiet(&trial_params);
     return settings->load == LOAD_OPEN && may_wait;
 }
@@ -43,7 +47,7 @@ int64_t dlab_multi_leader_store_client_count(const params *settings, const dlab_
     if (settings->clients > 0) return settings->clients;
     const double rate = dlab_multi_leader_store_rate(settings),
                  reply = 2 * dlab_distribution_mean(&settings->client_delay, pool);
-    const bool is_open = needs_arrivals(settings);
+    const bool is_open = needs_arrivals(settings, pool);
     if (!is_open && rate * reply < USUAL_CLIENTS) return USUAL_CLIENTS;
     const double needed = dlab_open_load_clients(rate, is_open ? settings->op_timeout : 2 * reply);
     return (int64_t)fmin(fmax(needed, USUAL_CLIENTS), DLAB_CLIENTS_MAX);
@@ -55,7 +59,7 @@ dlab_clients dlab_multi_leader_store_clients(const params *settings, const dlab_
     return (dlab_clients){
         .clients = rate > 0 ? dlab_multi_leader_store_client_count(settings, pool) : 0,
         .keys = settings->keys,
-        .client_rate = needs_arrivals(settings) ? rate : 0,
+        .client_rate = needs_arrivals(settings, pool) ? rate : 0,
         .client_pace = fmax(rate, 1e-3),
         .read_fraction = rate > 0 ? settings->read_rate / (settings->write_rate + settings->read_rate) : 0,
         .op_timeout = settings->op_timeout
