@@ -40,7 +40,7 @@ def test_the_captions_of_a_default_run_name_what_is_drawn(name: str) -> None:
 @pytest.mark.parametrize("narrow", [False, True])
 def test_a_log_scrolls_to_the_saga_that_is_told(narrow: bool) -> None:
     failing = {"step_failure": 0.02, "compensation_failure": 0.05, "compensation_retries": 3}
-    failing |= {"timeout": 30, "retries": 3, "caller_timeout": 3600}
+    failing |= {"timeout": 30, "retries": 3}
     scene = dl.run("transactions.saga", sagas=80, **failing).show()
     assert len({found for moment in scene.moments for found in re.findall(r"aga \d+", moment.caption)}) > 3
     assert missing(scene, narrow) == []
