@@ -21,7 +21,7 @@ def unsettled(model, **arguments):
 def test_an_empty_start_is_measured_and_named(tmp_path):
     sweep, (notice,) = unsettled("services.load_balancer", offered_load=[0.3, 0.95], **SLOW_START)
     assert sweep["latency_mean"][1] < 0.7 * sweep.theory("latency_mean")[1]
-    assert (notice.names, notice.rows) == (("latency",), (1,))
+    assert (notice.names, notice.points) == (("latency",), (1,))
     assert "lower than later; raise warmup and duration" in notice.sentence
     assert notice.sentence.endswith(" (at point 1)")
     assert notice.sentence in dl.load(sweep.save(tmp_path / "sweep.npz")).remarks[0]
