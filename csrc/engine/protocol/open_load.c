@@ -57,7 +57,7 @@ int dlab_open_load_begin(dlab_open_load *load)
     load->groups = dlab_alloc(ctx, load->period, sizeof *load->groups);
     uint32_t *places = dlab_alloc(ctx, load->clients, sizeof *places);
     if (ctx->err.code) return ctx->err.code;
-    dlab_stream(ctx, &load->rng, dlab_purpose_of("protocol.open_load"), 0);
+    dlab_stream(ctx, &load->rng, dlab_purpose_of("protocol.open_load.arrivals"), 0);
     for (uint32_t client = 0; client < load->clients; client++) group_of(load, client)->size++;
     load_group *const end = load->groups + load->period;
     for (load_group *group = load->groups; group < end; group++) {
