@@ -10,6 +10,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import distlab as dl
+from distlab._base import notices
 from distlab._stage import design as designs
 from distlab._stage.source import Request, model_run
 
@@ -45,6 +46,12 @@ def described(text):
             fields[key] = []
         fields[key].append(word)
     return {k: plain(" ".join(v)) for k, v in fields.items()} | ({"name": name} if named else {})
+
+
+def run_quietly(name, **arguments):
+    """dl.run without warnings. Like a scene, it accepts the settings of an example that are idle here."""
+    with warnings.catch_warnings(action="ignore"), notices.recording(silent=True):
+        return dl.run(name, **arguments)
 
 
 class Staged:
@@ -90,8 +97,7 @@ class Staged:
 
     def run(self, **more):
         """The same run by dl.run, for example with keep=True."""
-        with warnings.catch_warnings(action="ignore"):
-            return dl.run(self.name, seed=self.seed, **self.params, **more)
+        return run_quietly(self.name, seed=self.seed, **self.params, **more)
 
     def table(self, name):
         """An output table of the same run as plain rows, in which choices have their names."""
@@ -160,11 +166,11 @@ def variations(name, count, *, seed=1, fixed=None, clicks=2):
         params = example(name) | drawn | (fixed or {})
         try:
             with warnings.catch_warnings(action="ignore"):
-                dl.run(name, seed=index, budget={"steps": 400_000}, **params)
+                run_quietly(name, seed=index, budget={"steps": 400_000}, **params)
                 first = Staged(name, index, params)
                 rows = [made[0] for _ in range(rng.randint(0, clicks)) if (made := click(first, rng))]
                 params = with_rows(params, *rows) if rows else params
-                dl.run(name, seed=index, budget={"steps": 800_000}, **params)
+                run_quietly(name, seed=index, budget={"steps": 800_000}, **params)
         except (ValueError, dl.BudgetError):
             continue
         if first.end > first.begin:
