@@ -446,12 +446,7 @@ static void filter_warning(void *arg, const dlab_warning *warning)
         if (strcmp(given->params.names[k], subject) == 0 &&
             (!given->chosen[k] || is_overridden(filter->design, k)))
             return;
-    const bool needs_reads =
-        warning->condition > 0 && strstr(warning->text + warning->condition, "read_rate") != NULL;
-    if (needs_reads && filter->design->params->read_fraction == 0)
-        dlab_warn_about(filter->to, DLAB_WARNING_UNUSED, warning->subject,
-                        "model: %s has no effect with read_fraction = 0", subject);
-    else filter->to->take(filter->to->arg, warning);
+    filter->to->take(filter->to->arg, warning);
 }
 
 void dlab_testbed_design_warn(const dlab_testbed_design *design, dlab_warnings *to)
