@@ -34,12 +34,12 @@ def test_a_preset_stands_for_its_model_and_says_what_was_measured(name):
 
 
 @pytest.mark.filterwarnings("error")
-def test_only_what_the_user_changed_is_said_to_have_no_effect():
+def test_only_what_the_user_changed_is_refused():
     """The preset sets `endpoint`, which needs clients."""
     idle = dl.preset("etcd", clients=0)
     assert dl.run(idle).leaders == dl.sweep(idle, reps=2).mean("leaders") == 1
     for preset, more in ((idle | {"endpoint": "follower"}, {}), (idle, {"endpoint": "any"})):
-        with pytest.warns(dl.DistlabWarning, match="endpoint has no effect"):
+        with pytest.raises(ValueError, match="endpoint has no effect"):
             dl.run(preset, **more)
 
 
@@ -50,19 +50,32 @@ def test_an_unpacked_preset_gets_no_warning_either(name):
     assert dl.run(preset.model, **preset).fingerprint == dl.run(preset).fingerprint
 
 
-def test_a_change_to_an_unpacked_preset_and_a_part_of_it_get_their_warnings():
-    preset = dl.preset("resilience4j")
-    for given in (preset | {"backoff": 3}, {"max_attempts": 3, "backoff": preset["backoff"]}):
-        with pytest.warns(dl.DistlabWarning, match="backoff ha(s|ve) no effect"):
+def test_a_change_to_an_unpacked_preset_and_a_part_of_it_are_refused_if_idle():
+    preset = dl.preset("etcd", clients=0)
+    for given in (preset | {"endpoint": "follower"}, {"clients": 0, "endpoint": preset["endpoint"]}):
+        with pytest.raises(ValueError, match="endpoint has no effect"):
             dl.run(preset.model, **given)
 
 
-def test_a_parameter_that_no_preset_set_is_still_said_to_have_no_effect():
-    for params in ({"recovery": "empty"}, dl.preset("redis_lock", recovery="delayed")):
-        with pytest.warns(dl.DistlabWarning, match="recovery has no effect"):
-            dl.run("consensus.lease_lock", **params)
-    with pytest.warns(dl.DistlabWarning, match="failover has no effect"):
-        dl.run("replication.leader_follower_store", failover="manual")
+def test_a_parameter_that_no_preset_set_is_still_refused_if_idle():
+    for params in ({}, dl.preset("etcd")):
+        with pytest.raises(ValueError, match="stale_followers has no effect"):
+            dl.run("consensus.raft", **params, stale_followers=1)
+
+
+@pytest.mark.parametrize("name", ["cassandra", "etcd", "postgresql_standby"])
+@pytest.mark.parametrize("write", [lambda preset: preset, dl.setup], ids=["preset", "setup"])
+def test_idle_values_of_a_preset_are_accepted_in_a_design_and_in_a_component(name, write):
+    store = write(dl.preset(name))
+    assert dl.run("lab.testbed", model=store, fsync=None, duration=1.5).success_ratio == 1
+    topology = {"api": {"calls": "db"}, "db": {"model": store}}
+    assert dl.run("services.graph", topology=topology, jobs=100).success_ratio == 1
+
+
+def test_an_idle_setting_beside_a_setup_of_a_preset_is_refused():
+    topology = {"api": {"calls": "db"}, "db": {"model": dl.setup(dl.preset("cassandra"))}}
+    with pytest.raises(ValueError, match="db.fsync_spread has no effect"):
+        dl.run("services.graph", topology=topology, jobs=100, **{"db.fsync_spread": 0.3})
 
 
 def test_a_setting_that_a_parameter_replaces_is_named():
@@ -176,7 +189,7 @@ def test_the_readme_has_the_headline_of_the_generated_page():
 
 
 @pytest.mark.filterwarnings("error")
-def test_a_preset_in_an_axis_warns_only_of_what_the_user_has_changed():
+def test_a_preset_in_an_axis_is_refused_only_for_what_the_user_has_changed():
     def sweep(**changes):
         def standby(level):
             return dict(dl.preset("postgresql_standby", settings={"synchronous_commit": level})) | changes
@@ -185,13 +198,12 @@ def test_a_preset_in_an_axis_warns_only_of_what_the_user_has_changed():
         dl.sweep("replication.leader_follower_store", levels, write_rate=20, reps=1)
 
     sweep()
-    with pytest.warns(dl.DistlabWarning, match="reconnect_interval has no effect"):
-        sweep(reconnect_interval=1)
+    with pytest.raises(ValueError, match="ack_count has no effect"):
+        sweep(followers=2, ack_count=2)
 
 
 @pytest.mark.filterwarnings("error")
 def test_what_the_product_adjusts_itself_gets_no_warning():
     kafka = dl.preset("kafka", settings={"acks": 1}, duration=1)
     assert not dl.run(kafka.copy()).params["idempotence"]
-    with pytest.warns(dl.DistlabWarning, match="idempotence has no effect"):
-        dl.run(kafka, idempotence=False)
+    assert dl.run(kafka, idempotence=False).fingerprint == dl.run(kafka).fingerprint

@@ -108,12 +108,18 @@ def convert_dicts(topology: Field, given: Mapping[str, Any]) -> dict[str, Any]:
     return given
 
 
+def _list_brought(text: str) -> set[str]:
+    """Return the parameters of a component that its preset has set, also by way of ``dl.setup``."""
+    of_setups = {name for origin in of_setup(text) for name in origin.product.parameters({})}
+    return {*getattr(text, "brought", ()), *(of_setups - {"system"})}
+
+
 def of_call(model: Model, given: Sequence[Mapping[str, object]]) -> tuple[Model, set[str]]:
     """Return the model with the components in these values or axes, and the dotted names that presets set."""
     if model._topology is None or dotted.COMPONENTS not in model.outputs:
         return model, set()
     components = _mentioned(model._topology, given)
-    set_by_presets = {f"{row}.{name}" for row, text, _ in components for name in getattr(text, "brought", ())}
+    set_by_presets = {f"{row}.{name}" for row, text, _ in components for name in _list_brought(text)}
     components = [(row.strip(), phrase.unwrapped(text), calls) for row, text, calls in components]
     return with_texts(model, components, find), set_by_presets
 
