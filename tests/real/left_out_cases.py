@@ -135,7 +135,6 @@ CASES = [
             "session_timeout": 2,
             "client_partition_rate": 1,
             "recipe": "config",
-            "rounds": 1000,
             "interval": 2,
             "duration": 14,
         },
@@ -145,7 +144,7 @@ CASES = [
     (
         "etcd_coordination",
         "The Go client",
-        CLIENTS | {"recipe": "leader"},
+        {"clients": 5, "duration": 20, "recipe": "leader"},
         own(ttl=1, election_timeout=500),
         {},
     ),
@@ -286,7 +285,7 @@ CASES = [
     (
         "kafka",
         "The transactions of",
-        LOG | {"isolation": "read_committed"},
+        LOG | {"settings": {"isolation.level": "read_committed"}},
         {},
         {"transaction_interval": 0.1},
     ),

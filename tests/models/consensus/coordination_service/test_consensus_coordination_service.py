@@ -106,8 +106,9 @@ def test_too_many_watchers_fall_behind() -> None:
 def test_watchers_need_a_client_and_a_value_to_watch() -> None:
     with pytest.raises(ValueError, match="watch_fanout = 10 needs clients = 2 or more"):
         dl.run(MODEL, recipe="config", clients=1, watch_fanout=10)
-    with pytest.warns(dl.DistlabWarning, match="watch_fanout has no effect: .* recipe is config"):
-        dl.run(MODEL, clients=2, watch_fanout=10)
+    with pytest.raises(ValueError, match="watch_fanout has no effect: .* recipe is config"):
+        dl.run(MODEL, recipe="lock", clients=2, watch_fanout=10)
+    assert dl.run(MODEL, clients=2, watch_fanout=10, duration=10).params["recipe"] == "config"
 
 
 @pytest.mark.parametrize("n", [1, 2, 7, 100])
@@ -122,7 +123,7 @@ def test_compare_and_set_in_lockstep_takes_n_squared_attempts(n: int) -> None:
 @pytest.mark.parametrize(
     ("system", "read"), [("zookeeper", "sync"), ("zookeeper", "serializable"), ("etcd", "linearizable")]
 )
-@pytest.mark.may_warn("unused: compaction", "unused: hold", "unused: read", "unused: rounds")
+@pytest.mark.exact_rows
 def test_invariants_hold_while_servers_and_clients_fail(recipe: str, system: str, read: str) -> None:
     runs = dl.sweep(
         MODEL, recipe=recipe, **with_raft(system), read=read, clients=8, rounds=None, hold=0.2, duration=60,
@@ -278,7 +279,7 @@ def test_a_length_of_pauses_needs_a_rate(recwarn: pytest.WarningsRecorder) -> No
     dl.run(MODEL, client_pause="lognormal(median=100ms, sigma=1.5)", **run)  # the default
     dl.run(MODEL, client_pause="60s", client_pause_rate=0.1, **run)
     assert not recwarn.list
-    with pytest.warns(dl.DistlabWarning, match="client_pause has no effect: .* client_pause_rate is above 0"):
+    with pytest.raises(ValueError, match="client_pause has no effect: .* client_pause_rate is above 0"):
         dl.run(MODEL, client_pause="60s", **run)
 
 

@@ -170,7 +170,7 @@ def test_a_client_gives_up_its_session_only_if_no_socket_connects(fault: str, gi
 
 @pytest.mark.parametrize("recipe", ["lock", "herd_lock", "leader", "config", "barrier", "cas", "transfer"])
 @pytest.mark.parametrize("system", ["zookeeper", "etcd"])
-@pytest.mark.filterwarnings("ignore:.*has no effect")
+@pytest.mark.exact_rows
 def test_invariants_hold_while_clients_are_cut_off_and_servers_fail(recipe: str, system: str) -> None:
     runs = rows(
         system=system, failover="zab", recipe=recipe, clients=6, rounds=None, hold=0.2, crash_rate=0.05,

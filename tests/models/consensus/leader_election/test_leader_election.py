@@ -84,7 +84,6 @@ def test_every_closed_form_is_met(algorithm, failure):
 
 @pytest.mark.parametrize("algorithm, messages", [("lease", 4), ("lock", 2)])
 @pytest.mark.parametrize("drift", [0, 1000])
-@pytest.mark.may_warn("unused: clock_spread")
 def test_a_lease_leaves_a_gap_of_at_most_ttl_and_what_is_under_way(algorithm, messages, drift):
     """The store waits ttl on its clock from the last renewal it heard; that was sent up to `renew` before."""
     gap = column("unavailability", 500, algorithm=algorithm, drift=drift, clock_spread="worst")
@@ -132,7 +131,6 @@ def test_the_bully_asks_before_it_takes_over_and_a_ring_does_not():
 
 
 @pytest.mark.parametrize("algorithm", ["bully", "ring", "hirschberg_sinclair", "static_priority"])
-@pytest.mark.may_warn("unused: starters")
 def test_without_a_quorum_a_leader_cut_off_leads_on(algorithm):
     """Two lead from the election until both sides meet again; afterwards all agree on the best."""
     found = sweep(50, algorithm=algorithm, failure="cut_off", outage="15s", starters="random")
@@ -208,7 +206,7 @@ def test_a_lock_whose_grant_was_lost_is_granted_again(nodes):
 
 
 @pytest.mark.parametrize("algorithm", ["bully", "ring", "hirschberg_sinclair", "static_priority"])
-@pytest.mark.may_warn("unused: detection", "unused: outage", "unused: starters", "unused: timeout")
+@pytest.mark.exact_rows
 def test_they_agree_whatever_the_delays_and_whoever_begins(algorithm):
     """With the bully nobody comes back: an announcement that was overtaken by a better one is believed."""
     back = None if algorithm == "bully" else "15s"

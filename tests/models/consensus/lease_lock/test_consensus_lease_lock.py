@@ -230,7 +230,7 @@ def test_who_forgets_the_tokens_is_warned(recovery):
         run = dl.run(MODEL, **setting, faults=crash)
         dl.run(MODEL, **setting | {"duration": 1})  # nothing crashes
     forgets = recovery != "durable"
-    words = [f"recovery = {recovery}, tokens begin at 1 again", "recovery has no effect"] * forgets
+    words = [f"recovery = {recovery}, tokens begin at 1 again"] * forgets
     assert all(text in str(warning.message) for text, warning in zip(words, said, strict=True))
     assert (run.rejected > 0.3) == forgets
 

@@ -6,7 +6,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("guarantee", "unused: duration")
+pytestmark = pytest.mark.may_warn("guarantee")
 MODEL = "consensus.paxos"
 EVEN = {"delay": "1ms", "timeout": 1.0, "duration": 2, "heal_time": 0}  # a round trip takes 2 ms
 ERRORS = 4  # standard errors between a simulation and the truth
@@ -118,8 +118,8 @@ def test_what_cannot_be_is_refused():
         dl.run(MODEL, phase2_quorum=6)
     with pytest.warns(UserWarning, match="two values can be chosen"):
         dl.run(MODEL, phase2_quorum=2)
-    with pytest.warns(UserWarning, match="one_round_trip has no effect: .* protocol is cas"):
-        dl.run(MODEL, one_round_trip=True)
+    with pytest.raises(ValueError, match="one_round_trip has no effect: .* protocol is cas"):
+        dl.run(MODEL, protocol="multi", one_round_trip=True)
 
 
 # --- Many decrees: a log, and registers without one
@@ -128,11 +128,13 @@ HARSH = {
     "proposers": 3, "keys": 1, "client_pace": 500, "loss": 0.1, "duplicate": 0.05,
     "crash_rate": 2, "restart": "exponential(50ms)",
     "partition_rate": 3, "partition": "exponential(50ms)", "backoff": "uniform(low=0s, high=10ms)",
-    "timeout": 0.02, "heartbeat_interval": 0.005, "retry_timeout": 0.02, "duration": 2, "heal_time": 0,
+    "timeout": 0.02, "retry_timeout": 0.02, "duration": 2, "heal_time": 0,
 }  # fmt: skip
 
 
 def under_faults(reps, **setting):
+    if setting["protocol"] == "multi":
+        setting = {"heartbeat_interval": 0.005} | setting
     return dl.sweep(MODEL, **(HARSH | setting), reps=reps, seed=1, progress=False).array
 
 

@@ -51,8 +51,8 @@ def test_a_log_that_fills_while_no_quorum_answers_is_not_reported() -> None:
     assert run.success_ratio < 0.9 and run.stuck == 0
 
 
-@pytest.mark.filterwarnings("ignore:.*sync_interval has no effect")
 @pytest.mark.parametrize("sync_interval", [None, 0.5])
+@pytest.mark.exact_rows
 def test_faults_end_at_duration_although_the_last_event_is_earlier(sync_interval: float | None) -> None:
     run = dl.run(PAXOS, faults="kind=crash, node=0, time=1ms", duration=2, sync_interval=sync_interval)
     assert run.undecided == 1

@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from exact_rows import exact_rows
 
 pytestmark = pytest.mark.may_warn("setting: leader_crash", "warmup")
 YES, NO = 0, 1  # the codes of verdicts
@@ -162,7 +163,7 @@ def test_without_clients_nobody_misses_an_answer():
 
 def test_what_belongs_to_leader_crash_is_nothing_without_it():
     for alone in ({"stop_at_leader": True}, {"stale_followers": 1}):
-        with pytest.warns(UserWarning, match="no effect: it applies only if leader_crash is set"):
+        with pytest.raises(ValueError, match="no effect: it applies only if leader_crash is set"):
             dl.run("consensus.raft", duration=1, warmup=0, heal_time=0, **alone)
 
 
@@ -200,11 +201,12 @@ def test_snapshots_and_late_commits_are_those_of_the_other_tables():
 
 
 def test_raft_says_that_it_reads_no_wall_clock():
-    with pytest.warns(dl.DistlabWarning, match="skew has no effect: .* wall clock, which is never the case"):
-        skewed = dl.run("consensus.raft", skew=1, **CALM)
-    assert skewed.array.tobytes() == dl.run("consensus.raft", **CALM).array.tobytes()
-    with pytest.warns(dl.DistlabWarning, match="sync_interval has no effect"):
-        assert dl.run("consensus.raft", sync_interval=1, **CALM).array.tobytes() == skewed.array.tobytes()
+    plain = dl.run("consensus.raft", **CALM).array.tobytes()
+    for name in ("skew", "sync_interval"):
+        with pytest.raises(ValueError, match=f"{name} has no effect: .* wall clock, which is never the case"):
+            dl.run("consensus.raft", **{name: 1}, **CALM)
+        with exact_rows():
+            assert dl.run("consensus.raft", **{name: 1}, **CALM).array.tobytes() == plain
 
 
 def test_throughput_is_measured_over_the_whole_duration():

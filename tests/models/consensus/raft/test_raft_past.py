@@ -8,7 +8,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unused: batch", "unused: log_backtrack", "unused: rival_entries")
 RTT = 0.01
 # One message at a time decides, so nothing else is under way: no clients, no heartbeat before the end.
 QUIET = {

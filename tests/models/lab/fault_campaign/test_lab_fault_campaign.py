@@ -257,5 +257,9 @@ def test_contradictions_are_errors(given, message):
 def test_a_setting_of_the_subject_has_an_effect_if_a_fault_needs_it():
     probed = {"subject": f"{GRAPH}(jobs=100, health_check=shallow)", "runs": 2}
     dl.run(CAMPAIGN, fault="faults+=(kind=crash, node=0, time=0.5s)", **probed)
-    with pytest.warns(dl.DistlabWarning, match="health_check has no effect"):
-        dl.run(CAMPAIGN, fault="workers=1", **probed)
+    dl.run(CAMPAIGN, fault="workers=1", **probed)  # the checks exist, and merely never fail
+
+    limited = {"subject": f"{GRAPH}(jobs=100, limiter=none, rate_limit=40)", "runs": 2}
+    dl.run(CAMPAIGN, fault="limiter=token_bucket", **limited)
+    with pytest.raises(ValueError, match="rate_limit has no effect"):
+        dl.run(CAMPAIGN, fault="workers=1", **limited)

@@ -222,7 +222,6 @@ def test_a_design_need_only_fit_the_beds_machines():
     ("changes", "key"),
     [
         ({"model": f"{RAFT}(heartbeat_interval=1)"}, ("setting", "model.heartbeat_interval")),
-        ({"model": f"{RAFT}(lease_margin=0.3)"}, ("unused", "model.lease_margin")),
         ({"faults": "kind=crash, node=0, at=0.5"}, ("warmup", "faults")),
         ({"faults": "kind=crash, node=0, at=50"}, ("unreached", "faults")),
         ({"faults": "kind=crash, node=0, at=4", "delay": "20ms"}, ("event", "duration")),
@@ -231,6 +230,11 @@ def test_a_design_need_only_fit_the_beds_machines():
 )
 def test_warnings(changes, key):
     assert key in warned(run(**changes))
+
+
+def test_an_idle_setting_of_the_design_is_refused():
+    with pytest.raises(ValueError, match="model.lease_margin has no effect: .* read_mode is lease"):
+        run(model=f"{RAFT}(lease_margin=0.3)")
 
 
 def test_samples_and_mixtures_reach_the_store():

@@ -28,7 +28,6 @@ def run_bed(design: str, **settings: Any) -> dl.Run:
         (f"{PRIMARY}(ack=chain)", {}, "still confirms to the leader"),
         (RAFT, {"bandwidth": 1e4, "duration": 5}, "the bandwidth of the links"),
         (LEADERLESS, {"faults": "kind=disk_rot, amount=9, node=1, at=2s"}, "add a crash"),
-        (f"{PRIMARY}(read_routing=leader)", {"read_fraction": 0}, "no effect with read_fraction = 0"),
     ],
 )
 def test_a_misleading_result_gets_a_warning(design: str, settings: dict[str, Any], advice: str) -> None:
@@ -42,6 +41,7 @@ def test_a_misleading_result_gets_a_warning(design: str, settings: dict[str, Any
     [
         (f"{PRIMARY}(ack=all)", LARGE_WRITES),
         (PRIMARY, {"delay": "150ms", "fsync": "100ms"}),
+        (f"{PRIMARY}(read_routing=leader)", {"read_fraction": 0}),
         (RAFT, {"warmup": 0, "duration": 0.3}),
         (PAXOS, {"timeout": "100ms"}),
         (PAXOS, {"processing": "10ms", "arrival_rate": 5, "duration": 5}),

@@ -53,8 +53,6 @@ TRANSLATED = {
     "command_bytes", "op_timeout", "client_delay", "applications", "beside_servers",
 }  # fmt: skip
 
-pytestmark = pytest.mark.may_warn("unused")
-
 
 def make_design(name: str, chosen: dict[str, Any]) -> str:
     return dl.setup(name, **chosen) if "." in name else dl.setup(dl.preset(name, **chosen))
@@ -102,11 +100,13 @@ def list_differences(on_bed: dl.Sweep, alone: dl.Sweep) -> list[str]:
 
 @pytest.mark.parametrize("situation", SITUATIONS)
 @pytest.mark.parametrize("design", DESIGNS)
+@pytest.mark.exact_rows
 def test_a_design_does_the_same_alone(design: str, situation: str) -> None:
     assert list_differences(*run_both_sides(*DESIGNS[design], SITUATIONS[situation])) == []
 
 
 @pytest.mark.parametrize("design", ["raft", "paxos", "primary_majority"])
+@pytest.mark.exact_rows
 def test_the_comparison_notices_a_default_that_is_not_shown(design: str) -> None:
     assert list_differences(*run_both_sides(*DESIGNS[design], SITUATIONS["fast_disks"], "batch_while_busy"))
 

@@ -33,7 +33,6 @@ def sweep_designs(designs: dict[str, Any], **settings: Any) -> dl.Sweep:
 ROUND_TRIPS = {"a": {"a": 0, "b": 20, "c": 20}, "b": {"b": 0, "c": 20}, "c": {"c": 0}}
 
 
-@pytest.mark.may_warn("unused: model: batch_while_busy")
 @pytest.mark.parametrize(
     ("design", "path", "round_trips"),
     [
@@ -165,7 +164,7 @@ def test_the_plot_of_several_results_names_what_differs() -> None:
     assert "B (lease reads)" in [label.get_text() for label in bars.get_yticklabels()]
 
 
-@pytest.mark.may_warn("setting", "event", "unused")
+@pytest.mark.may_warn("setting", "event")
 @pytest.mark.parametrize(
     "design",
     [

@@ -31,7 +31,6 @@ def test_what_the_design_has_chosen_is_no_default(choice: bool) -> None:
     assert not run.warnings
 
 
-@pytest.mark.may_warn("unused")
 def test_a_design_that_chooses_all_its_defaults_gives_the_same_run() -> None:
     for store in (RAFT, PRIMARY, "consensus.paxos", "replication.leaderless_quorum_kv"):
         run = dl.run(BED, model=store, delay="40ms", **SHORT)

@@ -11,7 +11,7 @@ from distlab._engine.replay import run_recipe
 from distlab.cli import main
 
 pytestmark = pytest.mark.may_warn(
-    "event: ends before the leader is replaced", "left_out", "setting: model.retry_timeout", "unused: model"
+    "event: ends before the leader is replaced", "left_out", "setting: model.retry_timeout"
 )
 BED = "lab.testbed"
 RAFT = "consensus.raft"
@@ -77,9 +77,8 @@ def test_a_quorum_system_is_a_setting_of_the_design():
 
 
 def test_a_setting_applies_to_the_designs_that_have_it(tmp_path):
-    with pytest.warns(dl.DistlabWarning, match=f"{TIMEOUT} is not a parameter of {PRIMARY}"):
-        result = sweep(model=[RAFT, PRIMARY], **{TIMEOUT: [0.2, 0.4]})
-    assert [warning.points for warning in result.warnings if warning.subject == TIMEOUT] == [(2, 3)]
+    result = sweep(model=[RAFT, PRIMARY], **{TIMEOUT: [0.2, 0.4]})
+    assert TIMEOUT not in [warning.subject for warning in result.warnings]
     assert result["failure_timeout"][0].tolist() == [0.2, 0.4]
     assert np.array_equal(*result.fingerprints[1])
     for part in (result, result.sel(model=PRIMARY)):

@@ -38,7 +38,6 @@ def test_the_elections_of_raft_agree_with_its_trace(seed):
     assert run["model.terms"] >= 1 + len(elected)
 
 
-@pytest.mark.may_warn("unused")  # the test bed overrides the op_timeout of etcd
 @pytest.mark.parametrize("design", [RAFT, "etcd", PAXOS, PRIMARY, QUORUM])
 def test_asking_does_not_change_the_run(design):
     plain = dl.run(BED, model=design, **CRASH)

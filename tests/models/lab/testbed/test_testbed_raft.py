@@ -7,7 +7,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("event: took no commands", "unused: model")
+pytestmark = pytest.mark.may_warn("event: took no commands")
 RAFT = "consensus.raft"
 FREE = {"processing": None, "node_bandwidth": None, "fsync": None}
 SHORT = {"duration": 0.6, "warmup": 0.2, "check_history": False}

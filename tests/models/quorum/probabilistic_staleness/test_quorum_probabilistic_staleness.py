@@ -12,7 +12,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unused: t")
 MODEL = "quorum.probabilistic_staleness"
 ERRORS = 4  # standard errors between a simulation and the truth
 COLUMNS = [

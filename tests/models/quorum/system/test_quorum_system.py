@@ -9,7 +9,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unused: read_fraction")
 MODEL = "quorum.system"
 YEAR = 365 * 86400
 

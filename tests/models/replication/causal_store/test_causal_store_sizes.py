@@ -75,7 +75,6 @@ def test_one_more_is_refused_by_name(name: str, value: int) -> None:
         {"dependency": "explicit", "next_writer": "author", "sites": 5},
     ],
 )
-@pytest.mark.filterwarnings("ignore:.*op_timeout has no effect")
 def test_no_operation_times_out_where_users_set_no_timers(params: dict[str, Any]) -> None:
     """A traced run has the timers."""
     setting = params | {"op_timeout": 1e-6, "duration": 3, "warmup": 0, "seed": 1}
@@ -96,7 +95,6 @@ def test_no_operation_times_out_where_users_set_no_timers(params: dict[str, Any]
         {"bug": "dependency_dropped_on_read"},
     ],
 )
-@pytest.mark.filterwarnings("ignore:.*has no effect")
 def test_reads_without_events_give_the_same_run(params: dict[str, Any]) -> None:
     """In a traced run every read takes its three events."""
     setting = params | {"duration": 3, "warmup": 1, "seed": 2}

@@ -120,6 +120,7 @@ def test_each_dependency_promises_its_part() -> None:
         assert runs.mean("overtaken") == 0 == runs.mean("monotonic_writes")
 
 
+@pytest.mark.exact_rows
 def test_a_page_shows_one_moment_only_in_a_transaction() -> None:
     """The store is causal, and still: the message arrives between two reads of somebody who passes by."""
     page = {"page": "passing", "read_gap": "20ms"}

@@ -110,14 +110,13 @@ def test_a_stock_is_oversold_unless_replicas_share_rights() -> None:
     assert np.all(refused[:, 1, 0] < refused[:, 0, 0])
 
 
-@pytest.mark.may_warn("unused: stock")
 def test_the_share_of_a_crashed_replica_is_stranded() -> None:
     sale: dict[str, Any] = {"type": "bounded_counter", "stock": 90, "remove_fraction": 1, "seed": 8}
     down = "kind=crash, node=0, at=0"
     assert dl.run(MODEL, **sale, ops=300, faults=down).stranded == 30
     assert dl.run(MODEL, **sale, ops=300).stranded == 0
     assert dl.run(MODEL, **sale, ops=30, faults=down).stranded == 0  # left, but nobody was refused
-    assert dl.run(MODEL, **sale | {"type": "g_counter"}, ops=300).stranded == 0
+    assert dl.run(MODEL, type="g_counter", remove_fraction=1, seed=8, ops=300).stranded == 0
     late = dl.run(MODEL, **sale, ops=300, faults="kind=crash, node=0, at=1s", keep="content")
     assert late.stranded == 90 - late.tables["content"]["count"].sum() > 0
 
@@ -196,7 +195,8 @@ def test_a_message_carries_thousands_of_entries() -> None:
     assert run.violations == 0 and run.entries > 3000 and run.bytes > 1e6
 
 
-@pytest.mark.may_warn("unused: gc")
+@pytest.mark.exact_rows
+@pytest.mark.may_warn("flat_axis")
 def test_garbage_collection_costs_nothing_where_there_is_none() -> None:
     kinds = ["g_counter", "pn_counter", "lww_register", "g_set", "two_phase_set"]
     runs = dl.sweep(MODEL, type=kinds, gc=[False, True], reps=2, seed=9)

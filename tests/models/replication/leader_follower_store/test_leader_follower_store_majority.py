@@ -45,7 +45,9 @@ def test_a_leader_that_restarts_with_less_than_its_followers_loses_no_write(fail
     """Its disk is up to 0.5 s behind when it loses power, and later one follower is away too."""
     faults = f"kind=disk_slow, node=0, amount=100, at=1s; kind=crash, node=0, at=3s, lasts={down}"
     faults += "; kind=crash, node=1, at=3s, lasts=5s"
-    store = {"ack": "majority", "failover": failover, "failover_timeout": 1, "heartbeat_interval": 0.1}
+    store = {"ack": "majority", "failover": failover, "heartbeat_interval": 0.1}
+    if failover != "none":
+        store["failover_timeout"] = 1
     load = {"write_rate": 100, "duration": 12, "read_routing": "leader"}
     sweep = dl.sweep(MODEL, fsync="5ms", faults=faults, reps=10, seed=1, **store, **load)
     assert np.all(sweep.array["lost"] == 0)

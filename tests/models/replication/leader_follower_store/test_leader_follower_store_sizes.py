@@ -1,6 +1,5 @@
 """The store with one leader at real sizes, and without the parts that a setting cannot use."""
 
-import warnings
 from typing import Any
 
 import numpy as np
@@ -81,7 +80,6 @@ def test_more_is_refused_by_name() -> None:
 )
 def test_a_plain_run_is_the_traced_run(given: dict[str, Any]) -> None:
     """It may leave out timeouts and disks, keep events in lanes, and count without the trial's watch."""
-    warnings.filterwarnings("ignore", ".*ship_level has no effect")  # without a trace, it has none
     short = {"write_rate": 500, "keys": 5, "duration": 2, "warmup": 0.2, "seed": 1}
     plain, traced = (
         dl.run(STORE, **short, **given),

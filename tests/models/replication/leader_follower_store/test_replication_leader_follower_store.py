@@ -12,7 +12,7 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("overload", "unused: stall_start")
+pytestmark = pytest.mark.may_warn("overload")
 MODEL = "replication.leader_follower_store"
 YES = 0  # verdict
 STORM: dict[str, Any] = {
@@ -66,8 +66,8 @@ def test_reads_miss_the_write_of_their_session() -> None:
 
 def test_the_lag_over_time_shows_where_writes_wait() -> None:
     """A lock stops replay, a slow link stops the log: two different positions stay behind."""
-    quiet = {"write_rate": 200, "duration": 6, "stall_start": 2, "sample_interval": 0.5, "seed": 3}
-    locked = dl.run(MODEL, replay_lock=3, keep="lag", **quiet).tables["lag"]
+    quiet = {"write_rate": 200, "duration": 6, "sample_interval": 0.5, "seed": 3}
+    locked = dl.run(MODEL, replay_lock=3, stall_start=2, keep="lag", **quiet).tables["lag"]
     narrow = dl.run(MODEL, bandwidth=20_000, keep="lag", **quiet).tables["lag"]
     late = locked["time"] == 4.5
     assert (locked["written"] - locked["received"])[late].max() < 10
@@ -320,6 +320,7 @@ def test_readers_may_see_what_is_taken_back() -> None:
     assert (dl.sweep(MODEL, **store, early_reads=True).array["linearizable"] != YES).any()
 
 
+@pytest.mark.exact_rows
 def test_a_leader_that_was_paused_waits_for_its_own_disk() -> None:
     """It does not fall back again and again at the same moment because a write is older than ack_timeout."""
     naps = {"pause_rate": 2, "pause": "0.5s", "fsync": "1ms", "ack_timeout": 0.3, "heartbeat_interval": 0.1}

@@ -115,13 +115,11 @@ def test_a_replica_that_wakes_up_ignores_old_writes():
 
 @pytest.mark.may_warn("event")
 @pytest.mark.parametrize("switch", ["drop_late_writes", "drop_late_replies"])
-def test_dropping_late_messages_is_called_unused_only_if_none_can_be_late(switch):
+def test_steps_of_clocks_make_messages_late(switch):
     healthy = {"conflict": "siblings", "duration": 2, switch: True}
-    with pytest.warns(dl.DistlabWarning, match=f"{switch} has no effect"):
-        in_time = dl.run(STORE, **healthy)
+    in_time = dl.run(STORE, **healthy)
     with_clock_steps = dl.run(STORE, **healthy, sync_interval="10ms", clock_error=2)
     assert with_clock_steps.array.tobytes() != in_time.array.tobytes()
-    assert "unused" not in {warning.code for warning in with_clock_steps.warnings}
 
 
 @pytest.mark.may_warn("setting")
@@ -139,10 +137,9 @@ def test_dropping_late_messages_is_called_unused_only_if_none_can_be_late(switch
     ],
     ids=["the first synchronisation undoes the skew", "a rare long delay leaves no hint"],
 )
-def test_what_makes_a_message_late_is_not_called_unused(settings, change):
+def test_what_makes_a_message_late_is_accepted_and_takes_effect(settings, change):
     changed = dl.run(STORE, **settings, **change)
     assert changed.throughput != dl.run(STORE, **settings).throughput
-    assert "unused" not in {warning.code for warning in changed.warnings}
 
 
 def slow_reads(at, until, **settings):

@@ -97,6 +97,7 @@ def test_blocking_repair_cannot_repair_what_one_replica_does_not_show() -> None:
     assert refused(write_back=True, r=1, w=3) == (0, 0)
 
 
+@pytest.mark.exact_rows
 def test_timestamps_of_a_quorum_need_no_clock() -> None:
     assert refused(write_back=True, skew=0.05)[0] > 200
     assert refused(write_back=True, skew=0.05, timestamps="quorum") == (0, 0)

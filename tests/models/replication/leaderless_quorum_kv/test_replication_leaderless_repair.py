@@ -12,7 +12,6 @@ import pytest
 
 import distlab as dl
 
-pytestmark = pytest.mark.may_warn("unused: read_from_all")
 MODEL = "replication.leaderless_quorum_kv"
 BUGS = ["no_write_back", "repair_with_older", "tombstone_collected_early", "hint_counts_as_write"]
 
@@ -191,7 +190,7 @@ def test_operations_wait_for_the_fastest_replicas(n: int, k: int) -> None:
     at_once = dl.table([{"from": n, "delay": "0s"}])
     runs = sweep(
         nodes=n, n=n, r=k, w=k, coordinator="client", clients=1, links=at_once, delay="exponential(10ms)",
-        read_from_all=True, client_pace=1000, duration=20, heal_time=0, reps=10,
+        read_from_all=k < n, client_pace=1000, duration=20, heal_time=0, reps=10,
     )  # fmt: skip
     exact = 0.01 * sum(1 / (n - i) for i in range(k))
     for stats in (runs.stats("read_latency_mean"), runs.stats("write_latency_mean")):
@@ -298,7 +297,6 @@ def test_every_planted_bug_has_a_shortest_schedule(bug: str) -> None:
     ("params", "text"),
     [
         ({"replica_timeout": "1ms"}, "taken for unavailable"),
-        ({"sloppy": True}, "sloppy has no effect: it .*there are faults"),
         ({"delete_fraction": 0.1, "gc_grace": 5}, "may bring the old value back"),
         ({"sync_interval": 1}, "nothing to correct"),
         ({"heal_time": 10}, "nothing to heal"),
@@ -308,6 +306,11 @@ def test_every_planted_bug_has_a_shortest_schedule(bug: str) -> None:
 def test_what_surprises_is_told(params: dict[str, Any], text: str) -> None:
     with pytest.warns(dl.DistlabWarning, match=text):
         dl.run(MODEL, **params, seed=1)
+
+
+def test_a_sloppy_quorum_is_accepted_and_changes_nothing_without_faults() -> None:
+    sloppy, strict = (dl.run(MODEL, sloppy=is_sloppy, duration=2, seed=1) for is_sloppy in (True, False))
+    assert not sloppy.warnings and sloppy.array.tobytes() == strict.array.tobytes()
 
 
 @pytest.mark.parametrize(

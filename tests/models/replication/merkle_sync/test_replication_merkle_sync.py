@@ -42,7 +42,7 @@ def gaps(sweep: Any, column: str) -> Any:
         {"method": "full_copy", "differences": [0, 5]},
     ],
 )
-@pytest.mark.may_warn("unused: new_keys")
+@pytest.mark.exact_rows
 def test_simulation_meets_theory(scope: dict[str, Any]) -> None:
     for leaves_by in ["hash", "order"] if "leaves" in scope else ["hash"]:
         sweep = dl.sweep(MODEL, reps=400, seed=1, leaves_by=leaves_by, **({"keys": 1000} | scope))
@@ -197,7 +197,7 @@ def test_more_differences_than_keys_are_refused() -> None:
         ({"method": "log", "log_length": 5}, "versions values"),
     ],
 )
-@pytest.mark.may_warn("unused: keys")
+@pytest.mark.exact_rows
 def test_the_steps_add_up_to_the_metrics(scope: dict[str, Any], steps: str) -> None:
     scope = {"keys": 1000, "differences": 50} | scope
     one = dl.run(MODEL, **scope, keep=["series", "events"], seed=1)

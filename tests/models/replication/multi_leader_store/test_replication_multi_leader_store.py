@@ -35,10 +35,11 @@ def test_keys_that_both_sides_write_in_a_partition_conflict() -> None:
 
 
 @pytest.mark.parametrize(
-    "where", [{"sites": 3, "partition": 0, "delay": 0.3}, {"sites": 5, "cut_sites": 2, "partition": 1000}]
+    "where",
+    [{"sites": 3, "delay": 0.3}, {"sites": 5, "cut_sites": 2, "partition": 1000, "partition_start": 5}],
 )
 def test_sites_that_hear_each_other_late_conflict_too(where: dict[str, Any]) -> None:
-    runs = dl.sweep(MODEL, **where, duration=20, partition_start=5, sample_interval=None, reps=20, seed=2)
+    runs = dl.sweep(MODEL, **where, duration=20, sample_interval=None, reps=20, seed=2)
     stats = runs.stats("conflict_keys")
     assert abs(stats["mean"] - runs.theory("conflict_keys")) <= 4 * stats["se"]
 

@@ -13,13 +13,8 @@ import distlab as dl
 MODEL = "replication.multi_region"
 YES, NO = 0, 1  # verdicts
 CALM: dict[str, Any] = {"outage": 0, "duration": 60}
-CRASH: dict[str, Any] = {
-    "failover_success": 1,
-    "ttl_ignored": 0,
-    "outage": 200,
-    "duration": 260,
-    "detect": 20,
-}
+OUTAGE: dict[str, Any] = {"ttl_ignored": 0, "outage": 200, "duration": 260, "detect": 20}
+CRASH = OUTAGE | {"failover_success": 1}  # for the patterns that have a home to move
 RTT = np.array([[0, 75, 160], [75, 0, 210], [160, 210, 0]]) / 1000
 
 
@@ -32,6 +27,7 @@ def test_a_majority_costs_the_second_smallest_entry_of_the_row() -> None:
 
 
 @pytest.mark.parametrize("pattern", ["single_home", "read_local", "home_per_key", "active_active", "quorum"])
+@pytest.mark.exact_rows
 def test_latencies_are_sums_of_round_trips(pattern: str) -> None:
     runs = dl.sweep(MODEL, pattern=pattern, sync_copies=[0, 1, 2], regions=5, **CALM, reps=10, seed=2)
     for column in ("write_latency_mean", "read_latency_mean"):
@@ -76,7 +72,7 @@ def test_the_others_are_overloaded_beyond_their_headroom() -> None:
     # Of two regions the other one gets twice the load.
     geography = dl.table([{"name": "a", "rtt_1": 0.05}, {"name": "b"}])
     runs = dl.sweep(
-        MODEL, geography=geography, regions=2, headroom=[1.5, 1.9, 2.1], pattern="active_active", **CRASH,
+        MODEL, geography=geography, regions=2, headroom=[1.5, 1.9, 2.1], pattern="active_active", **OUTAGE,
         reps=5, seed=7,
     )  # fmt: skip
     low, nearly, enough = runs.mean("overload")
@@ -85,13 +81,13 @@ def test_the_others_are_overloaded_beyond_their_headroom() -> None:
 
 def test_a_refused_write_is_not_carried_out_when_its_copy_arrives() -> None:
     copies = {"duplicate": 0.1, "delay": "exponential(5ms)", "headroom": 1.2, "check_history": True}
-    runs = dl.sweep(MODEL, pattern="quorum", **copies, **{**CRASH, "detect": 5}, dns_ttl=5, reps=10, seed=16)
+    runs = dl.sweep(MODEL, pattern="quorum", **copies, **OUTAGE | {"detect": 5}, dns_ttl=5, reps=10, seed=16)
     assert runs.mean("overload") > 0.01 and set(runs.array["linearizable"]) == {YES}
 
 
 def test_users_who_spread_need_less_headroom() -> None:
     # Of n regions the others get n / (n - 1) times their load: 1.5 times if there are three.
-    scope = {"headroom": [1.2, 1.4, 1.6], "pattern": "active_active", **CRASH, "reps": 5, "seed": 14}
+    scope = {"headroom": [1.2, 1.4, 1.6], "pattern": "active_active", **OUTAGE, "reps": 5, "seed": 14}
     low, nearly, enough = dl.sweep(MODEL, reroute="spread", **scope).mean("overload")
     assert low > 0.1 > nearly > 0.005 and enough < 0.002
     assert dl.sweep(MODEL, reroute="nearest", **scope).mean("overload")[2] > 0.05
@@ -104,7 +100,7 @@ def test_a_region_without_users_can_take_over() -> None:
 
 
 def test_users_who_are_refused_can_ask_again() -> None:
-    short = {"pattern": "active_active", "headroom": 1.2, **CRASH}
+    short = {"pattern": "active_active", "headroom": 1.2, **OUTAGE}
     runs = dl.sweep(MODEL, retry_timeout=[None, 0.4], **short, reps=5, seed=12)
     once, again = runs.mean("success_ratio")
     assert again > once + 0.02 and runs.mean("overload")[1] > runs.mean("overload")[0]
@@ -112,7 +108,7 @@ def test_users_who_are_refused_can_ask_again() -> None:
 
 def test_patient_users_have_the_same_outage() -> None:
     """They send one operation again and again, and none fails."""
-    scope = {"pattern": "active_active", "headroom": None, "retry_timeout": 0.5, **CRASH, "reps": 5}
+    scope = {"pattern": "active_active", "headroom": None, "retry_timeout": 0.5, **OUTAGE, "reps": 5}
     runs = dl.sweep(MODEL, op_timeout=[2, 1000], **scope)
     for column in ("downtime", "recovery_time_mean"):
         hasty, patient = runs.mean(column)
@@ -130,7 +126,7 @@ def test_availability_is_that_of_a_cycle_of_losses() -> None:
 
 
 def test_recovery_waits_for_detection_dns_and_those_who_ignore_it() -> None:
-    who = {**CRASH, "ttl_ignored": [0, 0.2], "headroom": None}
+    who = {**OUTAGE, "ttl_ignored": [0, 0.2], "headroom": None}
     runs = dl.sweep(MODEL, **who, pattern="active_active", reps=20, seed=8)
     prompt, some = runs.mean("recovery_time_mean")
     assert prompt == pytest.approx(20 + 60 / 2, rel=0.1)  # and up to one operation more
@@ -226,8 +222,7 @@ def test_writes_in_flight_stop_waiting_for_a_region_that_counts_as_lost(copies: 
 
 def test_manual_failover_matters_only_after_a_failed_failover() -> None:
     scope = CRASH | {"manual_failover": 50, "seed": 1}
-    with pytest.warns(dl.DistlabWarning, match="manual_failover has no effect"):
-        works = dl.run(MODEL, **scope)
+    works = dl.run(MODEL, **scope)
     fails = dl.run(MODEL, **scope | {"failover_success": 0})
     assert (works.failed_failovers, fails.failed_failovers) == (0, 1)
     assert fails.downtime > works.downtime + 10
@@ -312,7 +307,8 @@ def test_a_pause_voids_the_guarantee_of_one_home() -> None:
     with pytest.warns(dl.GuaranteeWarning, match="one_home_at_a_time.*pause"):
         broken = dl.sweep(MODEL, **RESTLESS, **plan, reps=150).array["broken"]
     assert set(broken) == {0, dl.models()[MODEL].metrics["broken"]["choices"].index("one_home_at_a_time")}
-    assert dl.run(MODEL, **RESTLESS, **plan, pattern="active_active").violations == 0
+    homeless = {name: value for name, value in RESTLESS.items() if name != "failover_success"}
+    assert dl.run(MODEL, **homeless, **plan, pattern="active_active").violations == 0
 
 
 def test_rows_of_a_geography_beyond_the_default_number_of_regions_warn() -> None:
