@@ -101,13 +101,25 @@ static const char *said(dlab_when condition, const char *settings, const char *p
     return said_by(&model, settings, parts, keep);
 }
 
+/* The condition for whose lack a study refuses the parameter `name`, or else all that the study says. */
+static const char *needed_by(const char *name, const char *text)
+{
+    static const char tail[] = "; change that, or leave the setting out";
+    static char words[DLAB_ERROR_TEXT];
+    char head[100];
+    (void)snprintf(head, sizeof head, "test.toy: %s has no effect: it applies only if ", name);
+    const char *end = strstr(text, tail);
+    if (strncmp(text, head, strlen(head)) != 0 || end == NULL) return text;
+    const char *begin = text + strlen(head);
+    (void)snprintf(words, sizeof words, "%.*s", (int)(end - begin), begin);
+    return words;
+}
+
 static const char *of_x(const char *when, const char *settings, const char *parts, const char *keep)
 {
-    static const char head[] = "x has no effect: it applies only if ";
     char all[200];
     (void)snprintf(all, sizeof all, "x=1%s%s", *settings != '\0' ? ", " : "", settings);
-    const char *text = said((dlab_when)DLAB_WHEN("x", when), all, parts, keep);
-    return strncmp(text, head, strlen(head)) == 0 ? text + strlen(head) : text;
+    return needed_by("x", said((dlab_when)DLAB_WHEN("x", when), all, parts, keep));
 }
 
 static void each_test_fails_with_its_words_and_holds_otherwise(void **state)
@@ -127,8 +139,8 @@ static void each_test_fails_with_its_words_and_holds_otherwise(void **state)
         { "options = b", "options=a", "options includes b", "options=a|b" },
         { "service varies", "", "service is not constant", "service=exponential(1ms)" },
         { "service <= 5ms", "", "service is at most 5ms", "service=uniform(0, 9ms)" },
-        { "result.spares", "", "the measured spares is above 0", "spare=1" },
-        { "size and spare and first_on", "spare=1", "first_on is True", "spare=1, first_on=true" },
+        { "size and spare and first_on", "spare=1, first_on=false", "first_on is True",
+          "spare=1, first_on=true" },
         { "timeout or size > 1 and spare", "size=2",
           "timeout is set or (size is above 1 and spare is above 0)", "timeout=1" },
         { "(timeout or size > 1) and spare", "timeout=1", "spare is above 0", "size=2, spare=1" },
@@ -140,18 +152,55 @@ static void each_test_fails_with_its_words_and_holds_otherwise(void **state)
     }
 }
 
-static void rows_and_kept_tables_count(void **state)
+static void rows_of_tables_count(void **state)
 {
     (void)state;
-    assert_string_equal(of_x("mode = safe", "", "mode=fast; mode=safe", NULL), "");
-    assert_string_equal(of_x("mode = safe", "", "mode=fast", NULL), "mode is safe");
+    assert_string_equal(of_x("mode = safe", "mode=off", "mode=fast; mode=safe", NULL), "");
+    assert_string_equal(of_x("mode = safe", "mode=off", "mode=fast", NULL), "mode is safe");
     assert_string_equal(of_x("parts.size > 1", "size=2", NULL, NULL),
                         "parts has a row whose size is above 1");
     assert_string_equal(of_x("parts.size > 1", "size=2", "size=1; size=", NULL), "");
     assert_string_equal(of_x("not parts.size > 1", "", "size=1; size=2", NULL),
                         "parts has no row whose size is above 1");
-    assert_string_equal(of_x("keep = events", "", NULL, NULL), "keep includes log");
+}
+
+/* The words of a condition that fails after a run with the defaults, or "" if it holds. */
+static const char *after_run(const char *when, uint32_t kept_tables, int64_t spares)
+{
+    static char words[DLAB_ERROR_TEXT];
+    const dlab_when conditions[] = { DLAB_WHEN("x", when), DLAB_WHEN_END };
+    dlab_model model = toy;
+    model.conditions = conditions;
+    dlab_error err = { .code = DLAB_OK };
+    params row;
+    dlab_condition condition;
+    assert_int_equal(dlab_params_default(&model, &row, &err), DLAB_OK);
+    assert_int_equal(dlab_condition_open(&condition, &model, "x", &err), DLAB_OK);
+
+    const dlab_pool pool = { 0 };
+    const metrics result = { .spares = spares };
+    const dlab_situation situation = {
+        .params = &row, .pool = &pool, .wanted = &kept_tables, .metrics = &result, .runs = 1
+    };
+    if (dlab_condition_holds(&condition, 0, &situation)) return "";
+    dlab_appender to = dlab_appender_of(words, sizeof words);
+    dlab_condition_describe(&condition, &situation, &to);
+    return words;
+}
+
+static void a_trigger_can_fail_but_refuses_nothing(void **state)
+{
+    (void)state;
+    assert_string_equal(after_run("result.spares", 0, 0), "the measured spares is above 0");
+    assert_string_equal(after_run("result.spares", 0, 1), "");
+    assert_string_equal(after_run("keep = events", 0, 0), "keep includes log");
+    assert_string_equal(after_run("keep = events", 1, 0), "");
+    assert_string_equal(after_run("upon spare", 0, 0), "spare is above 0");
+
+    assert_string_equal(of_x("result.spares", "", NULL, NULL), "");
+    assert_string_equal(of_x("keep = events", "", NULL, NULL), "");
     assert_string_equal(of_x("keep = events", "", NULL, "log"), "");
+    assert_string_equal(of_x("upon spare", "", NULL, NULL), "");
 }
 
 static void groups_and_the_model_add_to_a_condition(void **state)
@@ -160,11 +209,11 @@ static void groups_and_the_model_add_to_a_condition(void **state)
                     instead = DLAB_WHEN_INSTEAD("first_limit second_limit", "spare");
     (void)state;
     assert_string_equal(said(none, "first_limit=0", NULL, NULL), ""); /* the default */
-    assert_string_equal(
-        said(none, "second_limit=1", NULL, NULL),
-        "second_limit has no effect: it applies only if first_on is True and second_on is True");
-    assert_string_equal(said(more, "second_limit=1, first_on=true, second_on=true", NULL, NULL),
-                        "second_limit has no effect: it applies only if spare is above 0");
+    const char *both_off = said(none, "second_limit=1, first_on=false, second_on=false", NULL, NULL);
+    assert_string_equal(needed_by("second_limit", both_off), "first_on is True and second_on is True");
+    const char *both_on = said(more, "second_limit=1, first_on=true, second_on=true", NULL, NULL);
+    assert_string_equal(needed_by("second_limit", both_on), "spare is above 0");
+    assert_string_equal(said(none, "second_limit=1", NULL, NULL), ""); /* it switches both on */
     assert_string_equal(said(instead, "second_limit=1, spare=1", NULL, NULL), "");
 }
 
@@ -262,7 +311,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_test_fails_with_its_words_and_holds_otherwise),
-        cmocka_unit_test(rows_and_kept_tables_count),
+        cmocka_unit_test(rows_of_tables_count),
+        cmocka_unit_test(a_trigger_can_fail_but_refuses_nothing),
         cmocka_unit_test(groups_and_the_model_add_to_a_condition),
         cmocka_unit_test(a_mistake_is_refused_with_its_place),
         cmocka_unit_test(a_broken_assumption_voids_what_the_design_has),

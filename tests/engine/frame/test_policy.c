@@ -263,7 +263,7 @@ static void a_model_keeps_its_own_parameter_called_retry(void **state)
         dlab_params_default(&model, &row, &err);
         dlab_set(&model, &row, "retry", "true", NULL, &err);
         assert_string_equal(err.text, "");
-        assert_true(row.retry && row.rule.retry == 0 && row.rule.max_attempts == 3);
+        assert_true(row.retry && row.rule.retry == 0 && row.rule.max_attempts == 1);
     }
 }
 
