@@ -39,7 +39,6 @@ def test_stale_and_inverted_reads_and_their_ages():
     assert math.isnan(ops.ages(HISTORY, horizon=2.5)[5])
 
 
-@pytest.mark.may_warn("unused: model: digest_reads")
 def test_the_operations_of_the_test_bed_give_its_own_metrics():
     stop = model.fault_plan("stop", 2, at=5, lasts=5)
     stream = Stream("ONE", rate=100, keys=50)
