@@ -341,7 +341,8 @@ static const dlab_recipe recipes[] = {
 static const dlab_when conditions[] = {
     /* Brokers and producers. */
     DLAB_WHEN_INSTEAD("delay duration", ""),
-    DLAB_WHEN("min_insync unclean replica_lag_max replica_fetch*", "replication_factor > 1"),
+    DLAB_WHEN("unclean replica_lag_max replica_fetch*", "replication_factor > 1"),
+    DLAB_WHEN("min_insync", "upon replication_factor > 1"),
     DLAB_WHEN("replica_delay", "replication_factor > 1 or transaction_interval"),
     DLAB_WHEN("min_insync", BROKERS_FAIL " or result.isr_shrinks"),
     /* A limit above the default can be the reason why the ISR did not shrink. */
@@ -396,7 +397,8 @@ static const dlab_when conditions[] = {
     /* Transactions and the processor. */
     DLAB_WHEN("transaction_records transactional_producers transaction_aborts hang_at replace_after",
               "transaction_interval"),
-    DLAB_WHEN_INSTEAD("transaction_timeout transaction_scan isolation", TRANSACTIONS),
+    DLAB_WHEN_INSTEAD("transaction_timeout transaction_scan", TRANSACTIONS),
+    DLAB_WHEN_INSTEAD("isolation", "upon (" TRANSACTIONS ")"),
     DLAB_WHEN_INSTEAD("hang_for", "(" CLUSTER " and hang_at) or zombie"),
     DLAB_WHEN("replace_after", "hang_at"),
     DLAB_WHEN("crash_record", "crash_point != none"),
