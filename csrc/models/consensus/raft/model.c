@@ -127,7 +127,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("log_capacity",
               "result.snapshots or snapshot_every > 4095 or divergence or rival_entries or " DISTURBED),
     DLAB_WHEN("chunk_bytes stream_snapshots", "result.snapshots"),
-    DLAB_WHEN("backend_interval fsync_spread", "fsync"),
+    DLAB_WHEN("backend_interval fsync_spread", "upon fsync"),
     DLAB_WHEN("batch_while_busy", "processing or fsync or storage != sync or " DISTURBED),
     DLAB_WHEN("group_commit", "storage = async or result.snapshots"),
     DLAB_WHEN("fsync_lie misdirect crash_corrupt sector", CRASHES),

@@ -157,7 +157,7 @@ const dlab_field dlab_leaderless_quorum_kv_fields[] = {
                .doc = "A read asks one more replica when it has waited for this quantile of its "
                       "coordinator's recent read latencies. None: never."),
     DLAB_FIELD(dlab_leaderless_quorum_kv_params, digest_reads, .group = "Store",
-               .when = "r > 1 or quorum_system", .label = "Reads compare digests",
+               .when = "upon (r > 1 or quorum_system)", .label = "Reads compare digests",
                .doc =
                    "A read first only compares its replicas' copies, as Cassandra does with digests. If they "
                    "differ, it asks these replicas again for their data, which takes another round trip."),

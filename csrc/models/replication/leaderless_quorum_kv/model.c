@@ -108,7 +108,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("latency_tolerance hedge_quantile", "r < n or quorum_system"),
     DLAB_WHEN("storage handoff", UNANSWERED " or " WAITS " or keep = trace"),
     DLAB_WHEN("retry_timeout", UNANSWERED " or " WAITS " or retry_timeout < 50ms or keep = trace"),
-    DLAB_WHEN("fsync_spread", "fsync"),
+    DLAB_WHEN("fsync_spread", "upon fsync"),
     DLAB_WHEN("hint_ttl handoff_interval", "((replica_timeout or failure_timeout) and (" UNANSWERED
                                            " or hint_ttl = 0)) or handoff = rounds or keep = trace"),
     DLAB_WHEN("siblings_policy context sibling_limit", "conflict = siblings"),
