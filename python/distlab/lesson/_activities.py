@@ -15,7 +15,7 @@ from distlab._pages.twin import Twin
 from distlab._stage import looks
 from distlab._stage.scene import Scene
 from distlab._stage.walk import Walk
-from distlab.lesson import _keys, _lab_tasks, _page, _panel, _prose, _tasks
+from distlab.lesson import _corrections, _keys, _lab_tasks, _page, _panel, _prose, _tasks
 from distlab.lesson._adversary import NEEDS_KERNEL, Adversary
 from distlab.lesson._drill import LessonDrill, checklist_page
 from distlab.lesson._finding import Evidence, Showable
@@ -36,6 +36,10 @@ AnyTask = TypeVar("AnyTask", bound=Task)
 CHANGED = (
     "Step {step} of this walk (`{cue}`) does not happen with your parameters, so the scene shows your run "
     "with its own captions. Undo your change to get the steps back."
+)
+CORRECTED = (
+    "The steps of this walk no longer happen in the corrected simulator, so the scene shows the run with its "
+    "own captions. The note under the first cell says how to get them back."
 )
 
 
@@ -67,10 +71,18 @@ def walk(
     try:
         _add_steps(tour, steps)
     except ValueError:
-        if not tour.note or not _page.person():
+        if tour.note and _lacks_a_correction():
+            tour.note = CORRECTED
+        elif not tour.note or not _page.person():
             raise
         tour.steps.clear()
     return tour
+
+
+def _lacks_a_correction() -> bool:
+    """Return whether the notebook is a copy of a lesson that has been corrected since."""
+    lesson = _prose.names().get("lesson")
+    return isinstance(lesson, Activities) and bool(_corrections.list_missing(lesson.id, lesson.edition))
 
 
 def _add_steps(tour: Walk, steps: Sequence[tuple[str, str]]) -> None:

@@ -47,7 +47,10 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L03.04": {3: FORMER_CLIENT_RATE},
     "L03.05": {3: FORMER_CLIENT_RATE},
     "L03.06": {3: FORMER_CLIENT_RATE},
-    "L04.01": {3: FORMER_CLIENT_RATE},
+    "L04.01": {
+        3: FORMER_CLIENT_RATE + " A majority also no longer waits for the leader's disk, which moves one"
+        " figure slightly, so the plot may not judge your guess. The answer is the same."
+    },
     "L04.04": {3: FORMER_CLIENT_RATE},
     "L04.10": {3: FORMER_CLIENT_RATE},
     "L05.03": {3: former_defaults("messaging.queue", 'timeout="5s", max_attempts=3')},
@@ -55,7 +58,9 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L06.02": {3: former_defaults("services.graph", "queue=128")},
     "L06.04": {3: former_defaults("services.graph", "queue=128")},
     "L06.09": {3: former_defaults("services.graph", 'timeout="1s", queue=128')},
-    "L06.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3') + " " + FORMER_CLIENT_RATE},
+    "L06.10": {
+        3: former_defaults("services.graph", 'timeout="1s", max_attempts=3') + " " + FORMER_CLIENT_RATE
+    },
     "L07.03": {
         3: former_defaults(
             "transactions.saga",
@@ -71,7 +76,11 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L10.03": {3: FORMER_CLIENT_RATE},
     "L10.08": {3: FORMER_CLIENT_RATE},
     "L10.09": {3: FORMER_CLIENT_RATE},
-    "L10.10": {3: former_defaults("services.graph", 'timeout="1s", max_attempts=3, queue=128') + " " + FORMER_CLIENT_RATE},
+    "L10.10": {
+        3: former_defaults("services.graph", 'timeout="1s", max_attempts=3, queue=128')
+        + " Give `messaging.partitioned_log` `max_deliveries=5`. "
+        + FORMER_CLIENT_RATE
+    },
     "L11.05": {3: former_defaults("transactions.engine", "max_attempts=10")},
     "L15.01": {3: former_defaults("messaging.queue", "visibility_timeout=30")},
     "L15.02": {3: former_defaults("messaging.partitioned_log", 'assignor="cooperative_sticky"')},
@@ -99,8 +108,12 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
 }
 
 
+def list_missing(name: str, edition: int) -> list[str]:
+    """Return the corrections that this edition of a lesson lacks."""
+    return [text for first, text in CORRECTIONS.get(name, {}).items() if edition < first]
+
+
 def show_since(name: str, edition: int) -> None:
     """Show the corrections that this edition of a lesson lacks, if there are any."""
-    texts = [text for first, text in CORRECTIONS.get(name, {}).items() if edition < first]
-    if texts:
+    if texts := list_missing(name, edition):
         _page.show(_page.box(_page.inline(" ".join([HEADING, *texts, NEWER]))))

@@ -4,9 +4,10 @@ import re
 
 import pytest
 
+import distlab as dl
 from distlab._base import editions
 from distlab._grading import trusted_notebook
-from distlab.lesson import start
+from distlab.lesson import start, walk
 from distlab.lesson._corrections import CORRECTIONS
 from notebook_stand_in import Notebook
 
@@ -42,3 +43,15 @@ def test_a_correction_says_how_to_mend_the_copy(monkeypatch):
     notebook = Notebook(monkeypatch)
     start("L17.05", edition=1)
     assert "batch_while_busy=False" in notebook.read()
+
+
+def test_only_a_copy_that_lacks_a_correction_may_lose_its_cues_without_a_reader(monkeypatch):
+    notebook = Notebook(monkeypatch)
+    run = dl.run("consensus.raft", duration=1)
+    steps = ("state=leader", "Elected."), ("fault crash", "Crashed.")
+    notebook.user_ns["lesson"] = start("L03.02", edition=2)
+    tour = walk(run, *steps)
+    assert not tour.steps and "corrected simulator" in tour.note
+    notebook.user_ns["lesson"] = start("L03.02", edition=max(CORRECTIONS["L03.02"]))
+    with pytest.raises(ValueError, match="fault crash"):
+        walk(run, *steps)
