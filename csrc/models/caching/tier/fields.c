@@ -54,11 +54,11 @@ const dlab_field dlab_tier_fields[] = {
                .when = "pattern = refresh_ahead and ttl", .label = "Refresh-ahead share of the TTL",
                .doc = "A hit in this last share of the ttl starts a refresh."),
     DLAB_FIELD(fields_params, invalidate, .is_assumption = true,
-               .choices = DLAB_NAMES(DLAB_TIER_INVALIDATIONS), .when = "write_rate",
+               .choices = DLAB_NAMES(DLAB_TIER_INVALIDATIONS), .when = "upon write_rate",
                .label = "Invalidation method",
                .doc = "What a write does to the entries in caches that it did not go through."),
     DLAB_FIELD(fields_params, invalidate_loss, DLAB_SHARE, .high = 0.1,
-               .when = "write_rate and invalidate != none and (pattern != write_through|write_behind or "
+               .when = "upon write_rate and invalidate != none and (pattern != write_through|write_behind or "
                        "levels > 1 or edges > 1 or replicas > 1 or change)",
                .label = "Invalidation loss",
                .doc = "Probability that a delete or update does not reach a cache."),
@@ -67,7 +67,7 @@ const dlab_field dlab_tier_fields[] = {
                .doc = "For this long, only the reader that missed first may fill the entry, and others wait "
                       "for it. A write cancels the lease."),
     DLAB_FIELD(
-        fields_params, version_check, .when = "write_rate and result.races",
+        fields_params, version_check, .when = "upon write_rate and result.races",
         .doc = "A cache refuses values that are older than its entry, or than the tombstone of a delete."),
     DLAB_FIELD(fields_params, ttl, .is_assumption = true, SECONDS, DLAB_OFF(0), .dflt = 60, .low = 1,
                .high = 600, .group = "Expiry",
@@ -151,7 +151,7 @@ const dlab_field dlab_tier_fields[] = {
                .doc = "Time that it needs instead if the cache's expired value is still right; None: fetches "
                       "are not conditional."),
     DLAB_FIELD(fields_params, write_time, DLAB_TIME, .text = "5ms", .low = 1e-4, .high = 0.1,
-               .when = "write_rate", .label = "Write time at the origin",
+               .when = "upon write_rate", .label = "Write time at the origin",
                .doc = "Time that the origin works on a write. It commits at the end."),
     DLAB_FIELD(fields_params, workers, DLAB_OFF(0), .min = 1, .max = 1e5, .low = 1, .high = 64,
                .log_scale = true, .label = "Origin workers",
