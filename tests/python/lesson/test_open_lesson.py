@@ -46,15 +46,15 @@ def test_an_unknown_kind_of_warning():
         dl.lesson.start("mine", edition=1, expects={"unsetled": ["queueing.station"]})
 
 
-@pytest.mark.parametrize("expected", ["invalidate", "ttl"])
+@pytest.mark.parametrize("expected", ["queueing.station", "caching.tier"])
 def test_sliders_hide_only_what_the_lesson_expects(expected):
-    params = {"keys": 1, "pattern": "read_through", "read_rate": 1, "write_rate": 0, "invalidate": "update"}
-    subject = Subject("dl.caching.tier")
-    request = Request(dl.caching.tier, params, None, 1, 1, None, {"view": "numbers"}, subject)
+    params = {"arrival_rate": 200, "service": "exponential(10ms)", "jobs": 500}
+    subject = Subject("dl.queueing.station")
+    request = Request(dl.queueing.station, params, None, 1, 1, None, {"view": "numbers"}, subject)
     with warnings.catch_warnings():
-        _guarantees.expect({"unused": [expected]})
+        _guarantees.expect({"model": [expected]})
         remark = Sweeps(1).run_request(request)[1]
-    assert ("invalidate has no effect" in remark) == (expected == "ttl")
+    assert ("steady state" in remark) == (expected == "caching.tier")
 
 
 def design(**key):
