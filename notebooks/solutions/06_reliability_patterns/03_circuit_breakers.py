@@ -29,13 +29,12 @@ def claim_conditions():
     """
     rows = [dict(name="Web", calls="Reviews", workers=40, queue=20, timeout=2, breaker="none")]
     short = dl.table([*rows, dict(name="Reviews", optional=True, workers=100)])
-    plain = shop | dict(breaker_wait=60)
     for seed in range(3):
-        queue = dl.run(GRAPH, **plain | dict(topology=short), timeout=1, keep="load", seed=seed)
+        queue = dl.run(GRAPH, **unguarded | dict(topology=short), timeout=1, keep="load", seed=seed)
         assert 38 < queue.table("load")["goodput"][12:24].mean() < 41
         wide = shop | dict(breaker="calls", breaker_window=1000, timeout=1)
         assert (dl.run(GRAPH, **wide, keep="load", seed=seed).table("load")["goodput"][10:25] < 5).sum() > 7
-        assert dl.run(GRAPH, **plain, timeout=0.4, seed=seed).success_ratio > 0.97
+        assert dl.run(GRAPH, **unguarded, timeout=0.4, seed=seed).success_ratio > 0.97
 
 
 def claim_saved():
