@@ -138,7 +138,7 @@ static const dlab_when conditions[] = {
     DLAB_WHEN("stuck_at", "stuck_time"),
     DLAB_WHEN("dependency_fails_at", "dependency_outage"),
     DLAB_WHEN("crash_visible", "(crash_rate or crash_probability or faults.kind = crash) and "
-                               "(mode = rpc or (ack = after and visibility_timeout))"),
+                               "(mode = rpc or (ack = after and upon visibility_timeout))"),
     DLAB_WHEN("disconnect_after", "mode != rpc and faults.kind = pause"),
     DLAB_WHEN("crash_probability", "crashes"),
     DLAB_WHEN("crashes", "crash_probability"),
