@@ -6,7 +6,7 @@ import pytest
 
 import distlab as dl
 from distlab._base import editions
-from distlab._grading import trusted_notebook
+from distlab._grading import cells, trusted_notebook
 from distlab.lesson import start, walk
 from distlab.lesson._corrections import CORRECTIONS
 from notebook_stand_in import Notebook
@@ -29,7 +29,9 @@ def test_a_higher_edition_alone_stops_no_grading(name):
     earlier = [re.sub(r"\bedition=\d+", "edition=1", source) for source in installed[0].code]
     assert earlier != list(installed[0].code)
     match = trusted_notebook._best_match(installed, earlier)
-    assert match.refusals and not any(match.refusals.values()) and not match.notes
+    has_tasks = any(f"lesson.{method}(" in source for method in cells.TASKS for source in earlier)
+    assert bool(match.refusals) == has_tasks
+    assert not any(match.refusals.values()) and not match.notes
 
 
 def test_a_changed_default_is_named_with_its_model(monkeypatch):

@@ -13,7 +13,7 @@ from distlab.cli import main
 from distlab.lesson import _figure, _sources, classroom
 from wrong_answers import read_wrong_answers
 
-START = "import distlab as dl\nfrom distlab.lesson import start\nlesson = start('L03.02', edition=2)"
+START = "import distlab as dl\nfrom distlab.lesson import start\nlesson = start('mine', edition=1)"
 GUESS = "guess = lesson.guess('How long?', outcomes={'cut': 'Long', 'never': 'Never'}, right='cut')"
 PLOT = "dl.plot(([1, 2], [1, 2]), guess=guess)"
 COMMIT = "guess.commit('never')"

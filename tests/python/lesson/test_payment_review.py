@@ -60,7 +60,7 @@ def test_limits_and_repeated_fixed_settings_are_accepted():
         assert checked(same) == checked(design(raft={}))
     assert checked(design(db={})) == {
         "api": {"calls": "db", "timeout": "300ms"},
-        "db": {"calls": "ledger", "model": {"name": MODELS["db"], "crashing": "writer", "crash_rate": 0}},
+        "db": {"calls": "ledger", "model": {"name": MODELS["db"]}},
         "ledger": {"model": {"name": MODELS["ledger"], "guard": "transaction"}},
     }
 
