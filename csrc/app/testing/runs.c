@@ -7,12 +7,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include <distlab/study.h>
-
+#include "app/study.h"
 #include "app/testing/conclusion.h"
 #include "engine/containers/text.h"
 
-#define BASE_SETTINGS "clients=3, keys=2, client_pace=30, op_timeout=500ms"
+#define BASE_SETTINGS "clients=3, keys=2, op_timeout=500ms"
+#define CLOSED_LOAD "client_pace=30"
 static const char *const fault_mixes[] = {
     "delay=exponential(5ms), loss=0.02, duplicate=0.02, crash_rate=0.3, partition_rate=0.5, pause_rate=0.2",
     "delay=exponential(30ms), crash_rate=5, restart=exponential(10ms)",
@@ -135,8 +135,11 @@ static int make_runs(runner *r, uint64_t number, uint64_t count)
                          .first_rep = number / MIXES,
                          .seed = (uint64_t)r->given.seed * MIXES + number % MIXES,
                          .sweep = { .threads = 1, .steps_max = EVENTS_MAX } };
+    /* The mixes decide which faults exist, and a setting of the test need not apply in each of them. */
+    if (dlab_study_open(&study) != NULL) study.plan->is_exact = true;
     dlab_study_set_all(&study, fault_mixes[number % MIXES]);
-    if (t->test.request != NULL) dlab_study_set_all(&study, BASE_SETTINGS);
+    dlab_study_set_all(&study, BASE_SETTINGS);
+    if (r->given.clients.client_rate <= 0) dlab_study_set_all(&study, CLOSED_LOAD);
     if (t->test.nodes == 1) dlab_study_set_all(&study, "partition_rate=0");
     if (r->given.network.ordering == DLAB_ORDERING_FIFO) dlab_study_set_all(&study, "loss=0, duplicate=0");
     dlab_study_set_all(&study, r->text);
