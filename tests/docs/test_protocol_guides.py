@@ -88,7 +88,7 @@ def test_the_table_of_exercises_is_true():
 def test_the_reference_on_searches_and_replay_runs(capsys):
     scope = run_page("reference/schedules.md", capsys)
     text = (DOCS / "reference/schedules.md").read_text()
-    assert f"expected value: {scope['every'].expect('timeout_ratio'):.4f}" in text
+    assert f"expected value: {scope['every'].expect('timeout_ratio'):.4g}\n" in text
 
 
 def test_the_scenarios_of_raft_are_listed_as_they_are():
