@@ -42,7 +42,9 @@ def claim_split():
 
     Local buckets admit ten times the limit
     """
-    longer = dl.sweep(LIMITER, **api | dict(duration=240, reps=2, seed=2), arrival_rate=900, pinned_share=0.5)
+    without_store = {name: value for name, value in api.items() if name != "central_rtt"}
+    uneven = dict(coordination="split", arrival_rate=900, pinned_share=0.5, duration=240)
+    longer = dl.sweep(LIMITER, **without_store | uneven, reps=2, seed=2)
     assert abs(split.mean("admitted")[3] - 505) < 10 and abs(longer.mean("admitted") - 505) < 10
     assert split.mean("rejected")[0] < 0.01 and not central.mean("rejected").any()
     assert abs(flood.mean("admitted")[0] / 10_000 - 1) < 0.01

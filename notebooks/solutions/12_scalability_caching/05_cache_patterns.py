@@ -72,7 +72,8 @@ def claim_evicted_before_read():
 
 def check_hits_of_cache_aside():
     rates = [50, 200, 400]
-    instant = dl.sweep(TIER, **sale | dict(recompute=0, delay=0), write_rate=rates, reps=20, seed=1)
+    aside = {name: value for name, value in sale.items() if name != "flush_interval"}
+    instant = dl.sweep(TIER, **aside | dict(recompute=0, delay=0), write_rate=rates, reps=20, seed=1)
     check(
         "hits, if a fill takes no time", [200 / (200 + rate) for rate in rates], instant, column="hit_ratio"
     )
