@@ -1026,7 +1026,7 @@ typedef struct dlab_consensus_paxos_params {
     double read_fraction;
     /* [s, 0.001 .. 1e+06] Time after which a client gives up an operation. Its outcome is then unknown. */
     double op_timeout;
-    /* [1/s, 0.001 .. 1e+07, 0: off] Operations per second of an open load, which arrive whether or not
+    /* [1/s, 0.001 .. 1e+07, -1: off] Operations per second of an open load, which arrive whether or not
      * earlier ones have been answered. Latency and op_timeout include the wait for a free client. None: a
      * closed load. */
     double client_rate;
@@ -1409,7 +1409,7 @@ typedef struct dlab_consensus_raft_params {
     double read_fraction;
     /* [s, 0.001 .. 1e+06] Time after which a client gives up an operation. Its outcome is then unknown. */
     double op_timeout;
-    /* [1/s, 0.001 .. 1e+07, 0: off] Operations per second of an open load, which arrive whether or not
+    /* [1/s, 0.001 .. 1e+07, -1: off] Operations per second of an open load, which arrive whether or not
      * earlier ones have been answered. Latency and op_timeout include the wait for a free client. None: a
      * closed load. */
     double client_rate;

@@ -1267,7 +1267,7 @@ typedef struct dlab_replication_leaderless_quorum_kv_params {
     double read_fraction;
     /* [s, 0.001 .. 1e+06] Time after which a client gives up an operation. Its outcome is then unknown. */
     double op_timeout;
-    /* [1/s, 0.001 .. 1e+07, 0: off] Operations per second of an open load, which arrive whether or not
+    /* [1/s, 0.001 .. 1e+07, -1: off] Operations per second of an open load, which arrive whether or not
      * earlier ones have been answered. Latency and op_timeout include the wait for a free client. None: a
      * closed load. */
     double client_rate;
@@ -2146,7 +2146,7 @@ typedef struct dlab_replication_multi_region_params {
     int64_t clients;
     /* [1 .. 1e+06] Number of keys. They belong to the regions in turn. */
     int64_t keys;
-    /* [1/s, 0.001 .. 1e+07, 0: off] Operations per second of an open load, which arrive whether or not
+    /* [1/s, 0.001 .. 1e+07, -1: off] Operations per second of an open load, which arrive whether or not
      * earlier ones have been answered. Latency and op_timeout include the wait for a free client. None: a
      * closed load. */
     double client_rate;
