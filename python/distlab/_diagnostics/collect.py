@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import cached_property
 from numbers import Real
 from typing import TYPE_CHECKING, cast
 
+import numpy as np
+
+from distlab import _core
 from distlab._base import notices
 from distlab._base.checks import refuse, warn
-from distlab._diagnostics.flat_axes import warn_of_flat_axes
-from distlab._diagnostics.unused import Unused
-from distlab._outputs.model_warnings import of_rows
+from distlab._outputs.model_warnings import of_rows, of_runs
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Array
+    from distlab._diagnostics.unused import Unused
     from distlab._inputs.design import Plan
     from distlab._inputs.model import Model
     from distlab._outputs.data import ResultData
@@ -22,6 +25,7 @@ if TYPE_CHECKING:
 
 # The checks in arrivals.py are imported and run only if a call sets one of these parameters.
 LOAD_SHAPES = frozenset({"profile", "period", "burst_share", "peak_factor", "arrival_times"})
+SAMPLE_ROWS = 16  # this many result rows usually reveal that an axis is not flat
 
 
 class Diagnosis:
@@ -34,18 +38,24 @@ class Diagnosis:
     def __init__(self, plan: Plan, mask: bool = False) -> None:
         self._plan = plan
         model = plan.model
-        self._unused = Unused(plan)
         rows = plan.rows.reshape(-1)
         of_model = of_rows(model, rows, plan.pool, mask)
-        if not plan.is_exact:
+        if not plan.is_exact and (plan.idle or model.components or model._policies):
             self._unused.refuse_idle()
-            self._unused.named.update(_refuse_idle_parts(plan, of_model))
+        if not plan.is_exact and (idle_parts := _refuse_idle_parts(plan, of_model)):
+            self._unused.named.update(idle_parts)
         _warn_in_groups(of_model)
         if "burst_share" in model.fields and not LOAD_SHAPES.isdisjoint(plan.chosen):
             from distlab._diagnostics.arrivals import warn_of_arrivals
 
             warn_of_arrivals(plan)
         warn_of_zeros(plan)
+
+    @cached_property
+    def _unused(self) -> Unused:
+        from distlab._diagnostics.unused import Unused  # most calls do not need it
+
+        return Unused(self._plan)
 
     def finish(self, result: Run | Sweep) -> None:
         """Issue the warnings that depend on the results of the runs.
@@ -61,9 +71,12 @@ class Diagnosis:
                 from distlab._diagnostics.designs import warn_of_unequal_clients
 
                 warn_of_unequal_clients(self._plan, result.data.metrics)
-        self._unused.of_account(result, result.data.keys.shape)
-        if self._plan.dims:
-            warn_of_flat_axes(cast("Sweep", result), self._unused.named)
+        if reported := of_runs(result.data, result.data.keys.shape):
+            self._unused.of_account(reported)
+        if self._plan.dims and (axes := _list_possibly_flat_axes(cast("Sweep", result))):
+            from distlab._diagnostics.flat_axes import warn_of_flat_axes
+
+            warn_of_flat_axes(cast("Sweep", result), axes, self._unused.named)
         result.data.warnings = notices.recorded()
         if result.data.unsettled:
             warn_of_unsettled(result.data)
@@ -103,6 +116,25 @@ def warn_of_unsettled(data: ResultData) -> None:
     warn(*unexplained)
 
 
+def _list_possibly_flat_axes(sweep: Sweep) -> list[int]:
+    """Return the axes along which a small sample of the results does not change."""
+    if sweep.data.failures or not (sweep.crn or sweep.model.exact):
+        return []
+    metrics = sweep.data.metrics.reshape(*sweep.shape, sweep.reps)
+    sample = np.linspace(0, metrics.size - 1, min(metrics.size, SAMPLE_ROWS)).astype(int)
+    places = np.unravel_index(sample, metrics.shape)
+
+    def read_columns(at: tuple[Array, ...]) -> bytes:
+        return _core.columns(sweep.model.key, metrics[at], sweep.data.buckets).tobytes()
+
+    return [
+        axis
+        for axis, size in enumerate(sweep.shape)
+        if size > 1
+        and read_columns(places) == read_columns((*places[:axis], 0 * places[axis], *places[axis + 1 :]))
+    ]
+
+
 def check_warnings(model: Model, rows: Array, pool: Sequence[Array]) -> None:
     """Issue the model's warnings about its parameters."""
     _warn_in_groups(of_rows(model, rows, pool))
@@ -112,6 +144,14 @@ def _warn_in_groups(of_model: Sequence[notices.Notice]) -> None:
     """Give one warning about the model's guarantees, and one about all else but idle settings."""
     warn(*(notice for notice in of_model if notice.code not in ("guarantee", "unused")))
     warn(*(notice for notice in of_model if notice.code == "guarantee"))
+
+
+def refuse_idle(plan: Plan) -> None:
+    """Refuse the settings that can apply at no point of a plan, also those of its inner models."""
+    from distlab._diagnostics.unused import Unused
+
+    Unused(plan).refuse_idle()
+    _refuse_idle_parts(plan, of_rows(plan.model, plan.rows.reshape(-1), plan.pool, mask=True))
 
 
 def _refuse_idle_parts(plan: Plan, of_model: Sequence[notices.Notice]) -> list[str]:

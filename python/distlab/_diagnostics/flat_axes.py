@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from distlab import _core
 from distlab._base.checks import warn
 from distlab._base.notices import Notice
 
@@ -17,18 +16,16 @@ if TYPE_CHECKING:
     from distlab._base.aliases import Array
     from distlab._outputs.results import Sweep
 
-SAMPLE_ROWS = 16  # `_is_flat` compares this many result rows before it compares them all
 BYTES_AT_ONCE = 1 << 18  # large arrays are compared in chunks of about this size
 
 
-def warn_of_flat_axes(sweep: Sweep, explained: Collection[str]) -> None:
-    """Warn about each axis along which all results are equal, unless all its settings are `explained`."""
-    if sweep.data.failures or not (sweep.crn or sweep.model.exact):
-        return
+def warn_of_flat_axes(sweep: Sweep, axes: Iterable[int], explained: Collection[str]) -> None:
+    """Warn about each of these axes that changes no result, unless its settings are `explained`."""
     results = "all metrics and kept tables" if sweep.data.series or sweep.tables else "all metrics"
-    for axis, dim in enumerate(sweep.dims):
+    for axis in axes:
+        dim = sweep.dims[axis]
         setters = [name for name, varied_dim in sweep.varied.items() if varied_dim == dim]
-        if sweep.shape[axis] > 1 and any(name not in explained for name in setters) and _is_flat(sweep, axis):
+        if any(name not in explained for name in setters) and _is_flat(sweep, axis):
             sentence = (
                 f"the axis {dim} changed nothing: {results} are the same at its {sweep.shape[axis]} "
                 "values. Try a wider range, or settings under which it matters"
@@ -37,21 +34,10 @@ def warn_of_flat_axes(sweep: Sweep, explained: Collection[str]) -> None:
 
 
 def _is_flat(sweep: Sweep, axis: int) -> bool:
-    """Return whether all points along an axis have the same results in every repetition.
-
-    A small sample of rows is compared first, because it usually reveals a difference.
-    """
+    """Return whether all points along an axis have the same results in every repetition."""
     if sweep.model.components and (np.diff(sweep.fingerprints, axis=axis) != 0).any():
         return False  # the runs differ, perhaps only in a component's metrics
     metrics = sweep.data.metrics.reshape(*sweep.shape, sweep.reps)
-    sample = np.linspace(0, metrics.size - 1, min(metrics.size, SAMPLE_ROWS)).astype(int)
-    places = np.unravel_index(sample, metrics.shape)
-    baseline_places = (*places[:axis], np.zeros_like(places[axis]), *places[axis + 1 :])
-    sampled_columns, baseline_columns = (
-        _core.columns(sweep.model.key, metrics[at], sweep.data.buckets) for at in (places, baseline_places)
-    )
-    if sampled_columns.tobytes() != baseline_columns.tobytes():
-        return False
     count_arrays = (values.reshape(metrics.shape) for values in sweep.data.counts.values())
     if any((np.fmax.reduce(values, axis) > np.fmin.reduce(values, axis)).any() for values in count_arrays):
         return False

@@ -27,6 +27,7 @@ from distlab._outputs.block import call_core
 from distlab._outputs.data import ResultData
 from distlab._outputs.export import make_frame
 from distlab._outputs.job import check_token
+from distlab._outputs.model_warnings import of_runs
 from distlab._outputs.rows import OneRow
 from distlab._outputs.run import Run, run_row
 from distlab._studies import wording
@@ -290,5 +291,5 @@ def enumerate(
     )
     result = Enumeration(model, row, plan.pool, key, seed, plan.mutant, out)
     result.data.account = Account.from_entries(out["account"], (0, 1, 0, 1))
-    unused.of_account(result)
+    unused.of_account(of_runs(result.data))
     return result
