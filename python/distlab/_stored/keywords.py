@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from distlab._inputs import dotted, mechanisms, params
@@ -38,6 +38,26 @@ def list_off_switches(model: Model, keywords: Mapping[str, Any]) -> dict[str, An
     whole, row, pool = write_row(model, keywords)
     names = mechanisms.list_off_switches(whole, row, pool, dotted.parameters(whole, keywords))
     return {name: whole.field(name).default for name in names}
+
+
+def restore_mechanisms(
+    model: Model, keywords: dict[str, Any], rows: Sequence[Mapping[str, Any]] = ()
+) -> None:
+    """Change keywords of 0.5.0 in place, so that today's call with them is accepted and has the same runs.
+
+    `rows` are the further settings with which they were used, such as the conditions of a fit's data.
+    """
+    if not model.built_in:
+        return
+    idle = set(keywords)
+    for row in rows or [{}]:
+        whole, point, pool = write_row(model, {**keywords, **row})
+        names = mechanisms.list_idle(whole, point, pool, dotted.parameters(whole, {**keywords, **row}))
+        idle = {name for name in idle if whole._own_name(name).removesuffix(dotted.MEAN) in names}
+    for name in idle:
+        del keywords[name]
+    for row in rows or [{}]:
+        keywords.update(list_off_switches(model, {**keywords, **row}))
 
 
 def restore_inner_models(model: Model, keywords: Mapping[str, Any], release: str) -> dict[str, Any]:

@@ -120,6 +120,11 @@ def knows_defaults(version: str) -> bool:
     return split_release(UNSTAMPED) <= split_release(version) <= split_release(RELEASE)
 
 
+def settings_switch_on(release: str) -> bool:
+    """Return whether a setting switched its mechanism on in this release. Before, it had no effect."""
+    return split_release(release) > split_release(UNSTAMPED)
+
+
 def read_stamp(stamp: str | None, what: str) -> str:
     """Return the release whose defaults a text has. `what` is the text's name in errors."""
     if not stamp:

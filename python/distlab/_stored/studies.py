@@ -11,7 +11,12 @@ from typing import Any
 from distlab._inputs.model import Model
 from distlab._stored import client_rate, releases
 from distlab._stored.evidence import restore_designs
-from distlab._stored.keywords import list_inherited, list_off_switches, restore_inner_models
+from distlab._stored.keywords import (
+    list_inherited,
+    list_off_switches,
+    restore_inner_models,
+    restore_mechanisms,
+)
 from distlab._stored.releases import ALONE
 
 
@@ -34,13 +39,14 @@ def _restore_fit(fit: Any, release: str) -> None:
     space = fit._predictor.space
     conditions = {name: values.tolist() for name, values in fit.observations.conditions.items()}
     rows = [dict(zip(conditions, row, strict=True)) for row in zip(*conditions.values(), strict=True)]
-    points = [space.settings(point) for point in fit._choices]
-    inherited = _list_inherited(fit.model, [point | row for point in points for row in rows or [{}]], release)
+    calls = [space.keywords(point) | row for point in fit._choices for row in rows or [{}]]
+    inherited = _list_inherited(fit.model, calls, release)
     space.of_preset = {*getattr(space, "of_preset", ()), *inherited}  # no warning if they have no effect
     for keywords in (space.fixed, fit.settings):
         keywords.update(inherited | keywords | restore_inner_models(fit.model, keywords, release))
-        switches = list_off_switches(fit.model, keywords)
-        keywords.update({name: value for name, value in switches.items() if name not in space.names})
+    for keywords in calls:
+        space.fixed.update(list_off_switches(fit.model, inherited | keywords))
+    restore_mechanisms(fit.model, fit.settings, rows)
 
 
 def _list_inherited(model: Model, calls: Iterable[Mapping[str, Any]], release: str) -> dict[str, str]:
@@ -65,6 +71,7 @@ def _restore_checks(model: Model, checks: Iterable[Any], release: str) -> None:
     for check in filter(None, checks):
         check.settings.update(restore_inner_models(model, check.settings, release))
         check.settings.update(list_inherited(model, check.settings, release, ALONE))
+        restore_mechanisms(model, check.settings)
 
 
 def _restore_gate(gate: Any, release: str) -> None:
