@@ -293,9 +293,8 @@ def _refuse_idle(
     for (part, _), texts in designs.items():
         base_points = [read(text) for text in texts]
         experiments = list(chain(*texts.values()))
-        from_presets = {
-            name for setup in setups.values() for origin in of_setup(setup[part]) for name in origin.product.parameters({})
-        }
+        origins = (origin for design in setups.values() for origin in of_setup(design[part]))
+        from_presets = {name for origin in origins for name in origin.product.parameters({})}
         for first in base_points:
             points = chain([first], base_points, _read_injected(experiments))
             refuse(*find_idle(points, excused=from_presets))

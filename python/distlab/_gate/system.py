@@ -22,7 +22,7 @@ from distlab._inputs.call import is_code
 from distlab._inputs.model import Model, find
 from distlab._inputs.parts.counters import Counter, with_counters
 from distlab._inputs.parts.system import of_call
-from distlab._inputs.setup import changes, read, setup
+from distlab._inputs.setup import changes, make_variant, read, setup
 from distlab._inputs.table import fault_as_plan
 from distlab._studies.whatif.base_file import VARIANTS_MAX, Base
 from distlab._studies.whatif.judged import BASE
@@ -122,7 +122,7 @@ class Part:
                 name.partition(".")[0] not in model.fields for name in variant
             ):
                 return setup(self.setup, **variant)  # such as db.workers
-            return setup(self.setup, changes(**variant) if isinstance(variant, dict) else variant)
+            return make_variant(self.setup, changes(**variant) if isinstance(variant, dict) else variant)
 
     @contextmanager
     def blamed(self, section: str) -> Iterator[None]:

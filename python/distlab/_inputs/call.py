@@ -90,17 +90,28 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: boo
     parameters = dotted.parameters(model, chosen)
     exact = exact or len(parameters) == len(model.fields)  # as in dl.run(model, **run.params)
     settled = mechanisms.settle(model, rows, pool.arrays, parameters, exact=exact)
+    given_pool = pool.arrays if settled.switched else []
     rows, pool.arrays = settled.rows, settled.pool
     if check:
         _design.check_rows(model, rows, pool)
     plan = Plan(model, dims, rows, pool.arrays, bug, settings.given)
     plan.is_exact = exact
     plan.switched = settled.switched
+    plan.given_pool = given_pool
     plan.idle = settled.idle
     plan.maps = pool.tables_of("links")
     if check:
         plan.check_maps()
     return plan
+
+
+def state_exactly(model: Any, keywords: Mapping[str, Any]) -> dict[str, Any]:
+    """Return keywords for a plain call that has the run of these, but switches nothing on and is accepted."""
+    plan = resolve(model, keywords, check=False, exact=True)
+    own_names = {name: plan.model._own_name(name) for name in keywords}
+    names = mechanisms.revise_names(plan.model, plan.rows, plan.pool, list(own_names.values()))
+    used = {name: value for name, value in keywords.items() if own_names[name] in names}
+    return used | {name: plan.model.field(name).default for name in names if name not in own_names.values()}
 
 
 # The model

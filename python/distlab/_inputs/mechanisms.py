@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
 from distlab import _core
 from distlab._base.aliases import Array
+from distlab._base.descriptors import Field
 from distlab._inputs import dotted, params
 from distlab._inputs.model import Model
+
+if TYPE_CHECKING:
+    from distlab._inputs.design import Plan
+    from distlab._inputs.table import Table
 
 
 class Settled(NamedTuple):
@@ -49,6 +54,54 @@ def list_off_switches(model: Model, rows: Array, pool: Sequence[Array], names: C
     while more := settle(model, np.array(rows).copy(), pool, [*names, *switches]).switched:
         switches += more
     return switches
+
+
+def find_switched_cells(plan: Plan) -> dict[str, Any]:
+    """Return the cells, such as "db.max_attempts", that were switched on at all points of a plan."""
+    from distlab._inputs.parts import cells  # a plain sweep does not need it
+
+    points = plan.rows.reshape(-1)
+    shared: dict[str, Any] = {}
+    for table in (field for field in plan.model.fields if plan.switched and field.type == "table"):
+        references = points[table.name][cells.distinct(points[table.name])[0]]
+        first, *others = (_find_filled_cells(plan, table, reference) for reference in references)
+        shared |= {name: value for name, value in first.items() if all(name in other for other in others)}
+    return shared
+
+
+def _find_filled_cells(plan: Plan, table: Field, reference: np.void) -> dict[str, Any]:
+    """Return the cells of one table that the call left blank, and that the core has filled."""
+    from distlab._inputs.parts import cells
+
+    number, first, _ = reference.tolist()
+    filled = {}
+    for k, row_name in enumerate(cells.names_of(table, reference, plan.pool)):
+        before, after = plan.given_pool[number][first + k], plan.pool[number][first + k]
+        for column in (column for column in table.table.columns if column.name in plan.switched):
+            if before[column.name].tobytes() != after[column.name].tobytes():
+                name = f"{row_name or f'{table.name}.{k}'}.{column.name}"
+                filled[name] = params.decode(plan.model, column, after, plan.pool)
+    return filled
+
+
+def find_switched_tables(plan: Plan) -> dict[str, Table]:
+    """Return the tables of a plan's first point in which a cell was switched on."""
+    from distlab._inputs.decoded_table import make_table
+
+    point = plan.rows.reshape(-1)[0]
+    return {
+        table.name: make_table(table, params.decode(plan.model, table, point, plan.pool))
+        for table in plan.model.fields
+        if plan.switched and table.type == "table" and _find_filled_cells(plan, table, point[table.name])
+    }
+
+
+def find_shared_switches(plan: Plan) -> dict[str, Any]:
+    """Return the settings with which a call for any one point of a plan has the mechanisms of the whole."""
+    model, points = plan.model, plan.rows.reshape(-1, 1)
+    left_off = (list_off_switches(model, point, plan.pool, plan.chosen_parameters) for point in points)
+    off_switches = {name: model.field(name).default for names in left_off for name in names}
+    return off_switches | plan.switches | find_switched_cells(plan)
 
 
 def revise_names(model: Model, rows: Array, pool: Sequence[Array], names: Collection[str]) -> list[str]:

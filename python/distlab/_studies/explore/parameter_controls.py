@@ -15,10 +15,10 @@ from distlab._base.checks import is_nan, short, unknown
 from distlab._base.descriptors import Field
 from distlab._inputs import dotted, params
 from distlab._inputs.call import resolve
-from distlab._inputs.decoded_table import make_table
 from distlab._inputs.design import check_aliases
 from distlab._inputs.distribution import Distribution
 from distlab._inputs.literal import literal
+from distlab._inputs.mechanisms import find_switched_tables
 from distlab._inputs.model import accepted
 from distlab._inputs.parts import designs
 from distlab._live import catalogue, listing, spec
@@ -104,12 +104,8 @@ def switch_on(model: Model, given: dict[str, Any], x: str | None) -> tuple[dict[
         plan = resolve(model, values, check=False)
     except (TypeError, ValueError, KeyError):  # the controls report the mistake
         return given, {}
-    has_switched_cells = len(plan.switched) > len(plan.switches)
-    tables = {}
-    for field in model.fields if has_switched_cells else ():
-        if field.type == "table" and field.name in given and not params.is_axis(given[field.name]):
-            rows = params.decode(model, field, plan.rows.reshape(-1)[0], plan.pool)
-            tables[field.name] = None if rows is None else make_table(field, rows)
+    single_values = {name for name, value in given.items() if not params.is_axis(value)}
+    tables = {name: table for name, table in find_switched_tables(plan).items() if name in single_values}
     return given | tables, plan.switches
 
 

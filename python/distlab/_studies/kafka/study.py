@@ -15,6 +15,7 @@ from distlab._base.notices import Notice
 from distlab._base.reachable_code import digest_value
 from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import sweep
+from distlab._inputs.call import state_exactly
 from distlab._inputs.model import find
 from distlab._real.products.kafka.config import JAVA, LIBRDKAFKA, MODEL, Config, Doubt
 from distlab._real.products.kafka.files import Files, changed
@@ -69,7 +70,7 @@ class Trials:
         case = self.failures[failure]
         rate = self.workload["arrival_rate"] * case.load
         common = {"consumers": 0, "heal_time": HEAL_TIME, "arrival_rate": rate}
-        return config.parameters | self.workload | common | case.parameters
+        return state_exactly(MODEL, config.parameters | self.workload | common | case.parameters)
 
     def counts(self, config: Config, failure: str) -> Counts:
         """The value of each column in each repetition."""

@@ -17,11 +17,13 @@ from distlab._base.aliases import Array, Axes, Quantity
 from distlab._base.checks import naming, real, short, warn
 from distlab._base.descriptors import Field
 from distlab._base.notices import Notice
+from distlab._diagnostics.collect import refuse_idle
 from distlab._diagnostics.studies import HasWarnings, keeps_warnings, pass_on
 from distlab._engine.run import run
 from distlab._inputs import design, dotted, of_preset
 from distlab._inputs import params as _params
 from distlab._inputs.call import find_with, resolve
+from distlab._inputs.mechanisms import find_shared_switches
 from distlab._inputs.model import Model
 from distlab._inputs.whole_call import names_all_unknown
 from distlab._outputs import named
@@ -220,13 +222,18 @@ def _solve(
             named.locate(model, goal.column, plan.rows, plan.pool)
     sign, level = _target(model, name, target, bool(wanted))
     field, low, high = _bounds(model, field, between)
+    untouched = of_preset.list_untouched(model.name, own_keywords, unchanged)
+    with of_preset.treating_as_untouched(untouched):
+        both_ends = resolve(model, params | {vary: [low, high]}, check=False)
+        refuse_idle(both_ends)
+    params = params | find_shared_switches(both_ends)
     line = Line(model, field, [name, *(goal.column for goal in wanted)], params, plan, reps, **call)
     with line.sweeps:
         value, answer = _search(line, name, sign, level, wanted, (low, high))
         interval = span.around(line, answer) if answer else (value, value)
-    with of_preset.treating_as_untouched(of_preset.list_untouched(model.name, own_keywords, unchanged)):
+    with of_preset.treating_as_untouched(untouched):
         one = run(model, seed=1 if model.exact else line.sweeps.seed, **params, **{vary: value})
-    pass_on(one.warnings)
+    pass_on(notice for notice in one.warnings if notice.code != "unused")  # these apply at other values
     found = Solution(model, vary, name, level, value, one, answer.pair if answer else None)
     found.sign, found.goals, found.curves = sign, tuple(wanted), line.curves()
     found.interval = interval

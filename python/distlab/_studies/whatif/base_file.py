@@ -41,6 +41,7 @@ from distlab._base.vocabulary import PARAMETERS
 from distlab._inputs import design, dotted, milliseconds, params
 from distlab._inputs.call import find_with, is_code, resolve
 from distlab._inputs.distribution import Distribution
+from distlab._inputs.mechanisms import find_switched_cells
 from distlab._inputs.model import Model, find
 from distlab._inputs.preset_table import NAMES
 from distlab._inputs.presets import preset
@@ -310,7 +311,8 @@ class Base:
                 warn(Notice("input", sentence, (key,)))
         try:
             found = self.graph.parameters(settings)
-            resolve(self.model, found)
+            if switched_cells := find_switched_cells(resolve(self.model, found)):
+                found = self.graph.parameters(settings | switched_cells)
         except (TypeError, ValueError, KeyError) as error:
             placed = (
                 error if isinstance(error, service_graph.Misplaced) else self.graph.placed(error, settings)

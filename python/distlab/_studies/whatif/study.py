@@ -24,7 +24,8 @@ from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._engine.sweep import sweep
 from distlab._inputs import dotted
 from distlab._inputs.call import resolve
-from distlab._inputs.design import axis
+from distlab._inputs.design import Axis, axis
+from distlab._inputs.mechanisms import find_switched_tables, list_off_switches
 from distlab._inputs.model import Model
 from distlab._inputs.model_cells import is_model
 from distlab._inputs.of_preset import treating_as_untouched
@@ -478,10 +479,19 @@ def _label(changes: object) -> str:
 
 
 def _find_switches(model: Model, point: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the switches that the base or a variant needs, and the tables in which it needs one."""
     try:
-        return resolve(model, point, check=False).switches
+        plan = resolve(model, point, check=False)
     except (TypeError, ValueError):  # the sweep reports the mistake, with its variant
         return {}
+    return plan.switches | find_switched_tables(plan)
+
+
+def _find_off_switches(model: Model, axes: list[Axis], fixed: dict[str, Any]) -> dict[str, Any]:
+    """Return what the sweep must state, so that no variant switches anything on in the others."""
+    plan = resolve(model, fixed, axes, check=False, exact=True)
+    names = list_off_switches(plan.model, plan.rows, plan.pool, plan.chosen_parameters)
+    return {name: model.field(name).default for name in names}
 
 
 def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> Sweep:
@@ -504,6 +514,7 @@ def _run(base: Base, changes: Points, points: Points, call: dict[str, Any]) -> S
     with treating_as_untouched(base.preset_cells.difference(*changes.values())):
         try:
             axes = [axis("variant", list(points), points.__getitem__)] if changes else []
+            fixed |= _find_off_switches(model, axes, fixed) if changes else {}
             swept: Sweep = sweep(model, *axes, **fixed, **call)
         except (TypeError, ValueError) as error:
             raise base.blame(error) from None
