@@ -60,9 +60,15 @@ def run_station() -> Any:
     return dl.run(STATION, service=service, jobs=25, warmup_jobs=5, keep=True, seed=7, **how)
 
 
+# Defaults of the release that made these results.
+RPC_CRASHES = {"crash_before": 0.001, "crash_after": 0.001}
+RPC_LOSSES = {"request_loss": 0.01, "reply_loss": 0.01}
+DETECTOR_FAULTS = {"loss": 0.01, "pause_rate": 3e-05}
+
+
 def run_rpc() -> Any:
     """A run that was told what to decide, with its trace."""
-    how = {"calls": 4, "retries": 1, "request_loss": 0.3, "reply_loss": 0.3, "seed": 5}
+    how = {"calls": 4, "retries": 1, "request_loss": 0.3, "reply_loss": 0.3, "seed": 5} | RPC_CRASHES
     drawn = dl.run("links.rpc_ambiguity", record=True, **how)
     return dl.run("links.rpc_ambiguity", choices=drawn.choices.without(0), trace=True, **how)
 
@@ -76,10 +82,11 @@ RUNS: dict[str, Call] = {
     ),
     "consensus.raft": lambda: raft(keep=["history", "cluster", "servers"], record=True),
     "links.failure_detector": lambda: dl.run(
-        "links.failure_detector", detector="phi", duration=20, observers=2, keep=True, seed=2**64 - 1
+        "links.failure_detector", detector="phi", duration=20, observers=2, keep=True, seed=2**64 - 1,
+        **DETECTOR_FAULTS,
     ),
     "links.partition_probe": lambda: dl.run(
-        "links.partition_probe", nodes=4, zones=None, cut_links=None, trials=3, keep=True
+        "links.partition_probe", nodes=4, zones=None, cut_links=None, trials=3, probe_loss=0.01, keep=True
     ),
     "links.rpc_ambiguity": run_rpc,
     "queueing.analytic": lambda: dl.run(
@@ -107,7 +114,9 @@ def sweep_masked() -> Any:
 def sweep_planted() -> Any:
     """A bug planted from outside of the call."""
     with planted("links.partition_probe:one_loss_is_a_cut"):
-        return dl.sweep("links.partition_probe", cut_links=[1, None], trials=2, nodes=4, reps=2)
+        return dl.sweep(
+            "links.partition_probe", cut_links=[1, None], trials=2, nodes=4, probe_loss=0.01, reps=2
+        )
 
 
 def sweep_designed() -> Any:
@@ -128,12 +137,12 @@ SWEEPS: dict[str, Call] = {
     ),
     "links.failure_detector": lambda: dl.sweep(
         "links.failure_detector", detector=["fixed", "chen"], pause=["1s", "exponential(2s)"], duration=15,
-        reps=2, confidence=0.9,
+        reps=2, confidence=0.9, **DETECTOR_FAULTS,
     ),
     "links.partition_probe": sweep_planted,
     "links.rpc_ambiguity": lambda: dl.sweep(
         "links.rpc_ambiguity", backoff=[None, "100ms"], crash_visible=[False, True], calls=6, retries=2,
-        faults=plan(), reps=2,
+        faults=plan(), reps=2, **RPC_CRASHES, **RPC_LOSSES,
     ),
     "queueing.analytic": lambda: dl.sweep(
         "queueing.analytic", system=["mmc", "mdc"], servers=[1, 3], keep="states"

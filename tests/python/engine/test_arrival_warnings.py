@@ -49,8 +49,9 @@ def test_a_pulse_that_nobody_asked_for_does_not_warn():
 
 @pytest.mark.parametrize("model", WITH_PROFILE)
 @pytest.mark.parametrize("setting", [{"period": 7}, {"peak_factor": 1.5}, {"burst_share": 0.25}])
-def test_a_steady_load_names_the_parameters_of_other_profiles(model, setting):
-    assert "no effect" in sentences_about(*setting, model, **setting, profile="steady", duration=12)
+def test_a_steady_load_refuses_the_parameters_of_other_profiles(model, setting):
+    with pytest.raises(ValueError, match=f"{next(iter(setting))} has no effect"):
+        dl.run(model, **setting, profile="steady", duration=12)
 
 
 @pytest.mark.parametrize("model", WITH_RECORDING)

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
-from distlab._diagnostics import unused
+from distlab._diagnostics import flat_axes
 
 STATION = "queueing.station"
 COPY = dl.axis("copy", [1, 2, 3], lambda _: {"jobs": 200})
@@ -20,9 +20,9 @@ def idle(*axes, model=STATION, **call):
 
 
 @pytest.mark.parametrize("keep", [None, "series", "jobs", True])
-@pytest.mark.parametrize("chunk", [1, 3000, unused.BYTES_AT_ONCE])
+@pytest.mark.parametrize("chunk", [1, 3000, flat_axes.BYTES_AT_ONCE])
 def test_only_the_idle_axis_is_named(keep, chunk, monkeypatch):
-    monkeypatch.setattr(unused, "BYTES_AT_ONCE", chunk * (10 if keep else 1))
+    monkeypatch.setattr(flat_axes, "BYTES_AT_ONCE", chunk * (10 if keep else 1))
     before = dl.axis("before", [30, 50], lambda rate: {"arrival_rate": rate})
     assert idle(before, COPY, servers=[1, 2], keep=keep) == ["copy"]
 
@@ -38,9 +38,9 @@ def test_a_difference_in_one_row_of_a_table_is_seen():
     with warnings.catch_warnings(action="ignore"):
         s = dl.sweep(STATION, COPY, servers=[1, 2], reps=2, keep="jobs")
     table = s.tables["jobs"].copy()
-    assert unused._is_table_constant(table, s, 0) and not unused._is_table_constant(table[:-1], s, 0)
+    assert flat_axes._is_table_constant(table, s, 0) and not flat_axes._is_table_constant(table[:-1], s, 0)
     table[table.dtype.names[-1]][-1] += 1
-    assert not unused._is_table_constant(table, s, 0)
+    assert not flat_axes._is_table_constant(table, s, 0)
 
 
 def test_a_difference_outside_the_sample_is_seen():
@@ -53,7 +53,7 @@ def test_independent_points_are_not_compared():
 
 
 def test_an_axis_that_matters_costs_a_few_rows(monkeypatch):
-    monkeypatch.setattr(unused, "_is_constant_along_axis", lambda *_: pytest.fail("all rows were compared"))
+    monkeypatch.setattr(flat_axes, "_is_constant_along_axis", lambda *_: pytest.fail("compared all rows"))
     assert idle(model="queueing.analytic", arrival_rate=np.linspace(1, 90, 5000), reps=1) == []
 
 

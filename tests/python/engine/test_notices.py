@@ -25,10 +25,13 @@ def only(caught: pytest.WarningsRecorder) -> dl.DistlabWarning:
 
 def test_a_warning_keeps_its_text_and_records_in_another_process() -> None:
     with pytest.warns(dl.DistlabWarning) as caught:
-        dl.run("services.graph", jobs=200, breaker_window=7, breaker_wait=3)
+        warn(
+            Notice("overload", "too much", ("arrival_rate",), source="services.graph"),
+            Notice("setting", "too few", ("workers",), source="services.graph"),
+        )
     warning = only(caught)
     first, second = warning.notices
-    assert (first.kind, first.names, second.names) == ("unused", ("breaker_window",), ("breaker_wait",))
+    assert (first.kind, first.names, second.names) == ("model", ("arrival_rate",), ("workers",))
     assert warning.args == (f"services.graph: {first.sentence}; {second.sentence}",)
     again = pickle.loads(pickle.dumps(warning))
     assert (type(again), again.args, again.notices) == (dl.DistlabWarning, warning.args, warning.notices)
@@ -41,22 +44,16 @@ def test_the_warning_of_a_model_names_its_point() -> None:
 
 
 def test_a_setting_of_a_component_is_named_with_its_row() -> None:
-    with pytest.warns(dl.DistlabWarning) as caught:
+    with pytest.raises(ValueError, match=r"^services.graph: db\.lease_margin has no effect"):
         dl.run("services.graph", topology=IDLE_LEASE, jobs=50)
-    assert [(one.kind, one.names) for one in only(caught).notices] == [("unused", ("db.lease_margin",))]
 
 
 def test_the_subject_of_a_campaign_passes_its_records_on() -> None:
     subject = f"services.graph(jobs=50, topology=({IDLE_LEASE}))"
-    with pytest.warns(
-        dl.DistlabWarning, match="db: lease_margin has no effect: it applies only if"
-    ) as caught:
+    with pytest.raises(ValueError, match=r"subject\.db\.lease_margin has no effect: it applies only if"):
         dl.run(
             "lab.fault_campaign", subject=subject, metric="latency_mean", fault="arrival_rate*=1.2", runs=2
         )
-    assert [(one.kind, one.names) for one in only(caught).notices] == [
-        ("unused", ("subject.db.lease_margin",))
-    ]
 
 
 def test_a_study_adopts_warnings_about_arguments_once_and_none_from_a_silent_block() -> None:

@@ -71,6 +71,9 @@ def lost(old: Any, new: Any, place: str = "") -> list[str]:
     """Where new does not say what old said; a dict may have more keys."""
     if place.endswith("/recipe"):  # a model may put its parameters in another order, and a line has a stamp
         old, new = (sorted(set(shlex.split(line)) - {f"made-by={RELEASE}"}) for line in (old, new))
+        # A line now states the values that were defaults then.
+        stated = {f"{change.name}={change.before}" for change in CHANGES if change.model in new}
+        new = [word for word in new if word in old or word not in stated]
     if isinstance(old, dict) and isinstance(new, dict):
         return [line for key in old for line in lost(old[key], new.get(key, "nothing"), f"{place}/{key}")]
     if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):

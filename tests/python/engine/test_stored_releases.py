@@ -37,7 +37,8 @@ COMPUTED_ANEW = {
     ("0.2.0", "kafka"): {"0.16", "4.78", "30.9"},
 }
 each_release = pytest.mark.parametrize("release", RELEASES)
-CORRECTED_SWEEPS = {"cluster", "designs"}  # their models have a higher results_version than in 0.5.0
+# Their models have a higher results_version than in 0.5.0.
+CORRECTED_SWEEPS = {"cluster", "components", "designs", "policy"}
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # said to whoever made the calls
 
 

@@ -91,7 +91,7 @@ def test_an_empty_series_says_what_it_needs():
     assert "the series is empty" in text and "simulation" in text
 
 
-OUTBOX, FEW_EVENTS = "messaging.outbox_relay", {"events": 200}
+OUTBOX, FEW_EVENTS = "messaging.outbox_relay", {"events": 200, "crash_rate": "1/h", "broker_error": 1e-4}
 CRASHING = {"faults": "kind=crash, target=each, rate=50, duration=5ms", "transaction_count": 200}
 
 

@@ -242,11 +242,10 @@ def test_a_line_that_was_asked_for_must_run(how):
     [
         ("consensus.raft(nodes=1, client_pace=10)", "double_fault"),
         ("replication.leader_follower_store(followers=0, write_rate=10)", "failover"),
-        ("messaging.partitioned_log(brokers=1, replication_factor=1, min_insync=1, arrival_rate=9)",
+        ("messaging.partitioned_log(brokers=1, replication_factor=1, arrival_rate=9)",
          "broker_loss"),
     ],
 )  # fmt: skip
-@pytest.mark.may_warn("unused: min_insync")
 def test_a_single_server_fails(system, line):
     assert dl.readiness_gate(system, reps=2).verdicts()[line] == "fail"
 
@@ -307,8 +306,8 @@ def test_the_page_of_the_manual(monkeypatch, capsys):
 def test_a_setting_is_named_only_if_no_line_can_use_it():
     probed = "services.graph(replicas=2, health_check=shallow{})"
     dl.readiness_gate(probed.format(""), only=["overload", "replica_crash"], reps=2)
-    with pytest.warns(dl.DistlabWarning, match="^services.graph: breaker_window has no effect: [^;]*$"):
-        dl.readiness_gate(probed.format(", breaker_window=5"), only=["overload", "replica_crash"], reps=2)
+    with pytest.raises(ValueError, match="^services.graph: breaker_window has no effect: [^;]*; change"):
+        dl.readiness_gate(probed.format(", breaker=none, breaker_window=5"), only=["overload"], reps=2)
 
 
 def test_variants_may_mix_text_and_dicts():

@@ -71,11 +71,12 @@ def list_models_with_a_warmup():
 def test_calls_and_setups_agree_on_a_chosen_warmup_that_equals_the_default(name):
     """The run keeps it or is refused, whereas a default may shrink."""
     warmup = dl.models()[name].field("warmup").default
+    switches = resolve(name, {"warmup": warmup}, check=False).switches  # the text of a setup states them
     try:
         plan = resolve(name, {"warmup": warmup, "duration": warmup})
     except ValueError:
         with pytest.raises(ValueError, match="warmup|duration"):
-            dl._core.setup(f"{name}(warmup={warmup}, duration={warmup})")
+            dl._core.setup(f"{name}({dl.changes(warmup=warmup, duration=warmup, **switches)})")
     else:
         assert dl._core.derive(name, plan.rows.reshape(1), plan.pool)["warmup"] == warmup
 

@@ -165,11 +165,9 @@ def test_the_command_line(capsys):
     assert re.match(r"user-db.workers = \d: user-db.utilisation is", capsys.readouterr().out)
 
 
-def test_a_cell_without_effect_warns():
-    with pytest.warns(
-        dl.DistlabWarning, match="db.breaker_threshold has no effect: it applies only if breaker"
-    ):
-        dl.run(GRAPH, **SHOP, **{"db.breaker_threshold": 0.3})
+def test_a_cell_without_effect_is_refused():
+    with pytest.raises(ValueError, match="db.hedge_copies has no effect: it applies only if hedge_after"):
+        dl.run(GRAPH, **SHOP, **{"db.hedge_copies": 2})
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         dl.run(

@@ -7,6 +7,8 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._inputs.call import resolve
+from distlab._inputs.mechanisms import find_switched_cells
 from distlab._readers import tables
 from distlab.cli import main
 
@@ -148,15 +150,13 @@ def test_a_column_of_samples_is_named(save, capsys):
 
 def test_a_switch_counts_in_its_own_row_only():
     rows = "name=web, calls=db, breaker=calls, breaker_wait=7s; name=db, breaker_wait=9s"
-    told = said(lambda: dl.run(GRAPH, topology=rows, jobs=50))
-    assert "db.breaker_wait has no effect: it applies only if breaker is" in told
-    assert "web.breaker" not in told
+    assert find_switched_cells(resolve(GRAPH, {"topology": rows})) == {"db.breaker": "calls"}
     assert "breaker_wait" not in said(lambda: dl.run(GRAPH, topology=rows, jobs=50, breaker="time"))
     both = ["none", "time"]
     assert "breaker_wait" not in said(lambda: dl.sweep(GRAPH, topology=rows, jobs=50, breaker=both))
-    stages = "mode=credits, credits=3; mode=block, credits=5"
-    told = said(lambda: dl.run("queueing.flow_control_pipeline", per_stage=stages))
-    assert "per_stage.1.credits has no effect" in told and "per_stage.0" not in told
+    stages = {"per_stage": "mode=credits, credits=3; credits=5; mode=block"}
+    plan = resolve("queueing.flow_control_pipeline", stages)
+    assert find_switched_cells(plan) == {"per_stage.1.mode": "credits"}
 
 
 def test_what_a_preset_holds_in_reserve_gets_no_warning():
@@ -170,13 +170,15 @@ def test_an_incident_that_never_happens_is_named():
 
 
 def test_a_preset_owns_only_the_cells_that_it_has_set():
-    warning = "shop.bulkhead_limit has no effect"
-    assert warning in said(lambda: dl.run(dl.preset("cascade"), jobs=50, **{"shop.bulkhead_limit": 2}))
+    refusal = "shop.hedge_copies has no effect"
+    with pytest.raises(ValueError, match=refusal):
+        dl.run(dl.preset("cascade"), jobs=50, **{"shop.hedge_copies": 2})
     same_names = (
-        "name=gateway, calls=shop; name=shop, calls=db|reviews, bulkhead_limit=2; name=db; name=reviews"
+        "name=gateway, calls=shop; name=shop, calls=db|reviews, hedge_copies=2; name=db; name=reviews"
     )
-    assert warning in said(lambda: dl.run(GRAPH, topology=same_names, jobs=50))
-    assert warning in said(lambda: dl.run(dl.preset("cascade"), topology=same_names, jobs=50))
+    for model in (GRAPH, dl.preset("cascade")):
+        with pytest.raises(ValueError, match=refusal):
+            dl.run(model, topology=same_names, jobs=50)
 
 
 def test_a_name_of_63_characters_is_kept(tmp_path):

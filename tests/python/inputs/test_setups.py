@@ -13,6 +13,7 @@ import distlab as dl
 import interrupts
 import probe
 from distlab._engine.replay import run_recipe
+from distlab._inputs.call import resolve
 from distlab.cli import main
 
 CAMPAIGN, GRAPH = "lab.fault_campaign", "services.graph"
@@ -39,9 +40,6 @@ pytestmark = pytest.mark.may_warn(
     "setting: subject.outage_start",
     "setting: subject.partition_start",
     "unsettled",
-    "unused: subject.duration",
-    "unused: subject.keys",
-    "unused: subject.warmup",
 )
 
 
@@ -56,14 +54,13 @@ def swept(workers=(1, 2), **more):
 
 @pytest.mark.parametrize("model", MODELS, ids=lambda m: m.name)
 def test_every_model_can_be_the_subject(model):
-    subject = dl.setup(
-        model,
-        **{
-            name: value
-            for name, value in SMALL.items()
-            if name in model.fields and value < (model.fields[name]["default"] or 0)
-        },
-    )
+    small = {
+        name: value
+        for name, value in SMALL.items()
+        if name in model.fields and value < (model.fields[name]["default"] or 0)
+    }
+    idle = resolve(model, small, check=False).idle
+    subject = dl.setup(model, **{name: value for name, value in small.items() if name not in idle})
     metric = next(c["name"] for c in [model.column(model.headline[1]), *model.columns] if not c["choices"])
     last = dl.run(CAMPAIGN, subject=subject, metric=metric, runs=2, keep="evidence").tables["evidence"][-1]
     np.testing.assert_equal(float(dl.run_setup(subject, last["key"]).array[metric]), last["value"])

@@ -16,7 +16,6 @@ pytestmark = pytest.mark.may_warn(
     "overload",
     "setting: partition_start",
     "unsettled",
-    "unused: retries",
     "warmup",
 )
 
@@ -62,7 +61,7 @@ EQUIVALENTS = [
         "messaging.outbox_relay",
         {"duration": 2, "arrival_rate": 40, "max_attempts": 3},
         {"events": 80, "event_rate": 40, "retries": 2},
-        {},
+        {"pattern": "database_first", "broker_error": 0.2},
     ),
     ("transactions.atomic_commit", {"duration": 2}, {"transaction_count": 200}, {}),
     ("transactions.saga", {"duration": 9, "max_attempts": 1}, {"sagas": 90, "retries": 0}, {}),

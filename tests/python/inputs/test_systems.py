@@ -113,13 +113,12 @@ def test_mistakes_name_the_component():
     fails("service db: .*node", topology=system({"name": RAFT, "node": 3}))
 
 
-def test_settings_without_effect_are_named():
-    with pytest.warns(dl.DistlabWarning, match="db.service has no effect"):
+def test_settings_without_effect_are_refused():
+    with pytest.raises(ValueError, match="db.service has no effect"):
         dl.run(GRAPH, topology=system(RAFT, service="1ms"), **SMALL)
     etcd = {"topology": system(dl.preset("etcd")), "reps": 1, **SMALL}
-    with pytest.warns(dl.DistlabWarning, match="db.lease_margin has no effect") as said:
+    with pytest.raises(ValueError, match="db.lease_margin has no effect"):
         dl.sweep(GRAPH, **etcd, **{"db.lease_margin": [0.2, 0.3]})
-    assert len(said) == 1
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         dl.sweep(GRAPH, **etcd, **{"db.lease_margin": 0.2, "db.read_mode": ["lease", "local"]})

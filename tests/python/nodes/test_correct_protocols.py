@@ -17,7 +17,7 @@ import pytest
 import distlab as dl
 from distlab.lesson.graders import node_runs
 
-pytestmark = pytest.mark.may_warn("guarantee", "setting", "unused")
+pytestmark = pytest.mark.may_warn("guarantee", "setting")
 
 ROOT = Path(__file__).parents[3]
 SEEDS = range(1, 21)

@@ -249,15 +249,15 @@ def test_a_handler_may_use_a_variable_that_is_assigned_later():
     assert cluster.run().nodes["n0"]["total"] == 3
 
 
-def test_a_parameter_that_does_not_apply_is_named_in_a_run_and_in_a_sweep():
+def test_a_parameter_that_does_not_apply_is_refused_in_a_run_and_in_a_sweep():
     cluster = dl.Cluster([Echo], workload="echo", restart=3, **QUIET)
     here = {"reps": 1, "executor": "threads", "progress": False}
     words = "restart has no effect: it applies only if crash_rate is above 0"
-    with pytest.warns(dl.DistlabWarning, match=words):
+    with pytest.raises(ValueError, match=words):
         cluster.run()
-    with pytest.warns(dl.DistlabWarning, match=words):
+    with pytest.raises(ValueError, match=words):
         cluster.sweep(loss=[0, 0.1], **here)
-    with pytest.warns(dl.DistlabWarning, match="pause has no effect"):
+    with pytest.raises(ValueError, match="pause has no effect"):
         cluster.sweep(pause=[0.1, 0.2], crash_rate=1, **here)
 
 

@@ -223,5 +223,5 @@ def test_the_settings_of_an_export_need_no_keep(tmp_path):
     for name, keep in (("later", None), ("kept", True)):
         dl.run("services.graph", **settings, keep=keep).to_otlp(tmp_path / f"{name}.json")
     assert (tmp_path / "later.json").read_bytes() == (tmp_path / "kept.json").read_bytes()
-    with pytest.warns(dl.DistlabWarning, match="span_sampling has no effect"):
+    with pytest.warns(dl.DistlabWarning, match="the axis span_sampling changed nothing"):
         dl.sweep("services.graph", jobs=20, span_sampling=[0.5, 1], reps=1)

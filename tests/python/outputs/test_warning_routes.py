@@ -39,7 +39,6 @@ pytestmark = pytest.mark.may_warn(
     "setting: zones",
     "unreached",
     "unsettled",
-    "unused: breaker_window",
     "warmup",
 )
 STATION, RAFT, GRAPH = "queueing.station", "consensus.raft", "services.graph"
@@ -88,7 +87,6 @@ CASES = {
             "duration": 2,
         },
     ),
-    "unused": Case(GRAPH, {"arrival_rate": [10, 20, 30], "jobs": 50, "breaker_window": 7}, WHOLE),
     "setting": Case("quorum.system", {"zones": [2, 1, 3], "zone_availability": 0.999, "reps": 1}),
     "event": Case(
         "links.rpc_ambiguity", {"calls": [10, 2000, 20], "think_time": 0, "service": 1, "timeout": 0.01}

@@ -12,9 +12,7 @@ import distlab as dl
 from distlab.policies.balancer import Prequal, RoundRobin, two_choices
 from policies import assert_same
 
-pytestmark = pytest.mark.may_warn(
-    "overload", "own_code: which all its callers and runs share", "unused: slow_factor"
-)
+pytestmark = pytest.mark.may_warn("overload", "own_code: which all its callers and runs share")
 
 FARM, GRAPH = "services.load_balancer", "services.graph"
 # A slow server keeps out the metrics that are formulas, which only built-in policies have.

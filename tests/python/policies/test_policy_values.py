@@ -151,9 +151,8 @@ def test_designs_and_mapped_axes_bring_their_policies():
         assert dl.sweep(GRAPH, **LOAD, reps=1, **how).fingerprints[:, 0].tolist() == wanted
 
 
-def test_an_argument_that_only_some_policies_have_is_not_silent():
-    with pytest.warns(dl.DistlabWarning, match="retry.tries has no effect .* is Noting, which"):
-        sweep = dl.sweep(GRAPH, **LOAD, reps=1, retry=["backoff", Noting, Steady], **{"retry.tries": [2, 3]})
+def test_an_argument_that_only_some_policies_have_changes_only_those():
+    sweep = dl.sweep(GRAPH, **LOAD, reps=1, retry=["backoff", Noting, Steady], **{"retry.tries": [2, 3]})
     assert sweep.coords["retry"].tolist() == ["backoff", "Noting", "Steady"]
     assert [len(set(row.flat)) for row in sweep.fingerprints] == [1, 1, 2]
 
@@ -185,8 +184,8 @@ def test_a_service_may_have_the_name_of_a_decision():
         ({"topology": {"db": {"retry": "backoff"}}, "retry": Steady}, "retry has no effect"),
     ],
 )
-def test_what_is_replaced_warns(settings, words):
-    with pytest.warns(dl.DistlabWarning, match=words):
+def test_what_is_replaced_is_refused(settings, words):
+    with pytest.raises(ValueError, match=words):
         mark(settings)
 
 

@@ -9,9 +9,7 @@ from guarded import GRAPH, SETTINGS, assert_same_in, assert_same_traces
 from policies import assert_same
 from staging import Staged
 
-pytestmark = pytest.mark.may_warn(
-    "flat_axis", "setting: limiter", "setting: rate_limit", "unused: pinned_share"
-)
+pytestmark = pytest.mark.may_warn("flat_axis", "setting: limiter", "setting: rate_limit")
 NODES = "services.rate_limiter"
 SMALL = {
     "nodes": 3,
@@ -119,9 +117,9 @@ def test_one_node_shares_nothing_and_has_no_closed_form():
 
 
 @pytest.mark.filterwarnings("error::distlab.DistlabWarning")
-def test_a_rate_limit_that_the_policy_does_not_have_warns():
+def test_a_rate_limit_that_the_policy_does_not_have_is_refused():
     dl.run(NODES, limiter=TokenBucket(rate=100), **SMALL)
-    with pytest.warns(dl.DistlabWarning, match="rate_limit has no effect"):
+    with pytest.raises(ValueError, match="rate_limit has no effect"):
         dl.run(NODES, limiter=TokenBucket(rate=1000), **SMALL)
     with pytest.warns(dl.DistlabWarning, match="rate_limit does not reach your own policy"):
         dl.run(NODES, limiter=lambda: True, coordination="leased", duration=0.1, warmup=0)

@@ -14,7 +14,7 @@ from distlab.policies.eviction import LRU, sampled
 
 GRAPH = "services.graph"
 FLAKY = {"error_probability": 0.5, "jobs": 300, "max_attempts": 1, "workers": 64, "warmup_fraction": 0}
-pytestmark = pytest.mark.may_warn("event: counters of policies are not kept", "unused: subject.max_attempts")
+pytestmark = pytest.mark.may_warn("event: counters of policies are not kept")
 
 
 class Stubborn:

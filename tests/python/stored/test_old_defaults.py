@@ -18,6 +18,7 @@ from distlab._stored.old_defaults import restore_setup
 from distlab._stored.releases import ALONE, COMPONENT, Change
 from distlab._stored.results import restore_defaults
 from distlab.cli import main
+from exact_rows import exact_rows
 from stored_texts import RECORDED, open_link, open_scene_link
 
 pytestmark = pytest.mark.filterwarnings("ignore::distlab.DistlabWarning")  # the runs are too short
@@ -69,7 +70,8 @@ def table(monkeypatch):
 
 def write_line(model, settings):
     """The line of a run without its stamp."""
-    return dl.run(model, **settings).recipe.removesuffix(f" made-by={RELEASE}")
+    with exact_rows():
+        return dl.run(model, **settings).recipe.removesuffix(f" made-by={RELEASE}")
 
 
 @pytest.mark.parametrize("case", CASES)
@@ -112,8 +114,9 @@ def test_what_is_written_today_stays_as_it_is():
     assert open_link(playground.link(GRAPH, settings))["set"] == settings
 
 
-def test_a_line_names_the_settings_that_it_loses():
-    assert run_recipe(f"{GRAPH} jobs=50 rate_limit=20").warnings[0].names == ("rate_limit",)
+@pytest.mark.parametrize("idle", ["rate_limit=20", "limiter=none rate_limit=20", "peak_factor=3"])
+def test_an_idle_setting_of_a_line_switches_nothing_on_and_is_not_refused(idle):
+    assert run_recipe(f"{GRAPH} jobs=50 {idle}").recipe == run_recipe(f"{GRAPH} jobs=50").recipe
 
 
 def test_an_inner_model_keeps_what_applies_under_the_faults_of_its_host():

@@ -90,22 +90,21 @@ def test_overload_on_the_way_to_the_answer_is_not_named() -> None:
 
 
 @pytest.mark.parametrize("study", [dl.sample, dl.sensitivity])
-def test_a_setting_of_a_component_without_effect_is_named(study: Callable[..., Any]) -> None:
+def test_a_setting_of_a_component_without_effect_is_refused(study: Callable[..., Any]) -> None:
     topology = "name=api, calls=db; name=db, model=consensus.raft(nodes=3)"
-    with pytest.warns(dl.DistlabWarning, match=r"db\.lease_margin has no effect"):
+    with pytest.raises(ValueError, match=r"db\.lease_margin has no effect"):
         study("services.graph", topology=topology, vary={"db.lease_margin": None}, points=16, jobs=20)
 
 
-def test_only_the_settings_that_the_user_changes_in_a_preset_get_a_warning() -> None:
+def test_only_the_settings_that_the_user_changes_in_a_preset_are_refused() -> None:
     call = {"points": 2, "reps": 1, "duration": 1, "threads": 1}
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         dl.sample(dl.preset("kafka"), vary={"partitions": (1, 4)}, **call)
-    with pytest.warns(dl.DistlabWarning, match="min_insync has no effect"):
+    with pytest.raises(ValueError, match="min_insync has no effect"):
         dl.sample(dl.preset("kafka"), vary={"min_insync": [1, 2]}, **call)
 
 
-@pytest.mark.filterwarnings("ignore:.*no effect")
 def test_solve_varies_what_a_preset_sets(capsys: pytest.CaptureFixture[str]) -> None:
     asked = {"column": "latency_mean", "target": "20ms", "duration": 1, "reps": 2}
     found = dl.solve(dl.preset("kafka"), vary="linger", between=("1ms", "90ms"), **asked)
@@ -115,7 +114,6 @@ def test_solve_varies_what_a_preset_sets(capsys: pytest.CaptureFixture[str]) -> 
     assert answer == str(found).splitlines() and not found.warnings
 
 
-@pytest.mark.filterwarnings("ignore:.*no effect")
 def test_solve_keeps_the_shape_of_a_presets_distribution() -> None:
     preset = dl.preset("retry_storm", service="constant(1ms)", topology="name=api", faults=None, jobs=50)
     asked = {"between": ("1ms", "9ms"), "column": "latency_p99", "target": "5ms", "arrival_rate": 1}

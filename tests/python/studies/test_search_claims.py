@@ -229,8 +229,8 @@ def test_a_refusal_of_the_explorer_names_the_parameter(settings, named):
         dl.run("lab.schedule_explorer", **settings)
 
 
-def test_the_explorer_warns_of_a_scope_that_its_system_does_not_have():
-    with pytest.warns(dl.DistlabWarning, match="crashes and tick have no effect: .* system is raft"):
+def test_the_explorer_refuses_a_scope_that_its_system_does_not_have():
+    with pytest.raises(ValueError, match="crashes and tick have no effect: .* system is raft"):
         dl.run("lab.schedule_explorer", processes=2, crashes=1, tick=0.1)
 
 

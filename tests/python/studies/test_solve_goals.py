@@ -41,7 +41,6 @@ def test_a_sign_makes_an_integer_meet_its_target() -> None:
     assert last.value == past.value - 1 and last.reached <= 0.5 < past.reached
 
 
-@pytest.mark.filterwarnings("ignore:.*has no effect")
 def test_a_random_model_agrees_with_a_sweep_of_every_value() -> None:
     found = dl.solve(GRAPH, **WORKERS, **SHEDDING, goals="success_ratio >= 96%")
     every = dl.sweep(GRAPH, workers=range(1, 21), queue=6, reps=found.sweep.reps, seed=1, **SHEDDING)

@@ -19,8 +19,6 @@ VARY = {"servers": [1, 2]}
 SEARCH = partial(dl.optimise, STATION, vary=VARY, cost="servers", runs_max=20)
 MEASURED = {"servers": [1, 2], "arrival_rate": [80, 80], "latency_p50": [0.01, 0.007]}
 OVERLOAD = {"arrival_rate": 5000}
-UNUSED = {"arrival_rate": 20, "clients": 7}
-CAUSES = {"overload": (OVERLOAD, "no steady state"), "unused": (UNUSED, "clients has no effect")}
 
 
 def run_whatif(progress=False, **parameters):
@@ -52,12 +50,17 @@ def get_records(result):
     return result.notices if isinstance(result, dl.WhatIf) else result.warnings
 
 
-@pytest.mark.parametrize("code", CAUSES)
 @pytest.mark.parametrize("name", STUDIES)
-def test_a_study_raises_a_warning_once_and_keeps_it(name, code):
-    parameters, words = CAUSES[code]
+def test_a_study_refuses_a_setting_that_applies_nowhere(name):
+    with pytest.raises(ValueError, match="clients has no effect"):
+        STUDIES[name](jobs=50, load="open", arrival_rate=20, clients=7)
+
+
+@pytest.mark.parametrize("name", STUDIES)
+def test_a_study_raises_a_warning_once_and_keeps_it(name):
+    code, words = "overload", "no steady state"
     with pytest.warns(dl.DistlabWarning) as caught:
-        result = STUDIES[name](jobs=50, **parameters)
+        result = STUDIES[name](jobs=50, **OVERLOAD)
     (raised,) = [warning for warning in caught if words in str(warning.message)]
     assert raised.filename == __file__
     assert code in [notice.code for notice in raised.message.notices]

@@ -136,14 +136,12 @@ def test_a_preset_is_a_base(name):
 
 def test_a_preset_owns_only_the_settings_that_the_base_and_its_variants_leave_alone():
     base = {"preset": "cascade", "parameters": {"jobs": 6000}}
-    own_limit = {"services": {"shop": {"bulkhead_limit": 2}}}
-    varied_limit = {"variants": {"tight": {"shop.bulkhead_limit": 2}}}
+    own_limit = {"services": {"shop": {"hedge_copies": 2}}}
+    varied_limit = {"variants": {"tight": {"shop.hedge_copies": 2}}}
     for addition in (own_limit, varied_limit):
-        with pytest.warns(dl.DistlabWarning) as warned:
+        with pytest.raises(ValueError, match="shop.hedge_copies has no effect") as refusal:
             dl.whatif(base | addition, reps=1)
-        text = " ".join(str(warning.message) for warning in warned)
-        assert "shop.bulkhead_limit has no effect" in text
-        assert "gateway.bulkhead_limit" not in text
+        assert "bulkhead_limit" not in str(refusal.value)
 
 
 def test_the_fault_of_a_preset_follows_its_service():
@@ -210,7 +208,7 @@ def test_a_mistake_has_its_line(write, more, text):
         ('[variants.x]\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]', "unmeasured warm-up"),
     ],
 )
-@pytest.mark.may_warn("flat_axis", "unreached", "unused: web.wait_for", "warmup")
+@pytest.mark.may_warn("flat_axis", "unreached", "warmup")
 def test_what_is_probably_not_meant(write, more, text):
     with pytest.warns(UserWarning, match=text):
         dl.whatif(write(SHOP + more))
@@ -220,6 +218,5 @@ def test_what_is_probably_not_meant(write, more, text):
 def test_retries_that_are_never_needed_are_named_only_if_a_variant_changes_them(write):
     file = write(SHOP.replace("jobs = 300", "jobs = 300\nmax_attempts = 2"))
     assert not dl.whatif(file, {"order-db.workers": 2}).warnings
-    with pytest.warns(dl.DistlabWarning, match="max_attempts has no effect|changed nothing") as said:
+    with pytest.warns(dl.DistlabWarning, match="changed nothing"):
         dl.whatif(file, {"max_attempts": 4})
-    assert "max_attempts has no effect" in str(said[0].message)
