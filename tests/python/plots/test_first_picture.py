@@ -67,7 +67,7 @@ def test_a_negligible_movement_is_none():
 
 
 def test_the_picture_names_the_switch_that_is_off():
-    with pytest.warns(dl.DistlabWarning, match="has no effect"):
+    with pytest.warns(dl.DistlabWarning, match="changed nothing"):
         s = dl.sweep("services.graph", retry_tokens=[5, 50], jobs=200, reps=2)
     with pytest.warns(dl.DistlabWarning, match="retry_tokens moves no metric: it applies only if"):
         assert "applies only if" in " ".join(s.plot().axes.texts[-1].get_text().split())

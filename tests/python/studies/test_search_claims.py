@@ -231,7 +231,7 @@ def test_a_refusal_of_the_explorer_names_the_parameter(settings, named):
 
 def test_the_explorer_refuses_a_scope_that_its_system_does_not_have():
     with pytest.raises(ValueError, match="crashes and tick have no effect: .* system is raft"):
-        dl.run("lab.schedule_explorer", processes=2, crashes=1, tick=0.1)
+        dl.run("lab.schedule_explorer", system="two_phase_commit", processes=2, crashes=1, tick=0.1)
 
 
 def test_a_search_names_the_switch_of_a_parameter_only_if_the_parameter_changes_nothing():

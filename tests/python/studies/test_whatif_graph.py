@@ -203,7 +203,6 @@ def test_a_mistake_has_its_line(write, more, text):
         ("[variants.web]\nworkers = 2", "write web.workers for this one"),
         ("workers = 9\n[variants.x]\nworkers = 2", "every service sets its own"),
         ('timeout = "200"', "means 200 seconds"),
-        ("wait_for = 1", "no effect without web.call_order"),
         ('[variants.x]\nfaults = "kind=crash, service=web, time=1h"', "x: .* after the last request"),
         ('[variants.x]\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]', "unmeasured warm-up"),
     ],
@@ -212,6 +211,12 @@ def test_a_mistake_has_its_line(write, more, text):
 def test_what_is_probably_not_meant(write, more, text):
     with pytest.warns(UserWarning, match=text):
         dl.whatif(write(SHOP + more))
+
+
+def test_waiting_for_some_calls_makes_them_parallel(write):
+    alone = dl.whatif(write(SHOP + "wait_for = 1"))
+    named = dl.whatif(write(SHOP + 'wait_for = 1\ncall_order = "parallel"'))
+    assert alone.sweep.provenance == named.sweep.provenance and not alone.warnings
 
 
 @pytest.mark.filterwarnings("error::distlab.DistlabWarning")

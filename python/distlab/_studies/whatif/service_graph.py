@@ -21,7 +21,7 @@ from typing import Any
 
 from distlab import _core
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import naming, short, unknown, warn
+from distlab._base.checks import naming, short, unknown
 from distlab._base.descriptors import Field
 from distlab._inputs import dotted, milliseconds, model_cells, params
 from distlab._inputs.model import Model, find
@@ -201,10 +201,6 @@ class Graph:
         graph_parameters = {k: v for k, v in settings.items() if "." not in k}
         if "topology" in graph_parameters:
             raise Misplaced("the services are the topology, so it cannot be set as well", "topology")
-        for name, row in rows.items():
-            order = row.get("call_order", graph_parameters.get("call_order", "sequential"))
-            if row.get("wait_for") not in (None, "none", "off") and order == "sequential":
-                warn(f'{name}.wait_for has no effect without {name}.call_order = "parallel"')
         self.use(settings)
         rows = {name: self._cells(name, row) for name, row in rows.items()}
         graph_parameters["topology"] = table([{"name": name} | row for name, row in rows.items()])
