@@ -16,6 +16,7 @@ from distlab._base.checks import pieces
 from distlab._diagnostics.studies import add_warnings
 from distlab._inputs import recipe
 from distlab._inputs.call import resolve
+from distlab._inputs.of_preset import treating_as_untouched
 from distlab._outputs.warned import make_records
 from distlab.cli import options, study
 from distlab.cli.own_model import Brought
@@ -91,16 +92,17 @@ def command(argv: list[str]) -> int:
     keywords = dict(call.keywords)
     brought = Brought(call.model, {name: keywords.pop(name) for name in args.brought if name in keywords})
     try:
-        result = fit(
-            brought or call.model,
-            sys.stdin.buffer if source == "-" else source,
-            vary=call.vary,
-            columns=columns,
-            unit=args.unit,
-            hold_out=_parse_hold_out(args.hold_out),
-            **reps_keyword,
-            **keywords,
-        )
+        with treating_as_untouched(args.of_preset):
+            result = fit(
+                brought or call.model,
+                sys.stdin.buffer if source == "-" else source,
+                vary=call.vary,
+                columns=columns,
+                unit=args.unit,
+                hold_out=_parse_hold_out(args.hold_out),
+                **reps_keyword,
+                **keywords,
+            )
     except ValueError as error:
         error.args = (_for_terminal(str(error)),)
         raise

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from distlab._diagnostics.studies import add_warnings
+from distlab._inputs.of_preset import treating_as_untouched
 from distlab.cli import options, study
 from distlab.cli.terminal import (
     EXIT_BROKEN,
@@ -60,15 +61,16 @@ def command(argv: list[str]) -> int:
     from distlab._studies.optimise.study import optimise
 
     runs = None if args.runs_max is None else options.integer("runs-max", args.runs_max)
-    result: Any = optimise(
-        call.model,
-        vary=call.vary,
-        cost=args.cost,
-        goals=args.goal,
-        against=args.against,
-        runs_max=runs,
-        **call.keywords,
-    )
+    with treating_as_untouched(args.of_preset):
+        result: Any = optimise(
+            call.model,
+            vary=call.vary,
+            cost=args.cost,
+            goals=args.goal,
+            against=args.against,
+            runs_max=runs,
+            **call.keywords,
+        )
     add_warnings(result, call.input_warnings)
     # Plot before printing, because a closed pipe, as with `| head`, can end the command at any line.
     if args.plot:
@@ -97,6 +99,8 @@ def _print_result(result: Any, args: argparse.Namespace, lines: list[str]) -> No
 def run_line(call: study.Call, settings: Mapping[str, Any]) -> str:
     """The `distlab run` command of an answer. Parameters that do not vary are written as they were given."""
     texts = without_preset(options.given_texts(call.model, call.args)[1], call.vary, call.args)
+    # The answer lacks the settings of mechanisms that only other points have.
+    texts = {name: text for name, text in texts.items() if name in settings or name not in call.keywords}
     for name, value in settings.items():
         has_varied_argument = any(varied.startswith(f"{name}.") for varied in call.vary) and isinstance(
             value, str

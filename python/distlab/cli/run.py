@@ -16,6 +16,7 @@ from distlab._base.late import public
 from distlab._diagnostics.studies import add_warnings
 from distlab._inputs import design, dotted
 from distlab._inputs.call import resolve
+from distlab._inputs.of_preset import treating_as_untouched
 from distlab._outputs import assumptions, bottleneck, named, omitted, run_length, warned
 from distlab._outputs.component_run import violations
 from distlab._outputs.design_table import list_traits
@@ -45,7 +46,8 @@ def command(name: str, argv: list[str]) -> int:
     model, args = options.parse(name, f"{PROG} {name} queueing.station", partial(_parser, name), argv)
     model, given = options.given_texts(model, args, several=name == "sweep")
     options.check_files(args)
-    return (_run if name == "run" else _sweep)(model, given, args)
+    with treating_as_untouched(args.of_preset):
+        return (_run if name == "run" else _sweep)(model, given, args)
 
 
 run_command = partial(command, "run")

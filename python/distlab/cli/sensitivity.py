@@ -7,6 +7,7 @@ import sys
 from typing import TYPE_CHECKING, Any
 
 from distlab._diagnostics.studies import add_warnings
+from distlab._inputs.of_preset import treating_as_untouched
 from distlab._outputs.warned import make_records
 from distlab.cli import options, study
 from distlab.cli.terminal import EXIT_DONE, write_json, write_rows
@@ -45,9 +46,16 @@ def command(argv: list[str]) -> int:
     from distlab._studies.sensitivity.study import sensitivity
 
     points = None if args.points is None else options.integer("points", args.points)
-    result = sensitivity(
-        model, vary=vary, column=args.column, goals=args.goal, points=points, scale=args.scale, **keywords
-    )
+    with treating_as_untouched(args.of_preset):
+        result = sensitivity(
+            model,
+            vary=vary,
+            column=args.column,
+            goals=args.goal,
+            points=points,
+            scale=args.scale,
+            **keywords,
+        )
     add_warnings(result, input_warnings)
     if args.format == "json":
         write_json(_json_document(result))

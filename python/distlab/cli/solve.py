@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from distlab import _core
 from distlab._base import notices
 from distlab._diagnostics.studies import add_warnings
+from distlab._inputs.of_preset import treating_as_untouched
 from distlab._outputs.warned import make_records
 from distlab._studies.solve import report
 from distlab._studies.solve.solution import solve
@@ -34,16 +35,17 @@ def command(argv: list[str]) -> int:
     with notices.recording() as input_warnings:
         values = options.parameters(model, without_preset(texts, {vary: (low, high)}, args))
     run_options = options.of_runs(args, "reps")
-    solution = solve(
-        model,
-        vary=vary,
-        between=(low, high),
-        column=column,
-        target=target,
-        goals=args.goal,
-        **run_options,
-        **values,
-    )
+    with treating_as_untouched(args.of_preset):
+        solution = solve(
+            model,
+            vary=vary,
+            between=(low, high),
+            column=column,
+            target=target,
+            goals=args.goal,
+            **run_options,
+            **values,
+        )
     add_warnings(solution, input_warnings)
     if args.plot:
         solution.plot().save(args.plot)

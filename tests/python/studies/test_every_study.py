@@ -91,7 +91,7 @@ def test_overload_on_the_way_to_the_answer_is_not_named() -> None:
 
 @pytest.mark.parametrize("study", [dl.sample, dl.sensitivity])
 def test_a_setting_of_a_component_without_effect_is_refused(study: Callable[..., Any]) -> None:
-    topology = "name=api, calls=db; name=db, model=consensus.raft(nodes=3)"
+    topology = "name=api, calls=db; name=db, model=consensus.raft(nodes=3, retry_timeout=0.1)"
     with pytest.raises(ValueError, match=r"db\.lease_margin has no effect"):
         study("services.graph", topology=topology, vary={"db.lease_margin": None}, points=16, jobs=20)
 

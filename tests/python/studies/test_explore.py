@@ -169,6 +169,7 @@ def test_real_threads_many_quick_changes(explore):
 
 @pytest.mark.parametrize("name", NAMES)
 @pytest.mark.may_warn("unreached")
+@pytest.mark.exact_rows
 def test_controls_of_every_model(name, explore):
     e = explore(name, points=3, reps=1)
     model = dl.models()[name]

@@ -15,7 +15,9 @@ def kafka(settings):
 
 
 def test_the_preset_has_the_parameters_of_the_report():
-    report = dl.whatif_kafka(overrides=CHOSEN, failures="none", reps=2, advice=False).parameters()
+    study = dl.whatif_kafka(overrides=CHOSEN, failures="none", reps=2, advice=False)
+    assert dl.run("messaging.partitioned_log", **study.parameters()).records_sent > 0
+    report = study._configs["base"].parameters | study.parameters()  # a run leaves out what it cannot use
     preset = kafka(CHOSEN)
     assert preset.keys() - report.keys() == {"cleanup", *(s.parameters[0] for s in APPLICATION_SETTINGS)}
     assert all(report.get(name, value) == value for name, value in preset.items())

@@ -143,6 +143,7 @@ def test_a_latency_that_is_due_to_dropped_load_is_in_the_first_line():
     assert best.answer.failed > 0.7 and "of the requests fail" in str(best).splitlines()[0]
 
 
+@pytest.mark.exact_rows
 def test_a_refused_point_is_not_the_answer():
     with pytest.warns(dl.DistlabWarning, match="ended with an error"):
         best = dl.optimise(ANALYTIC, vary={"servers": (1, 4)}, cost="-servers", system="mm1")
