@@ -66,10 +66,10 @@ def test_a_negligible_movement_is_none():
         dl.sweep("queueing.analytic", arrival_rate=[70, 70.0001]).plot()
 
 
-def test_the_picture_names_the_switch_that_is_off():
+def test_the_picture_names_the_condition_that_never_held():
     with pytest.warns(dl.DistlabWarning, match="changed nothing"):
-        s = dl.sweep("services.graph", retry_tokens=[5, 50], jobs=200, reps=2)
-    with pytest.warns(dl.DistlabWarning, match="retry_tokens moves no metric: it applies only if"):
+        s = dl.sweep("services.graph", max_attempts=[2, 3], jobs=200, reps=2)
+    with pytest.warns(dl.DistlabWarning, match="max_attempts moves no metric: it applies only if"):
         assert "applies only if" in " ".join(s.plot().axes.texts[-1].get_text().split())
 
 

@@ -130,8 +130,8 @@ def test_a_bound_that_overrules_an_answer_warns(answer, limit, size):
 
 
 @pytest.mark.parametrize(("model", "settings"), [(FLEET, {}), (GRAPH, BUSY), (LOG, LAGGING)])
-def test_the_settings_of_the_built_in_rule_warn(model, settings):
-    with pytest.warns(dl.DistlabWarning, match="scale_down_window"):
+def test_the_settings_of_the_built_in_rule_are_refused(model, settings):
+    with pytest.raises(ValueError, match="scale_down_window has no effect"):
         dl.run(model, autoscaler=QueueTarget, scale_down_window=7, **settings)
 
 

@@ -209,7 +209,8 @@ def test_layer_4_has_no_replies_to_record():
 
 
 def test_closed_forms_do_not_assume_a_built_in_policy():
-    sweep = dl.sweep(FARM, balancer=["random", two_choices], reps=1, **SMALL | {"slow_servers": 0})
+    equal_servers = {name: value for name, value in SMALL.items() if not name.startswith("slow_")}
+    sweep = dl.sweep(FARM, balancer=["random", two_choices], reps=1, **equal_servers)
     assert np.isnan(sweep.theory("latency_mean")).tolist() == [False, True]
     sweep = dl.sweep(FARM, retry=["backoff", three_attempts], failing_servers=1, reps=1, **SMALL)
     assert np.isnan(sweep.theory("success_ratio")).tolist() == [False, True]
@@ -260,10 +261,10 @@ def test_a_retry_policy_can_wait_as_haproxy_does():
         return None if attempt == 3 else 0.2 if error == "rejected" else 0
 
     built_in, own = (
-        {"retry_delay": 0.2, "balancer": "round_robin"},
+        {"retry_delay": 0.2, "max_attempts": 3, "balancer": "round_robin"},
         {"retry": haproxy, "balancer": RoundRobin},
     )
-    assert_same(FARM, built_in, own, redispatch=None, **SMALL, **CRASH)
+    assert_same(FARM, built_in, own, redispatch=None, **SMALL, faults=CRASH["faults"])
 
 
 @pytest.mark.parametrize("mode", [{}, {"layer": "l4"}, {"retry_untried": True}])

@@ -180,13 +180,17 @@ def test_a_service_may_have_the_name_of_a_decision():
     ("settings", "words"),
     [
         ({"retry": Steady, "max_attempts": 5}, "max_attempts has no effect"),
-        ({"topology": TWO | {"db": {"retry": Steady, "max_attempts": 5}}}, "db.max_attempts has no effect"),
         ({"topology": {"db": {"retry": "backoff"}}, "retry": Steady}, "retry has no effect"),
     ],
 )
 def test_what_is_replaced_is_refused(settings, words):
     with pytest.raises(ValueError, match=words):
         mark(settings)
+
+
+def test_a_row_may_hold_a_value_that_its_own_policy_replaces():
+    with_value = mark({"topology": TWO | {"db": {"retry": Steady, "max_attempts": 5}}})
+    assert with_value == mark({"topology": TWO | {"db": {"retry": Steady}}})
 
 
 class Forgetful(Steady):

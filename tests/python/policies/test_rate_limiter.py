@@ -36,8 +36,10 @@ def test_the_token_bucket_is_equal_with_ties_and_in_traces():
 
 
 @pytest.mark.parametrize("coordination", ["local", "split", "central", "gossip", "leased"])
-@pytest.mark.parametrize("more", [{}, {"faults": FAULTS, "per_tenant": True, "fail_open": True}])
+@pytest.mark.parametrize("more", [{}, {"faults": FAULTS, "per_tenant": True}])
 def test_the_examples_are_equal_however_nodes_share_the_limit(coordination, more):
+    if more and coordination in ("central", "leased"):
+        more = more | {"fail_open": True}
     for pair in [TOKENS] if coordination == "leased" else [TOKENS, LEAKY]:
         assert_same(NODES, *pair, coordination=coordination, **SMALL | more)
 
@@ -110,16 +112,15 @@ def test_a_way_of_sharing_that_cannot_work_is_an_error(coordination, limiter, me
 
 
 def test_one_node_shares_nothing_and_has_no_closed_form():
-    runs = dl.sweep(
-        NODES, limiter=lambda: True, coordination=["split", "gossip"], reps=1, **SMALL | {"nodes": 1}
-    )
+    one_node = SMALL | {"nodes": 1, "pinned_share": 0}
+    runs = dl.sweep(NODES, limiter=lambda: True, coordination=["split", "gossip"], reps=1, **one_node)
     assert not runs.mean("rejected").any() and np.isnan(runs.theory("admitted")).all()
 
 
 @pytest.mark.filterwarnings("error::distlab.DistlabWarning")
-def test_a_rate_limit_that_the_policy_does_not_have_is_refused():
+def test_a_rate_limit_that_the_policy_does_not_have_warns():
     dl.run(NODES, limiter=TokenBucket(rate=100), **SMALL)
-    with pytest.raises(ValueError, match="rate_limit has no effect"):
+    with pytest.warns(dl.DistlabWarning, match="rate_limit has no effect"):
         dl.run(NODES, limiter=TokenBucket(rate=1000), **SMALL)
     with pytest.warns(dl.DistlabWarning, match="rate_limit does not reach your own policy"):
         dl.run(NODES, limiter=lambda: True, coordination="leased", duration=0.1, warmup=0)

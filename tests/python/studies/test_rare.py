@@ -210,10 +210,10 @@ def test_a_deadlock_on_the_way_to_the_level_is_an_error() -> None:
         dl.rare(NETWORK, **network, level="db.in_system", reaches=2, threads=1)
 
 
-def test_settings_without_effect_are_named() -> None:
-    with pytest.warns(dl.DistlabWarning) as caught:
-        dl.rare(STATION, **QUEUE, jobs=10, clients=3, reaches=3)
-    assert sorted(str(warning.message).split(": ")[1].split()[0] for warning in caught) == ["clients", "jobs"]
+@pytest.mark.parametrize("name", ["clients", "jobs"])
+def test_settings_without_effect_are_refused(name: str) -> None:
+    with pytest.raises(ValueError, match=f"{name} has no effect"):
+        dl.rare(STATION, **QUEUE, **{name: 3}, reaches=3)
 
 
 @pytest.mark.parametrize(

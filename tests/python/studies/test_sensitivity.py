@@ -222,7 +222,8 @@ def test_short_runs_must_agree_on_the_goals(monkeypatch):
 
 
 def test_an_autoscaler_keeps_the_default_length():
-    assert length.is_open(Space(GRAPH, "startup_time", {}))
+    assert length.is_open(Space(GRAPH, "workers", {}))
+    assert not length.is_open(Space(GRAPH, "startup_time", {}))  # it brings the autoscaler
     assert not length.is_open(Space(GRAPH, "startup_time", {"autoscaler": "target"}))
 
 
