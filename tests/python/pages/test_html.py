@@ -56,6 +56,7 @@ def shown(result):
 
 
 @pytest.mark.parametrize("name", sorted({*_core.models(), probe.NAME}))
+@pytest.mark.exact_rows
 def test_every_model(name):
     if name == probe.NAME:
         probe.register()

@@ -300,11 +300,11 @@ def test_without_the_engine_a_page_is_still_written(monkeypatch, tmp_path):
         scene.strip()
 
 
-def test_the_example_names_what_was_slowed_and_warns_only_of_the_users_settings():
+def test_the_example_names_what_was_slowed_and_refuses_only_the_users_settings():
     assert "delay is about 6 ms instead of about 0.5 ms" in dl.show(RAFT)._payload()["slowed"]
     assert not any(note.startswith("delay") for note in dl.show(RAFT, delay="1ms")._payload()["slowed"])
-    with pytest.warns(dl.DistlabWarning, match="chunk_bytes"):
-        dl.show(RAFT, chunk_bytes=100)
+    with pytest.raises(ValueError, match="^consensus.raft: lease_margin has no effect: [^;]*; change"):
+        dl.show(RAFT, read_mode="local", lease_margin=0.2)
 
 
 def test_the_command_writes_a_page_or_a_strip(tmp_path, monkeypatch, capsys):

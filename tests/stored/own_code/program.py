@@ -54,6 +54,7 @@ def sweep_nodes(**changes):
 
 def sweep_policy(**changes):
     settings = {"retry": patient, "calls": 100, "reply_loss": [0.1, 0.2], "reps": 2, "threads": 1}
+    settings |= {"request_loss": 0.01, "crash_before": 0.001, "crash_after": 0.001}  # defaults up to 0.5.0
     return dl.sweep("links.rpc_ambiguity", **(settings | changes))
 
 
