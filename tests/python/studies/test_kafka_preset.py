@@ -19,7 +19,8 @@ def test_the_preset_has_the_parameters_of_the_report():
     assert dl.run("messaging.partitioned_log", **study.parameters()).records_sent > 0
     report = study._configs["base"].parameters | study.parameters()  # a run leaves out what it cannot use
     preset = kafka(CHOSEN)
-    assert preset.keys() - report.keys() == {"cleanup", *(s.parameters[0] for s in APPLICATION_SETTINGS)}
+    of_application = [setting.parameters[0] for setting in APPLICATION_SETTINGS]
+    assert preset.keys() - report.keys() == {"cleanup", "max_deliveries", *of_application}
     assert all(report.get(name, value) == value for name, value in preset.items())
     assert (preset["acks"], preset["idempotence"], preset["linger"], preset["retention"]) == (
         "leader",
