@@ -285,7 +285,9 @@ def test_idle_time_of_locust_is_no_slow_start_and_no_outage():
     assert math.isnan(test.breakdown_load)
 
 
-@pytest.mark.parametrize("given", [{}, {"interarrival": "constant(1)"}, {"load": "open"}, {"clients": 5}])
+@pytest.mark.parametrize(
+    "given", [{}, {"interarrival": "constant(1)"}, {"load": "open"}, {"load": "open", "clients": 5}]
+)
 def test_a_panel_without_a_known_rate_is_refused(given):
     query = "sum(rate(http_requests_total[1m]))"
     panel = served.as_panel(served.send_at_rates([15, 30, 45, 60, 75]), query)
