@@ -112,6 +112,7 @@ def test_the_examples_equal_the_built_in_balancers_of_a_graph(name, case):
 
 
 @pytest.mark.parametrize("name", ["power_of_d", "peak_ewma", "weighted"])
+@pytest.mark.exact_rows  # the copy gets stale figures, which some built-in balancers never read
 def test_the_inputs_suffice_for_the_other_built_in_balancers(name):
     same(GRAPH, name, BUSY | GRAPHS["hedges"] | GRAPHS["storm"])
     for update in ("periodic", "lagged"):
