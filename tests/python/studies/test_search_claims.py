@@ -237,7 +237,7 @@ def test_the_explorer_refuses_a_scope_that_its_system_does_not_have():
 def test_a_search_names_the_switch_of_a_parameter_only_if_the_parameter_changes_nothing():
     words = "one_round_trip has no effect: it applies only if protocol is cas"
     found = dl.search_schedules("consensus.paxos", bug="forget_promise")
-    protocol = found.params.get("protocol", dl.Model("consensus.paxos").field("protocol").default)
+    protocol = found.scope.get("protocol", dl.Model("consensus.paxos").field("protocol").default)
     asked = {"bug": "forget_promise", "one_round_trip": True, "protocol": protocol}
     for schedule in (None, found.schedule):
         with pytest.warns(dl.DistlabWarning) as said:
