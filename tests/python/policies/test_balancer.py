@@ -12,9 +12,7 @@ import distlab as dl
 from distlab.policies.balancer import Prequal, RoundRobin, two_choices
 from policies import assert_same
 
-pytestmark = pytest.mark.may_warn(
-    "overload", "own_code: which all its callers and runs share", "unused: slow_factor"
-)
+pytestmark = pytest.mark.may_warn("overload", "own_code: which all its callers and runs share")
 
 FARM, GRAPH = "services.load_balancer", "services.graph"
 # A slow server keeps out the metrics that are formulas, which only built-in policies have.
@@ -114,6 +112,7 @@ def test_the_examples_equal_the_built_in_balancers_of_a_graph(name, case):
 
 
 @pytest.mark.parametrize("name", ["power_of_d", "peak_ewma", "weighted"])
+@pytest.mark.exact_rows  # the copy gets stale figures, which some built-in balancers never read
 def test_the_inputs_suffice_for_the_other_built_in_balancers(name):
     same(GRAPH, name, BUSY | GRAPHS["hedges"] | GRAPHS["storm"])
     for update in ("periodic", "lagged"):
@@ -211,7 +210,8 @@ def test_layer_4_has_no_replies_to_record():
 
 
 def test_closed_forms_do_not_assume_a_built_in_policy():
-    sweep = dl.sweep(FARM, balancer=["random", two_choices], reps=1, **SMALL | {"slow_servers": 0})
+    equal_servers = {name: value for name, value in SMALL.items() if not name.startswith("slow_")}
+    sweep = dl.sweep(FARM, balancer=["random", two_choices], reps=1, **equal_servers)
     assert np.isnan(sweep.theory("latency_mean")).tolist() == [False, True]
     sweep = dl.sweep(FARM, retry=["backoff", three_attempts], failing_servers=1, reps=1, **SMALL)
     assert np.isnan(sweep.theory("success_ratio")).tolist() == [False, True]
@@ -262,10 +262,10 @@ def test_a_retry_policy_can_wait_as_haproxy_does():
         return None if attempt == 3 else 0.2 if error == "rejected" else 0
 
     built_in, own = (
-        {"retry_delay": 0.2, "balancer": "round_robin"},
+        {"retry_delay": 0.2, "max_attempts": 3, "balancer": "round_robin"},
         {"retry": haproxy, "balancer": RoundRobin},
     )
-    assert_same(FARM, built_in, own, redispatch=None, **SMALL, **CRASH)
+    assert_same(FARM, built_in, own, redispatch=None, **SMALL, faults=CRASH["faults"])
 
 
 @pytest.mark.parametrize("mode", [{}, {"layer": "l4"}, {"retry_untried": True}])

@@ -9,9 +9,7 @@ from guarded import GRAPH, SETTINGS, assert_same_in, assert_same_traces
 from policies import assert_same
 from staging import Staged
 
-pytestmark = pytest.mark.may_warn(
-    "flat_axis", "setting: limiter", "setting: rate_limit", "unused: pinned_share"
-)
+pytestmark = pytest.mark.may_warn("flat_axis", "setting: limiter", "setting: rate_limit")
 NODES = "services.rate_limiter"
 SMALL = {
     "nodes": 3,
@@ -38,8 +36,10 @@ def test_the_token_bucket_is_equal_with_ties_and_in_traces():
 
 
 @pytest.mark.parametrize("coordination", ["local", "split", "central", "gossip", "leased"])
-@pytest.mark.parametrize("more", [{}, {"faults": FAULTS, "per_tenant": True, "fail_open": True}])
+@pytest.mark.parametrize("more", [{}, {"faults": FAULTS, "per_tenant": True}])
 def test_the_examples_are_equal_however_nodes_share_the_limit(coordination, more):
+    if more and coordination in ("central", "leased"):
+        more = more | {"fail_open": True}
     for pair in [TOKENS] if coordination == "leased" else [TOKENS, LEAKY]:
         assert_same(NODES, *pair, coordination=coordination, **SMALL | more)
 
@@ -112,9 +112,8 @@ def test_a_way_of_sharing_that_cannot_work_is_an_error(coordination, limiter, me
 
 
 def test_one_node_shares_nothing_and_has_no_closed_form():
-    runs = dl.sweep(
-        NODES, limiter=lambda: True, coordination=["split", "gossip"], reps=1, **SMALL | {"nodes": 1}
-    )
+    one_node = SMALL | {"nodes": 1, "pinned_share": 0}
+    runs = dl.sweep(NODES, limiter=lambda: True, coordination=["split", "gossip"], reps=1, **one_node)
     assert not runs.mean("rejected").any() and np.isnan(runs.theory("admitted")).all()
 
 
