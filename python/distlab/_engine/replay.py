@@ -9,7 +9,7 @@ from distlab import _core
 from distlab._base import notices
 from distlab._base.aliases import Traced
 from distlab._base.checks import SEED_MAX, integer, short, unknown
-from distlab._base.release import STAMP
+from distlab._base.release import RELEASE, STAMP
 from distlab._base.vocabulary import PARAMETERS
 from distlab._diagnostics.collect import Diagnosis
 from distlab._inputs.call import resolve
@@ -43,7 +43,9 @@ def run_recipe(
     ``load(name, texts)`` returns the model and the texts of its own settings. Without it no file is run.
     """
     name, given = words_of(recipe)
-    release = read_stamp(given.pop(STAMP, None), "this line")
+    # Every release has written a repetition or a key. A line without them is a call that somebody has typed.
+    is_typed = given.keys().isdisjoint({STAMP, "rep", "key"})
+    release = RELEASE if is_typed else read_stamp(given.pop(STAMP, None), "this line")
     if "(" in name:  # a setup, with the key of one run of an experiment
         if set(given) != {"key"}:
             raise ValueError(f"recipe: expected key=KEY after a setup, got {short(list(given))}")
@@ -57,7 +59,7 @@ def run_recipe(
     for word in given:
         if word not in model._settable and "." not in word:
             raise unknown(f"recipe: {model.name}: parameter", word, [*model.fields.names, *WORDS], PARAMETERS)
-    plan = _plan_line(model, given, release, read)
+    plan = _plan_line(model, given, release, read, is_typed)
     model, row = plan.model, plan.rows.reshape(())
     diagnosis = Diagnosis(plan)
     place = (("seed", "1"), ("rep", "0"), ("point", "0"))
@@ -87,7 +89,9 @@ def run_recipe(
     return result
 
 
-def _plan_line(model: Model, given: dict[str, str], release: str, read: FileReader | None) -> Plan:
+def _plan_line(
+    model: Model, given: dict[str, str], release: str, read: FileReader | None, is_typed: bool
+) -> Plan:
     """Return the plan of a line's parameters, with the defaults of the release that wrote it."""
     _, from_files = read(with_texts(model, given), given) if read else (given, {})
 
@@ -99,7 +103,7 @@ def _plan_line(model: Model, given: dict[str, str], release: str, read: FileRead
     restored = restore_settings(
         model, list(given.items()), release, lambda settings: write_row(*read_values(settings))
     )
-    return resolve(*read_values(restored), exact=True)
+    return resolve(*read_values(restored), exact=not is_typed)
 
 
 def run_setup(

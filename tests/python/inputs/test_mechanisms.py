@@ -180,3 +180,10 @@ def test_a_campaign_refuses_a_fault_that_would_change_nothing():
 def test_a_rate_of_zero_is_no_closed_load():
     with pytest.raises(ValueError, match="client_rate"):
         dl.run("consensus.raft", client_rate=0)
+
+
+def test_a_typed_line_is_a_call_and_one_with_a_repetition_is_a_recipe_of_0_5_0():
+    typed = run_recipe("distlab replay services.graph jobs=300 rate_limit=40")
+    assert (typed.params["timeout"], typed.params["limiter"]) == (None, "token_bucket")
+    stored = run_recipe("distlab replay services.graph jobs=300 rate_limit=40 seed=1 rep=0")
+    assert (stored.params["timeout"], stored.params["limiter"]) == (1, "none")
