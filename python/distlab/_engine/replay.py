@@ -35,16 +35,17 @@ def run_recipe(
     *,
     read: FileReader | None = None,
     load: Callable[[str, dict[str, str]], tuple[Model, dict[str, str]]] | None = None,
+    takes_calls: bool = False,
     **more: Any,
 ) -> Run:
     """Repeat the run of a recipe (text, or a list of words); more: keep, trace, token.
 
     ``read(model, texts)`` takes out the parameters that name files: it returns (other texts, their values).
     ``load(name, texts)`` returns the model and the texts of its own settings. Without it no file is run.
+    With `takes_calls`, a line without a stamp, a repetition or a key is a call of today, and no recipe.
     """
     name, given = words_of(recipe)
-    # Every release has written a repetition or a key. A line without them is a call that somebody has typed.
-    is_typed = given.keys().isdisjoint({STAMP, "rep", "key"})
+    is_typed = takes_calls and given.keys().isdisjoint({STAMP, "rep", "key"})
     release = RELEASE if is_typed else read_stamp(given.pop(STAMP, None), "this line")
     if "(" in name:  # a setup, with the key of one run of an experiment
         if set(given) != {"key"}:

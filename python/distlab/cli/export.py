@@ -195,7 +195,9 @@ def _of_line(words: list[str], args: argparse.Namespace) -> Any:
         near = _near(name, _core.models())
         raise Mistake(f"there is no file {name}, and no model is called that{near}")
     found = own_model.find(name, {word: text for word, text in texts.items() if word not in _recipe.WORDS})
-    repeat = functools.partial(run_recipe, recipe, read=from_file.taken, load=lambda *_: found)
+    repeat = functools.partial(
+        run_recipe, recipe, read=from_file.taken, load=lambda *_: found, takes_calls=True
+    )
     if args.otlp:
         return repeat(keep=otlp.tables_of(found[0], args.otlp))
     _check_table(found[0], args)

@@ -183,7 +183,7 @@ def test_a_rate_of_zero_is_no_closed_load():
 
 
 def test_a_typed_line_is_a_call_and_one_with_a_repetition_is_a_recipe_of_0_5_0():
-    typed = run_recipe("distlab replay services.graph jobs=300 rate_limit=40")
+    typed = run_recipe("services.graph jobs=300 rate_limit=40", takes_calls=True)
     assert (typed.params["timeout"], typed.params["limiter"]) == (None, "token_bucket")
-    stored = run_recipe("distlab replay services.graph jobs=300 rate_limit=40 seed=1 rep=0")
+    stored = run_recipe("services.graph jobs=300 rate_limit=40 seed=1 rep=0", takes_calls=True)
     assert (stored.params["timeout"], stored.params["limiter"]) == (1, "none")
