@@ -74,8 +74,8 @@ def test_idle_values_of_a_preset_are_accepted_in_a_design_and_in_a_component(nam
 
 def test_an_idle_setting_beside_a_setup_of_a_preset_is_refused():
     topology = {"api": {"calls": "db"}, "db": {"model": dl.setup(dl.preset("cassandra"))}}
-    with pytest.raises(ValueError, match="db.fsync_spread has no effect"):
-        dl.run("services.graph", topology=topology, jobs=100, **{"db.fsync_spread": 0.3})
+    with pytest.raises(ValueError, match="db.fsync_bytes has no effect"):
+        dl.run("services.graph", topology=topology, jobs=100, **{"db.fsync_bytes": 4096})
 
 
 def test_a_setting_that_a_parameter_replaces_is_named():

@@ -101,8 +101,8 @@ def test_only_the_settings_that_the_user_changes_in_a_preset_are_refused() -> No
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         dl.sample(dl.preset("kafka"), vary={"partitions": (1, 4)}, **call)
-    with pytest.raises(ValueError, match="min_insync has no effect"):
-        dl.sample(dl.preset("kafka"), vary={"min_insync": [1, 2]}, **call)
+    with pytest.raises(ValueError, match="replica_fetchers has no effect"):
+        dl.sample(dl.preset("kafka"), vary={"replica_fetchers": [1, 2]}, **call)
 
 
 def test_solve_varies_what_a_preset_sets(capsys: pytest.CaptureFixture[str]) -> None:
