@@ -18,7 +18,7 @@ Code = Literal[
     "warmup",  # a fault or another event falls into the warm-up
     "unreached",  # a fault, crash point or service was never exercised in any run
     "missed",  # a fault had no target in some runs, but took effect in others
-    "unused",  # a search ignores a setting; other calls refuse a setting that can apply to no run
+    "unused",  # a setting does not apply; only searches and calls with all parameters do not refuse it
     "setting",  # anything else that a model says about its parameters
     "event",  # something happened in a run, such as reaching a limit
     "flat_axis",  # all results along an axis are equal

@@ -42,6 +42,8 @@ class Diagnosis:
         of_model = of_rows(model, rows, plan.pool, mask)
         if not plan.is_exact and (plan.idle or model.components or model._policies):
             self._unused.refuse_idle()
+        elif plan.idle:
+            self._unused.warn_of_idle()
         if not plan.is_exact and (idle_parts := _refuse_idle_parts(plan, of_model)):
             self._unused.named.update(idle_parts)
         _warn_in_groups(of_model)

@@ -88,14 +88,13 @@ def _make_plan(model: Model, settings: _design.Settings, check: bool, exact: boo
 
         model = of_plan(model, rows, pool.arrays, dims, chosen, check)
     parameters = dotted.parameters(model, chosen)
-    exact = exact or len(parameters) == len(model.fields)  # as in dl.run(model, **run.params)
     settled = mechanisms.settle(model, rows, pool.arrays, parameters, exact=exact)
     given_pool = pool.arrays if settled.switched else []
     rows, pool.arrays = settled.rows, settled.pool
     if check:
         _design.check_rows(model, rows, pool)
     plan = Plan(model, dims, rows, pool.arrays, bug, settings.given)
-    plan.is_exact = exact
+    plan.is_exact = exact or len(parameters) == len(model.fields)  # as in dl.run(model, **run.params)
     plan.switched = settled.switched
     plan.given_pool = given_pool
     plan.idle = settled.idle

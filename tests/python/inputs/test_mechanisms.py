@@ -105,7 +105,8 @@ def test_a_point_of_a_sweep_across_mechanisms_is_repeated_as_it_ran():
     run = result.replay(0, 0)
     keywords = mechanisms.list_keywords(run.model, run.data.row, run.data.pool)
     assert keywords.keys() == {"error_probability", "jobs"}
-    assert dl.run(GRAPH, seed=1, **run.params).fingerprint == run.fingerprint
+    with pytest.warns(dl.DistlabWarning, match="backoff has no effect"):
+        assert dl.run(GRAPH, seed=1, **run.params).fingerprint == run.fingerprint
     assert run_recipe(run.recipe).fingerprint == run.fingerprint
 
 

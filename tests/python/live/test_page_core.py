@@ -173,7 +173,8 @@ def test_a_queue_of_zero_has_no_limit_in_an_old_link(page, version, queue):
     browser = page(link=link.replace(f"#v={RELEASE}&", f"#v={version}&"))
     wait(browser, 'return document.getElementById("playground").dataset.ready')
     values = browser.execute_script('return document.getElementById("playground").playground.values()')
-    assert (values["queue"], values["topology"]) == (queue, f"name=db, queue={queue}, workers=10")
+    assert values.get("queue", "none") == queue  # a page lists only what differs from the defaults
+    assert values["topology"] == f"name=db, queue={queue}, workers=10"
 
 
 def test_bad_values_are_one_sentence(page):

@@ -321,7 +321,7 @@ def test_the_command_writes_a_page_or_a_strip(tmp_path, monkeypatch, capsys):
     ("model", "given", "refused"),
     [
         ("observability.trace_pipeline", {"jobs": 5}, ["crash", "pause", "slow", "isolate"]),
-        ("services.load_balancer", {"duration": 1, "warmup": 0}, ["pause"]),
+        ("services.load_balancer", {"duration": 1, "warmup": 0}, []),
         (RAFT, {"duration": 2, "faults": "kind=crash, node=1, at=1"}, []),
     ],
 )

@@ -197,7 +197,7 @@ static const dlab_when conditions[] = {
         "tasks",
         "sink_time or step_crash or faults or result.crashes or result.settled < 1 or keep = trace|progress"),
     DLAB_WHEN("tombstones", "delete_fraction"),
-    DLAB_WHEN("crashing", "step_crash or crash_rate"),
+    DLAB_WHEN("crashing", "upon (step_crash or crash_rate)"),
     DLAB_WHEN("crash_rate step_crash", "crashing"),
     DLAB_WHEN("restart", "(crash_rate or step_crash or faults) and result.crashes"),
     DLAB_WHEN("stall_time", "step_stall"),
