@@ -200,7 +200,8 @@ const dlab_model dlab_links_rpc_ambiguity = {
     DLAB_DESCRIPTOR,
     .name = "links.rpc_ambiguity",
     .results_version = 2,
-    .headline = "x=request_loss y=executed_given_timeout by=reply_loss:0.01|0.05|0.2 reps=10",
+    .headline = "x=request_loss y=executed_given_timeout by=reply_loss:0.01|0.05|0.2 "
+                "crash_after=0.001 reps=10",
     .essentials = "request_loss reply_loss timeout retries dedup medium",
     .conditions = conditions,
     .varying = varying,

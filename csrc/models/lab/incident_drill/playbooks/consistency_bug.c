@@ -133,8 +133,8 @@ static const char *const setups[STORES] = {
     "retry_timeout=0.02, "
     "op_timeout=0.3, log_capacity=512, snapshot_every=400, duration=0.9, warmup=0, heal_time=0, "
     "stop_on_violation=false",
-    "transactions.engine(isolation=ssi, transaction_count=50, concurrency=6, ops=3, keys=100000, zipf=0, "
-    "max_attempts=10",
+    ("transactions.engine(isolation=ssi, transaction_count=50, concurrency=6, ops=3, keys=100000, zipf=0, "
+     "max_attempts=10"),
 };
 #define CRASH "faults=(kind=crash, target=leader, time=0.5, duration=1)"
 #define ISOLATE "faults=(kind=isolate, target=leader, time=0.5, duration=1)"
