@@ -51,6 +51,9 @@ int dlab_set_field(const dlab_field *field, void *row, const char *text, dlab_ta
 int dlab_get_field(const dlab_field *field, const void *row, const dlab_tables *tables, char *text,
                    size_t size, dlab_error *err);
 
+/* The position of a field in a layout, or -1. */
+int dlab_layout_number(const dlab_layout *layout, const char *name);
+
 /* The column for a cell that is written as name=value: see `alias` in <distlab/field.h>. NULL with the error
  * set; owner is for its text. */
 const dlab_field *dlab_column_for(const dlab_layout *columns, const char *name, const char *value,

@@ -81,15 +81,21 @@ int dlab_layout_init(dlab_layout *layout, const dlab_field *fields, dlab_error *
     return code;
 }
 
+int dlab_layout_number(const dlab_layout *layout, const char *name)
+{
+    for (int k = 0; k < layout->count; k++)
+        if (layout->names[k][0] == name[0] && strcmp(layout->names[k], name) == 0) return k;
+    return -1;
+}
+
 const dlab_field *dlab_layout_find(const dlab_layout *layout, const char *name, const char *owner,
                                    dlab_error *err)
 {
-    const char *names[DLAB_FIELDS_MAX];
-    for (int i = 0; i < layout->count; i++) {
-        if (strcmp(layout->names[i], name) == 0) return &layout->fields[i];
-        names[i] = layout->names[i];
-    }
+    const int number = dlab_layout_number(layout, name);
+    if (number >= 0) return &layout->fields[number];
     if (err == NULL) return NULL;
+    const char *names[DLAB_FIELDS_MAX];
+    for (int i = 0; i < layout->count; i++) names[i] = layout->names[i];
     const char *near = dlab_nearest_name(name, names, layout->count);
     (void)dlab_fail(err, DLAB_ENAME, "%s has no '%s'%s%s%s", owner, name, near ? "; did you mean '" : "",
                     near ? near : "", near ? "'?" : "");

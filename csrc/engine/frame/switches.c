@@ -5,13 +5,6 @@
 
 #include "engine/frame/frame.h"
 
-int dlab_layout_number(const dlab_layout *layout, const char *name)
-{
-    for (int k = 0; k < layout->count; k++)
-        if (layout->names[k][0] == name[0] && strcmp(layout->names[k], name) == 0) return k;
-    return -1;
-}
-
 void dlab_switches_begin(dlab_switches *trial, const void *row, const dlab_pool *pool)
 {
     memcpy(trial->row, row, trial->row_size);

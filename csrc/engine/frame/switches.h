@@ -21,7 +21,4 @@ void dlab_switches_begin(dlab_switches *trial, const void *row, const dlab_pool 
 /* Turn on the switches that a condition needs. If it still fails, return false; the row is then useless. */
 bool dlab_switches_satisfy(dlab_switches *trial, const dlab_condition *condition);
 
-/* The position of a field in a layout, or -1. */
-int dlab_layout_number(const dlab_layout *layout, const char *name);
-
 #endif

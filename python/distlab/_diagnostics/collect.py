@@ -11,12 +11,12 @@ import numpy as np
 
 from distlab import _core
 from distlab._base import notices
-from distlab._base.checks import refuse, warn
+from distlab._base.checks import warn
 from distlab._outputs.model_warnings import of_rows, of_runs
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Array
-    from distlab._diagnostics.unused import Unused
+    from distlab._diagnostics.unused import IdleSettings
     from distlab._inputs.design import Plan
     from distlab._inputs.model import Model
     from distlab._outputs.data import ResultData
@@ -40,12 +40,11 @@ class Diagnosis:
         model = plan.model
         rows = plan.rows.reshape(-1)
         of_model = of_rows(model, rows, plan.pool, mask)
-        if not plan.is_exact and (plan.idle or model.components or model._policies):
-            self._unused.refuse_idle()
+        idle_in_model = any(notice.code == "unused" for notice in of_model)
+        if not plan.is_exact and (plan.idle or idle_in_model or model.components or model._policies):
+            self._idle_settings.refuse(of_model)
         elif plan.idle:
-            self._unused.warn_of_idle()
-        if not plan.is_exact and (idle_parts := _refuse_idle_parts(plan, of_model)):
-            self._unused.named.update(idle_parts)
+            self._idle_settings.warn()
         _warn_in_groups(of_model)
         if "burst_share" in model.fields and not LOAD_SHAPES.isdisjoint(plan.chosen):
             from distlab._diagnostics.arrivals import warn_of_arrivals
@@ -54,10 +53,10 @@ class Diagnosis:
         warn_of_zeros(plan)
 
     @cached_property
-    def _unused(self) -> Unused:
-        from distlab._diagnostics.unused import Unused  # most calls do not need it
+    def _idle_settings(self) -> IdleSettings:
+        from distlab._diagnostics.unused import IdleSettings  # most calls do not need it
 
-        return Unused(self._plan)
+        return IdleSettings(self._plan)
 
     def finish(self, result: Run | Sweep) -> None:
         """Issue the warnings that depend on the results of the runs.
@@ -74,11 +73,11 @@ class Diagnosis:
 
                 warn_of_unequal_clients(self._plan, result.data.metrics)
         if reported := of_runs(result.data, result.data.keys.shape):
-            self._unused.of_account(reported)
+            self._idle_settings.of_account(reported)
         if self._plan.dims and (axes := _list_possibly_flat_axes(cast("Sweep", result))):
             from distlab._diagnostics.flat_axes import warn_of_flat_axes
 
-            warn_of_flat_axes(cast("Sweep", result), axes, self._unused.named)
+            warn_of_flat_axes(cast("Sweep", result), axes, self._idle_settings.named)
         result.data.warnings = notices.recorded()
         if result.data.unsettled:
             warn_of_unsettled(result.data)
@@ -150,24 +149,6 @@ def _warn_in_groups(of_model: Sequence[notices.Notice]) -> None:
 
 def refuse_idle(plan: Plan) -> None:
     """Refuse the settings that can apply at no point of a plan, also those of its inner models."""
-    from distlab._diagnostics.unused import Unused
+    from distlab._diagnostics.unused import IdleSettings
 
-    Unused(plan).refuse_idle()
-    _refuse_idle_parts(plan, of_rows(plan.model, plan.rows.reshape(-1), plan.pool, mask=True))
-
-
-def _refuse_idle_parts(plan: Plan, of_model: Sequence[notices.Notice]) -> list[str]:
-    """Refuse the settings of inner models that can apply at no point, and return their names."""
-    if not any(notice.code == "unused" for notice in of_model):
-        return []
-    from distlab._diagnostics.settings import find_idle_parts
-
-    from_presets = [
-        f"{'subject' if origin.subject else 'model'}.{name}"
-        for origin in plan.presets
-        if origin.subject or origin.design
-        for name in origin.product.parameters({})
-    ]
-    idle = find_idle_parts([(plan.model, plan.rows, plan.pool)], [*plan.brought, *from_presets])
-    refuse(*idle)
-    return [notice.subject for notice in idle]
+    IdleSettings(plan).refuse(of_rows(plan.model, plan.rows.reshape(-1), plan.pool, mask=True))

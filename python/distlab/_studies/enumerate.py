@@ -15,7 +15,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import check_budget, check_seed, integer, plural
 from distlab._diagnostics.collect import check_warnings
 from distlab._diagnostics.studies import format_warnings, keeps_warnings
-from distlab._diagnostics.unused import Unused
+from distlab._diagnostics.unused import IdleSettings
 from distlab._inputs.call import is_code, resolve
 from distlab._inputs.choices import Choices
 from distlab._inputs.model import Model
@@ -274,8 +274,8 @@ def enumerate(
     model, seed = plan.model, check_seed(seed)
     row, limits = plan.rows.reshape(()), check_budget(budget)
     check_warnings(model, row.reshape(1), plan.pool)
-    unused = Unused(plan)
-    unused.refuse_idle()
+    idle_settings = IdleSettings(plan)
+    idle_settings.refuse()
     key = int(_core.row_keys(seed, 1, 1, True).flat[0])
     out = call_core(
         _core.enumerate,
@@ -291,5 +291,5 @@ def enumerate(
     )
     result = Enumeration(model, row, plan.pool, key, seed, plan.mutant, out)
     result.data.account = Account.from_entries(out["account"], (0, 1, 0, 1))
-    unused.of_account(of_runs(result.data))
+    idle_settings.of_account(of_runs(result.data))
     return result

@@ -110,7 +110,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const char *unused = dlab_dag_unused(&p->job, pool);
     if (p->strict_barriers && p->job.graph.count > 0 && !dlab_dag_has_barrier(&p->job, pool))
         dlab_warn_about(
-            to, DLAB_WARNING_SETTING, "strict_barriers",
+            to, DLAB_WARNING_UNUSED, "strict_barriers",
             "strict_barriers has no effect unless a stage waits for another one with input = barrier");
     if (unused != NULL) dlab_warn_about(to, DLAB_WARNING_SETTING, "graph.share", "%s", unused);
     warn_of_arrivals(p, pool, to);

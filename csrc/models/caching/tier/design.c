@@ -84,7 +84,8 @@ void dlab_tier_warn(const dlab_tier_params *p, dlab_warnings *to)
                         "the levels have space for all keys only together, so misses can keep falling for a "
                         "long time; compare with a much longer warmup");
     if (p->pattern == TIER_REFRESH_AHEAD && p->ttl == 0)
-        dlab_warn_about(to, DLAB_WARNING_SETTING, "ttl", "refreshing ahead has no effect unless ttl is set");
+        dlab_warn_about(to, DLAB_WARNING_UNUSED, "pattern",
+                        "refreshing ahead has no effect unless ttl is set");
     if (p->change != 0 && p->change_at >= p->duration)
         dlab_warn_about(to, DLAB_WARNING_SETTING, "change_at",
                         "the shards do not change unless change_at is before duration");

@@ -7,7 +7,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "engine/frame/switches.h"
+#include "engine/frame/frame.h"
 #include "engine/frame/warning.h"
 #include "models/lab/fault_campaign/internal.h"
 

@@ -70,7 +70,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const params *p = params_;
     if (p->bug == BUG_WAIT_FOR_LOADED_VERSION && p->store.read_source != EVENT_STORE_WAIT_FOR_VERSION)
-        dlab_warn_about(to, DLAB_WARNING_SETTING, "bug",
+        dlab_warn_about(to, DLAB_WARNING_UNUSED, "bug",
                         "bug = wait_for_loaded_version has no effect unless read_source = wait_for_version");
     (void)pool;
 }

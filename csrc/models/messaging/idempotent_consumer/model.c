@@ -86,8 +86,8 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
 {
     const dlab_idempotent_consumer_params *p = &((const params *)params_)->consumer;
     if (((const params *)params_)->bug == BUG_WINDOW_TOO_SHORT && p->store <= CONSUMER_TABLE)
-        dlab_warn_about(to, DLAB_WARNING_SETTING, "bug",
-                        "bug = window_too_short has no effect without a window: set store = window");
+        dlab_warn_about(to, DLAB_WARNING_UNUSED, "bug",
+                        "bug = window_too_short has no effect unless store = window");
     (void)pool;
 }
 

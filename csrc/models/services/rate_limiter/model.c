@@ -161,10 +161,10 @@ static void warn_of_policy(const params *p, const dlab_pool *pool, dlab_warnings
     const double given = p->quota.limit.rate_limit, own = dlab_quota_policy_rate(&p->quota, pool);
     const bool is_set = given != DLAB_DEFAULT_RATE_LIMIT;
     if (p->bug != BUG_NONE)
-        dlab_warn_about(to, DLAB_WARNING_SETTING, "bug",
+        dlab_warn_about(to, DLAB_WARNING_UNUSED, "bug",
                         "bug has no effect: it applies only to a built-in limiter");
     if (!isnan(own) && is_set && given != own)
-        dlab_warn_about(to, DLAB_WARNING_SETTING, "rate_limit",
+        dlab_warn_about(to, DLAB_WARNING_UNUSED, "rate_limit",
                         "rate_limit has no effect: your policy has its own rate");
     if (isnan(own) && (is_set || p->quota.coordination == DLAB_QUOTA_LEASED))
         dlab_warn_about(

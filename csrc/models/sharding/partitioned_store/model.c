@@ -63,7 +63,7 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
     const dlab_partitioned_store_params *p = params_;
     (void)pool;
     if (p->split_hot && p->sample_fraction == 0)
-        dlab_warn_about(to, DLAB_WARNING_SETTING, "sample_fraction",
+        dlab_warn_about(to, DLAB_WARNING_UNUSED, "split_hot",
                         "split_hot splits nothing with sample_fraction = 0");
     const double follows =
         p->layout == STORE_PLAIN ? 0 : (double)p->fanout * dlab_partitioned_store_top(p, 1);

@@ -221,7 +221,7 @@ def test_a_strict_barrier_opens_for_a_stage_that_has_the_results_it_waits_for() 
 
 def test_strict_barriers_in_a_graph_without_a_barrier_give_a_warning() -> None:
     graph = "name=a, tasks=5; name=b, after=a, input=each"
-    with pytest.warns(dl.DistlabWarning, match="strict_barriers has no effect"):
+    with pytest.raises(ValueError, match="strict_barriers has no effect"):
         dl.run(MODEL, graph=graph, error_probability=0.5, strict_barriers=True, seed=1)
 
 

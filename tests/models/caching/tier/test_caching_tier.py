@@ -312,7 +312,7 @@ def test_settings_without_effect(params, setting):
 
 
 def test_refreshing_ahead_needs_entries_that_expire():
-    with pytest.warns(dl.DistlabWarning, match="refreshing ahead has no effect"):
+    with pytest.raises(ValueError, match="refreshing ahead has no effect"):
         run(pattern="refresh_ahead", ttl=None, duration=1)
 
 

@@ -224,7 +224,7 @@ def test_settings_without_effect_are_refused() -> None:
     ):
         with pytest.raises(ValueError, match="has no effect"):
             dl.run(RETRYING, **NO_COMMANDS, **idle)
-    with pytest.warns(dl.DistlabWarning, match="wait_for_loaded_version has no effect"):
+    with pytest.raises(ValueError, match="wait_for_loaded_version has no effect"):
         dl.run(RETRYING, **NO_COMMANDS, bug="wait_for_loaded_version")
     assert not dl.run(RETRYING, **NO_COMMANDS, timeout=5).warnings  # it merely never fires
 
