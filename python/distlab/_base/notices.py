@@ -26,7 +26,7 @@ Code = Literal[
     "precision",  # an interval is wider than was asked for
     "own_code",  # a possible problem in the user's policies or nodes
     "outdated",  # stored rows come from other code
-    "copies",  # the same runs were given twice
+    "copies",  # only in stored results: the same runs were given twice
     "input",  # a file or an argument may not mean what was read
     "display",  # a plot, scene or export shows less than was asked for
     "study",  # the answer of a study may be unreliable

@@ -1,7 +1,7 @@
 """Durations without a unit that look like milliseconds.
 
 A bare number is in seconds, but configuration files mostly count milliseconds. So a number that comes from a
-file or from the command line gets a warning if it lies above the typical range of its parameter.
+file or from the command line is refused if it lies above the typical range of its parameter.
 """
 
 from __future__ import annotations
@@ -9,9 +9,7 @@ from __future__ import annotations
 import math
 import re
 
-from distlab._base.checks import warn
 from distlab._base.descriptors import Field
-from distlab._base.notices import Notice
 from distlab._inputs.table import Table
 
 BARE = re.compile(r"\s*\d+(\.\d*)?\s*")
@@ -37,7 +35,7 @@ def looks_like(field: Field, value: object) -> bool:
 
 
 def check(name: str, field: Field, value: object) -> None:
-    """Warn if a value looks like milliseconds. For a table, warn about the first such cell in each column."""
+    """Raise ValueError if a value, or a cell of a table, looks like milliseconds."""
     if isinstance(value, Table) and field.type == "table":
         for column in field.table.columns:
             if column.unit != "s" or column.name == "time":  # a large timestamp is normal in a long run
@@ -46,5 +44,4 @@ def check(name: str, field: Field, value: object) -> None:
             if suspect := next(((k, cell) for k, cell in cells if looks_like(column, cell)), None):
                 check(f"{name}: {value._place(suspect[0])}: {column.name}", column, suspect[1])
     elif looks_like(field, value):
-        sentence = f'{name} = {value} means {value} seconds; write "{value}ms" or "{value}s"'
-        warn(Notice("input", sentence, (field.name,)))
+        raise ValueError(f'{name} = {value} has no unit; write "{value}ms" or "{value}s"')

@@ -16,7 +16,7 @@ import numpy as np
 from distlab import _core
 from distlab._base import codes, grid, policy_text, units
 from distlab._base.aliases import Array, JsonObject
-from distlab._base.checks import naming, unknown, warn
+from distlab._base.checks import naming, unknown
 from distlab._base.descriptors import Field
 from distlab._inputs import design, dotted, params
 from distlab._inputs.call import resolve
@@ -105,7 +105,7 @@ class Figure:
     def _start_position(self, name: str, value: object) -> int:
         """Return the index of a slider's initial value.
 
-        That is 0 if no value is given, and also, with a warning, if the slider does not have the value.
+        That is 0 if no value is given.
         """
         coords = self.plan.coords[name].tolist()
         if value is None:
@@ -117,8 +117,7 @@ class Figure:
         with contextlib.suppress(ValueError):
             return grid.locate(name, self.plan.coords[name], value)
         if value not in coords:
-            warn(f"start: {name} = {value} is not among its values {coords}; the slider starts at the first")
-            return 0
+            raise ValueError(f"start: {name} = {value} is not among its values {coords}")
         return coords.index(value)
 
     def _changed_by(self, name: str) -> list[str]:

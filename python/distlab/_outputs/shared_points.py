@@ -7,9 +7,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from distlab._base.aliases import Array
-from distlab._base.checks import warn
 from distlab._base.descriptors import Field
-from distlab._base.notices import Notice
 from distlab._inputs import identity
 from distlab._inputs.parts import cells
 from distlab._outputs.results import Sweep
@@ -54,22 +52,3 @@ def _identify_values(sweeps: Sequence[Sweep], field: Field) -> Array:
         for data in (sweep.data for sweep in sweeps)
     ]
     return np.unique(np.concatenate(digests), return_inverse=True)[1]
-
-
-def warn_of_copies(call: str, points: Array, first: str) -> None:
-    """Warn that these points were given more than once. `first` describes where the first copy is."""
-    if points.size:
-        subject = f"{points.size} points were" if points.size > 1 else "1 point was"
-        sentence = (
-            f"{subject} given more than once ({first}). A point with the same parameters and seed is a copy, "
-            "not new evidence, and counts once"
-        )
-        warn(Notice("copies", sentence, points=tuple(points.tolist()), source=call))
-
-
-def first_copy(sweeps: Sequence[Sweep], original: Array) -> str:
-    """Describe where the first copy is. `original` is the result of `originals`."""
-    copy = int(np.argmax(original != np.arange(original.size)))
-    starts = np.cumsum([0, *(sweep.points for sweep in sweeps)])
-    earlier, later = np.searchsorted(starts, [original[copy], copy], "right") - 1
-    return f"point {copy - starts[later]} of part {later} is also in part {earlier}"

@@ -17,7 +17,6 @@ from numpy.typing import ArrayLike
 
 from distlab._base import labels, style, units
 from distlab._base.aliases import Axes, FloatArray
-from distlab._base.checks import warn
 from distlab._base.descriptors import Field
 from distlab._outputs import omitted, warned
 from distlab._outputs.results import Sweep
@@ -106,10 +105,9 @@ def scales_of(first: Series, x: str | None, y: str | None) -> tuple[Scale, Scale
     labelled_unit = units.split_label(x)[1]
     axis_unit = units.field_unit(field)
     if not first.names and labelled_unit != axis_unit and {labelled_unit, axis_unit} <= TIME_UNITS:
-        warn(
+        raise ValueError(
             f"x = {x!r}, but the axis is in {axis_unit}; "
-            f"dl.axis(..., unit='s', display={labelled_unit!r}) changes that",
-            code="display",
+            f"dl.axis(..., unit='s', display={labelled_unit!r}) changes that"
         )
     title = units.field_title(field)
     x_scale = Scale(x or title) if x or first.names else scales.scale_of(field, title)

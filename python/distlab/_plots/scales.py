@@ -135,11 +135,7 @@ def scale_of(
     if si_unit in stated_sizes:
         factor = size / stated_sizes[si_unit]
         if factor != 1 and any(math.isclose(factor, number) for number in field.get("factors", ())):
-            warn(
-                f"the unit in {label!r} has the same factor as {field['formula']!r}, so it counts once",
-                code="display",
-            )
-            factor = 1.0
+            factor = 1.0  # the formula has already converted the numbers
         return Scale(label, None, factor)
     if unit_text and (
         unit_text == si_unit

@@ -9,7 +9,6 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from distlab._base.aliases import Array
-from distlab._base.checks import warn
 from distlab._base.descriptors import Column, Field
 from distlab._outputs import design_choices
 from distlab._plots import captions
@@ -95,7 +94,7 @@ def own(name: str, parts: Sequence[ArrayLike]) -> list[Series]:
     """Return lines for plain numbers from the caller: (x, y) or (x, y, half width).
 
     Values of y with further axes, such as the means of a sweep over two parameters, give a numbered line for
-    each position on those axes.
+    each position on those axes. x runs along the first axis of its length, as in Matplotlib.
     """
     x, y = np.asarray(parts[0]), np.asarray(parts[1], dtype=float)
     if y.ndim < 2 or len(parts) > 2:
@@ -106,12 +105,6 @@ def own(name: str, parts: Sequence[ArrayLike]) -> list[Series]:
         raise ValueError(
             f"{subject} has {x.size} values of x, but y has the shape {y.shape}; "
             "give one value of y for each x, or plot the sweep itself"
-        )
-    if len(matching_axes) > 1 and x.size > 1:
-        warn(
-            f"y of {subject} has the shape {y.shape}, and x is taken to run along its first axis of "
-            f"length {x.size}; transpose y if x belongs to another",
-            code="display",
         )
     rows = np.moveaxis(y, matching_axes[0], -1).reshape(-1, x.size)
     if len(rows) == 1:

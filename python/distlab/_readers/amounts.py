@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from distlab._base import units
-from distlab._base.checks import short, warn
+from distlab._base.checks import short
 from distlab._readers import durations
 from distlab._readers.decimals import Numbers, is_number
 
@@ -81,24 +81,19 @@ def is_unit(text: str) -> bool:
 
 
 def check_stated(where: str, written: Unit, stated: str | None) -> None:
-    """Compare the unit `stated` in an argument with the unit `written` in a table, which takes precedence.
-
-    Warn if their sizes differ, and raise ValueError if they measure different quantities.
-    """
+    """Raise ValueError if the unit `stated` in an argument differs from the unit `written` in a table."""
     stated_unit = unit_of(stated) if stated else None
-    if stated_unit and stated_unit.si != written.si:
+    if stated_unit and (stated_unit.si, stated_unit.size) != (written.si, written.size):
         raise ValueError(f"{where}: the table says {written.text}, which cannot be read as {stated}")
-    if stated_unit and stated_unit.size != written.size:
-        warn(f"{where}: the numbers are read as {written.text}, as the table says, not as {stated}")
 
 
 def check_title(where: str, title: str, stated: Unit) -> None:
-    """Warn if a column's title names a different unit from the argument, which takes precedence."""
+    """Raise ValueError if a column's title names a different unit from the argument."""
     title_unit = split(title)[1]
     if title_unit and title_unit.si and (title_unit.si, title_unit.size) != (stated.si, stated.size):
-        warn(
-            f"{where}: the numbers are read as {stated.text}, but the title {short(title)} says "
-            f"{title_unit.text}; check the unit"
+        raise ValueError(
+            f"{where}: the unit is given as {stated.text}, but the title {short(title)} says "
+            f"{title_unit.text}; correct one of them"
         )
 
 

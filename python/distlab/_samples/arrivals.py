@@ -15,7 +15,6 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import plural, short, warn
-from distlab._base.doubts import doubt
 from distlab._base.files import LEGACY
 from distlab._inputs.table import ROWS_MAX, Table
 from distlab._readers import header
@@ -92,7 +91,7 @@ def arrivals(
     if times.ns.min() == times.ns.max():
         raise ValueError(f"{name}: all times are equal")
     if counts is None and count is None and columns_used:
-        _warn_of_aggregated_rows(log, times)
+        _refuse_aggregated_rows(log, times)
     rows_text = "" if counts is None else f" in {plural(times.ns.size, 'row')}"
     summary = log.report(columns_used, f"{size} arrivals{rows_text} over {times.span}")
     spread = _spread_within_ticks(times, counts, name)
@@ -166,11 +165,11 @@ def _read_rows(
         first_values = log.values(0)
         if (
             log.kind != "table"
+            or len(log.names) > 1
             or not first_values
             or not (is_amount(first_values[0]) or timestamps.CLOCK.search(first_values[0]))
         ):
             raise ValueError(f"{log.name}: name the column with the times ({log.listed()})")
-        warn(f"{log.name}: the first column, {log.names[0]!r}, is read as the time; name it to confirm it")
         places = [0]
     count_column = log_fields.count_place(log, count, places)
     log_fields.check_metrics(log, where or ())
@@ -242,7 +241,7 @@ def _read_unstructured_lines(log: Log, unit: str | None) -> ArrivalTimes:
         description = "the first date and time of each line"
     else:
         description = "the first timestamp of each line"
-        _warn_of_second_timestamp(log, form)
+        _refuse_second_timestamp(log, form)
     times = log_fields.times_of(cells, log, [], unit, lambda line: log.leave(line, "without a time"))
     if (
         "number" in description
@@ -255,8 +254,8 @@ def _read_unstructured_lines(log: Log, unit: str | None) -> ArrivalTimes:
     return times, None, {"time": description}
 
 
-def _warn_of_second_timestamp(log: Log, form: re.Pattern[str]) -> None:
-    """Warn if the lines have a second timestamp that varies far more than the first.
+def _refuse_second_timestamp(log: Log, form: re.Pattern[str]) -> None:
+    """Raise ValueError if the lines have a second timestamp that varies far more than the first.
 
     The first may then be just part of a file name.
     """
@@ -264,15 +263,17 @@ def _warn_of_second_timestamp(log: Log, form: re.Pattern[str]) -> None:
     if 2 * len(pairs) > len(log.data) and len({second for _, second in pairs}) > 10 * len(
         {first for first, _ in pairs}
     ):
-        doubt(f"{log.name}: the lines have a second timestamp, which changes more often; name the column")
+        raise ValueError(
+            f"{log.name}: the lines have a second timestamp, which changes more often; name the column"
+        )
 
 
-def _warn_of_aggregated_rows(log: Log, times: Times) -> None:
-    """Warn if rows of a time and a number come at equal intervals, as in the export of a dashboard."""
+def _refuse_aggregated_rows(log: Log, times: Times) -> None:
+    """Raise ValueError if rows of a time and a number come at equal intervals, as in an export."""
     steps = np.unique(np.diff(np.sort(times.ns)))
     if times.ns.size > 2 and steps.size == 1 and not steps[0] % NS and log.mostly(TIME_AND_NUMBER.fullmatch):
-        doubt(
-            f"{log.name}: there is a row every {steps[0] // NS} s, and each is read as one request; if a "
+        raise ValueError(
+            f"{log.name}: there is a row every {steps[0] // NS} s, which may stand for many requests; if a "
             "column says how many there were, name it as count, or else turn count off"
         )
 

@@ -15,7 +15,6 @@ import numpy as np
 
 from distlab import _core
 from distlab._base.checks import integer, short, warn
-from distlab._base.doubts import doubt
 from distlab._base.files import held
 from distlab._inputs.distribution import (
     EMPIRICAL,
@@ -126,8 +125,8 @@ class Empirical:
             have no row of names.
         unit : str or None
             Unit of the numbers in the file, such as "ms", "us", "s" or "KiB". None: plain numbers.
-            A row of units below the names takes precedence. Another unit in the column's name, such as
-            "latency_us", does not, but gives a warning.
+            It must agree with a row of units below the names, and with a unit in the column's name, such
+            as "latency_us".
         tail : "last", "pareto(alpha)" or "refuse"
             Assumption about values above the largest sample; see :class:`Empirical`.
         delimiter : str, optional
@@ -249,7 +248,7 @@ class Empirical:
             only the values since the reset count, and a DistlabWarning is issued.
         unit : str, optional
             Unit of ``le``. By default it is taken from the name of the metric (such as _seconds, _ms or
-            _bytes). If the name does not tell, a DistlabWarning is issued. "1" stands for plain numbers.
+            _bytes). If the name does not tell, it must be given. "1" stands for plain numbers.
         tail : "last", "pareto(alpha)" or "refuse"
             Assumption about values above the last finite bucket; see :class:`Empirical`.
             ``histogram_quantile`` of Prometheus uses "last".
@@ -372,4 +371,6 @@ def _check_one_metric(source: object, name: str, titles: list[str], selected: It
             names = list(dict.fromkeys(row[k] for row in tables.preview(source, title)[3] if row[k:]))
             if len(names) > 1:
                 example = {title: next((one for one in names if "duration" in one), names[0])}
-                doubt(f"{name}: the values of several metrics are mixed; select one, as in where={example}")
+                raise ValueError(
+                    f"{name}: the values of several metrics are mixed; select one, as in where={example}"
+                )

@@ -29,7 +29,6 @@ import numpy as np
 
 from distlab._base.aliases import IntArray
 from distlab._base.checks import short
-from distlab._base.doubts import doubt
 from distlab._base.files import COLOURS, LEGACY, open_text
 from distlab._readers.header import EmptyError
 from distlab._samples import percentiles
@@ -94,7 +93,7 @@ def _log(
     if tag is None and None in tags and len(tags) > 1:
         first = next(where for where, label, _ in chosen if label is not None)
         have = ", ".join(sorted(t for t in tags if t))
-        doubt(f'{first}: the intervals with a tag ({have}) are left out; pass a tag, or tag="" for none')
+        raise ValueError(f'{first}: some intervals have a tag ({have}); pass a tag, or tag="" for none')
     tag = None if tag == "" and None in tags else _tag(name, tags, tag)
     cells: dict[tuple[int, int, float], dict[int, int]] = {}  # the shape of a histogram -> its cells
     used = 0
@@ -110,9 +109,8 @@ def _log(
     many = np.concatenate([np.array(list(own.values()), np.float64) for own in cells.values()])
     order = np.argsort(high, kind="stable")
     if unit is None and any(ratio != 1 for _, _, ratio in cells):
-        doubt(
-            f"from_hdr: {name}: nothing tells the unit of this histogram of doubles, so its numbers are read "
-            'as ns; pass unit="ms" or another unit'
+        raise ValueError(
+            f'{name}: nothing tells the unit of this histogram of doubles; pass unit="ms" or another unit'
         )
     unit = unit or "ns"
     si, factor = unit_of(unit)
@@ -264,7 +262,8 @@ def _percentiles(name: str, lines: list[tuple[int, str]], unit: str | None) -> t
             if at and not line[0].isdigit():
                 more = next((k for k, text in lines if k > number and PERCENTILE_HEAD.match(text)), None)
                 if more is not None:
-                    doubt(f"{name}: line {more}: this further percentile table is left out; keep only one")
+                    message = f"{name}: line {more}: this is a second percentile table; keep only one"
+                    raise ValueError(message) from None
                 break  # text that a load generator prints after the table
             raise ValueError(
                 f"{name}: line {number}: expected value, percentile and count, got {short(line)}"

@@ -166,7 +166,7 @@ def _title_words(title: str) -> str:
 def _choose_columns(
     name: str, titles: list[str], numeric: list[bool], requested: Sequence[Any]
 ) -> list[str | int]:
-    """Choose the two columns: as requested, else by name, else the first numeric ones. Warn if ambiguous."""
+    """Choose the two columns: as requested, else by name, else the only numeric ones. Raise if ambiguous."""
     words, chosen = [_title_words(title) for title in titles], list(requested)
     requested_indices = [
         position(column, titles) if isinstance(column, str) else column for column in requested
@@ -207,8 +207,8 @@ def _choose_columns(
             )
             chosen[role] = free_columns.pop(0)
     if is_ambiguous:
-        warn(
-            f"{name}: the names of the columns leave a doubt, and the fit takes "
+        raise ValueError(
+            f"{name}: the names of the columns leave a doubt; the likeliest are "
             f"{_describe_columns(titles, chosen)}; "
             "choose them with columns=, or with --nodes and --throughput"
         )

@@ -10,8 +10,7 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from itertools import pairwise
 
-from distlab._base.checks import short, warn
-from distlab._base.doubts import doubt
+from distlab._base.checks import short
 from distlab._readers import amounts
 from distlab._readers.decimals import is_number
 from distlab._readers.logs import UNIT, Column, Log
@@ -95,8 +94,8 @@ def time_places(log: Log, column: Column, any_name: bool) -> list[int]:
     if places and not _dated_timestamp_fields(log, places[0]):
         for k in log.places(["date", "day"]):
             if k not in places and len({row[k] for row in log.sample}) > 1:
-                doubt(
-                    f"{log.name}: the column {log.names[k]!r} is left out of the time, because "
+                raise ValueError(
+                    f"{log.name}: the column {log.names[k]!r} cannot be part of the time, because "
                     f"{short(log.values(k)[:1])[1:-1]} is not a whole date such as 2026-12-22"
                 )
     return places
@@ -130,9 +129,9 @@ def _time_fields_by_content(log: Log, named: list[int]) -> list[int]:
     dates = [places for places in candidates if not is_number(log.values(places[0])[0])]
     # Prefer dates, because an id can look like an epoch time.
     candidates = dates if dates or named else candidates
-    if candidates and (len(candidates) > 1 or named or not dates):
+    if candidates and (len(candidates) > 1 or named):
         names = ", ".join(log.names[k] for k in (*(places[0] for places in candidates), *named))
-        doubt(f"{log.name}: the time is guessed to be the first of these columns: {names}; name one")
+        raise ValueError(f"{log.name}: any of these columns may be the time: {names}; name one")
     return list(candidates[0]) if candidates else []
 
 
@@ -166,7 +165,9 @@ def times_of(
     if form is not None and unit is not None:
         raise ValueError(f"{name}: unit has no effect, because the times are not numbers: {short(head[0])}")
     if form is timestamps.CLOCK and 2 * sum(bool(YEAR.search(text)) for text in head) > len(head):
-        doubt(f"{name}: line {cells[0][0]}: the date in {short(head[0])} is left out; write it as 2026-12-22")
+        raise ValueError(
+            f"{name}: line {cells[0][0]}: the date in {short(head[0])} cannot be read; write it as 2026-12-22"
+        )
 
     def skip_or_raise(line: int, text: str) -> bool:
         if skip is None or not (form or (are_numbers and head)):
@@ -193,8 +194,8 @@ def count_place(log: Log, column: Column, time_columns: list[int]) -> int | None
     """
     place = _find_count_field(log, column, time_columns)
     if place is not None and place in log.units:
-        doubt(
-            f"{log.name}: {log.names[place]!r} is in {log.units[place].text}, but is read as the number of "
+        raise ValueError(
+            f"{log.name}: {log.names[place]!r} is in {log.units[place].text}, so it is not the number of "
             "requests that a row stands for; convert it, or turn count off"
         )
     return place
@@ -211,15 +212,11 @@ def _find_count_field(log: Log, column: Column, time_columns: list[int]) -> int 
     if place is None or log.names[place] == COUNTS[0]:  # CacheLib's op_count is unambiguous
         return place
     if place in log.places(COUNTS) and _are_totals(log, place, time_columns):
-        warn(
-            f"{log.name}: each row is read as the number of requests in {log.names[place]!r}; name this "
-            "column as count to confirm it, or turn count off"
-        )
         return place
     if set(log.values(place)) != {"1"}:
-        doubt(
-            f"{log.name}: each row is read as one request, and {log.names[place]!r} is not used; name it as "
-            "count if it says how many requests a row stands for, or turn count off"
+        raise ValueError(
+            f"{log.name}: {log.names[place]!r} may say how many requests a row stands for; name it as count "
+            "if it does, or turn count off"
         )
     return None
 
@@ -239,12 +236,12 @@ def _are_totals(log: Log, place: int, time_columns: list[int]) -> bool:
 
 
 def check_metrics(log: Log, selected: Iterable[str | int]) -> None:
-    """Warn if the log has rows of several metrics, which would count each request more than once."""
+    """Raise ValueError if the log has rows of several metrics, which would count a request repeatedly."""
     for place in set(log.places(METRICS)) - set(map(log.place, selected)):
         names = list(dict.fromkeys(row[place] for row in log.sample if row[place]))
         if len(names) > 1:
-            doubt(
-                f"{log.name}: each row is read as a request, but {log.names[place]!r} has {len(names)} "
+            raise ValueError(
+                f"{log.name}: each row should be a request, but {log.names[place]!r} has {len(names)} "
                 f"values, such as {short(names[0])} and {short(names[1])}; select one with where"
             )
 

@@ -17,7 +17,6 @@ from typing import Any
 import numpy as np
 
 from distlab._base.checks import nearest, short, warn
-from distlab._base.doubts import doubt
 from distlab._readers.header import EmptyError
 from distlab._samples import percentiles
 from distlab._samples.exposition import Exposition
@@ -223,9 +222,9 @@ def _unit(metric: str, unit: str | None, told: str | None) -> str | None:
     words = words[:-1] if words[-1] in KINDS else words
     found = UNITS.get(told or "") or (UNITS.get(words[-1]) if len(words) > 1 else None)
     if found is None:
-        doubt(
-            f"from_prometheus: nothing tells the unit of {metric}, so its numbers are used as they are "
-            '(seconds, if they are times); pass unit="ms" or another unit, or unit="1" for plain numbers'
+        raise ValueError(
+            f"nothing tells the unit of {metric}; "
+            'pass unit="ms" or another unit, or unit="1" for plain numbers'
         )
     return found
 

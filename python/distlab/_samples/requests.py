@@ -238,7 +238,7 @@ def _collect_requests(log: Log, columns: dict[str, Column], where: Where, unit: 
     if time_columns:
         times = log_fields.times_of(stamps, log, time_columns, unit, None)
         if columns["time"] is None and not times.start and timestamps.is_amount(stamps[0][1]):
-            _warn_if_not_times(times, name, log.names[time_columns[0]])
+            _refuse_if_not_times(times, name, log.names[time_columns[0]])
         arrays["time"] = (times.ns[stamp_indices] - times.ns.min()) / timestamps.NS
         columns_used["time"], summary = (
             " + ".join(log.names[k] for k in time_columns),
@@ -261,11 +261,11 @@ def _add_size(sizes: Numbers, line: int, size: str, name: str, whole: bool) -> N
         raise ValueError(f"{name}: line {line}: expected a size in whole bytes, got {short(size)}")
 
 
-def _warn_if_not_times(times: timestamps.Times, name: str, column: str) -> None:
+def _refuse_if_not_times(times: timestamps.Times, name: str, column: str) -> None:
     if timestamps.go_up_and_down(times):
-        warn(
-            f"{name}: the requests are sorted by {column!r}, whose numbers go up and down; name it as time "
-            "to confirm it, or turn time off if they are durations"
+        raise ValueError(
+            f"{name}: the numbers in {column!r} go up and down; name it as time to sort the requests by it, "
+            "or turn time off if they are durations"
         )
 
 

@@ -16,7 +16,6 @@ import numpy as np
 
 from distlab._base import units
 from distlab._base.checks import short, warn
-from distlab._base.doubts import doubt
 from distlab._readers.amounts import CellUnits, Unit, check_stated, is_duration
 from distlab._readers.decimals import Numbers, is_number
 
@@ -151,9 +150,9 @@ def of_numbers(numbers: np.ndarray, name: str, unit: str | None) -> Times:
     else:
         ns = (numbers.astype(np.int64) - numbers.astype(np.int64).min()) * round(scale)
     if unit is None and SPREADSHEET_DAYS[0] <= low < high < SPREADSHEET_DAYS[1]:
-        # These may be a spreadsheet's dates, but also seconds since midnight, so only warn.
-        emit = doubt if high - low < 32 and numbers.dtype.kind == "f" else warn
-        emit(f'{name}: the times are read as seconds; if they are dates of a spreadsheet, give the unit "d"')
+        raise ValueError(
+            f'{name}: the times may be seconds, or dates of a spreadsheet; give the unit "s" or "d"'
+        )
     return Times(ns, _format_time(int(low * scale)) + " UTC" if 1e18 <= low * scale < 3e18 else "")
 
 
@@ -215,7 +214,7 @@ def of_matches(matches: Iterable[tuple[int, re.Match[str]]], name: str) -> Times
         clocks.append(clock)
         offsets.append(zones[groups["zone"]][0])
     if None in zones and any(offset for offset, _ in zones.values()):
-        warn(f"{name}: line {zones[None][1]}: the time has no zone, but others do; it is read as UTC")
+        raise ValueError(f"{name}: line {zones[None][1]}: the time has no zone, but others do; add it")
     ns = np.array(clocks) - np.array(offsets)
     if "day" not in groups:
         return Times(_unwrap_rollovers(ns, DAY, lines, name))
@@ -335,5 +334,4 @@ def _unwrap_rollovers(times: np.ndarray, period: int, lines: Sequence[int], name
                 warn(f"{name}: line {line}: the times have no date; midnight is taken to lie before it")
             return np.asarray(unwrapped)
     line = lines[int(np.argmin(steps)) + 1]
-    doubt(f"{name}: line {line}: the times have no {what} and are out of order; all get the same {what}")
-    return times
+    raise ValueError(f"{name}: line {line}: the times have no {what} and are out of order; add the {what}")

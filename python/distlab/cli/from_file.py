@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import os
 import sys
-from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -55,11 +54,14 @@ def taken(model: Model, given: dict[str, str]) -> tuple[dict[str, str], dict[str
 
 
 def _check_durations(model: Model, name: str, text: str) -> None:
-    """Warn about the first value in the text of a parameter that looks like milliseconds."""
+    """Refuse a value in the text of a parameter that looks like milliseconds."""
     field = model.field(name)
     if field.type == "table":
-        with suppress(ValueError):  # JSON, "none", or a mistake that is reported later
-            milliseconds.check(name, field, table_of_text(text))
+        try:
+            rows = table_of_text(text)
+        except ValueError:  # JSON, "none", or a mistake that is reported later
+            return
+        milliseconds.check(name, field, rows)
         return
     values = pieces(text, ",") if "(" in text or ":" not in text else text.split(":")[:-1]
     milliseconds.check(name, field, next((v for v in values if milliseconds.looks_like(field, v)), None))

@@ -92,7 +92,8 @@ def test_a_straight_line_has_no_peak():
 
 def test_a_choice_by_position_is_named(save):
     path = save("a,b,c\n" + "".join(f"{n},{x},7\n" for n, x in PODS))
-    assert "nodes from column 'a' and throughput from column 'b'" in said(lambda: dl.fit_scalability(path))
+    with pytest.raises(ValueError, match="nodes from column 'a' and throughput from column 'b'"):
+        dl.fit_scalability(path)
 
 
 @pytest.mark.parametrize("text", ["", "pods,rps\n", "# nothing\n"])
@@ -133,13 +134,13 @@ def test_milliseconds_are_questioned_wherever_they_stand(save, capsys):
     path = save("name,breaker,breaker_wait\nweb,calls,30000\n")
     base = save(f'model = "{GRAPH}"\nreps = 2\n[parameters]\njobs = 50\ntimeout = 3000\n', "base.toml")
     for words, text in [
-        (["run", GRAPH, "jobs=50", f"topology=@{path}"], "line 2: breaker_wait = 30000 means 30000 seconds"),
-        (["run", GRAPH, "jobs=50", "topology=name=web, timeout=500"], "means 500 seconds"),
-        (["sweep", GRAPH, "jobs=50", "timeout=1,2000"], "means 2000 seconds"),
-        (["whatif", base], "means 3000 seconds"),
+        (["run", GRAPH, "jobs=50", f"topology=@{path}"], "line 2: breaker_wait = 30000 has no unit"),
+        (["run", GRAPH, "jobs=50", "topology=name=web, timeout=500"], '"500ms" or "500s"'),
+        (["sweep", GRAPH, "jobs=50", "timeout=1,2000"], '"2000ms" or "2000s"'),
+        (["whatif", base], '"3000ms" or "3000s"'),
     ]:
-        assert main(words) == 0 and text in capsys.readouterr().err
-    assert main(["run", GRAPH, "jobs=50", "timeout=2000s"]) == 0 and "means" not in capsys.readouterr().err
+        assert main(words) == 2 and text in capsys.readouterr().err
+    assert main(["run", GRAPH, "jobs=50", "timeout=2000s"]) == 0
 
 
 def test_a_column_of_samples_is_named(save, capsys):

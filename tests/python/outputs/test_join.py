@@ -72,20 +72,9 @@ def test_slices_of_a_design_join() -> None:
     assert joined.aux["servers"][1].tolist() == whole.aux["servers"][1].tolist()
 
 
-def copies(call: Any, *parts: Any, **more: Any) -> tuple[Any, tuple[int, ...]]:
-    """The result of a call, and the points that its only warning names."""
-    with pytest.warns(dl.DistlabWarning, match="given more than once") as caught:
-        result = call(*parts, **more)
-    (said,) = caught
-    assert isinstance(said.message, dl.DistlabWarning) and said.message.notices[0].kind == "copies"
-    return result, said.message.notices[0].points
-
-
 def test_copies_in_a_grid_count_once() -> None:
-    joined, points = copies(dl.join, part([50, 60, 70]), part([70, 80]))
-    assert_equal(joined, part())
-    assert {joined.point(k)["arrival_rate"] for k in points} == {70} and len(points) == 6
-    assert_equal(copies(dl.grow, part([50, 60, 70]), arrival_rate=[70, 80])[0], part())
+    assert_equal(dl.join(part([50, 60, 70]), part([70, 80])), part())
+    assert_equal(dl.grow(part([50, 60, 70]), arrival_rate=[70, 80]), part())
 
 
 def test_copies_in_a_design_count_once() -> None:
@@ -94,19 +83,18 @@ def test_copies_in_a_design_count_once() -> None:
     def some(*numbers: int) -> dl.Sweep:
         return dl.sweep("queueing.station", design=[points[k] for k in numbers], jobs=200, reps=3, keep=KEEP)
 
-    joined, again = copies(dl.join, some(0, 1, 2), some(4, 3, 1), some(3), some(5, 0))
+    joined = dl.join(some(0, 1, 2), some(4, 3, 1), some(3), some(5, 0))
     assert_equal(joined, some(0, 1, 2, 4, 3, 5))
-    assert again == (0, 1, 4)
     assert_equal(dl.join(some(0, 0, 2), some(1, 3)), some(0, 0, 2, 1, 3))  # as in a single call
 
 
 def test_copies_do_not_narrow_the_intervals_of_a_failure_region() -> None:
     drawn = dl.sample("queueing.station", vary={"arrival_rate": (10, 95)}, points=128, jobs=1000, reps=1)
     once = dl.failure_region(drawn, "wait < 10ms")
-    thrice, _ = copies(dl.failure_region, [drawn] * 3, "wait < 10ms")
-    joined = dl.failure_region(copies(dl.join, drawn, drawn)[0], "wait < 10ms")
+    thrice = dl.failure_region([drawn] * 3, "wait < 10ms")
+    joined = dl.failure_region(dl.join(drawn, drawn), "wait < 10ms")
     assert once.density is not None and thrice.density == joined.density == once.density
-    assert str(thrice).startswith(f"{once}\nWarning: failure_region: 128 points were given more than once")
+    assert str(thrice) == str(once)
 
 
 def test_the_recipe_for_slurm_survives_a_repeated_part(

@@ -118,8 +118,7 @@ def test_a_label_converts_the_numbers():
     ]:
         scale = scales.scale_of(formula(text).column, "Title", label)
         assert (scale.label, scale.factor) == (shown, pytest.approx(factor)), text
-    with pytest.warns(dl.DistlabWarning, match="counts once"):
-        assert scales.scale_of(formula("1000 * wait").column, "", "Wait (ms)").factor == 1
+    assert scales.scale_of(formula("1000 * wait").column, "", "Wait (ms)").factor == 1
     with pytest.warns(dl.DistlabWarning, match="whose unit is none"):
         assert scales.scale_of(COLUMNS["jobs"], "Jobs", "Size (GB)").label == "Jobs"
 

@@ -19,9 +19,8 @@ def test_own_numbers_have_a_line_for_each_position_on_another_axis(plot, y):
     assert lines_of(picture) == {"cost (1 of 2)": [1, 2, 3], "cost (2 of 2)": [4, 5, 6]}
 
 
-def test_own_numbers_warn_if_two_axes_fit():
-    with pytest.warns(dl.DistlabWarning, match="along its first axis of length 2"):
-        picture = dl.plot(([10, 20], [[1, 2], [3, 4]]))
+def test_x_runs_along_the_first_axis_if_two_fit():
+    picture = dl.plot(([10, 20], [[1, 2], [3, 4]]))
     assert lines_of(picture) == {"1 of 2": [1, 3], "2 of 2": [2, 4]}
 
 

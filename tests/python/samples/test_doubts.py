@@ -88,14 +88,14 @@ def test_an_empty_file_is_undecided(whatif, more):
 )
 def test_numbers_that_may_not_be_totals_repeat_no_row(text):
     for read in (times, dl.read_requests):
-        with pytest.warns(dl.DistlabWarning, match="each row is read as one request"):
-            assert len(read(text)) == 40
+        with pytest.raises(ValueError, match="may say how many requests a row stands for"):
+            read(text)
         assert len(read(text, count=False)) == 40
 
 
 def test_rows_of_several_metrics():
     text = rows("metric_name,timestamp\n", lambda k, t: f"http_reqs,{k}\nhttp_req_duration,{k}.5")
-    with pytest.warns(dl.DistlabWarning, match="'metric_name' has 2 values"):
+    with pytest.raises(ValueError, match="'metric_name' has 2 values"):
         times(text)
     assert times(text, where={"metric_name": "http_reqs"}) == list(range(40))
 
@@ -125,14 +125,14 @@ def test_times_of_windows_and_messages_with_commas(text):
 
 
 def test_a_date_in_another_language_is_named():
-    with pytest.warns(dl.DistlabWarning, match="line 2: the date in .* is left out"):
+    with pytest.raises(ValueError, match="line 2: the date in .* cannot be read"):
         times(rows("time,url\n", lambda k, t: f"5. Okt 2026 {t:%T},/a"))
 
 
 def test_a_column_of_durations_that_is_called_time():
     pick = random.Random(1)
     text = rows("key,time\n", lambda k, t: f"{k % 4},{pick.random():.4f}")
-    with pytest.warns(dl.DistlabWarning, match="go up and down"):
+    with pytest.raises(ValueError, match="go up and down"):
         dl.read_requests(text)
     assert dl.read_requests(text, time=False).columns["key"].tolist() == [0, 1, 2, 3] * 10
 

@@ -123,8 +123,9 @@ def test_tags_of_a_log(tmp_path):
     with pytest.raises(ValueError, match="read, write"):
         dl.empirical.from_hdr(log)
     one = hdr_log(tmp_path / "b.hlog", hdr_word([5] * 2000), hdr_word([9] * 2000), tags=[None, "write"])
-    with pytest.warns(dl.DistlabWarning, match=r"line 5: the intervals with a tag \(write\) are left out"):
-        assert dl.empirical.from_hdr(one, unit="ms").source.count == 2000
+    with pytest.raises(ValueError, match=r"line 5: some intervals have a tag \(write\)"):
+        dl.empirical.from_hdr(one, unit="ms")
+    assert dl.empirical.from_hdr(one, tag="", unit="ms").source.count == 2000
 
 
 def test_hdr_log_as_another_library_writes_it(tmp_path, samples):

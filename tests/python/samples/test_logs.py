@@ -196,7 +196,7 @@ def test_rows_with_counts():
     assert keys(text) == keys(text.partition("\n")[2], key=0, count=3) == [0, 0, 0, 1, 0, 0]
     assert keys(text, count=False) == [0, 1, 0]
     minutes = "time,requests\n" + "".join(f"2026-01-01 10:0{k},{600 * (k % 2 + 1)}\n" for k in range(4))
-    with pytest.warns(dl.DistlabWarning, match="intervals of 60 s|number of requests in 'requests'"):
+    with pytest.warns(dl.DistlabWarning, match="intervals of 60 s"):
         found = dl.arrivals(minutes)
     assert found["arrival_rate"] == pytest.approx(15, rel=0.01)
     each = np.histogram(found["arrival_times"].columns["time"], np.arange(5) * 60)[0]
@@ -249,21 +249,22 @@ def test_other_places_of_the_time():
         0,
         5,
     ]
-    with pytest.warns(dl.DistlabWarning, match="guessed to be the first of these columns: created"):
-        assert times("id,created\n1,1767261600\n2,1767261609\n") == [0, 9]
+    assert times("id,created\n1,1767261600\n2,1767261609\n") == [0, 9]
+    with pytest.raises(ValueError, match="may be the time: created, changed"):
+        times("created,changed\n1767261600,1767261700\n1767261609,1767261701\n")
 
 
 def test_parts_of_a_time_that_are_not_used_are_named():
-    with pytest.warns(dl.DistlabWarning, match="'date' is left out of the time"):
+    with pytest.raises(ValueError, match="'date' cannot be part of the time"):
         times("date,time\n03-17,10:00:00\n03-19,10:00:01\n")
-    with pytest.warns(dl.DistlabWarning, match="second timestamp"):
+    with pytest.raises(ValueError, match="second timestamp"):
         times(lines("", lambda t, *_: f"log.2026-01-0{t.day % 9}_00:00:00 {t:%F %T}"))
 
 
 def test_totals_of_intervals_are_not_single_requests():
-    with pytest.warns(dl.DistlabWarning, match="a row every 60 s"):
+    with pytest.raises(ValueError, match="how many requests a row stands for"):
         times("minute,hits\n2026-01-01 10:00,500\n2026-01-01 10:01,700\n2026-01-01 10:02,100\n")
-    with pytest.warns(dl.DistlabWarning, match="intervals of 60 s|number of requests"):
+    with pytest.warns(dl.DistlabWarning, match="intervals of 60 s"):
         assert len(times("      5 2026-01-01 10:00\n     12 2026-01-01 10:01\n")) == 17
 
 
@@ -305,5 +306,5 @@ def test_damaged_logs_are_read_or_refused():
 
 def test_a_second_percentile_table_is_named():
     table = "Value Percentile TotalCount\n1.0 0.5 1000\n2.0 1.0 2000\n"
-    with pytest.warns(dl.DistlabWarning, match="line 5: this further percentile table is left out"):
-        assert dl.empirical.from_hdr(f"{table}second host:\n{table}").source.count == 2000
+    with pytest.raises(ValueError, match="line 5: this is a second percentile table"):
+        dl.empirical.from_hdr(f"{table}second host:\n{table}")

@@ -90,10 +90,10 @@ def test_the_name_tells_the_unit(name: str, unit: str | None, factor: float) -> 
     assert dist.unit == "s" and dist.mean == pytest.approx(factor)
 
 
-def test_a_unit_that_nothing_tells_is_a_warning() -> None:
+def test_a_unit_that_nothing_tells_is_refused() -> None:
     text = 'rq_time_bucket{le="5"} 2000\nrq_time_bucket{le="+Inf"} 2000\n'
-    with pytest.warns(dl.DistlabWarning, match="nothing tells the unit of rq_time"):
-        assert dl.empirical.from_prometheus(text, "rq_time").unit is None
+    with pytest.raises(ValueError, match="nothing tells the unit of rq_time"):
+        dl.empirical.from_prometheus(text, "rq_time")
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         assert dl.empirical.from_prometheus(text, "rq_time", unit="1").mean == pytest.approx(2.5)
@@ -148,7 +148,7 @@ def test_histograms_of_doubles(tmp_path: Path) -> None:
     log = hdr_log(tmp_path / "a.hlog", *words)
     dist = dl.empirical.from_hdr(log, unit="ms")
     assert dist.quantile([0.2, 0.3, 1]) == pytest.approx([1e-3, 2e-3, 2e-3], rel=2e-3)
-    with pytest.warns(dl.DistlabWarning, match="nothing tells the unit of this histogram of doubles"):
+    with pytest.raises(ValueError, match="nothing tells the unit of this histogram of doubles"):
         dl.empirical.from_hdr(log)
 
 

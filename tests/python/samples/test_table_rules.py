@@ -102,11 +102,17 @@ def test_data_that_resemble_a_summary_are_kept(read, reader, keys):
     assert found == read(READERS[reader], ROWS)[0] and "summary" not in said
 
 
-@pytest.mark.parametrize("reader", ["fit", "from_csv", "arrivals", "requests"])
-def test_a_row_of_units_takes_precedence(read, reader):
-    found, said = read(READERS[reader], [",,,us", *ROWS])
-    assert [1000 * value for value in found] == pytest.approx(read(READERS[reader], ROWS)[0])
-    assert "not as ms" in said or "the argument unit" in said
+def test_a_row_of_units_takes_precedence_in_a_fit(read):
+    found, said = read(READERS["fit"], [",,,us", *ROWS])
+    assert [1000 * value for value in found] == pytest.approx(read(READERS["fit"], ROWS)[0])
+    assert "the argument unit" in said
+
+
+@pytest.mark.parametrize("reader", ["from_csv", "arrivals", "requests"])
+def test_a_row_of_units_must_agree_with_the_argument(read, reader):
+    with pytest.raises(ValueError, match="the table says µs, which cannot be read as ms"):
+        read(READERS[reader], [",,,us", *ROWS])
+    assert read(READERS[reader], [",,,ms", *ROWS])[0] == read(READERS[reader], ROWS)[0]
 
 
 @pytest.mark.parametrize("reader", READERS)
@@ -275,8 +281,8 @@ def test_points_that_may_separate_thousands_get_a_warning(read, reader):
 
 
 @pytest.mark.parametrize("last", ["46030", "46400.25"])
-def test_whole_days_and_long_periods_of_a_spreadsheet_get_a_warning(last):
-    with pytest.warns(dl.DistlabWarning, match="dates of a spreadsheet"):
+def test_whole_days_and_long_periods_of_a_spreadsheet_need_a_unit(last):
+    with pytest.raises(ValueError, match="dates of a spreadsheet"):
         dl.read_requests(f"time,key\n46023,a\n{last},a\n")
 
 
@@ -286,11 +292,11 @@ def test_rows_that_all_begin_with_a_hash_are_data():
 
 @pytest.mark.filterwarnings("ignore:.*nothing was measured")
 @pytest.mark.parametrize("title", ["latency_us", "latency (s)", "size_bytes"])
-def test_from_csv_follows_its_argument_and_warns_of_another_unit_in_the_title(tmp_path, title):
+def test_from_csv_refuses_another_unit_in_the_title(tmp_path, title):
     (tmp_path / "a.csv").write_text(f"key,{title}\na,1\nb,2\n")
     for column in (title, 1):
-        with pytest.warns(dl.DistlabWarning, match=re.escape(f"read as ms, but the title '{title}' says")):
-            assert dl.empirical.from_csv(tmp_path / "a.csv", column, unit="ms").samples[0] == 0.001
+        with pytest.raises(ValueError, match=re.escape(f"given as ms, but the title '{title}' says")):
+            dl.empirical.from_csv(tmp_path / "a.csv", column, unit="ms")
 
 
 @pytest.mark.filterwarnings("ignore:.*nothing was measured")

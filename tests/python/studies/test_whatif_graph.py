@@ -199,10 +199,20 @@ def test_a_mistake_has_its_line(write, more, text):
 @pytest.mark.parametrize(
     ("more", "text"),
     [
-        ("timeout = 500", "means 500 seconds"),
+        ("timeout = 500", '"500ms" or "500s"'),
         ("[variants.web]\nworkers = 2", "write web.workers for this one"),
         ("workers = 9\n[variants.x]\nworkers = 2", "every service sets its own"),
-        ('timeout = "200"', "means 200 seconds"),
+        ('timeout = "200"', '"200ms" or "200s"'),
+    ],
+)
+def test_what_is_ambiguous_or_has_no_effect_is_refused(write, more, text):
+    with pytest.raises(ValueError, match=text):
+        dl.whatif(write(SHOP + more))
+
+
+@pytest.mark.parametrize(
+    ("more", "text"),
+    [
         ('[variants.x]\nfaults = "kind=crash, service=web, time=1h"', "x: .* after the last request"),
         ('[variants.x]\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]', "unmeasured warm-up"),
     ],

@@ -252,7 +252,7 @@ def _packed(table: Table) -> Table:
 
 
 def _check_columns(params: dict[str, Any], in_bytes: bool, policies: list[str]) -> None:
-    """Raise if the requests lack sizes that are needed, and warn if they lack times that are needed."""
+    """Raise if the requests lack sizes or times that are needed."""
     columns = params["requests"].columns
     if in_bytes and "size" not in columns and params.get("object_size") is None:
         raise ValueError("capacities in bytes need requests with sizes: say which column has the size")
@@ -260,9 +260,8 @@ def _check_columns(params: dict[str, Any], in_bytes: bool, policies: list[str]) 
         ["ttl"] if params.get("ttl") is not None else [name for name in policies if name in SAMPLED]
     )
     if needing_times and "time" not in columns and "arrival_rate" not in params:
-        rate = find(MODEL).field("arrival_rate").default
-        warn(
-            f"the requests have no times, so {needing_times[0]} assumes {rate:g} requests a second: "
+        raise ValueError(
+            f"the requests have no times, which {needing_times[0]} needs: "
             "say which column has the time, or give arrival_rate"
         )
 

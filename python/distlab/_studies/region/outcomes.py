@@ -72,14 +72,11 @@ def of(sweeps: Sequence[Sweep], goals: Sequence[Goal]) -> Outcomes:
 def without_copies(
     sweeps: Sequence[Sweep], settings: list[Setting], outcomes: Outcomes
 ) -> tuple[list[Setting], Outcomes]:
-    """Drop the points that repeat a point of an earlier sweep, with a warning. Return what remains."""
+    """Drop the points that repeat a point of an earlier sweep. Return what remains."""
     original = shared_points.originals(sweeps)
     is_new = original == np.arange(original.size)
     if is_new.all():
         return settings, outcomes
-    repeated_points = np.unique(original[~is_new])
-    first_copy = shared_points.first_copy(sweeps, original)
-    shared_points.warn_of_copies("failure_region", repeated_points, first_copy)
     remaining = [setting._replace(values=setting.values[is_new]) for setting in settings]
     return remaining, Outcomes(*(column[..., is_new] for column in outcomes))
 

@@ -65,7 +65,7 @@ def sample(
         choices, or None for its typical range. Names can be such as "db.workers", "service.mean" and
         "service.sigma".
     points : int
-        Number of points. A Sobol sequence is balanced only at a power of two; another number warns.
+        Number of points. A Sobol sequence is most even at a power of two.
     sampler : "sobol" or "lhs"
         A scrambled Sobol sequence, which also covers pairs of settings evenly, or a Latin hypercube, which
         covers each single setting evenly with any number of points.
@@ -107,7 +107,7 @@ def sample(
         space,
         axes,
         sampler,
-        _check_point_count(points, sampler),
+        _check_point_count(points),
         {**run_options, **stop_options, **storage_options, **worker_options},
     )
 
@@ -133,15 +133,8 @@ def _run_sample(
     return result
 
 
-def _check_point_count(points: object, sampler: str) -> int:
+def _check_point_count(points: object) -> int:
     count = integer("points", points, 1, POINTS_MAX)
-    if sampler == "sobol" and count & (count - 1):
-        below = 1 << count.bit_length() - 1
-        sentence = (
-            f"{count} points of a Sobol sequence are spread less evenly than a power of two; use {below} or "
-            f'{2 * below} points, or the sampler "lhs"'
-        )
-        warn(Notice("input", sentence, ("points",)))
     return integer("points", fast_limited("points", count), 1, POINTS_MAX)
 
 

@@ -33,7 +33,7 @@ from typing import Any
 from distlab import _core
 from distlab._base import doubts, notices, units
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import one_of, short, unknown, warn
+from distlab._base.checks import one_of, short, unknown
 from distlab._base.descriptors import Field
 from distlab._base.files import text_of
 from distlab._base.notices import Notice
@@ -304,11 +304,12 @@ class Base:
             return settings
         for key in changes:
             if label in self.graph.names and key in self.graph.columns:
-                sentence = f"variant {label}: {key} applies to all services; write {label}.{key} for this one"
-                warn(Notice("input", sentence, (key,)))
-            elif all(f"{name}.{key}" in settings for name in self.graph.names):
-                sentence = f"variant {label}: {key} has no effect, because every service sets its own"
-                warn(Notice("input", sentence, (key,)))
+                advice = f"write {label}.{key} for this one, or rename the variant"
+                error = ValueError(f"{key} applies to all services; {advice}")
+                raise self.mistake(error, f"variants.{label}")
+            if all(f"{name}.{key}" in settings for name in self.graph.names):
+                error = ValueError(f"{key} has no effect, because every service sets its own")
+                raise self.mistake(error, f"variants.{label}")
         try:
             found = self.graph.parameters(settings)
             if switched_cells := find_switched_cells(resolve(self.model, found)):
@@ -449,7 +450,7 @@ class Base:
             milliseconds.check(name, field, value)
             return value
         stored = params.convert(self.model, field, value)
-        if not isinstance(stored, FileTable):  # which has had its warnings
+        if not isinstance(stored, FileTable):  # which was checked when it was read
             milliseconds.check(name, field, stored if isinstance(stored, Table) else value)
         return value if not isinstance(stored, Table) else stored
 
