@@ -30,19 +30,20 @@ const dlab_field dlab_detector_fields[] = {
                .doc = "Start of the timeout: when a heartbeat was due, or the last arrival."),
     DLAB_FIELD(dlab_detector_params, timeout, .is_assumption = true, DLAB_TIMER, .dflt = 3, .low = 0.04,
                .high = 10, .when = "detector = fixed", .doc = "How long to wait for a heartbeat."),
-    DLAB_FIELD(dlab_detector_params, margin, DLAB_TIME, .dflt = 0.5, .low = 0.01, .high = 5,
+    DLAB_FIELD(dlab_detector_params, margin, DLAB_TIME, DLAB_OFF(-1), .dflt = -1, .low = 0.01, .high = 5,
                .when = "detector = chen|pekko", .label = "Safety margin",
-               .doc = "How long to wait after the next heartbeat is expected. pekko: "
-                      "acceptable-heartbeat-pause, which is 3 s in Pekko."),
+               .doc = "How long to wait after the next heartbeat is expected. None: 0.5 s, or with "
+                      "detector=pekko the 3 s of its acceptable-heartbeat-pause."),
     DLAB_FIELD(dlab_detector_params, phi, .dflt = 8, .min = 0.5, .max = 100, .low = 1, .high = 16,
                .when = "detector = phi|pekko", .label = "Suspicion threshold phi",
                .doc = "Suspect once a silence this long has a probability below 10^-phi."),
     DLAB_FIELD(dlab_detector_params, deviation_min, DLAB_TIME, .dflt = 0.1, .low = 0, .high = 1,
                .when = "detector = phi|pekko", .label = "Smallest assumed deviation",
                .doc = "Smallest standard deviation that is assumed."),
-    DLAB_FIELD(dlab_detector_params, window, .dflt = 100, .min = 1, .max = WINDOW_MAX, .low = 10,
+    DLAB_FIELD(dlab_detector_params, window, DLAB_OFF(-1), .dflt = -1, .min = 1, .max = WINDOW_MAX, .low = 10,
                .high = 1000, .log_scale = true, .when = "detector = chen|phi|pekko",
-               .label = "Arrivals in the window", .doc = "Number of recent arrivals to learn from."),
+               .label = "Arrivals in the window",
+               .doc = "Number of recent arrivals to learn from. None: 100, or 1000 with detector=pekko."),
     DLAB_END,
 };
 
@@ -83,8 +84,19 @@ static double pekko_deviations(double phi)
     return root - third_p / root;
 }
 
-int dlab_detector_open(dlab_detector *d, const dlab_detector_params *params, int64_t interval, dlab_ctx *ctx)
+/* Pekko's values are those of pekko.cluster.failure-detector in its reference.conf. */
+static dlab_detector_params fill_in_defaults(dlab_detector_params params)
 {
+    const bool is_pekko = params.detector == DLAB_DETECTOR_PEKKO;
+    if (params.margin < 0) params.margin = is_pekko ? 3 : 0.5;
+    if (params.window < 0) params.window = is_pekko ? 1000 : 100;
+    return params;
+}
+
+int dlab_detector_open(dlab_detector *d, const dlab_detector_params *given, int64_t interval, dlab_ctx *ctx)
+{
+    const dlab_detector_params filled = fill_in_defaults(*given);
+    const dlab_detector_params *params = &filled;
     *d = (dlab_detector){ .p = *params,
                           .interval = interval,
                           .timeout = dlab_ns(params->timeout),

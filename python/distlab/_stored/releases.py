@@ -33,6 +33,8 @@ CHANGES: list[Change] = [
     Change("0.6.0", "consensus.lease_lock", "pause", "lognormal(median=100ms, sigma=1.5)"),
     Change("0.6.0", "links.failure_detector", "loss", "0.01"),
     Change("0.6.0", "links.failure_detector", "pause_rate", "3e-05"),
+    Change("0.6.0", "links.failure_detector", "margin", "0.5"),
+    Change("0.6.0", "links.failure_detector", "window", "100"),
     Change("0.6.0", "links.gossip_membership", "crashes", "1"),
     Change("0.6.0", "links.partition_probe", "probe_loss", "0.01"),
     Change("0.6.0", "links.rpc_ambiguity", "request_loss", "0.01"),
