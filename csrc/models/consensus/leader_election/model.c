@@ -5,8 +5,8 @@
  *
  * Assumptions: a failure detector tells each node, after `detection`, that the leader has failed or returned.
  * A ring skips suspected nodes, and ids do not change. Without a cold start, the highest id leads from the
- * beginning. The store never fails. The fault plan cuts only links between nodes, while cut_off also cuts the
- * leader off from the store. Faults by hand do so too, and detectors notice them. A paused leader still
+ * beginning. The store never fails. cut_off and `isolate` also cut a node off from the store, while a
+ * partition cuts only links between nodes, and no detector reports it. A paused leader still
  * counts as a leader. Protocols and sources are in leader_election.h, closed forms in theory.c. */
 #include <math.h>
 #include <stdio.h>
@@ -166,15 +166,6 @@ static double least_wait(const params *p, const dlab_pool *pool)
     }
 }
 
-static bool has_unnoticed_crash(dlab_ref plan, const dlab_pool *pool)
-{
-    if (!dlab_faults_has(plan, pool, 1u << DLAB_FAULT_CRASH)) return false;
-    const dlab_fault_row *rows = pool->tables[plan.table].rows;
-    for (uint32_t k = plan.first; k < plan.first + plan.count; k++)
-        if (rows[k].kind == DLAB_FAULT_CRASH && !rows[k].by_hand) return true;
-    return false;
-}
-
 /* The time without a leader depends on how long ago the last renewal was. A constant failure_time chooses
  * that on purpose, but a range looks like an average over all cases. */
 static void warn_of_narrow_failure_time(const params *p, dlab_warnings *to)
@@ -210,10 +201,6 @@ static void warn(const void *params_, const dlab_pool *pool, dlab_warnings *to)
             p->duration);
     const bool has_store = dlab_leader_election_has_store(&(dlab_leader_election){ .p = *e });
     if (fails && has_store) warn_of_narrow_failure_time(p, to);
-    if (!has_store && has_unnoticed_crash(p->faults, pool))
-        dlab_warn_about(
-            to, DLAB_WARNING_SETTING, "faults",
-            "no failure detector notices a crash of the fault plan; it notices that of failure=crash");
     if (e->algorithm == DLAB_LEADER_ELECTION_LEASE && e->lease_margin < margin)
         dlab_warn_about(
             to, DLAB_WARNING_SETTING, "lease_margin",
@@ -297,7 +284,7 @@ static const dlab_guarantee guarantees[] = {
 const dlab_model dlab_consensus_leader_election = {
     DLAB_DESCRIPTOR,
     .name = "consensus.leader_election",
-    .results_version = 1,
+    .results_version = 2,
     .headline =
         "x=nodes:4:64 y=messages by=algorithm:bully|ring|hirschberg_sinclair failure=cold_start reps=5",
     .failures = "violations overlap",
@@ -308,9 +295,9 @@ const dlab_model dlab_consensus_leader_election = {
     .doc =
         "The leader fails and the other nodes find a new one: by the bully, Chang-Roberts or "
         "Hirschberg-Sinclair algorithm, through a lease or a lock in a store, or from a list of priorities. "
-        "Failure detectors take time and make mistakes, and clocks drift; detectors report the failure and "
-        "faults by hand, not the other faults of a plan. The model counts messages and the time without a "
-        "leader or with two.",
+        "Failure detectors take time and make mistakes, and clocks drift; detectors report the faults of "
+        "single nodes, but not partitions. The model counts messages and the time without a leader or with "
+        "two.",
     .leaves_out = "clients, a replicated log, and how a failure is detected",
     .rules = DLAB_RULES(
         { .text = "The node with the highest id leads from the beginning.", .when = "failure != cold_start" },
@@ -319,7 +306,7 @@ const dlab_model dlab_consensus_leader_election = {
           .when = "algorithm != lease|lock|polled_lease" },
         { .text = "The ring skips the nodes that are suspected.",
           .when = "algorithm = ring|hirschberg_sinclair" },
-        { .text = "The store never fails, and the fault plan cuts only links between nodes.",
+        { .text = "The store never fails, and a partition cuts only links between nodes.",
           .when = "algorithm = lease|lock|polled_lease" }),
     .source = "Garcia-Molina (IEEE ToC C-31(1), 1982); Chang and Roberts (CACM 22(5), 1979); Hirschberg and "
               "Sinclair (CACM 23(11), 1980); Gray and Cheriton, Leases (SOSP 1989); client-go, "

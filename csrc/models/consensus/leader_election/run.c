@@ -2,7 +2,7 @@
  * detection time. False suspicions arrive at a constant rate while a node has none. Each is withdrawn after a
  * random time, unless the suspected leader has really failed meanwhile.
  *
- * A fault by hand is treated like the model's own failure: detectors notice it, and it reaches the link to
+ * A fault of one node is treated like the model's own failure: detectors notice it, and it reaches the link to
  * the store. A repair also ends the model's own failure. */
 #include <math.h>
 
@@ -184,7 +184,7 @@ static bool is_missed(const dlab_leader_election_driver *d, const dlab_world *w,
     for (size_t k = 0; d->harmed && k < w->faults.count; k++) {
         const dlab_fault *f = &w->faults.processes[k];
         const int32_t kind = f->blow.kind;
-        if (!f->active || !w->faults.rows[f->row].by_hand) continue;
+        if (!f->active) continue;
         const bool silences =
             kind == DLAB_FAULT_CRASH || kind == DLAB_FAULT_PAUSE || kind == DLAB_FAULT_ISOLATE;
         if (silences && f->blow.victim == about) return true;
@@ -237,7 +237,15 @@ static int come_back(dlab_leader_election_driver *d, dlab_world *w)
     return DLAB_OK;
 }
 
-/* --- Faults by hand */
+/* --- The faults of the plan */
+
+/* The kinds that strike one node or link, and that the detectors or the store notice. */
+static bool is_noticed(const dlab_fault_row *row)
+{
+    const uint32_t kinds = 1u << DLAB_FAULT_CRASH | 1u << DLAB_FAULT_PAUSE | 1u << DLAB_FAULT_ISOLATE |
+                           1u << DLAB_FAULT_PARTIAL | 1u << DLAB_FAULT_SLOW_LINK;
+    return (kinds >> row->kind & 1) != 0;
+}
 
 /* The plan knows only the links between nodes. Give the link to the store the same fault. */
 static int reach_store(const dlab_leader_election_driver *d, dlab_world *w, const dlab_fault *f)
@@ -252,12 +260,12 @@ static int reach_store(const dlab_leader_election_driver *d, dlab_world *w, cons
     if (f->blow.kind != DLAB_FAULT_SLOW_LINK) return d->ctx->err.code;
     for (const dlab_fault *g = w->faults.processes; g < w->faults.processes + w->faults.count; g++)
         if (g->active && g->blow.kind == DLAB_FAULT_SLOW_LINK && g->blow.victim == node &&
-            g->blow.peer == DLAB_NO_NODE && w->faults.rows[g->row].by_hand)
+            g->blow.peer == DLAB_NO_NODE)
             slow *= w->faults.rows[g->row].amount;
     return dlab_net_slow(&w->net, node, store, slow);
 }
 
-/* A fault by hand has begun or ended. */
+/* Such a fault has begun or ended. */
 static int follow_fault(dlab_leader_election_driver *d, dlab_world *w, const dlab_fault *f)
 {
     const bool was_away = f->blow.kind == DLAB_FAULT_PAUSE || f->blow.kind == DLAB_FAULT_ISOLATE;
@@ -277,7 +285,7 @@ static void follow_plan(dlab_leader_election_driver *d, dlab_world *w)
         const dlab_fault_row *row = &w->faults.rows[f->row];
         const dlab_leader_election_seen was = d->seen[k];
         d->seen[k] = (dlab_leader_election_seen){ f->order, f->active };
-        if (row->by_hand && f->active != was.active) code = follow_fault(d, w, f);
+        if (is_noticed(row) && f->active != was.active) code = follow_fault(d, w, f);
         else if (row->kind == DLAB_FAULT_REPAIR && f->order != was.order && f->blow.victim == d->failed &&
                  f->blow.peer == DLAB_NO_NODE)
             code = come_back(d, w);
@@ -323,7 +331,7 @@ int dlab_leader_election_driver_begin(void *arg, dlab_world *w)
     if (dlab_recording(d->ctx)) dlab_scene_value(d->ctx->scene, 0, DLAB_NOBODY, "leaders", d->leading_count);
     for (uint32_t i = 0; dlab_recording(d->ctx) && i < n; i++) show_store_link(w, i);
     for (size_t k = 0; k < w->faults.row_count && d->seen == NULL; k++) {
-        if (!w->faults.rows[k].by_hand && w->faults.rows[k].kind != DLAB_FAULT_REPAIR) continue;
+        if (!is_noticed(&w->faults.rows[k]) && w->faults.rows[k].kind != DLAB_FAULT_REPAIR) continue;
         d->seen = dlab_alloc(d->ctx, w->faults.count, sizeof *d->seen);
         if (d->seen == NULL) return d->ctx->err.code;
     }

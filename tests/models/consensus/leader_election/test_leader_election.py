@@ -147,11 +147,10 @@ def test_a_leader_that_is_cut_off_serves_the_others_no_better_than_a_dead_one(al
     assert cut["downtime_max"] == pytest.approx(cut["unavailability"])
 
 
-@pytest.mark.filterwarnings("ignore:.*no failure detector notices")
 @pytest.mark.parametrize("kind", ["pause", "isolate"])
 def test_a_leader_that_nobody_replaces_is_missed_for_as_long_as_its_fault_lasts(kind):
     plan = dl.faults(dl.fault(kind, node="leader", at="5s", lasts="7s"))
-    run = dl.run(MODEL, algorithm="bully", failure="none", faults=plan)
+    run = dl.run(MODEL, algorithm="bully", failure="none", detection="100s", faults=plan)
     assert (run.unavailability, run.downtime_max) == pytest.approx((7, 7))
 
 
@@ -241,10 +240,6 @@ def test_what_cannot_be_is_refused():
         dl.run(MODEL, nodes=513)
     with pytest.raises(ValueError, match="lease_margin = 0.75 leaves the holder 2.5 s of ttl = 10 s"):
         dl.run(MODEL, algorithm="lease", lease_margin=0.75)
-    plan = dl.faults(dl.fault("crash", node="leader", at="5s"))
-    with pytest.warns(UserWarning, match="no failure detector notices"):
-        run = dl.run(MODEL, algorithm="bully", failure="none", faults=plan)
-    assert run.unavailability == 55
     with pytest.warns(UserWarning, match="failure_time, 100 s on average, is not before duration = 60 s"):
         dl.run(MODEL, failure_time="100s")
     with pytest.warns(UserWarning, match="two nodes may lead at once"):

@@ -50,10 +50,11 @@ CALM = {"nodes": 5, "id_order": "ascending", "failure": "none", "duration": 40}
 @pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize("algorithm", ["bully", "ring", "hirschberg_sinclair", "static_priority"])
 @pytest.mark.parametrize(("kind", "failure"), [("crash", "crash"), ("isolate", "cut_off")])
-def test_a_fault_by_hand_is_detected_like_the_failure_of_the_model(algorithm, kind, failure):
+@pytest.mark.parametrize("by_hand", ["true", "false"])
+def test_a_fault_is_detected_like_the_failure_of_the_model(algorithm, kind, failure, by_hand):
     given = CALM | {"algorithm": algorithm, "detection": 0.5}
     own = Staged(MODEL, 1, given | {"failure": failure, "failure_time": 5, "outage": 10}).run()
-    run = dl.run(MODEL, **given, faults=f"kind={kind}, node=4, at=5, lasts=10, by_hand=true")
+    run = dl.run(MODEL, **given, faults=f"kind={kind}, node=4, at=5, lasts=10, by_hand={by_hand}")
     assert 0.5 <= run.unavailability < 1 and run.agreed == 1
     assert (run.unavailability, run.churn) == pytest.approx((own.unavailability, own.churn))
     assert run.overlap == pytest.approx(own.overlap, abs=0.1)
@@ -69,12 +70,11 @@ def test_the_crash_of_a_follower_starts_no_election_but_a_ring_skips_it():
 
 
 @pytest.mark.parametrize("by_hand", [True, False])
-def test_only_a_holder_that_is_isolated_by_hand_loses_the_store(by_hand):
+def test_a_holder_that_is_isolated_loses_the_store(by_hand):
     row = f"kind=isolate, node=4, at=5, lasts=20, by_hand={str(by_hand).lower()}"
     staged = Staged(MODEL, 1, CALM | {"algorithm": "lease", "faults": row})
-    assert bool(staged.moments("stops")) == (staged.run().churn == 1) == by_hand
-    assert ("not from the store" in staged.moments("harm")[0].caption) != by_hand
-    assert any(link.kind == "severed" for link in staged.links) == by_hand
+    assert staged.moments("stops") and staged.run().churn == 1
+    assert any(link.kind == "severed" for link in staged.links)
 
 
 @pytest.mark.parametrize("failure", ["crash", "cut_off"])
