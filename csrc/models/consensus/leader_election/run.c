@@ -135,7 +135,7 @@ static DLAB_SCENE_CALL void show_cut(const dlab_world *w, uint32_t node, int by)
         dlab_scene_heal(s, dlab_world_now(w), id);
         return;
     }
-    dlab_scene_fault(s, dlab_world_now(w), id, node, DLAB_NOBODY, "isolate amount=0 by_hand=0 own=1");
+    dlab_scene_fault(s, dlab_world_now(w), id, node, DLAB_NOBODY, "isolate amount=0 by_hand=0");
     for (uint32_t i = 0; i < e->nodes; i++) {
         if (i == node) continue;
         dlab_scene_fault_link(s, id, node, i);
