@@ -13,6 +13,7 @@ import sys
 import numpy as np
 
 import distlab as dl
+from distlab._outputs import unanswered
 from distlab._studies.optimise.confirm import intervals_of
 from distlab._studies.optimise.cost import Cost
 from distlab._studies.optimise.search import all_points
@@ -67,9 +68,9 @@ PROBLEMS = {
 }  # fmt: skip
 
 
-def margin(sweep, goal):
+def margin(sweep, goal, bounds):
     """How far each point is inside a limit, as a multiple of its interval on the side of the limit."""
-    value, low, high = intervals_of(sweep, goal.column, 0.95)
+    value, low, high = intervals_of(sweep, goal.column, 0.95, bounds)
     with np.errstate(divide="ignore", invalid="ignore"):
         inside = (goal.limit - value) * (1 if "<" in goal.sign else -1)
         return inside / np.where(value < goal.limit, high - value, value - low)
@@ -86,11 +87,14 @@ class Grid:
         with Runner(space, seed=GRID_SEED) as runner:
             sweep = runner.run(self.points, reps=reps)
         self.runs, self.costs = runner.runs, Cost(space, cost)(self.points)
-        self.meets = np.all([goals.met(goal, sweep[goal.column]) for goal in parsed_goals], axis=0)
+        bounds = unanswered.find_bounds(parsed_goals)
+        self.meets = np.all(
+            [goals.met(goal, unanswered.values(sweep, goal.column, bounds)) for goal in parsed_goals], axis=0
+        )
         self.optimum = self.costs[self.meets].min()
         self.optimal = self.meets & (self.costs == self.optimum)
         self.answers = [space.values(point) for point in self.points[self.optimal]]
-        margins = [margin(sweep, goal) for goal in parsed_goals]
+        margins = [margin(sweep, goal, bounds) for goal in parsed_goals]
         self.margins = np.nan_to_num(np.min(margins, axis=0), nan=-np.inf, neginf=-np.inf, posinf=np.inf)
 
     def has(self, best):

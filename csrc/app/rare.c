@@ -417,6 +417,7 @@ int dlab_rare_run_batches(study *s, dlab_error *err)
         if (shortfall == 0 || runs_left(s) == 0) break;
         wanted = (size_t)((double)wanted * fmin(fmax(1.1 * shortfall, 1.25), 4));
     }
+    dlab_rare_open_limits(s->rare);
     dlab_rare_note_unseen(s);
     return DLAB_OK;
 }

@@ -233,6 +233,7 @@ static void conclude(study *s, const strata_sum *sum)
     rare->end = rare->ancestors < DLAB_RARE_ANCESTORS_MIN ? DLAB_RARE_FEW_ANCESTORS
                 : sum->largest_end == DLAB_RARE_PRECISE   ? DLAB_RARE_PRECISE
                                                           : DLAB_RARE_IMPRECISE;
+    dlab_rare_open_limits(rare);
     if (sum->largest_cause != DLAB_NO_CHANCE)
         dlab_rare_name_chance(&s->runner, sum->largest_cause, rare->cause, sizeof rare->cause);
 }

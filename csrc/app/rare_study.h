@@ -73,4 +73,12 @@ void dlab_rare_note_unseen(study *s);
 /* Withdraw the estimates if `unseen` could change them. */
 void dlab_rare_check_unseen(study *s);
 
+/* Events that descend from a few runs do not show how much more likely the event can be. */
+static inline void dlab_rare_open_limits(dlab_rare *rare)
+{
+    if (rare->end != DLAB_RARE_FEW_ANCESTORS) return;
+    rare->probability.high = 1;
+    rare->mean_time.low = 0;
+}
+
 #endif

@@ -72,9 +72,14 @@ int dlab_study_column(dlab_study *study, const char *name, dlab_column *column);
 dlab_interval dlab_study_merge(dlab_study *study, size_t point, const dlab_column *column);
 
 /* The same as one side of a comparison, for any column but a counter. `influence` gets a number for each
- * repetition, as in <distlab/estimator.h>. For a maximum or minimum, this is the mean over the runs. */
+ * repetition, as in <distlab/estimator.h>. For a maximum or minimum, this is the mean over the runs. If
+ * `failed` is not NULL, these shares of the runs' requests count as infinitely slow. */
 dlab_interval dlab_study_merge_side(dlab_study *study, size_t point, const dlab_column *column,
-                                    double *influence);
+                                    double *influence, const double *failed);
+
+/* If a column is a time that leaves out failed requests, write their share in each repetition. Returns
+ * whether any has failed. */
+bool dlab_study_failed_shares(dlab_study *study, size_t point, const dlab_column *column, double *shares);
 
 /* Hand over the warnings of a point: about its parameters, from its account, and of settling. Returns whether
  * its parameters are valid. */
@@ -89,13 +94,11 @@ typedef struct dlab_warning_group {
 /* The warnings of all points. A parameter without effect counts only if it has none at any point, and then
  * marks no point. */
 typedef struct dlab_warning_summary {
-    const dlab_column *columns; /* an omission counts only if it concerns one of these */
-    int column_count;
     DLAB_TYPED_ROWS(dlab_warning_group) groups;
     DLAB_TYPED_ROWS(uint32_t) codes; /* of each point, with the bit 1 << code for each */
 } dlab_warning_summary;
 
-/* Fill a summary in which only the columns are set. It must be released also after an error. */
+/* Fill an empty summary. It must be released also after an error. */
 int dlab_study_summarise_warnings(dlab_study *study, dlab_warning_summary *summary);
 void dlab_warning_summary_free(dlab_study *study, dlab_warning_summary *summary);
 

@@ -4,9 +4,10 @@
 #include <string.h>
 
 #include "app/study.h"
+#include "engine/frame/omissions.h"
 
 enum { CELL = 80, COLUMNS_MAX = 32 };
-enum { EXTRA_COLUMNS = 3 }; /* the number of the point, its good runs and its warnings */
+enum { EXTRA_COLUMNS = 4 }; /* the number of the point, its failed share, its good runs and its warnings */
 
 typedef struct page {
     dlab_column columns[COLUMNS_MAX];
@@ -15,8 +16,10 @@ typedef struct page {
     bool numbered; /* there are several base rows, so lines begin with the point's number */
     dlab_buffer cells;
     const dlab_column *open,
-        *extreme;     /* the first without an upper limit, and the first maximum or minimum */
-    int64_t agreeing; /* the fewest runs that all agree in a column which can vary; 0: none */
+        *extreme;               /* the first without an upper limit, and the first maximum or minimum */
+    int64_t agreeing;           /* the fewest runs that all agree in a column which can vary; 0: none */
+    const dlab_column *latency; /* the first that leaves out failed requests; their share stands beside it */
+    double *failed;             /* scratch space for that share in each repetition */
     dlab_warning_summary warnings;
     bool has_marks;      /* some point has a warning, so lines end with their codes */
     bool is_overloaded;  /* the point of the current line */
@@ -80,8 +83,10 @@ static void put_head(dlab_study *s, page *g)
     if (g->numbered) put(s, g, "point");
     for (int a = 0; a < p->axis_count; a++)
         put_name(s, g, p->axes[a].field->name, p->axes[a].field, scale_of(p->axes[a].field));
-    for (int i = 0; i < g->count; i++)
+    for (int i = 0; i < g->count; i++) {
         put_name(s, g, g->columns[i].name, &g->shown[i], scale_of(&g->shown[i]));
+        if (&g->columns[i] == g->latency) put(s, g, "failed");
+    }
     if (s->sweep.failures.count > 0) put(s, g, "good runs");
     if (g->has_marks) put(s, g, "warnings");
 }
@@ -187,6 +192,23 @@ static void put_codes(dlab_study *s, page *g, uint32_t codes)
     put(s, g, "%s", codes != 0 ? names : "-");
 }
 
+static void put_failed_share(dlab_study *s, page *g, size_t point)
+{
+    dlab_level level = { .confidence = s->confidence };
+    const bool has_failures = dlab_study_failed_shares(s, point, g->latency, g->failed);
+    const double share = has_failures ? dlab_pool_failures(g->failed, NULL, s->reps, &level).mean : 0;
+    put(s, g, "%.*g %%", digits_of(share, 3), 100 * share);
+}
+
+/* The first column that leaves out failed requests at any point; NULL if there is none. */
+static const dlab_column *find_latency(dlab_study *s, const page *g)
+{
+    for (int i = 0; i < g->count; i++)
+        for (size_t point = 0; point < dlab_study_size(s); point++)
+            if (dlab_study_failed_shares(s, point, &g->columns[i], g->failed)) return &g->columns[i];
+    return NULL;
+}
+
 static void put_line(dlab_study *s, page *g, size_t point)
 {
     const dlab_study_plan *p = s->plan;
@@ -201,6 +223,7 @@ static void put_line(dlab_study *s, page *g, size_t point)
     for (int i = 0; i < g->count; i++) {
         const dlab_interval x = dlab_study_merge(s, point, &g->columns[i]);
         put_merged(s, g, &g->columns[i], x, scale_of(&g->shown[i]));
+        if (&g->columns[i] == g->latency) put_failed_share(s, g, point);
     }
     if (s->sweep.failures.count > 0) put_good_runs(s, g, point);
     if (g->has_marks) put_codes(s, g, codes);
@@ -308,7 +331,9 @@ int dlab_study_print(dlab_study *s, FILE *to, const char *columns)
     page g = { .cells = { .row_size = CELL } };
     if (p == NULL || read_columns(s, &g, columns)) return s->err.code;
     g.numbered = p->base.count > 1;
-    g.warnings = (dlab_warning_summary){ .columns = g.columns, .column_count = g.count };
+    g.failed = dlab_memory_realloc(&s->plan->memory, NULL, 0, s->reps * sizeof(double), &s->err);
+    if (g.failed == NULL) return s->err.code;
+    g.latency = find_latency(s, &g);
     (void)dlab_study_summarise_warnings(s, &g.warnings);
     for (size_t k = 0; k < g.warnings.codes.count; k++) g.has_marks |= g.warnings.codes.rows[k] != 0;
     put_head(s, &g);
@@ -318,6 +343,7 @@ int dlab_study_print(dlab_study *s, FILE *to, const char *columns)
     if (s->err.code == DLAB_OK) (void)write_remarks(s, &g, to);
     if (s->err.code == DLAB_OK) (void)write_warnings(s, &g, to);
     dlab_warning_summary_free(s, &g.warnings);
+    dlab_memory_free(&s->plan->memory, g.failed, s->reps * sizeof(double));
     dlab_buffer_free(&g.cells, &s->plan->memory);
     return s->err.code;
 }

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "app/omissions.h"
+#include "app/failed_requests.h"
 #include "app/study.h"
 #include "engine/frame/unfinished.h"
 #include "engine/frame/condition.h"
@@ -158,8 +158,50 @@ static bool has_value(dlab_study *s, const dlab_column *column, size_t point, si
     return row_with_column(s, column, point, rep) != NULL && !has_failed(s, point * s->reps + rep);
 }
 
-/* Without `influence`, this merges a column as it is reported. */
-dlab_interval dlab_study_merge_side(dlab_study *s, size_t point, const dlab_column *column, double *influence)
+/* One run, and the start of the names of a part's columns, such as "db.". */
+typedef struct share_reader {
+    dlab_study *study;
+    size_t point, rep;
+    const char *prefix;
+    int prefix_length;
+} share_reader;
+
+static double read_share(void *arg, const char *column)
+{
+    const share_reader *run = arg;
+    char name[2 * sizeof(dlab_column){ 0 }.name];
+    (void)snprintf(name, sizeof name, "%.*s%s", run->prefix_length, run->prefix, column);
+    return dlab_study_value(run->study, run->point, run->rep, name);
+}
+
+bool dlab_study_failed_shares(dlab_study *s, size_t point, const dlab_column *column, double *shares)
+{
+    if (column->field == DLAB_STUDY_COUNTER) return false;
+    dlab_column local, first_of_share;
+    const dlab_layout *layout = dlab_study_layout_of(s, column, &local);
+    const int table = dlab_study_table_of(column);
+    dlab_omission omission;
+    if (column->part == DLAB_SE ||
+        !dlab_find_omission(s->model, table >= 0 ? s->model->outputs[table].name : NULL,
+                            layout->fields[local.field].name, &omission))
+        return false;
+    if (s->model->omissions == NULL && dlab_column_find(layout, omission.share, "", &first_of_share, NULL))
+        return false;
+
+    const int prefix_length = table >= 0 ? (int)(strrchr(column->name, '.') + 1 - column->name) : 0;
+    bool has_failures = false;
+    for (size_t rep = 0; rep < s->reps; rep++) {
+        share_reader run = { s, point, rep, column->name, prefix_length };
+        shares[rep] =
+            has_value(s, column, point, rep) ? dlab_omitted_share(&omission, read_share, &run) : NAN;
+        has_failures |= shares[rep] > DLAB_NO_FAILURES;
+    }
+    return has_failures;
+}
+
+/* Without `influence` and `failed`, this merges a column as it is reported. */
+dlab_interval dlab_study_merge_side(dlab_study *s, size_t point, const dlab_column *column, double *influence,
+                                    const double *failed)
 {
     dlab_study_plan *p = s->plan;
     dlab_interval out = { .mean = NAN, .low = NAN, .high = NAN, .se = NAN };
@@ -167,8 +209,11 @@ dlab_interval dlab_study_merge_side(dlab_study *s, size_t point, const dlab_colu
     const void **rows = dlab_memory_realloc(&p->memory, NULL, 0, bytes, &s->err);
     size_t n = 0;
     if (rows == NULL) return out;
-    for (size_t rep = 0; rep < s->reps; rep++)
-        if (has_value(s, column, point, rep)) rows[n++] = row_with_column(s, column, point, rep);
+    for (size_t rep = 0; rep < s->reps; rep++) {
+        if (!has_value(s, column, point, rep)) continue;
+        if (failed != NULL) influence[n] = failed[rep]; /* until the merge, it holds the good runs' shares */
+        rows[n++] = row_with_column(s, column, point, rep);
+    }
     dlab_column local;
     const dlab_layout *layout = dlab_study_layout_of(s, column, &local);
     const char *metric = layout == &p->metrics ? layout->fields[local.field].name : NULL;
@@ -182,7 +227,10 @@ dlab_interval dlab_study_merge_side(dlab_study *s, size_t point, const dlab_colu
                                    .per_run = influence != NULL && is_extreme,
                                    .pieces = sampled.pieces };
     dlab_merged merged = { .level.confidence = s->confidence };
-    if (dlab_column_merge_next(&local, &all, sampled.variation, &merged, &out, &s->err) == DLAB_OK)
+    if (failed != NULL)
+        (void)dlab_column_merge_failed(&local, &all, influence, sampled.variation, &merged, &out, &s->err);
+    else (void)dlab_column_merge_next(&local, &all, sampled.variation, &merged, &out, &s->err);
+    if (s->err.code == DLAB_OK)
         for (size_t rep = 0, run = 0; influence != NULL && rep < s->reps; rep++)
             influence[rep] = has_value(s, column, point, rep) ? merged.values.rows[run++] : NAN;
     dlab_merged_free(&merged);
@@ -193,7 +241,7 @@ dlab_interval dlab_study_merge_side(dlab_study *s, size_t point, const dlab_colu
 dlab_interval dlab_study_merge(dlab_study *s, size_t point, const dlab_column *column)
 {
     if (column->field == DLAB_STUDY_COUNTER) return dlab_study_merge_counter(s, point, column->name);
-    return dlab_study_merge_side(s, point, column, NULL);
+    return dlab_study_merge_side(s, point, column, NULL, NULL);
 }
 
 static const dlab_interval nothing = { .mean = NAN, .low = NAN, .high = NAN, .se = NAN };
@@ -358,32 +406,6 @@ static void warn_of_settling(const dlab_study *s, size_t point, dlab_warnings *t
     dlab_warn_about(to, DLAB_WARNING_UNSETTLED, named->text, "%s", text);
 }
 
-/* Warn about each time that leaves out a notable share of the cases, in the runs that did not fail. */
-static void warn_of_omissions(dlab_study *s, size_t point, dlab_warnings *to)
-{
-    dlab_study_plan *plan = s->plan;
-    const size_t bytes = s->reps * sizeof(const void *);
-    const void **rows = dlab_memory_realloc(&plan->memory, NULL, 0, bytes, &s->err);
-    if (rows == NULL) return;
-    dlab_repetitions runs = { .metrics = &plan->metrics,
-                              .rows = rows,
-                              .buckets = DLAB_ROWS_OF(const uint64_t, s->sweep.buckets) };
-    for (size_t row = point * s->reps; row < (point + 1) * s->reps; row++)
-        if (!has_failed(s, row)) rows[runs.n++] = metrics_row(s, row);
-
-    dlab_merged scratch = { .level.confidence = s->confidence };
-    dlab_omission_rule rule;
-    for (size_t cursor = 0; dlab_next_omission_rule(s->model, &plan->metrics, &cursor, &rule);) {
-        const double share = dlab_notable_omission(&rule, &runs, &scratch, &s->err);
-        if (share == 0) continue;
-        dlab_warning warning;
-        dlab_describe_omission(&rule, share, false, &warning);
-        to->take(to->arg, &warning);
-    }
-    dlab_merged_free(&scratch);
-    dlab_memory_free(&plan->memory, rows, bytes);
-}
-
 bool dlab_study_give_warnings(dlab_study *s, size_t point, dlab_warnings *to)
 {
     if (dlab_study_ran(s, point, 0) == NULL) return false;
@@ -404,7 +426,6 @@ bool dlab_study_give_warnings(dlab_study *s, size_t point, dlab_warnings *to)
     dlab_buffer_free(&entries, &entry_memory);
     if (filter.backlog.subject[0] != '\0' && !filter.is_explained) to->take(to->arg, &filter.backlog);
     warn_of_settling(s, point, to);
-    warn_of_omissions(s, point, to);
     return is_valid;
 }
 

@@ -1,7 +1,6 @@
 /* The warnings of a study: as records of one point, and grouped by code and subject over all points. */
 #include <string.h>
 
-#include "app/omissions.h"
 #include "app/study.h"
 #include "engine/containers/rows.h"
 
@@ -24,16 +23,10 @@ size_t dlab_study_warnings(dlab_study *s, size_t point, dlab_warning *out, size_
     return array.count;
 }
 
-/* A program that reads only the text cannot tell an omission from a fault, and may fail on any warning. */
-static void pick_unless_omitted(void *pick, const dlab_warning *warning)
-{
-    if (warning->code != DLAB_WARNING_OMITTED) dlab_pick_warning(pick, warning);
-}
-
 bool dlab_study_nth_warning(dlab_study *s, size_t point, size_t n, char *text, size_t size)
 {
     dlab_warning_pick pick = { .wanted = n, .text = { text, size, 0 } };
-    dlab_study_give_warnings(s, point, &(dlab_warnings){ pick_unless_omitted, &pick });
+    dlab_study_give_warnings(s, point, &(dlab_warnings){ dlab_pick_warning, &pick });
     return pick.seen > n;
 }
 
@@ -49,27 +42,10 @@ typedef struct grouping {
     uint32_t codes; /* of that point, so far */
 } grouping;
 
-/* Does the subject of a warning, such as "latency, wait", name the metric of one of the summary's columns? */
-static bool names_a_column(const grouping *state, const dlab_warning *warning)
-{
-    for (int k = 0; k < state->summary->column_count; k++) {
-        const dlab_column *column = &state->summary->columns[k];
-        if (column->field == DLAB_STUDY_COUNTER || dlab_study_table_of(column) >= 0) continue;
-        const char *metric = state->study->plan->metrics.fields[column->field].name;
-        for (const char *time = warning->subject; *time != '\0'; time += strspn(time, ", ")) {
-            const size_t length = strcspn(time, ",");
-            if (dlab_is_part_of_time(metric, time, length)) return true;
-            time += length;
-        }
-    }
-    return false;
-}
-
 static void add_to_group(void *arg, const dlab_warning *warning)
 {
     grouping *state = arg;
     dlab_warning_summary *summary = state->summary;
-    if (warning->code == DLAB_WARNING_OMITTED && !names_a_column(state, warning)) return;
     /* That an overloaded point has not settled is no news, and a longer run would not help. */
     if (warning->code == DLAB_WARNING_UNSETTLED && (state->codes >> DLAB_WARNING_OVERLOAD & 1) != 0) return;
     if (warning->code != DLAB_WARNING_UNUSED) state->codes |= 1u << warning->code;

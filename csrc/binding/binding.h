@@ -190,8 +190,6 @@ typedef struct dlab_py_groups {
 } dlab_py_groups;
 
 int dlab_py_groups_open(dlab_py_groups *groups, PyObject *index, PyObject *offsets, size_t rows);
-/* A group for each point, of its rows that have not failed. `is_failed` has a truth value for each row. */
-int dlab_py_groups_of_points(dlab_py_groups *groups, PyObject *is_failed, size_t points, size_t rows);
 void dlab_py_groups_close(dlab_py_groups *groups);
 
 /* poll.c: long computations without the GIL. It is released by dlab_py_release_gil and taken again by

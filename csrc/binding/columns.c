@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "app/app.h"
-#include "app/omissions.h"
+#include "app/failed_requests.h"
 #include "engine/containers/rows.h"
 
 /* Rows copied out of the metrics for one group at a time. */
@@ -215,80 +215,74 @@ static PyObject *core_merge(PyObject *module, PyObject *args)
     return result;
 }
 
-/* Write each group's share of omitted cases, or 0 if it is not notable. Returns the largest, or -1 with an
- * exception. */
-static double measure_omission(const dlab_py_metrics *m, const dlab_py_groups *groups,
-                               const dlab_omission_rule *rule, double *shares)
+/* Merge one column of each group, whose runs have the shares `failed`, and write five numbers for each. */
+static PyObject *merge_failed(const dlab_py_metrics *m, const dlab_py_groups *groups, merging *how,
+                              const double *failed)
 {
+    const npy_intp dims[] = { (npy_intp)groups->count, 5 };
+    PyArrayObject *result = (PyArrayObject *)PyArray_ZEROS(2, dims, NPY_DOUBLE, 0);
     copies c = { NULL, NULL };
-    if (copies_open(&c, groups->longest, m->view->row_size) < 0) {
+    if (result == NULL || copies_open(&c, groups->longest, m->view->row_size) < 0) {
         copies_close(&c);
-        return -1;
+        Py_XDECREF((PyObject *)result);
+        return NULL;
     }
     dlab_repetitions runs = { .metrics = &m->view->layout,
                               .rows = c.pointers,
                               .buckets = dlab_py_metrics_buckets(m) };
-    dlab_merged scratch = { .level.confidence = 0.95 }; /* any level would do: only means are read */
-    double largest = 0;
     dlab_error err = { 0 };
     dlab_py_gil gil = { 0 };
     dlab_py_release_gil(&gil);
-    for (size_t g = 0; g < groups->count && err.code == DLAB_OK && !dlab_py_poll(&gil, g); g++) {
+    for (size_t g = 0; g < groups->count && !dlab_py_poll(&gil, g); g++) {
+        const int64_t first = groups->offsets[g] - groups->offsets[0];
         runs.n = (size_t)(groups->offsets[g + 1] - groups->offsets[g]);
-        if (copies_load(&c, m, groups->index + groups->offsets[g], runs.n, &err) != DLAB_OK) break;
-        shares[g] = dlab_notable_omission(rule, &runs, &scratch, &err);
-        largest = fmax(largest, shares[g]);
+        const dlab_variation variation =
+            how->variations != NULL ? (dlab_variation)how->variations[g] : DLAB_MAY_VARY;
+        dlab_interval v;
+        dlab_merged_forget(&how->merged);
+        if (copies_load(&c, m, groups->index + groups->offsets[g], runs.n, &err) ||
+            dlab_column_merge_failed(&m->view->columns[how->first], &runs, failed + first, variation,
+                                     &how->merged, &v, &err))
+            break;
+        const double five[] = { v.mean, v.low, v.high, v.se, (double)v.n };
+        memcpy((double *)PyArray_DATA(result) + 5 * g, five, sizeof five);
+        if (how->influence != NULL)
+            memcpy(how->influence + first, how->merged.values.rows, runs.n * sizeof(double));
     }
-    dlab_merged_free(&scratch);
+    dlab_merged_free(&how->merged);
     dlab_py_acquire_gil(&gil);
     copies_close(&c);
-    if (gil.raised) return -1;
-    if (err.code == DLAB_OK) return largest;
-    (void)dlab_py_raise(m->state, &err);
-    return -1;
+    return finished(m, result, &err, gil.raised);
 }
 
-/* Append the entry of `omissions` for a rule, if any group has a notable share. -1 with an exception. */
-static int append_omission(PyObject *list, dlab_py_metrics *m, const dlab_py_groups *groups,
-                           const dlab_omission_rule *rule)
+static PyObject *core_merge_failed(PyObject *module, PyObject *args)
 {
-    for (int i = 0; i < m->view->layout.count; i++) m->unread[i] = true;
-    for (int k = 0; k < rule->column_count; k++) m->unread[rule->columns[k].field] = false;
-    const npy_intp dims[] = { (npy_intp)groups->count };
-    PyArrayObject *shares = (PyArrayObject *)PyArray_ZEROS(1, dims, NPY_DOUBLE, 0);
-    if (shares == NULL) return -1;
-    const double largest = measure_omission(m, groups, rule, (double *)PyArray_DATA(shares));
-    if (largest <= 0) {
-        Py_DECREF(shares);
-        return largest < 0 ? -1 : 0;
-    }
-    dlab_warning warning;
-    dlab_describe_omission(rule, largest, groups->count > 1, &warning);
-    return dlab_py_append(list,
-                          Py_BuildValue("sssN", warning.subject, warning.text, rule->about.share, shares));
-}
-
-static PyObject *core_omissions(PyObject *module, PyObject *args)
-{
-    const char *model;
-    PyObject *rows, *buckets, *is_failed, *list = NULL;
-    Py_ssize_t points;
+    const char *model, *output;
+    PyObject *rows, *buckets, *index, *offsets, *variations, *failed, *influence, *result = NULL;
+    merging how = { .count = 1 };
     dlab_py_metrics m;
     dlab_py_groups groups;
-    if (!PyArg_ParseTuple(args, "sOOOn:omissions", &model, &rows, &buckets, &is_failed, &points)) return NULL;
-    const dlab_py_model_info *info = dlab_py_model_info_of(dlab_py_state_of(module), model);
-    if (info == NULL) return NULL;
-    if (dlab_py_metrics_open(&m, module, model, NULL, rows, buckets) < 0) return NULL;
-    if (dlab_py_groups_of_points(&groups, is_failed, (size_t)points, (size_t)PyArray_SIZE(m.rows)) == 0) {
-        list = PyList_New(0);
-        dlab_omission_rule rule;
-        size_t cursor = 0;
-        while (list != NULL && dlab_next_omission_rule(info->model, &m.view->layout, &cursor, &rule))
-            if (append_omission(list, &m, &groups, &rule) < 0) Py_CLEAR(list);
+    if (!PyArg_ParseTuple(args, "sOOOOdziOO!O:merge_failed", &model, &rows, &buckets, &index, &offsets,
+                          &how.merged.level.confidence, &output, &how.first, &variations, &PyArray_Type,
+                          &failed, &influence))
+        return NULL;
+    if (dlab_py_inside(how.merged.level.confidence, 0, 1, "confidence") < 0) return NULL;
+    if (dlab_py_metrics_open(&m, module, model, output, rows, buckets) < 0) return NULL;
+    if (choose_columns(&m, &how) == 0 &&
+        dlab_py_groups_open(&groups, index, offsets, (size_t)PyArray_SIZE(m.rows)) == 0) {
+        const size_t runs = (size_t)(groups.offsets[groups.count] - groups.offsets[0]);
+        void *known, *shares, *effects;
+        if (data_of(variations, NPY_INT8, groups.count, "variations", &known) &&
+            data_of(failed, NPY_DOUBLE, runs, "failed", &shares) &&
+            data_of(influence, NPY_DOUBLE, runs, "influence", &effects)) {
+            how.variations = known;
+            how.influence = effects;
+            result = merge_failed(&m, &groups, &how, shares);
+        }
         dlab_py_groups_close(&groups);
     }
     dlab_py_metrics_close(&m);
-    return list;
+    return result;
 }
 
 /* The metric of this name, which must be a histogram; the cells of others will not be read. */
@@ -481,10 +475,11 @@ PyMethodDef dlab_py_columns_methods[] = {
                 "(groups, columns, 5): mean low high se n over the rows index[offsets[g]:offsets[g + 1]].\n"
                 "Only count columns from first on; -1: all the others. influence receives that of each\n"
                 "row on the last column.") },
-    { "omissions", core_omissions, METH_VARARGS,
-      PyDoc_STR("omissions(model, metrics, buckets, is_failed, points, /)\n--\n\n"
-                "(subject, sentence, columns of the share, share at each point) for each warning `omitted`.\n"
-                "A share that is not notable is 0.") },
+    { "merge_failed", core_merge_failed, METH_VARARGS,
+      PyDoc_STR(
+          "merge_failed(model, metrics, buckets, index, offsets, confidence, output, column, variations, "
+          "failed, influence, /)\n--\n\n"
+          "(groups, 5): like merge for one time, but each row's share in failed is infinitely slow.") },
     { "quantiles", core_quantiles, METH_VARARGS,
       PyDoc_STR("quantiles(model, metrics, buckets, metric, q, index, offsets, output=None, /)\n--\n\n"
                 "(groups, len(q)) quantiles of merged histograms, SI units.") },

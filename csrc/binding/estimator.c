@@ -5,6 +5,7 @@
 
 #include "app/row_accounts.h"
 #include "engine/containers/rows.h"
+#include "engine/frame/omissions.h"
 
 static PyObject *five_numbers(dlab_interval v)
 {
@@ -57,6 +58,32 @@ static PyObject *core_estimate_contrast(PyObject *Py_UNUSED(module), PyObject *a
         b.n = (size_t)PyArray_SIZE(y);
         result = five_numbers(
             (ratio ? dlab_estimate_ratio : dlab_estimate_difference)(&a, &b, paired, &range, &level));
+    }
+    Py_XDECREF((PyObject *)x);
+    Py_XDECREF((PyObject *)y);
+    return result;
+}
+
+static PyObject *core_compare_infinite(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    PyObject *failed_a, *failed_b, *result = NULL;
+    dlab_interval a = { .n = 0 }, b = { .n = 0 }, answers;
+    dlab_level level = { .confidence = 0 };
+    int is_ratio, paired;
+    long long n;
+    if (!PyArg_ParseTuple(args, "p(ddd)O(ddd)O(ddddL)pd:compare_infinite", &is_ratio, &a.mean, &a.low,
+                          &a.high, &failed_a, &b.mean, &b.low, &b.high, &failed_b, &answers.mean,
+                          &answers.low, &answers.high, &answers.se, &n, &paired, &level.confidence) ||
+        dlab_py_inside(level.confidence, 0, 1, "confidence") < 0)
+        return NULL;
+    answers.n = n;
+    PyArrayObject *x = dlab_py_vector(failed_a, NPY_DOUBLE, "failed_a");
+    PyArrayObject *y = x != NULL ? dlab_py_vector(failed_b, NPY_DOUBLE, "failed_b") : NULL;
+    if (y != NULL) {
+        const dlab_interval excess =
+            dlab_excess_of_failures(dlab_py_doubles(x), (size_t)PyArray_SIZE(x), dlab_py_doubles(y),
+                                    (size_t)PyArray_SIZE(y), paired, &level);
+        result = five_numbers(dlab_compare_infinite(is_ratio, a, b, excess, answers));
     }
     Py_XDECREF((PyObject *)x);
     Py_XDECREF((PyObject *)y);
@@ -130,5 +157,9 @@ PyMethodDef dlab_py_estimator_methods[] = {
     { "unsettled", core_unsettled, METH_VARARGS,
       PyDoc_STR("unsettled(trends, names, /)\n--\n\n"
                 "(point, histogram, direction of its drift or 0, sentence, size) for each unsettled one.") },
+    { "compare_infinite", core_compare_infinite, METH_VARARGS,
+      PyDoc_STR(
+          "compare_infinite(is_ratio, a, failed_a, b, failed_b, of_answers, paired, confidence, /)\n--\n\n"
+          "(mean, low, high, se, n) of b - a or b / a, where failures make a side infinite.") },
     { NULL, NULL, 0, NULL },
 };

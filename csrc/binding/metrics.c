@@ -116,36 +116,6 @@ failed:
     return -1;
 }
 
-int dlab_py_groups_of_points(dlab_py_groups *groups, PyObject *is_failed, size_t points, size_t rows)
-{
-    *groups = (dlab_py_groups){ .count = points };
-    PyArrayObject *mask = dlab_py_vector(is_failed, NPY_BOOL, "is_failed");
-    if (mask == NULL) return -1;
-    const npy_intp index_length = (npy_intp)rows, offsets_length = (npy_intp)points + 1;
-    if (points == 0 || points > rows || rows % points != 0 || PyArray_SIZE(mask) != index_length)
-        PyErr_SetString(PyExc_ValueError, "is_failed must have an entry for each run of each point");
-    else groups->held_index = (PyArrayObject *)PyArray_ZEROS(1, &index_length, NPY_INT64, 0);
-    if (groups->held_index != NULL)
-        groups->held_offsets = (PyArrayObject *)PyArray_ZEROS(1, &offsets_length, NPY_INT64, 0);
-    if (groups->held_offsets == NULL) {
-        Py_DECREF(mask);
-        dlab_py_groups_close(groups);
-        return -1;
-    }
-    const npy_bool *has_failed = PyArray_DATA(mask);
-    int64_t *index = PyArray_DATA(groups->held_index), *offsets = PyArray_DATA(groups->held_offsets);
-    int64_t good_rows = 0;
-    groups->longest = rows / points;
-    for (size_t row = 0; row < rows; row++) {
-        if (!has_failed[row]) index[good_rows++] = (int64_t)row;
-        offsets[row / groups->longest + 1] = good_rows;
-    }
-    groups->index = index;
-    groups->offsets = offsets;
-    Py_DECREF(mask);
-    return 0;
-}
-
 void dlab_py_groups_close(dlab_py_groups *groups)
 {
     Py_CLEAR(groups->held_index);

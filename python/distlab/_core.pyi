@@ -502,18 +502,34 @@ def columns(
     With output, here and below, metrics are rows of that output table and buckets the cells of its histograms.
     """
 
-def omissions(
+def merge_failed(
     model: str,
     metrics: NDArray[Any],
     buckets: NDArray[np.uint64],
-    is_failed: NDArray[np.bool_],
-    points: int,
+    index: NDArray[np.int64],
+    offsets: NDArray[np.int64],
+    confidence: float,
+    output: str | None,
+    column: int,
+    variations: NDArray[np.int8] | None,
+    failed: NDArray[np.float64],
+    influence: NDArray[np.float64] | None,
     /,
-) -> list[tuple[str, str, str, NDArray[np.float64]]]:
-    """(subject, sentence, columns of the share, share of each group) for each warning `omitted`.
+) -> NDArray[np.float64]:
+    """(groups, 5): like `merge` for one time, but each row's share in `failed` is infinitely slow."""
 
-    A share that is not notable is 0.
-    """
+def compare_infinite(
+    is_ratio: bool,
+    a: tuple[float, float, float],
+    failed_a: NDArray[np.float64],
+    b: tuple[float, float, float],
+    failed_b: NDArray[np.float64],
+    of_answers: tuple[float, float, float, float, int],
+    paired: bool,
+    confidence: float,
+    /,
+) -> tuple[float, float, float, float, int]:
+    """(mean, low, high, se, n) of b - a or b / a, where failures make a side infinite."""
 
 def merge(
     model: str,

@@ -1,5 +1,6 @@
 """Studies in plain C: the difference of two points against dl.compare, and the nines of a printed share."""
 
+import math
 from pathlib import Path
 
 import pytest
@@ -12,7 +13,7 @@ DIFFERENCES = r"""
 int main(int count, char **columns)
 {
     dlab_study study = { .model = &dlab_queueing_station, .reps = 12, .seed = 3, .own_keys = OWN_KEYS };
-    dlab_study_set_all(&study, "jobs=3000, capacity=8");
+    dlab_study_set_all(&study, "jobs=3000, capacity=CAPACITY");
     dlab_study_axis(&study, "arrival_rate", "60, 62");
     dlab_study_run(&study);
     for (int i = 1; i < count; i++) {
@@ -57,23 +58,31 @@ def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
-def differences(columns: list[str], *, own_keys: bool) -> list[list[float]]:
-    said = output_of(DIFFERENCES.replace("OWN_KEYS", str(int(own_keys))), *columns)
+def differences(columns: list[str], capacity: int | None, *, own_keys: bool) -> list[list[float]]:
+    program = DIFFERENCES.replace("OWN_KEYS", str(int(own_keys))).replace("CAPACITY", str(capacity).lower())
+    said = output_of(program, *columns)
     return [[float(word) for word in line.split()] for line in said.splitlines()]
 
 
-def test_the_difference_is_that_of_python_and_pairing_narrows_it() -> None:
-    columns = ["wait", "latency_mean", "latency_p99", "latency_max", "loss"]
-    sweep = dl.sweep("queueing.station", arrival_rate=[60, 62], jobs=3000, capacity=8, reps=12, seed=3)
+@pytest.mark.may_warn("unsettled")
+@pytest.mark.parametrize("capacity", [None, 8, 2])
+def test_the_difference_is_that_of_python(capacity: int | None) -> None:
+    columns = ["wait", "latency_mean", "latency_p50", "latency_p99", "latency_max", "loss"]
+    sweep = dl.sweep("queueing.station", arrival_rate=[60, 62], jobs=3000, capacity=capacity, reps=12, seed=3)
     comparison = sweep.compare("arrival_rate")
-    paired = differences(columns, own_keys=False)
+    paired = differences(columns, capacity, own_keys=False)
     for column, found in zip(columns, paired, strict=True):
         expected = comparison.difference(column)
         assert found == pytest.approx([expected[key].item() for key in ("mean", "low", "high")], rel=1e-12), (
             column
         )
-    _, low, high = differences(["wait"], own_keys=True)[0]
-    assert paired[0][1] > 0 and paired[0][2] - paired[0][1] < (high - low) / 2
+    # A higher rate loses more jobs, and each of them is infinitely slow.
+    assert (paired[1][1] == math.inf) == (capacity is not None)
+
+
+def test_pairing_narrows_a_difference() -> None:
+    (paired,), (unpaired,) = (differences(["wait"], None, own_keys=keys) for keys in (False, True))
+    assert paired[1] > 0 and paired[2] - paired[1] < (unpaired[2] - unpaired[1]) / 2
 
 
 def test_an_availability_shows_its_nines() -> None:

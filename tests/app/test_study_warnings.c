@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -47,7 +48,7 @@ static void records_have_codes_and_subjects(void **state)
 }
 
 /* An M/M/1/3 queue rejects 0.6 % of the jobs at a load of 0.2, and 8/15 of them at a load of 2. */
-static void lost_jobs_are_a_record_but_no_text(void **state)
+static void lost_jobs_stand_beside_the_latency(void **state)
 {
     (void)state;
     dlab_study study = { .model = &dlab_queueing_station, .reps = 4, .seed = 1 };
@@ -55,20 +56,21 @@ static void lost_jobs_are_a_record_but_no_text(void **state)
     dlab_study_set(&study, "capacity", "3");
     dlab_study_axis(&study, "arrival_rate", "20, 200");
     assert_int_equal(dlab_study_run(&study), DLAB_OK);
-    dlab_warning warning;
-    assert_int_equal(dlab_study_warnings(&study, 0, NULL, 0), 0);
-    assert_int_equal(dlab_study_warnings(&study, 1, &warning, 1), 1);
-    assert_int_equal(warning.code, DLAB_WARNING_OMITTED);
-    assert_false(dlab_study_warning(&study, 1, warning.text, sizeof warning.text));
+    for (size_t point = 0; point < 2; point++)
+        assert_int_equal(dlab_study_warnings(&study, point, NULL, 0), 0);
     char table[TABLE_BYTES];
     print_and_close(&study, "latency_p99", table);
-    assert_non_null(strstr(table, "omitted: 53 % of the jobs"));
+    assert_non_null(strstr(table, "  failed\n"));
+    const char *last_cell = strrchr(table, '%');
+    assert_non_null(last_cell);
+    for (last_cell -= 2; *last_cell != ' ';) last_cell--;
+    assert_true(fabs(strtod(last_cell, NULL) - 100.0 * 8 / 15) < 1);
 
     study = (dlab_study){ .model = &dlab_queueing_station, .reps = 2, .seed = 1 };
     dlab_study_set_all(&study, "jobs=1000, capacity=3, arrival_rate=200");
     assert_int_equal(dlab_study_run(&study), DLAB_OK);
     print_and_close(&study, "utilisation", table);
-    assert_null(strstr(table, "omitted"));
+    assert_null(strstr(table, "failed"));
 }
 
 static void the_table_marks_points_and_explains_them(void **state)
@@ -143,7 +145,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(records_have_codes_and_subjects),
-        cmocka_unit_test(lost_jobs_are_a_record_but_no_text),
+        cmocka_unit_test(lost_jobs_stand_beside_the_latency),
         cmocka_unit_test(the_table_marks_points_and_explains_them),
         cmocka_unit_test(more_runs_are_no_remedy_for_overload),
         cmocka_unit_test(the_table_counts_good_runs),

@@ -99,7 +99,6 @@ FARM = {"servers": 4, "balancer": "round_robin", "arrival_rate": 40, "warmup": 2
 
 @pytest.mark.parametrize("others", ["", "; kind=slow, target=random, rate=1, duration=100ms, amount=2"])
 @pytest.mark.parametrize("layer", ["l7", "l4"])
-@pytest.mark.may_warn("omitted")
 def test_requests_to_a_server_that_hangs_count_as_unanswered(others, layer):
     """One of four servers never resumes, and its callers have no timeout."""
     run = dl.run("services.load_balancer", **FARM, layer=layer, faults="kind=pause, node=0, at=0" + others)

@@ -95,7 +95,8 @@ typedef struct dlab_recipe {
 } dlab_recipe;
 
 /* The cases that a time does not count, such as the requests that fail. Tables and plots of the time name
- * their share: "74 % of the requests fail; latency_p99 counts only those that succeed." */
+ * their share: "74 % of the requests fail; latency_p99 counts only those that succeed." Where the time is
+ * judged or compared, they count as infinitely slow. */
 typedef struct dlab_omission {
     const char *times;   /* metrics with spaces between them, or columns of `table` */
     const char *share;   /* columns whose sum is the share that is left out; NULL: 1 - success_ratio */

@@ -83,7 +83,8 @@ dlab_interval dlab_study_interval(dlab_study *study, size_t point, const char *c
 
 /* The value of a column at `point` minus that at `baseline`, with its interval, like dl.compare. Unless
  * own_keys is set, the runs are paired: both points have the same random numbers, so the interval is usually
- * much narrower than their own. The runs show a difference if the interval does not contain 0. */
+ * much narrower than their own. The runs show a difference if the interval does not contain 0. In a latency,
+ * a failed request counts as infinitely slow; if both sides are then infinite, fewer failures win. */
 dlab_interval dlab_study_difference(dlab_study *study, size_t baseline, size_t point, const char *column);
 
 /* Like dlab_study_interval, for any quantile of a histogram metric, such as ("latency", 0.75). */
@@ -98,7 +99,7 @@ const char *dlab_study_why_no_theory(dlab_study *study, size_t point, const char
 
 /* What the model says about the parameters of a point, such as "the queue never settles", or that one of them
  * has no effect; or else the first warning from the runs of this point, such as that of a fault which took
- * part in no run of the study. True and a sentence, or false. Only dlab_study_warnings gives `omitted`. */
+ * part in no run of the study. True and a sentence, or false. */
 bool dlab_study_warning(dlab_study *study, size_t point, char *text, size_t size);
 
 /* A point can have several warnings, of which that is number 0. True and the sentence of number n, or false

@@ -13,8 +13,7 @@
  *     warmup       what was to be measured falls into the warm-up
  *     unreached    something that was asked for took no part in the runs
  *     unused       a parameter can apply to no run; dlab_study_set refuses those that it sets
- *     event        something happened in a run; see dlab_happened
- *     omitted      the times that the subject names leave out 5 % or more of the cases; see dlab_omission */
+ *     event        something happened in a run; see dlab_happened */
 #define DLAB_WARNING_CODES(X) \
     X(SETTING, "setting")     \
     X(OVERLOAD, "overload")   \
@@ -23,8 +22,7 @@
     X(WARMUP, "warmup")       \
     X(UNREACHED, "unreached") \
     X(UNUSED, "unused")       \
-    X(EVENT, "event")         \
-    X(OMITTED, "omitted")
+    X(EVENT, "event")
 
 typedef enum dlab_warning_code {
 #define X(code, name) DLAB_WARNING_##code,

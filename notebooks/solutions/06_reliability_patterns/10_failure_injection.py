@@ -57,11 +57,11 @@ def claim_window():
 def claim_signals():
     """hide most of our six faults from the error rate
 
-    Latency misses the dead database
+    Latency shows the dead database
 
-    no signal shows that half the replicas are gone
+    No signal shows that half the replicas are gone
     """
-    assert noticed[0].sum() < 3 and not noticed[1:3, 0].any() and not noticed[:, -1].any()
+    assert noticed[0].sum() < 3 and noticed[1:3, 0].all() and not noticed[:, -1].any()
 
 
 def check_correct_servers():

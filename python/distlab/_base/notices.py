@@ -29,9 +29,7 @@ Code = Literal[
     "copies",  # the same runs were given twice
     "input",  # a file or an argument may not mean what was read
     "display",  # a plot, scene or export shows less than was asked for
-    "study",  # the answer of a study may be unreliable
     "other",  # from another library, or from a file that stores no codes
-    "omitted",  # times leave out 5 % or more of the cases, such as failed requests; never raised
 ]
 WITHOUT_EFFECT: tuple[Code, ...] = ("unused", "unreached", "missed", "flat_axis")
 OF_MODEL: tuple[Code, ...] = ("overload", "warmup", "setting", "event")
@@ -174,10 +172,7 @@ def recording(*, study: bool = False, silent: bool = False) -> Iterator[list[Not
 
 
 def record(notices: Iterable[Notice]) -> list[Notice]:
-    """Append notices to those of the current call, without raising them. Return those that are to be raised.
-
-    A notice of the code "omitted" never is: shedding load is normal, and scripts may stop at any warning.
-    """
+    """Append notices to those of the current call, without raising them. Return those to be raised."""
     forwarded = list(notices)
     for depth, call in enumerate(reversed(_calls.get())):
         if depth > 0:
@@ -195,7 +190,7 @@ def record(notices: Iterable[Notice]) -> list[Notice]:
         call.notices.extend(forwarded)
         if call.is_silent:
             return []
-    return [notice for notice in forwarded if notice.code != "omitted"]
+    return forwarded
 
 
 def recorded() -> tuple[Notice, ...]:

@@ -89,10 +89,5 @@ def pass_on(warnings: Iterable[Notice]) -> None:
 
 
 def format_warnings(warnings: Iterable[Notice], explained: Collection[Code] = ()) -> list[str]:
-    """Return a line of a report for each warning, except for the codes that the report has `explained`.
-
-    Every report explains omissions itself, for the columns that its study reads.
-    """
-    skipped = {*explained, "omitted"}
-    shown = [notice for notice in warnings if notice.code not in skipped or notice.subject == FAILED_RUNS]
-    return format_sentences(shown, "Warning: ")
+    """Return a line of a report for each warning, except for the codes that the report has `explained`."""
+    return format_sentences([notice for notice in warnings if notice.code not in explained], "Warning: ")

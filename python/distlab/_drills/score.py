@@ -235,7 +235,7 @@ def score_policy(
             sentence = (
                 f"{name} was stopped in {stopped} of {count} drills: check drill.over and drill.moves_left"
             )
-            warn(Notice("study", sentence, (name,)))
+            warn(Notice("own_code", sentence, (name,)))
     # Fast mode must not cut `reps`: the baselines have to play exactly the same drills.
     with fast.suspended():
         baseline_runs = sweep(

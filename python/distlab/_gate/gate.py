@@ -16,10 +16,9 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from distlab._base import intervals, notices
+from distlab._base import intervals
 from distlab._base.aliases import JsonObject
-from distlab._base.checks import integer, naming, one_of, real, refuse, unknown, warn
-from distlab._base.notices import Notice
+from distlab._base.checks import integer, naming, one_of, real, refuse, unknown
 from distlab._diagnostics import left_out
 from distlab._diagnostics.settings import find_idle_parts
 from distlab._diagnostics.studies import keeps_warnings, pass_on
@@ -29,11 +28,12 @@ from distlab._gate import repetitions
 from distlab._gate import system as _system
 from distlab._gate.lines import STANDARD, WEIGHTS, Line
 from distlab._gate.report import Evidence, GateResult, ReadinessGate
+from distlab._gate.services import Unexamined
 from distlab._inputs.design import axis
 from distlab._inputs.model import find
 from distlab._inputs.of_preset import of_setup
 from distlab._inputs.setup import appended, read
-from distlab._outputs import merged, omitted, tails
+from distlab._outputs import merged, omitted, tails, unanswered
 from distlab._outputs.results import Sweep
 from distlab._studies.whatif import assertion, judged, rule, steady
 from distlab._studies.whatif.study import Variants
@@ -66,11 +66,11 @@ class Case(NamedTuple):
     experiment: Experiment
     system: str
     setting: str
-    # Extra experiments that count failed requests, which a latency metric leaves out.
-    beside: tuple[Experiment, ...] = ()
+    bounds: unanswered.Bounds = unanswered.NO_BOUNDS  # all of its line; they can accept failures
     standard: bool = False  # whether a standard line checks one of the metrics that it checks by default
     fixed_length: bool = False  # whether the line fixes the run length, so that the user cannot change it
     lengthened: bool = False  # whether the runs have already been lengthened, which is done at most once
+    unexamined: str = ""  # why the fault cannot be injected; the case is then undecided without a run
 
 
 Evaluator = Callable[[Case], tuple[Evidence, rule.Reason]]
@@ -109,6 +109,7 @@ def readiness_gate(
         to the runs without the fault).
     bounds : dict name -> text or list of texts, optional
         Other bounds for lines, written as the asserts of ``dl.whatif``; `base` is the run without the fault.
+        In a latency, a failed request counts as infinitely slow, unless the same line bounds the failures.
     standard : bool
         Whether the standard lines are included.
     skip, only : list of str
@@ -163,8 +164,9 @@ def _lengthen_case(case: Case, settings: Mapping[str, float]) -> Case:
     """Return a copy of the case with `settings`, which lengthen its runs, applied to all its experiments."""
     setting = ", ".join([case.setting, *(f"{name}={value}" for name, value in settings.items())])
     subject = appended(case.system, setting)
-    main, *beside = (experiment._replace(subject=subject) for experiment in (case.experiment, *case.beside))
-    return case._replace(experiment=main, setting=setting, beside=tuple(beside), lengthened=True)
+    return case._replace(
+        experiment=case.experiment._replace(subject=subject), setting=setting, lengthened=True
+    )
 
 
 def _advise_custom_line(evidence: Evidence, reason: rule.Reason) -> tuple[Evidence, rule.Reason]:
@@ -181,16 +183,26 @@ def _advise_custom_line(evidence: Evidence, reason: rule.Reason) -> tuple[Eviden
 def _judgement(cases: list[Case], level: float, threads: int | None, **call: Any) -> Evaluator:
     """Run the experiments, and return a cached function that gives the evidence and reason for a case."""
     began = time.perf_counter()
-    findings = _run_experiments(cases, threads=threads, **call)
-    swept = _pooled_sweeps(cases, findings, level, threads)
+    cases = [case for case in cases if not case.unexamined]
+    findings = _run_experiments(cases, threads=threads, **call) if cases else {}
+    swept = _pooled_sweeps(cases, findings, level, threads) if cases else {}
     seconds = time.perf_counter() - began
 
     @cache
     def check_case(case: Case) -> tuple[Evidence, rule.Reason]:
-        evidence, reason = _build_evidence(case, *findings[case.experiment], swept, level, seconds)
-        return _note_failed_requests(case, evidence, findings), reason
+        if case.unexamined:
+            return _admit_unexamined(case)
+        return _build_evidence(case, *findings[case.experiment], swept, level, seconds)
 
     return check_case
+
+
+def _admit_unexamined(case: Case) -> tuple[Evidence, rule.Reason]:
+    """Return undecided evidence without runs."""
+    asked = case.asked
+    question = (case.target, asked.text, asked.column, asked.what, math.nan, math.nan, math.nan, asked.limit)
+    evidence = Evidence(*question, "undecided", case.unexamined, case.system, "", "", "", (), ())
+    return evidence, rule.Reason(case.unexamined)
 
 
 def _line_result(
@@ -261,7 +273,7 @@ def _check_coverage(
     bounds: Collection[str] | None,
     only: Sequence[str] | None,
 ) -> None:
-    """Raise ValueError if a requested line applies to no part, and warn of parts that no line examines.
+    """Raise ValueError if a requested line applies to no part, or if no line examines a part.
 
     Otherwise either would look like a pass.
     """
@@ -275,8 +287,10 @@ def _check_coverage(
     examined = {part for _, part, _, _ in planned}
     for part in parts:
         if only is None and part not in examined:
-            sentence = f"no line of the gate examines the part {part}: add a line with a fault and a bound"
-            warn(Notice("study", sentence, (part,)))
+            raise ValueError(
+                f"no line of the gate examines the part {part}: add a line with a fault and a bound, or "
+                "leave the part out"
+            )
 
 
 def _refuse_idle(
@@ -330,40 +344,30 @@ def _build_cases(part: str, line: Line, text: str) -> list[Case]:
                     f"{condition.text.strip()}: its runs are too short to test more than {seconds} s; "
                     "write your own line with a longer duration"
                 )
-        cases, columns = [], [condition.column for condition in asserts]
-        latency = None if "goodput" in columns else omitted.unwatched(model, columns)
-        excluded = omitted.left_out(model, latency) if latency else None
+        cases, bounds = [], unanswered.find_bounds(asserts)
         fixed_length = any(line.injections is standard_line.injections for standard_line in STANDARD)
-        for target, setting, fault in line.injections(text):
+        for injection in line.injections(text):
+            if isinstance(injection, Unexamined):
+                nothing = Experiment(text, "", asserts[0].column)
+                cases.append(
+                    Case(injection.target, asserts[0], nothing, text, "", bounds, unexamined=injection.reason)
+                )
+                continue
+            target, setting, fault = injection
             subject = appended(text, setting)
             appended(subject, fault)  # only to check the fault
-            beside = tuple(
-                Experiment(subject, fault, name) for name in (excluded.columns if excluded else ())
-            )
             for condition in asserts:
                 experiment = Experiment(subject, fault, condition.column)
-                extra_experiments = beside if condition.column == latency else ()
                 standard = (line.injections, condition.column) in STANDARD_COLUMNS
                 cases.append(
-                    Case(
-                        target,
-                        condition,
-                        experiment,
-                        text,
-                        setting,
-                        extra_experiments,
-                        standard,
-                        fixed_length,
-                    )
+                    Case(target, condition, experiment, text, setting, bounds, standard, fixed_length)
                 )
     return cases
 
 
 def _run_experiments(cases: list[Case], **call: Any) -> Findings:
     """Run the cases' experiments. Return, for each, its row of the campaign's matrix and its runs."""
-    experiments = list(
-        dict.fromkeys(experiment for case in cases for experiment in (case.experiment, *case.beside))
-    )
+    experiments = list(dict.fromkeys(case.experiment for case in cases))
     points = {
         str(k): experiment._asdict() | {"fault": experiment.fault or None}
         for k, experiment in enumerate(experiments)
@@ -393,17 +397,19 @@ def _is_about_runs(case: Case, runs: np.ndarray) -> bool:
 def _pooled_sweeps(
     cases: list[Case], findings: Findings, level: float, threads: int | None
 ) -> dict[str, Sweep]:
-    """Rerun as sweeps the setups whose bounds need an interval over all runs, and return them by setup."""
+    """Rerun as sweeps the setups whose bounds need an interval or the failed share; return them by setup."""
     columns: dict[str, list[str]] = {}
     drift_setups: set[str] = set()  # the setups to test for drift
-    for case in (case for case in cases if not _is_about_runs(case, findings[case.experiment][1])):
+    for case in cases:
         subject, fault, name = case.experiment
-        columns.setdefault(appended(subject, fault), []).append(name)
-        drift_setups.add(appended(subject, fault))
-        if case.asked.what != "value":
-            columns.setdefault(subject, []).append(name)
-            if not case.fixed_length:
-                drift_setups.add(subject)
+        needs_interval = not _is_about_runs(case, findings[case.experiment][1])
+        if not needs_interval and not _counts_failures(case):
+            continue
+        setups = [appended(subject, fault), *([subject] if case.asked.what != "value" else [])]
+        for text in setups:
+            columns.setdefault(text, []).append(name)
+        if needs_interval:
+            drift_setups.update(setups[:1] if case.fixed_length else setups)
     runs = next(iter(findings.values()))[1]
     keys = [_decode_cell(key) for key in runs[runs["treated"]]["key"]]
     swept = {text: repetitions.repeated(text, keys, names, level, threads) for text, names in columns.items()}
@@ -412,21 +418,26 @@ def _pooled_sweeps(
     return swept
 
 
-def _note_failed_requests(case: Case, evidence: Evidence, findings: Findings) -> Evidence:
-    """Add the share of failed requests to the evidence, if it is notable and the line bounds only latency."""
-    if not case.beside or evidence.reason:
-        return evidence
-    model = _system.model_in(case.system)
-    failure_runs = (findings[experiment][1] for experiment in case.beside)
-    excluded = omitted.left_out(model, case.asked.column)
-    share = (
-        excluded.share([runs[runs["treated"]]["value"].mean() for runs in failure_runs]) if excluded else 0.0
+def _counts_failures(case: Case) -> bool:
+    """Whether a case bounds a latency, and its line does not bound the failures."""
+    return bool(unanswered.list_unbounded(_system.model_in(case.system), case.asked.column, case.bounds))
+
+
+def _count_failures(
+    case: Case, of_answers: Sequence[float], swept: Mapping[str, Sweep]
+) -> tuple[tuple[float, float, float], str]:
+    """Return (value, low, high) with failed requests as infinitely slow, and a phrase on their share."""
+    value, low, high = of_answers
+    if not _counts_failures(case):
+        return (value, low, high), ""
+    subject, fault, name = case.experiment
+    treated = swept[appended(subject, fault)]
+    control = treated if case.asked.what == "value" else swept[subject]
+    interval = unanswered.recount(case.asked.what, name, case.bounds, of_answers, (control, 0), (treated, 0))
+    with_fault, without = (
+        omitted.phrase(side.model, name, omitted.failed_share(side, name)) for side in (treated, control)
     )
-    note = omitted.phrase(model, case.asked.column, share) if share >= omitted.NOTABLE else ""
-    if note:
-        sentence = omitted.sentence(model, case.asked.column, share)
-        notices.record([Notice("omitted", sentence, (case.asked.column,), source=model.name)])
-    return evidence._replace(reason=note)
+    return interval, with_fault or (without and f"without the fault, {without}")
 
 
 def _decode_cell(cell: object) -> str:
@@ -467,8 +478,10 @@ def _check_bound(
     """
     condition, (subject, fault, name) = case.asked, case.experiment
     if rule.is_about_runs(condition, runs.column, runs.within, runs.values):
-        observed = _observed_value(condition, runs)
-        return (observed, observed, observed), *rule.check(condition, (observed, observed, observed), runs)
+        observed, failures = _count_failures(case, (_observed_value(condition, runs),) * 3, swept)
+        return observed, *(
+            rule.check_infinite(condition, observed, failures) or rule.check(condition, observed, runs)
+        )
     treated = swept[appended(subject, fault)]
     side = intervals.Side.of(merged.sides(treated, name, runs.confidence))
     # Every run has the fault, so if all runs of a standard line agree, their value is taken as exact.
@@ -483,6 +496,9 @@ def _check_bound(
         # a fault that happens at a fixed time.
         if not case.fixed_length:
             runs = runs._replace(base_drift=judged.drift(swept[subject], runs.column, 0))
+    interval, failures = _count_failures(case, interval, swept)
+    if infinite := rule.check_infinite(condition, interval, failures):
+        return interval, *infinite
     drift, endless = judged.drift(treated, runs.column, 0), bool(treated.endless(name).any())
     if drift and case.lengthened and _outlasts_drift(condition, interval, side.value, treated):
         drift = None

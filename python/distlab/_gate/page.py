@@ -105,7 +105,9 @@ def _evidence_html(result: GateResult, name: str) -> str:
         for evidence in result.evidence
     ]
     advice = f" Look at {escape(result.settings)}." if result.settings and result.verdict != "pass" else ""
-    if len(result.worst.system) <= SETUP_SHOWN:
+    if not result.worst.key:
+        call = "# This target was not examined, so it has no run."
+    elif len(result.worst.system) <= SETUP_SHOWN:
         call = shlex.join([*HEAD, result.worst.setup, f"key={result.worst.key}", f"{STAMP}={RELEASE}"])
     else:
         call = (

@@ -207,6 +207,8 @@ class ReadinessGate(HasWarnings):
     def replay(self, line: str, design: str | None = None, **how: Any) -> Run:
         """Repeat the worst run of a line and return the Run; `how` is keep or trace, as for ``dl.run``."""
         worst = self.result(line, design).worst
+        if not worst.key:
+            raise ValueError(f"line {line} has no run of {worst.target}: {worst.reason}")
         return run_setup(worst.setup, worst.key, **how)
 
     def matrix(self) -> dict[str, dict[str, str]]:

@@ -9,8 +9,6 @@ from collections.abc import Callable
 from functools import lru_cache
 from typing import NamedTuple
 
-from distlab._base.checks import warn
-from distlab._base.notices import Notice
 from distlab._engine.replay import run_setup
 from distlab._inputs import params
 from distlab._inputs.setup import read, setup
@@ -29,6 +27,15 @@ RATE_MIN = 50  # requests per second; at lower rates all times are stretched to 
 FEW_SERVICES, EXAMINED_OF_MANY = 64, 8
 KILL = "crash, disk=cached"  # the process dies, and its machine stays up
 
+
+class Unexamined(NamedTuple):
+    """A target of a line that gets no fault, so that the line cannot pass."""
+
+    target: str
+    reason: str
+    fault: str = ""  # there is none; with it, this has the shape of an injection
+
+
 InjectionList = list[tuple[str, str, str]]
 
 
@@ -46,16 +53,16 @@ class Graph(NamedTuple):
     callers: list[int]  # the number of services that call each row
     by_replica: list[bool]  # whether the faults of each row affect single replicas
 
-    def examined(self, rows: list[int]) -> list[int]:
-        """Return the `rows` to inject faults into: all, or in a large graph those with the most callers."""
+    def examine(self, rows: list[int], inject: Callable[[int], InjectionList]) -> InjectionList:
+        """Return the injections into `rows`: all, or in a large graph those with the most callers."""
         if len(self.names) <= FEW_SERVICES or len(rows) <= EXAMINED_OF_MANY:
-            return rows
-        sentence = (
+            return [injection for row in rows for injection in inject(row)]
+        reason = (
             f"in a graph of more than {FEW_SERVICES} services, a standard line examines only the "
-            f"{EXAMINED_OF_MANY} with the most callers: add your own lines for others"
+            f"{EXAMINED_OF_MANY} with the most callers: skip it, and add your own lines"
         )
-        warn(Notice("study", sentence, ("lines",)))
-        return sorted(rows, key=lambda row: -self.callers[row])[:EXAMINED_OF_MANY]
+        chosen = sorted(rows, key=lambda row: -self.callers[row])[:EXAMINED_OF_MANY]
+        return [*self.examine(chosen, inject), Unexamined(f"{len(rows) - len(chosen)} services", reason)]
 
     def cell(self, row: int, change: str) -> str:
         """Return the text that applies a change to one service."""
@@ -92,7 +99,7 @@ class Graph(NamedTuple):
         """Return the injection of a fault into a service, or into a single replica if `single_replica`.
 
         If the service is simulated by another model (a component), the single replica is its leader, or else
-        node 0. If that model rejects the fault, warn and return [].
+        node 0. If that model rejects the fault, the service is unexamined.
         A crash of a single replica breaks its connections, so it kills the process if the component can tell
         that from a power cut. The silent case is that of a pause.
         """
@@ -109,9 +116,7 @@ class Graph(NamedTuple):
                 reason = error.args[0]
             else:
                 return [(node, setting, fault)]
-        sentence = f"the gate does not examine a {kind} of {name}, which its model refuses: {reason}"
-        warn(Notice("study", sentence, (name,)))
-        return []
+        return [Unexamined(name, f"its model refuses a {kind}: {reason}")]
 
 
 @lru_cache(maxsize=8)
@@ -161,7 +166,7 @@ def graph_of(text: str) -> Graph:
 
 def _dependencies(graph: Graph) -> list[int]:
     """Return the required services to examine, without the entry service unless it is the only one."""
-    return graph.examined(graph.required[1:] or graph.required)
+    return graph.required[1:] or graph.required
 
 
 def each_replica(kind: str) -> Callable[[str], InjectionList]:
@@ -169,11 +174,7 @@ def each_replica(kind: str) -> Callable[[str], InjectionList]:
 
     def injections(text: str) -> InjectionList:
         graph = graph_of(text)
-        return [
-            injection
-            for k in graph.examined(graph.required)
-            for injection in graph.aimed(kind, k, single_replica=True)
-        ]
+        return graph.examine(graph.required, lambda k: graph.aimed(kind, k, single_replica=True))
 
     return injections
 
@@ -181,24 +182,25 @@ def each_replica(kind: str) -> Callable[[str], InjectionList]:
 def transient_errors(text: str) -> InjectionList:
     """Return an injection for each dependency that makes 2% of its calls fail."""
     graph = graph_of(text)
-    return [
-        (graph.names[k], graph.setting(), graph.cell(k, "error_probability=0.02"))
-        for k in _dependencies(graph)
-    ]
+    return graph.examine(
+        _dependencies(graph),
+        lambda k: [(graph.names[k], graph.setting(), graph.cell(k, "error_probability=0.02"))],
+    )
 
 
 def optional_hang(text: str) -> InjectionList:
     """Each optional service stops replying."""
     graph = graph_of(text)
-    return [injection for k in graph.examined(graph.optional) for injection in graph.aimed("pause", k)]
+    return graph.examine(graph.optional, lambda k: graph.aimed("pause", k))
 
 
 def outage(text: str) -> InjectionList:
     """Each dependency fails all calls."""
     graph = graph_of(text)
-    return [
-        (graph.names[k], graph.setting(), graph.cell(k, "error_probability=1")) for k in _dependencies(graph)
-    ]
+    return graph.examine(
+        _dependencies(graph),
+        lambda k: [(graph.names[k], graph.setting(), graph.cell(k, "error_probability=1"))],
+    )
 
 
 def overload(text: str) -> InjectionList:
@@ -213,4 +215,4 @@ def recovery(text: str) -> InjectionList:
     The run then goes on for twice the standard bound on the recovery time.
     """
     graph = graph_of(text)
-    return [injection for k in _dependencies(graph) for injection in graph.aimed("crash", k, seconds=4)]
+    return graph.examine(_dependencies(graph), lambda k: graph.aimed("crash", k, seconds=4))

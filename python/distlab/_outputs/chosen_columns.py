@@ -32,7 +32,7 @@ def tabulate_sweep(sweep: Sweep, names: Sequence[str]) -> DataFrame:
     _check_names(sweep, names, not_metrics)
     means = {name: _combine_runs(sweep, name) for name in names if name not in not_metrics}
     axes = {f"{name}_given" if name in means else name: values for name, values in axes.items()}
-    marks = warned.describe_points(sweep.data, GOOD_RUNS in names, omitted.select(sweep, means))
+    marks = omitted.make_export_columns(sweep, means) | warned.describe_points(sweep.data, GOOD_RUNS in names)
     return _make_frame(sweep, axes | means, marks)
 
 
@@ -46,7 +46,8 @@ def tabulate_run(run: Run, names: Sequence[str], further_names: Container[str] =
     for name in names:
         choices = None if name in further_names else run.column(name).choices
         values[name] = [cells.choice_text(run[name], choices) if choices else float(run[name])]
-    return _make_frame(run, values, warned.make_export_columns(run.warnings, 1))
+    failed = omitted.make_export_columns(run, (name for name in names if name not in further_names))
+    return _make_frame(run, values, failed | warned.make_export_columns(run.warnings, 1))
 
 
 def _check_names(result: Run | Sweep, names: Sequence[object], further_names: Container[str]) -> None:

@@ -4,7 +4,8 @@ With common random numbers, repetition k of two variants has the same arrivals a
 difference of such a pair varies much less than either value. Without them there are no pairs.
 
 The values themselves are those of ``stats``, for example quantiles of merged histograms, and the intervals
-come from the same estimator (<distlab/estimator.h>). Exact models have no intervals.
+come from the same estimator (<distlab/estimator.h>). Exact models have no intervals. In the difference of a
+latency, a failed request counts as infinitely slow; see unanswered.py.
 """
 
 from __future__ import annotations
@@ -30,6 +31,7 @@ from distlab._outputs import (
     merged,
     omitted,
     run_length,
+    unanswered,
 )
 from distlab._outputs.layout import Origin
 from distlab._outputs.one_run import OneRun
@@ -72,6 +74,8 @@ class Comparison(Stored, Explainable):
     _sweeps: tuple = ()  # those that were compared; not in pickles
     _random_faults = False
     _kept: dict | None = None  # in a pickle instead: what `_estimates` gives for each column
+    _kept_with_failures: dict | None = None  # and what `_sides_with_failures` gives
+    _bounds = unanswered.NO_BOUNDS  # those of the what-if that this comparison belongs to
     model: Model
     origin: Origin | None = None
     warnings: tuple[Notice, ...] = ()
@@ -109,6 +113,10 @@ class Comparison(Stored, Explainable):
         state = {name: value for name, value in super().__getstate__().items() if name != "_sweeps"}
         if self._sweeps and not self.model.exact:
             state["_kept"] = {name: self._estimates(name) for name in self.model.columns.names}
+        if self._sweeps:
+            state["_kept_with_failures"] = {
+                name: sides for name in self.model.columns.names if (sides := self._sides_with_failures(name))
+            }
         if self.model._summary:
             state["_design_table"] = self._tabulate_designs(PICKLED_ROWS)
         return state | {"_differing": self._settings(), "_cache": {}}
@@ -154,12 +162,14 @@ class Comparison(Stored, Explainable):
     def difference(self, column):
         """Variant minus baseline for a column, SI units.
 
-        Returns a dict with mean, low, high, se and n, arrays of shape ``shape``.
+        Returns a dict with mean, low, high, se and n, arrays of shape ``shape``. In a latency, a failed
+        request counts as infinitely slow. If both sides are then infinite, the one with clearly more failures
+        is infinitely slower; if neither has more, this is the difference of the answered requests.
         """
         return self._each("difference", column)
 
     def ratio(self, column):
-        """Variant divided by baseline for a column.
+        """Variant divided by baseline for a column. Failed requests count as in ``difference``.
 
         Returns a dict with mean, low, high, se and n, arrays of shape ``shape``.
         """
@@ -238,13 +248,46 @@ class Comparison(Stored, Explainable):
 
     def _each(self, what, column):
         name = self.column(column).name
+        out = self._of_answers(what, name)
+        if ("all", what, name) not in self._cache:
+            self._cache["all", what, name] = self._count_failures(what, name, out)
+        return {s: self._cache["all", what, name][..., i].copy() for i, s in enumerate(STATS)}
+
+    def _of_answers(self, what, name):
+        """The STATS of a difference or ratio of the column as it is reported: shape (*shape, 5)."""
         base, value = self.means(name)
         if (what, name) not in self._cache:
             with np.errstate(divide="ignore", invalid="ignore"):
                 point = value / base if what == "ratio" else value - base
-            out = self._exact(point) if self.model.exact else self._intervals(what, name, point)
-            self._cache[what, name] = {s: out[..., i] for i, s in enumerate(STATS)}
-        return {k: v.copy() for k, v in self._cache[what, name].items()}
+            self._cache[what, name] = (
+                self._exact(point) if self.model.exact else self._intervals(what, name, point)
+            )
+        return self._cache[what, name]
+
+    def _sides_with_failures(self, name):
+        """The baseline and the variants as ``unanswered.sides`` gives them; None if nothing fails."""
+        if not self._sweeps:
+            return (self._kept_with_failures or {}).get(name)
+        if all(unanswered.failed_shares(sweep, name, self._bounds) is None for sweep in self._sweeps):
+            return None
+        return self._sides(
+            name, lambda sweep, _: unanswered.sides(sweep, name, self._bounds, self.confidence)
+        )
+
+    def _count_failures(self, what, name, of_answers):
+        """Correct what `_of_answers` gives for the requests that have failed."""
+        if not (sides := self._sides_with_failures(name)):
+            return of_answers
+        a, b = sides
+        out = of_answers.copy()
+        for at in np.ndindex(self.shape):
+            *numbers, n = of_answers[at].tolist()
+            answered = intervals.Interval(*numbers, int(n))
+            within = self.model._range(name)
+            out[at] = unanswered.contrast(
+                what, a[at[1:]], b[at], answered, within, self.confidence, self.paired
+            )
+        return out
 
     def _exact(self, point):
         """Intervals of width 0 for exact models: shape (*shape, 5)."""
@@ -351,8 +394,11 @@ class Comparison(Stored, Explainable):
         if failed := sum(len(sweep.data.failures) for sweep in self._sweeps):
             found.append(f"{failed} of the runs ended with an error; see the failures of the sweep.")
         for column in columns:
-            if ((shares := self._left_out(column)[1]) >= omitted.NOTABLE).any():
+            shares = self._left_out(column)[1]
+            is_counted = bool(self._sides_with_failures(column))
+            if is_counted or (shares >= omitted.NOTABLE).any():
                 found.append(omitted.sentence(self.model, column, shares))
+            found += [unanswered.IN_COMPARISONS] if is_counted else []
         return list(dict.fromkeys(found))
 
     def _left_out(self, column: str) -> tuple[omitted.LeftOut | None, np.ndarray]:

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 def number_by_value(sweeps: Sequence[Sweep], order: Array) -> tuple[Notice, ...]:
     """Return the warnings with value indices as their points. `order[i]` is the sweep's point for value i."""
     if len(sweeps) == 1:
-        return sweeps[0].data.warnings_of_part(order.tolist(), with_omissions=True)
+        return sweeps[0].data.warnings_of_part(order.tolist())
     values_by_notice: dict[Notice, list[int]] = {}
     for side, sweep in enumerate(sweeps):
         for notice in sweep.warnings:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import InitVar, dataclass, field
-from functools import cached_property
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -145,21 +144,6 @@ class ResultData:
         """The number of rows at each point that did not fail."""
         return np.asarray(np.count_nonzero(~self.is_failed, axis=1))
 
-    @cached_property
-    def omissions(self) -> tuple[Notice, ...]:
-        """The warnings with the code "omitted".
-
-        They follow from the metrics, so they are right for any part, join or older file, and are not saved.
-        """
-        from distlab._outputs.omitted import compute_notices
-
-        return compute_notices(self)
-
-    @property
-    def all_warnings(self) -> tuple[Notice, ...]:
-        """`warnings` and `omissions`. Omissions that were copied from another result are dropped."""
-        return (*(notice for notice in self.warnings if notice.code != "omitted"), *self.omissions)
-
     def warned_points(self) -> dict[Code, Array]:
         """Return {warning code: boolean mask of the points that have such a warning}."""
         mask_by_code: dict[Code, Array] = {}
@@ -169,14 +153,13 @@ class ResultData:
             mask_by_code[notice.code][list(notice.points) or slice(None)] = True
         return mask_by_code
 
-    def warnings_of_part(self, points: Sequence[int], with_omissions: bool = False) -> tuple[Notice, ...]:
+    def warnings_of_part(self, points: Sequence[int]) -> tuple[Notice, ...]:
         """Return the warnings of a result that consists of these points, in this order."""
-        warnings = self.all_warnings if with_omissions else self.warnings
         places: dict[int, list[int]] = {}
-        for place, point in enumerate(points if warnings else ()):
+        for place, point in enumerate(points if self.warnings else ()):
             places.setdefault(point, []).append(place)
         part_warnings = []
-        for notice in warnings:
+        for notice in self.warnings:
             new_points = sorted(place for point in notice.points for place in places.get(point, ()))
             if new_points or not notice.points:
                 part_warnings.append(notice._replace(points=tuple(new_points) if len(points) > 1 else ()))

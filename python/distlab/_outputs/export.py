@@ -13,7 +13,7 @@ from distlab._base.aliases import Array
 from distlab._base.checks import need, one_of, short
 from distlab._base.notices import Notice
 from distlab._inputs import dotted
-from distlab._outputs import block, cells, differing, merged, named, varied, warned
+from distlab._outputs import block, cells, differing, merged, named, omitted, varied, warned
 
 if TYPE_CHECKING:
     from pandas import DataFrame
@@ -310,6 +310,10 @@ def comparison_frame(comparison: Comparison, column: str | None) -> DataFrame:
     """The DataFrame of a comparison; see Comparison.frame."""
     frame: DataFrame = need("pandas", "sweep").DataFrame(comparison.table(column))
     added = _make_group_columns({dim: frame[dim].to_numpy() for dim in comparison.dims})
+    _, shares = comparison._left_out(comparison.column(column or comparison.main_column).name)
+    if (shares > omitted.ROUNDING).any():
+        added["failed_share"] = shares[-len(frame) :]
+        added["baseline_failed_share"] = np.resize(shares[: -len(frame)], len(frame))
     added |= comparison._good_runs or {}
     added |= warned.make_export_columns(comparison.warnings, len(frame))
     _append_columns(frame, added, np.arange(len(frame)))

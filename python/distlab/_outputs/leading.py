@@ -199,6 +199,11 @@ def _drop_lower_bound(by_name: dict[str, Change], main: list[str]) -> None:
             by_name.pop("recovery_time", None)
 
 
+def _is_decided_by_failures(comparison: Comparison, name: str) -> bool:
+    """Whether failed requests make a difference infinite. The column of those failures says more then."""
+    return bool(comparison._sides_with_failures(name) and np.isinf(comparison.difference(name)["mean"]).any())
+
+
 def changes(comparison: Comparison) -> list[Change]:
     """Return the columns to show first.
 
@@ -206,7 +211,11 @@ def changes(comparison: Comparison) -> list[Change]:
     """
     main = _main_names(comparison)
     names = dict.fromkeys(main if is_large(comparison) else main + _other_names(comparison))
-    by_name = {name: _make_untested_change(comparison, name) for name in names}
+    by_name = {
+        name: _make_untested_change(comparison, name)
+        for name in names
+        if name in main or not _is_decided_by_failures(comparison, name)
+    }
     tests = _count_tests(by_name, main)
     by_name = {
         name: _test_significance(comparison, candidate, tests[name]) for name, candidate in by_name.items()

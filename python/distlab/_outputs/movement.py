@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from distlab._base.grid import spread
-from distlab._outputs import leading
+from distlab._outputs import leading, unanswered
 
 if TYPE_CHECKING:
     from distlab._outputs.results import Sweep
@@ -66,5 +66,7 @@ def find_changes(sweep: Sweep, dim: str, limit: int) -> list[leading.Change] | N
     sample = _sample(sweep, dim)
     if sample is None:
         return None
+    comparison = sample.compare(dim)
+    comparison._bounds = unanswered.ON_SUCCESS  # this chooses columns to show, and judges nothing
     with np.errstate(all="ignore"):
-        return leading.along_axis(sample.compare(dim), limit)
+        return leading.along_axis(comparison, limit)

@@ -3,7 +3,7 @@
 Models differ in which time metrics omit requests, and in which column counts the omitted ones. For example, a
 station's `success_ratio` counts late jobs as failed, although their latency is recorded. So each descriptor
 declares this in `omissions`. A time metric without an entry, such as a replication lag or a time to recover,
-gets no warning.
+leaves nothing out. `unanswered` counts the failures where a latency is judged.
 """
 
 from __future__ import annotations
@@ -13,21 +13,17 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from distlab import _core
 from distlab._base import units
 from distlab._base.aliases import Array
-from distlab._base.notices import Notice
 from distlab._inputs import dotted
 
 if TYPE_CHECKING:
     from distlab._inputs.model import Model
-    from distlab._outputs.data import ResultData
     from distlab._outputs.results import Sweep
     from distlab._outputs.run import Run
 
 ROUNDING = 1e-9  # a smaller share counts as 0
-# The smallest fraction that causes a warning, as in csrc/app/omissions.c. Studies report any fraction.
-NOTABLE = 0.05
+NOTABLE = 0.05  # the smallest share that gets a sentence below a table or a plot
 
 
 class LeftOut(NamedTuple):
@@ -87,7 +83,7 @@ def failed_share(sweep: Any, column: str) -> Array | None:
     return None if rule is None else rule.share([read(name) for name in rule.columns])
 
 
-def watched(model: Model, column: str, columns: Iterable[str]) -> bool:
+def _is_watched(model: Model, column: str, columns: Iterable[str]) -> bool:
     """Return whether one of `columns` measures the share of requests that the latency `column` omits."""
     rule = left_out(model, column)
     share_columns = {
@@ -128,56 +124,61 @@ def sentence(model: Model, column: str, share: float | Array | None) -> str:
 
 def unwatched(model: Model, shown: Sequence[str]) -> str | None:
     """Return the first latency in `shown` whose omitted requests no other shown column measures, or None."""
-    return next((name for name in shown if left_out(model, name) and not watched(model, name, shown)), None)
-
-
-def compute_notices(data: ResultData) -> tuple[Notice, ...]:
-    """Return the warnings with the code "omitted", which the core derives from the metrics of good runs."""
-    if data.metrics.size == 0:
-        return ()
-    metrics = np.ascontiguousarray(data.metrics).reshape(-1)
-    unrecorded = set(data.origin.unrecorded if data.origin else ())
-    return tuple(
-        Notice("omitted", text, tuple(subject.split(", ")), (), data.model.name, _list_notable_points(shares))
-        for subject, text, columns, shares in _core.omissions(
-            data.model.key, metrics, data.buckets, data.is_failed.reshape(-1), len(data.metrics)
-        )
-        if unrecorded.isdisjoint(columns.split())  # an older file can lack the share
+    return next(
+        (name for name in shown if left_out(model, name) and not _is_watched(model, name, shown)), None
     )
 
 
-def _list_notable_points(shares: Array) -> tuple[int, ...]:
-    """Return the `points` of a notice, given the share at each point. A single point needs none."""
-    return tuple(np.flatnonzero(shares >= NOTABLE).tolist()) if shares.size > 1 else ()
+def column_beside(model: Model, column: str) -> str | None:
+    """The column to show beside a latency; None for any other column.
 
-
-def select(result: Run | Sweep, shown: Iterable[str]) -> list[Notice]:
-    """Return the warnings "omitted" that concern these columns, each reworded for the first such column.
-
-    The time of a part, such as "db.latency_p99", is not among the metrics. Its warning is made here.
+    It can count the successes (`success_ratio`) or the failures (`db.errors`): see `failed_share`.
     """
-    column_by_rule: dict[LeftOut, str] = {}
+    rule = left_out(model, column)
+    return rule and (rule.columns[0] if len(rule.columns) == 1 else "success_ratio")
+
+
+def example_goal(model: Model, column: str) -> str:
+    """A goal that limits the requests which a latency omits, such as "success_ratio >= 99%"."""
+    rule = left_out(model, column) or REQUESTS
+    good = rule.good or len(rule.columns) > 1
+    return f"{column_beside(model, column)} {'>= 99%' if good else '<= 1%'}"
+
+
+def _find_failures(result: Run | Sweep, shown: Iterable[str], least: float) -> tuple[str, Array] | None:
+    """Return the first column that leaves out at least this share somewhere, and its share at each point."""
     for name in shown:
-        if rule := left_out(result.model, name):
-            column_by_rule.setdefault(rule, name)
-    selected = []
-    for rule, column in column_by_rule.items():
-        if dotted.is_dotted(column):
-            selected += _make_notices_of_part(result, column)
+        rule = left_out(result.model, name)
+        if (
+            rule is None
+            or (result.unrecorded and dotted.is_dotted(name))
+            or {*rule.columns} & {*result.unrecorded}
+        ):
             continue
-        metric = units.base_and_part(result.model.column(column))[0]
-        for notice in result.data.omissions:
-            if metric in notice.names:
-                start = notice.sentence.partition("; ")[0]
-                text = f"{start[0].upper()}{start[1:]}; {column} counts only {rule.counted}."
-                selected.append(notice._replace(sentence=text))
-    return selected
+        shares = np.ravel(np.asarray(failed_share(result, name)))
+        # A single number that no run has, such as the time of a deadlock, cannot mislead.
+        if (shares >= least).any() and (result.model.column(name).metric != name or (shares < 1).any()):
+            return name, shares
+    return None
 
 
-def _make_notices_of_part(result: Run | Sweep, column: str) -> list[Notice]:
-    """Return the warning about a time with a dotted name, if it leaves out a notable share at any point."""
-    shares = None if result.unrecorded else failed_share(result, column)
-    if shares is None or not (shares >= NOTABLE).any():
-        return []
-    text = sentence(result.model, column, shares)
-    return [Notice("omitted", text, (column,), (), result.model.name, _list_notable_points(shares))]
+def remarks(result: Run | Sweep, shown: Iterable[str]) -> list[str]:
+    """Return a sentence on the first of these columns that leaves out a notable share, if there is one."""
+    found = _find_failures(result, shown, NOTABLE)
+    return [sentence(result.model, *found)] if found else []
+
+
+def make_export_columns(result: Run | Sweep, shown: Iterable[str]) -> dict[str, Array]:
+    """Return the failed share of each point, if a latency is shown without a column that has that share."""
+    names = list(shown)
+    found = _find_failures(result, (n for n in names if not _is_watched(result.model, n, names)), ROUNDING)
+    return {"failed_share": found[1]} if found else {}
+
+
+def make_table_columns(sweep: Sweep, shown: Iterable[str], points: Sequence[int]) -> dict[str, list[str]]:
+    """Return that share as {heading: cells} for a table of these points."""
+    shares = make_export_columns(sweep, shown).get("failed_share")
+    if shares is None:
+        return {}
+    shares = np.where(shares <= ROUNDING, 0, shares)
+    return {"failed": ["–" if np.isnan(shares[k]) else percent(shares[k]) for k in points]}

@@ -129,7 +129,7 @@ class Rows(Stored):
 
         A warning without points concerns the whole result.
         """
-        return self.data.all_warnings
+        return self.data.warnings
 
     @property
     def remarks(self) -> list[str]:
@@ -141,12 +141,10 @@ class Rows(Stored):
         return self._list_violations() + super().remarks
 
     def _remarks_on(self, columns: Iterable[str]) -> list[str]:
-        """The remarks below a table of these columns. Only the first omission that concerns them is given."""
+        """The remarks below a table of these columns. The first says what a latency among them leaves out."""
         from distlab._outputs import omitted
 
-        omissions = omitted.select(cast("Run | Sweep", self), columns)[:1]
-        sentences = [notice.sentence for notice in omissions]
-        return sentences + self._list_violations() + self._format_remarks(with_omissions=False)
+        return omitted.remarks(cast("Run | Sweep", self), columns) + self.remarks
 
     def _list_violations(self) -> list[str]:
         """A sentence for each invariant that a component violates."""
@@ -157,7 +155,7 @@ class Rows(Stored):
         return violations(self)
 
     def __getstate__(self) -> dict[str, Any]:
-        left_out = ("account", "threads", "workers", "omissions")
+        left_out = ("account", "threads", "workers")
         fields = {name: value for name, value in vars(self.data).items() if name not in left_out}
         fields["preset"] = self.data.preset and tuple(self.data.preset)  # a pickle then names no class for it
         return super().__getstate__() | {"data": fields}

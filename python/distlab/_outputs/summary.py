@@ -147,8 +147,8 @@ def table(sweep: Sweep) -> str:
 
 
 def _marks(sweep: Sweep, spots: list[int], shown: list[str]) -> list[list[str]]:
-    """A heading and a text for each point, of the good runs and of the warnings about the `shown` columns."""
-    columns = warned.make_table_columns(sweep.data, spots, omitted.select(sweep, shown))
+    """A heading and a text for each point, of what `shown` leaves out, the good runs and the warnings."""
+    columns = omitted.make_table_columns(sweep, shown, spots) | warned.make_table_columns(sweep.data, spots)
     return [[heading, *texts] for heading, texts in columns.items()]
 
 
@@ -192,7 +192,7 @@ def summary(sweep: Sweep) -> str:
     names = [sweep.main_column, *shown_counters(sweep)]
     lines = [repr(sweep)[1:-1]]
     spots = sorted({0, sweep.points // 2, sweep.points - 1})
-    marks = warned.make_table_columns(sweep.data, spots, omitted.select(sweep, names))
+    marks = omitted.make_table_columns(sweep, names, spots) | warned.make_table_columns(sweep.data, spots)
     for name in names:
         rows = []
         known, column = sweep._at(spots).theory(name), sweep.column(name)

@@ -25,7 +25,6 @@ ABOUT_NUMBERS: tuple[Code, ...] = (
     "unsettled",
     "guarantee",
     "precision",
-    "omitted",
 )
 HEADING = "warnings"  # of the column in a table for people
 
@@ -65,11 +64,8 @@ def is_marked(notice: Notice) -> bool:
 
 
 def compute_marks(stored: Sequence[Notice], point_count: int) -> Array:
-    """Return the flags that tables and plots show at each point, whichever columns they have.
-
-    Omissions are not among them, because they concern only some columns.
-    """
-    marked = [notice for notice in select_visible(stored) if is_marked(notice) and notice.code != "omitted"]
+    """Return the flags that tables and plots show at each point."""
+    marked = [notice for notice in select_visible(stored) if is_marked(notice)]
     return compute_flags(marked, point_count)
 
 
@@ -99,17 +95,12 @@ def format_marks(flags: Array) -> list[str]:
     return [texts[value] for value in flags.tolist()] if flags.any() else []
 
 
-def make_table_columns(
-    data: ResultData, points: Sequence[int], omissions: Iterable[Notice] = ()
-) -> dict[str, list[str]]:
-    """Return {heading: cells} for a table's extra columns: good runs if any failed, and warnings if any.
-
-    `omissions` are those that concern the table's columns.
-    """
+def make_table_columns(data: ResultData, points: Sequence[int]) -> dict[str, list[str]]:
+    """Return {heading: cells} for a table's extra columns: good runs if any failed, and warnings if any."""
     columns = {}
     if data.failures:
         columns["good_runs"] = [str(count) for count in data.good_runs[list(points)]]
-    flags = compute_marks(data.warnings, len(data.rows)) | compute_flags(omissions, len(data.rows))
+    flags = compute_marks(data.warnings, len(data.rows))
     if cells := format_marks(flags[list(points)]):
         columns[HEADING] = cells
     return columns
@@ -124,16 +115,13 @@ def make_export_columns(stored: Sequence[Notice], point_count: int) -> dict[str,
     return {f"warned_{code}": np.sign(flags & BITS[code]) for code in list_codes(flags)}
 
 
-def describe_points(
-    data: ResultData, counts_runs: bool, omissions: Iterable[Notice] = ()
-) -> dict[str, Array]:
+def describe_points(data: ResultData, counts_runs: bool) -> dict[str, Array]:
     """Return the last columns of an exported sweep: the good runs and the warnings of each point.
 
     Without `counts_runs`, the good runs are included only if a run has failed.
-    `omissions` are added to the sweep's own, for columns with dotted names.
     """
     counts = {"good_runs": data.good_runs} if counts_runs or data.failures else {}
-    return counts | make_export_columns([*data.all_warnings, *omissions], len(data.rows))
+    return counts | make_export_columns(data.warnings, len(data.rows))
 
 
 def make_records(stored: Iterable[Notice]) -> list[JsonObject]:

@@ -92,7 +92,7 @@ def compare_text(comparison: Comparison, column: str | None) -> str:
     )
     if column is None and (values := comparison._tabulate_designs(design_table.ROWS_MAX)):
         lead += design_table.format_lines(values)
-    remarks = comparison._format_remarks(with_omissions=False)
+    remarks = comparison.remarks
     return "\n".join([*lead, *table, *comparison._notes(*shown_columns), *remarks])
 
 
@@ -127,7 +127,7 @@ def compare_html(comparison: Comparison) -> str:
     head.append("differs" if comparison.model.exact else "interval excludes 0")
     if marks := _format_marks(comparison):
         head.append(warned.HEADING)
-    notes = [*comparison._notes(*names), *comparison._format_remarks(with_omissions=False)]
+    notes = [*comparison._notes(*names), *comparison.remarks]
 
     def write(count: int, lists_defaults: bool) -> str:
         more = f"and {size - count} more of each column · " if size > count else ""

@@ -288,8 +288,8 @@ def sweep_html(sweep: Sweep, picture: str = "") -> str:
     inputs = {d: varied.at(sweep, d, range(min(points, ROWS_SHOWN))) for d in dims + design[:SETTINGS_SHOWN]}
     described = [_design_line(sweep) if design and d == varied.POINT else _dim_line(sweep, d) for d in dims]
 
-    omissions = omitted.select(sweep, names)
-    marks = warned.make_table_columns(sweep.data, range(min(points, ROWS_SHOWN)), omissions)
+    marks = omitted.make_table_columns(sweep, names, range(min(points, ROWS_SHOWN)))
+    marks |= warned.make_table_columns(sweep.data, range(min(points, ROWS_SHOWN)))
     remarks = run_length.remarks(sweep, names) + sweep._remarks_on(names)
     assumed = _assumptions_html(sweep)
 

@@ -60,6 +60,10 @@ class Sides:
             return f"{title}: {self._describe_no_difference()}"
         before, after = values(change, at)
         where = f" ({self.variant(at)})" if change.value.size > 1 else ""
+        difference = float(self.comparison.difference(change.column.name)["mean"].flat[at])
+        of_answers = float(change.value[at]) - float(change.base[at])
+        if difference * of_answers < 0:
+            return f"{title}: {'worse, as more' if difference > 0 else 'better, as fewer'} fail{where}"
         return f"{title}: from {before} to {after}{where}"
 
     def headline(self, changes: Sequence[Change]) -> str:

@@ -89,13 +89,12 @@ def rank(notice: Notice) -> tuple[bool, int]:
 def describe_omission(result: Run | Sweep, drawn: Sequence[str]) -> list[str]:
     """Return the sentence on what a drawn time leaves out, unless the plot also draws that share."""
     column = omitted.unwatched(result.model, drawn)
-    return [] if column is None else [notice.sentence for notice in omitted.select(result, [column])]
+    return [] if column is None else omitted.remarks(result, [column])
 
 
 def make_footnote(stored: Sequence[Notice], point_count: int = 1) -> list[str]:
     """Return a footnote's parts: the warnings' sentences that fit, worst first, then the other codes."""
-    # Plots show omissions by rings and titles, and only where they draw a time that is concerned.
-    groups = notices.group_by_subject(n for n in warned.select_visible(stored) if n.code != "omitted")
+    groups = notices.group_by_subject(warned.select_visible(stored))
     groups.sort(key=lambda group: rank(group[0]))
     parts: list[str] = []
     only_named: list[Code] = []

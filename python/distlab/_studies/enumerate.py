@@ -140,11 +140,6 @@ class Enumeration(OneRow):
             return [self.model.column(by).name]
         raise TypeError(f"by must be a column or a list of columns, not {type(by).__name__}")
 
-    @property
-    def warnings(self) -> tuple[notices.Notice, ...]:
-        """The warnings. Omissions are not derived, because the runs are not equally likely."""
-        return self.data.warnings
-
     def frame(self, by: str | Sequence[str] | None = None) -> DataFrame:
         """``outcomes`` as a pandas DataFrame (needs the sweep extra)."""
         return make_frame(self.outcomes(by), self.warnings)

@@ -200,12 +200,13 @@ def print_run(run: Run, names: list[str], form: str) -> None:
     rows = [[n, float(run[n]), model.column(n).unit or "", float(theory.get(n, math.nan))] for n in names]
     if form == "table":
         rows = [_display(model, row) for row in rows]
-    omissions = omitted.select(run, names)
-    _write_rows_of_run([*run.warnings, *omissions], form, ["column", "value", "unit", "closed_form"], rows)
+    failed = omitted.make_export_columns(run, names) if form == "csv" else {}
+    rows = [row + [float(shares[0]) for shares in failed.values()] for row in rows]
+    _write_rows_of_run(run.warnings, form, ["column", "value", "unit", "closed_form", *failed], rows)
     for sentence in run.theory.reasons(names) if form == "table" else ():
         print(sentence)
-    for notice in omissions[:1]:
-        print(notice.sentence, file=sys.stdout if form == "table" else sys.stderr)
+    for sentence in omitted.remarks(run, names):
+        print(sentence, file=sys.stdout if form == "table" else sys.stderr)
     for line in assumptions.format_lines(run, in_python=False) if form == "table" else ():
         print(line, file=sys.stderr)  # a script may read the table's last line
     for line in run_length.remarks(run, names) if form == "table" else ():

@@ -78,8 +78,8 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
     while form == "table" and not asked and len(names) > COLUMNS_MIN and _table_width(head, rows) > WIDTH:
         names, head, rows = names[:-1], head[:-1], [row[:-1] for row in rows]
     if form == "table":
-        omissions = omitted.select(sweep, names)
-        _append_columns(head, rows, warned.make_table_columns(sweep.data, range(sweep.points), omissions))
+        _append_columns(head, rows, omitted.make_table_columns(sweep, names, range(sweep.points)))
+        _append_columns(head, rows, warned.make_table_columns(sweep.data, range(sweep.points)))
         units = [_units.field_unit(cells.fit_column(sweep, n, range(sweep.points))) for n in names]
         note = ", ".join(f"{n} in {u}" for n, u in zip(names, units, strict=True) if u)
         facts = (varied.sample_text(sweep), limits.heading(sweep), describe_reuse(sweep))
@@ -88,7 +88,7 @@ def _print_sweep(sweep: Sweep, names: list[str], form: str, asked: bool) -> None
     write_rows(form, head, rows, right=[*names, *(n for n, v in settings.items() if v.dtype.kind != "U")])
     if form == "table":
         remarks = run_length.remarks(sweep, names) + limits.remarks(sweep, names)
-        remarks += [notice.sentence for notice in omissions[:1]]
+        remarks += omitted.remarks(sweep, names)
         for sentence in assumptions.format_lines(sweep, in_python=False) + remarks:
             # Print to stderr, because a script may take the last line of stdout for the table's last row.
             print(sentence, file=sys.stderr)
@@ -99,19 +99,19 @@ def _print_designs(sweep: Sweep) -> None:
     from distlab._outputs import design_table, summary
 
     print(repr(sweep)[1:].removesuffix(">"), *summary.describe_designs(sweep, sweep.points), sep="\n")
-    for notice in omitted.select(sweep, [design_table.find_tail(sweep.model)]):
-        print(notice.sentence)
+    for sentence in omitted.remarks(sweep, [design_table.find_tail(sweep.model)]):
+        print(sentence)
 
 
 def _describe_export(
     sweep: Sweep, names: list[str], asked: bool, head: list[str], rows: list[list[object]]
 ) -> None:
     """Append the good runs and warnings to the rows of CSV or JSON, and print the remarks to stderr."""
-    omissions = omitted.select(sweep, names)
-    described = warned.describe_points(sweep.data, counts_runs=not asked, omissions=omissions)
+    described = omitted.make_export_columns(sweep, names)
+    described |= warned.describe_points(sweep.data, counts_runs=not asked)
     _append_columns(head, rows, {name: values.tolist() for name, values in described.items()})
-    for notice in omissions[:1]:
-        print(notice.sentence, file=sys.stderr)
+    for sentence in omitted.remarks(sweep, names):
+        print(sentence, file=sys.stderr)
     if reuse := describe_reuse(sweep):
         # Print to stderr, so that stdout is the same as for a sweep that reused no runs.
         print(reuse, file=sys.stderr)

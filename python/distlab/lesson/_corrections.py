@@ -65,7 +65,10 @@ CORRECTIONS: Mapping[str, Mapping[int, str]] = {
     "L06.04": {3: former_defaults("services.graph", "queue=128")},
     "L06.09": {3: former_defaults("services.graph", 'timeout="1s", queue=128')},
     "L06.10": {
-        3: former_defaults("services.graph", 'timeout="1s", max_attempts=3') + " " + FORMER_CLIENT_RATE
+        3: former_defaults("services.graph", 'timeout="1s", max_attempts=3')
+        + " "
+        + FORMER_CLIENT_RATE
+        + " A campaign now counts a failed request as infinitely slow, so latency shows the dead database."
     },
     "L07.03": {
         3: former_defaults(

@@ -158,7 +158,7 @@ def test_the_line_of_a_parameter_sets_its_switches():
         assert hit.name in result.changed if hit in runs else result.name == hit.name, hit.line
         if hit in runs:  # a run may tell what happened in it, but must not complain of the settings
             codes = {warning.code for warning in result.warnings}
-            assert codes <= {"event", "omitted"}, hit.line
+            assert codes <= {"event"}, hit.line
 
 
 def test_a_condition_names_the_parameters_that_it_tests():

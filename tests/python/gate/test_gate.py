@@ -134,7 +134,8 @@ def test_one_loss_refutes_never():
 def test_what_proves_nothing_does_not_pass():
     late = own("success_ratio >= 99%", "faults+=(kind=crash, node=0, time=1h)")
     assert (late.verdict, late.reason) == ("undecided", "the fault changed nothing")
-    silent = own("latency_p99 < 1s", "error_probability=1")
+    assert own("latency_p99 < 1s", "error_probability=1").verdict == "fail"
+    silent = own(["latency_p99 < 1s", "success_ratio >= 0"], "error_probability=1")
     assert (silent.verdict, silent.reason) == ("undecided", "10 of 10 runs have no value")
     fault = "faults+=(kind=isolate, target=leader, time=2s)"
     raft = "consensus.raft(bug=read_index_without_quorum, check_quorum=false, duration=4s, heal_time=0)"
@@ -266,8 +267,8 @@ def test_a_bound_that_the_run_cannot_exceed_is_refused(part, line, metric):
         dl.readiness_gate(PARTS[part], bounds={line: f"{metric} <= 30s"})
 
 
-def test_a_part_without_a_line_is_named(file):
-    with pytest.warns(UserWarning, match="examines the part station"):
+def test_a_part_without_a_line_is_refused(file):
+    with pytest.raises(ValueError, match="examines the part station"):
         dl.readiness_gate([file, "queueing.station"], designs=["base"])
 
 

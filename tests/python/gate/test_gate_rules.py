@@ -143,13 +143,21 @@ def test_a_large_graph_examines_the_services_with_the_most_callers(monkeypatch):
     assert (shop.required, shop.optional, shop.callers) == ([0, 1, 2], [3], [0, 1, 2, 1])
     monkeypatch.setattr(services, "EXAMINED_OF_MANY", 2)
     monkeypatch.setattr(services, "FEW_SERVICES", 4)
-    assert shop.examined([0, 1, 2]) == [0, 1, 2]
+
+    def examine(rows):
+        return shop.examine(rows, lambda row: [(row, "", "")])
+
+    assert [row for row, *_ in examine([0, 1, 2])] == [0, 1, 2]
     shop = shop._replace(by_replica=[False, False, False, True])
     assert shop.setting().count("fault_scope") == 4
     monkeypatch.setattr(services, "FEW_SERVICES", 3)
-    assert shop.examined([0, 1]) == [0, 1]
-    with pytest.warns(dl.DistlabWarning, match="most callers"):
-        assert shop.examined([0, 1, 2]) == [2, 1]
+    assert [row for row, *_ in examine([0, 1])] == [0, 1]
+    *chosen, rest = examine([0, 1, 2])
+    assert [row for row, *_ in chosen] == [2, 1] and "most callers" in rest.reason
+    gate = dl.readiness_gate(
+        shop.text, bounds={"replica_crash": "success_ratio >= 0"}, only=["replica_crash"], reps=2
+    )
+    assert gate.verdict == "undecided" and "most callers" in gate.results[0].evidence[-1].reason
     scopes = shop.setting(replicas_of=1).split(", ")[4:]
     assert scopes == ["topology.1.fault_scope=replica", "topology.3.fault_scope=service"]
 

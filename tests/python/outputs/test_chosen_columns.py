@@ -55,7 +55,7 @@ def test_a_sweep_without_axes_has_one_row(grid):
 
 def test_none_on_an_axis_has_a_name():
     table = dl.sweep(STATION, capacity=[None, 1], **LIGHT, reps=2)[["wait"]]
-    assert list(table) == ["capacity", "capacity_name", "wait", "warned_omitted"]
+    assert list(table) == ["capacity", "capacity_name", "wait", "failed_share"]
     assert table["capacity_name"].tolist() == ["off", "1"]
     np.testing.assert_array_equal(table["capacity"], [np.nan, 1])
 

@@ -164,11 +164,12 @@ def test_what_solve_refuses(tiny):
         dl.solve(tiny, vary="x", between=(0, 10), column="x", target=3, x=1)
 
 
+@pytest.mark.may_warn("unsettled")
 def test_points_are_those_of_the_merged_columns():
-    s = dl.sweep(STATION, servers=[1, 2], jobs=300, reps=8, capacity=3)
+    lossy, complete = (dl.sweep(STATION, servers=[1, 2], jobs=300, reps=8, capacity=k) for k in (3, None))
     for paired in (True, False):
-        c = dl.compare(s, over="servers", paired=paired)
-        for name in ("latency_p99", "loss", "latency_mean"):
+        for s, name in ((complete, "latency_p99"), (lossy, "loss"), (complete, "latency_mean")):
+            c = dl.compare(s, over="servers", paired=paired)
             base, value = s.mean(name)
             d, r = c.difference(name), c.ratio(name)
             assert c.means(name)[0] == base and c.means(name)[1][0] == value

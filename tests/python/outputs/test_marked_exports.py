@@ -45,7 +45,7 @@ def test_none_can_be_grouped_and_the_frame_stays_numeric(axis, per):
     assert frame.groupby("capacity_group").mean().index.tolist() == [-1, 2]
     assert frame["capacity"].isna().equals(frame["capacity_group"] == -1)
     assert frame.to_numpy().dtype == float
-    assert list(frame)[-4:] == ["capacity_group", "good_runs", "warned_overload", "warned_omitted"]
+    assert list(frame)[-3:] == ["capacity_group", "good_runs", "warned_overload"]
     names = sweep.frame(per, ["loss", "capacity_name"])["capacity_name"]
     assert names.tolist() == np.where(frame["capacity"].isna(), "off", "2").tolist()
 

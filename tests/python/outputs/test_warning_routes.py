@@ -42,9 +42,8 @@ pytestmark = pytest.mark.may_warn(
     "warmup",
 )
 STATION, RAFT, GRAPH = "queueing.station", "consensus.raft", "services.graph"
-# The code "omitted" is derived from the metrics and cannot be planted; see test_omitted_warning.py.
-CODES = tuple(code for code in get_args(Code) if code != "omitted")
-ABOUT_THE_SWEEP = ("missed", "flat_axis", "precision", "outdated", "copies", "display", "study", "other")
+CODES = get_args(Code)
+ABOUT_THE_SWEEP = ("missed", "flat_axis", "precision", "outdated", "copies", "display", "other")
 MIDDLE, WHOLE = {1}, {0, 1, 2}
 
 
@@ -150,10 +149,9 @@ def capture(function, *arguments):
 
 def test_the_reference_has_a_meaning_and_a_remedy_for_each_code():
     page = (Path(__file__).parents[3] / "docs/reference/warnings.md").read_text("utf-8")
-    assert (
-        tuple(re.findall(r"^\| `(\w+)` \| .+\. \| .+\. \|$", page.split("## Codes")[1], re.MULTILINE))
-        == get_args(Code)
-    )
+    assert tuple(
+        re.findall(r"^\| `(\w+)` \| .+\. \| .+\. \|$", page.split("## Codes")[1], re.MULTILINE)
+    ) == get_args(Code)
 
 
 @pytest.mark.parametrize("route", ["plain", "mask", "processes", "resumed"])

@@ -145,10 +145,13 @@ def test_no_success_fails_and_refused_points_are_set_apart():
     assert "Set apart" in str(region)
 
 
-def test_requests_that_fail_at_passing_points_are_named():
+def test_requests_that_fail_miss_a_goal_unless_another_accepts_them():
     sweep = dl.sample(EXACT, vary={"arrival_rate": (50, 400), "capacity": (2, 40)}, system="mmck", points=64)
-    assert "At passing points up to" in str(dl.failure_region(sweep, "latency_mean < 50ms"))
-    assert "At passing points" not in str(dl.failure_region(sweep, ["latency_mean < 50ms", "loss < 1%"]))
+    strict = dl.failure_region(sweep, "latency_mean < 50ms")
+    assert strict.failing == 64 and "counts as infinitely slow" in str(strict)
+    lenient = dl.failure_region(sweep, ["latency_mean < 50ms", "loss < 50%"])
+    assert lenient.failing == np.sum((sweep["latency_mean"] >= 0.05) | (sweep["loss"] >= 0.5)) < 64
+    assert "infinitely slow" not in str(lenient)
 
 
 def test_further_axes_do_not_narrow_the_intervals():

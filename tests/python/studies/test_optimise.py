@@ -9,6 +9,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._outputs import unanswered
 from distlab._studies.optimise.confirm import Confirmation, intervals_of
 from distlab._studies.optimise.cost import Cost
 from distlab._studies.optimise.surrogate import Surrogate
@@ -105,7 +106,7 @@ def test_the_interval_of_a_quantile_allows_for_bursts():
     space, truth = Space(STATION, {"servers": [1]}, {"arrival_rate": 70, "jobs": 400}), np.log(100) / 30
     with Runner(space, threads=1) as runner:
         sweep = runner.run(np.zeros((60, 1)), reps=60, crn=False)
-    _, low, high = intervals_of(sweep, "latency_p99", 0.95)
+    _, low, high = intervals_of(sweep, "latency_p99", 0.95, unanswered.NO_BOUNDS)
     assert ((low < truth) & (truth < high)).sum() >= 52  # of 60; fewer have a probability of 0.3 %
 
 
@@ -134,13 +135,13 @@ def test_a_narrow_range_keeps_the_digits_that_decide():
     assert best.values == {"service_rate": 400.143} and "400.143/s" in str(best)
 
 
-def test_a_latency_that_is_due_to_dropped_load_is_in_the_first_line():
-    with pytest.warns(dl.DistlabWarning, match="Add a goal"):
-        best = dl.optimise(
-            "services.graph", vary={"queue": [1, 100], "workers": (1, 8)}, cost="workers", arrival_rate=400,
-            goals="latency_p99 < 150ms", jobs=500, max_attempts=1, runs_max=100,
-        )  # fmt: skip
-    assert best.answer.failed > 0.7 and "of the requests fail" in str(best).splitlines()[0]
+def test_dropped_load_buys_no_latency():
+    """A worker serves 100 of the 400 requests a second, so fewer than four lose over 1 % or fall behind."""
+    best = dl.optimise(
+        "services.graph", vary={"queue": [1, 100], "workers": (1, 8)}, cost="workers", arrival_rate=400,
+        goals="latency_p99 < 150ms", jobs=500, max_attempts=1, runs_max=100,
+    )  # fmt: skip
+    assert best.answer.failed < 0.01 and best.values["workers"] > 4
 
 
 @pytest.mark.exact_rows

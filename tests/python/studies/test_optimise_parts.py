@@ -197,7 +197,7 @@ def test_batches_pool_to_the_statistics_of_their_runs():
     space = Space(STATION, {"servers": (1, 3)}, {"jobs": 50})
     point = np.array([[2.0]])
     with Runner(space, threads=1) as runner:
-        trials = Trials(runner, ["latency_max"])
+        trials = Trials(runner, goals.parse(space, "latency_max < 1s"))
         assert [trials.run(point, runs) for runs in (0, 1, 9, 1, 2, 4)] == [0, 1, 1, 0, 2, 4]
         sweeps = [runner.run(point, reps=reps, stream=k) for k, reps in enumerate((1, 1, 2, 4))]
     maxima = np.concatenate([sweep._singles("latency_max").ravel() for sweep in sweeps])
@@ -213,7 +213,8 @@ def test_batches_pool_to_the_statistics_of_their_runs():
 def test_an_excess_counts_quarters_of_what_a_goal_allows():
     space = Space("queueing.analytic", {"arrival_rate": (10, 90)}, {})
     with Runner(space, threads=1) as runner:
-        trials = Trials(runner, ["utilisation", "throughput", "loss", "latency_of_size"])
+        columns = ["utilisation", "throughput", "loss", "latency_of_size"]
+        trials = Trials(runner, goals.parse(space, [f"{name} < 1" for name in columns]))
         trials.run(np.array([[75.0]]), 1)
     for text, expected in [
         ("utilisation < 0.5", math.asinh(2)),

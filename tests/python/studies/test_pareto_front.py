@@ -104,10 +104,11 @@ def test_a_minus_maximises_and_real_numbers_reach_their_ends() -> None:
     assert "more throughput" in str(front) and front.plot().axes[0].get_ylabel() == "Throughput (1/s)"
 
 
-def test_a_front_that_is_fast_because_jobs_are_lost_warns() -> None:
+def test_a_front_has_lost_jobs_only_if_a_goal_accepts_them() -> None:
     asked = POOL | {"vary": {"servers": (1, 8), "capacity": (8, 12)}, "system": "mmck"}
-    with pytest.warns(dl.DistlabWarning, match=r"Up to 75 % of the jobs are lost.*success_ratio >= 99%"):
-        assert "failed" in str(dl.optimise(ANALYTIC, **asked))
+    strict = dl.optimise(ANALYTIC, **asked)
+    assert not strict and "success_ratio >= 99%" in " ".join(str(strict).split())
+    assert "Up to 75 % of the jobs are lost" in str(dl.optimise(ANALYTIC, **asked, goals="loss < 80%"))
     none = dl.optimise(ANALYTIC, **asked, goals="loss < 1e-9")
     assert not none and none.nearest.values == {"servers": 8, "capacity": 12}
     assert "It misses loss < 1e-9" in str(none) and none.plot().clashes() == []

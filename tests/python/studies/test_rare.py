@@ -148,7 +148,7 @@ def test_an_event_that_is_certain_has_its_mean_time() -> None:
 def test_too_few_ancestors_get_a_warning_unless_the_study_may_go_on() -> None:
     with pytest.warns(dl.DistlabWarning, match=r"descend from only about \d+ independent runs") as caught:
         cheap = dl.rare(STATION, **QUEUE, reaches=[2, 12], runs_max=3000)
-    assert [(notice.code, notice.points) for notice in cheap.warnings] == [("study", (1,))]
+    assert [(notice.code, notice.points) for notice in cheap.warnings] == [("precision", (1,))]
     assert len(caught) == 1 and not cheap.sel(reaches=2).warnings and cheap.sel(reaches=12).warnings
     assert dl.rare(STATION, **QUEUE | {"precision": 0.99}, reaches=12).ancestors >= 50
 

@@ -157,7 +157,7 @@ def test_the_picture_does_not_flatter_a_setting_that_loses_requests():
 
 
 @pytest.mark.parametrize("model", list(dl.models()), ids=lambda model: model.name)
-@pytest.mark.may_warn("event: transactions are in doubt", "study: runs ended with an error")
+@pytest.mark.may_warn("event: transactions are in doubt", "event: runs ended with an error")
 @pytest.mark.exact_rows
 def test_any_model(model):
     fields = (model.field(name) for name in model.essentials if name not in ("jobs", "duration"))

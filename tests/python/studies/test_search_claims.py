@@ -252,3 +252,8 @@ def test_a_verdict_names_no_size_of_a_variant_that_was_not_searched():
     single = dl.search_schedules("consensus.lease_lock", **small)
     assert "Made small with clients 2, renew none." in single.verdict and "stores" not in single.scope
     assert "stores 3" in dl.search_schedules("consensus.lease_lock", **small, algorithm="redlock").verdict
+
+
+def test_a_bug_that_no_schedule_shows_is_refused() -> None:
+    with pytest.raises(ValueError, match="no schedule shows flush_reset_on_write; simulate it"):
+        dl.search_schedules("caching.tier", bug="flush_reset_on_write")

@@ -171,7 +171,8 @@ def test_a_constant_column_gets_a_sentence():
 def graph():
     vary = {"db.service": ("5ms", "40ms"), "api.error_probability": (0, 0.5), "timeout": ("4ms", "1s")}
     fixed = {"topology": "name=api, calls=db; name=db, service=10ms", "jobs": 200, "max_attempts": 1}
-    return dl.sensitivity(GRAPH, vary=vary, goals="latency_p99 < 100ms", threads=1, points=128, **fixed)
+    goals = ["latency_p99 < 100ms", "success_ratio > 0"]
+    return dl.sensitivity(GRAPH, vary=vary, goals=goals, threads=1, points=128, **fixed)
 
 
 def test_a_graph_says_where_no_request_succeeds_and_what_fails_them(graph):

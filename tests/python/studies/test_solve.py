@@ -100,8 +100,8 @@ def test_the_command(capsys: pytest.CaptureFixture[str]) -> None:
         assert said in capsys.readouterr().err
 
 
-def test_a_point_without_a_value_is_no_crossing() -> None:
-    """With one worker no request succeeds, so there is no latency. A sweep of every value is the witness."""
+def test_a_point_without_an_answer_is_infinitely_slow() -> None:
+    """With one worker no request succeeds. A sweep of every value is the witness."""
     shop = {"topology": "name=web, calls=db; name=db, service=20ms", "arrival_rate": 300, "jobs": 1000}
     shop |= {"workers": 1000, "warmup_fraction": 0.5, "timeout": 0.2, "max_attempts": 3, "queue": 128}
     every = dl.sweep("services.graph", **shop, **{"db.workers": range(1, 12)}, reps=3, seed=1)["latency_p99"]
@@ -109,7 +109,7 @@ def test_a_point_without_a_value_is_no_crossing() -> None:
     asked = {"vary": "db.workers", "column": "latency_p99", "reps": 3, **shop}
     found = dl.solve("services.graph", between=(1, 80), target="90ms", **asked)
     assert found.value == 1 + np.argmax(every < 0.09) and found.reached < 0.09
-    with pytest.raises(ValueError, match=r"does not reach 1 ms .* and has no value at 1$"):
+    with pytest.raises(ValueError, match=r"does not reach 1 ms between them: it is ∞ ms at 1 and .* at 80"):
         dl.solve("services.graph", between=(1, 80), target="1ms", **asked)
-    with pytest.raises(ValueError, match=r"latency_p99 has no value \(NaN\) at any db.workers"):
+    with pytest.raises(ValueError, match=r"it is ∞ ms at 1 and ∞ ms at 2 .* to accept losses"):
         dl.solve("services.graph", between=(1, 2), target="1ms", **asked)

@@ -70,13 +70,14 @@ def test_errors_say_which_goal_fails_where(more: dict[str, Any], said: str) -> N
 
 def test_failed_requests_are_named_beside_a_latency() -> None:
     """One worker serves 100 of 400 requests a second."""
-    with pytest.warns(dl.DistlabWarning, match=r'7\d % of the requests fail.*"success_ratio >= 99%"'):
-        found = dl.solve(GRAPH, **QUEUE, **SHEDDING)
+    with pytest.raises(ValueError, match=r'∞ ms at 64 .*"success_ratio >= 99%"'):
+        dl.solve(GRAPH, **QUEUE, **SHEDDING)
+    found = dl.solve(GRAPH, **QUEUE, **SHEDDING, goals="goodput > 10")
     assert found.failed_share == pytest.approx(0.75, abs=0.02)
     assert all("% of the requests fail" in text for text in (repr(found), str(found), found._repr_html_()))
-    assert [ax.get_ylabel() for ax in found.plot().axes] == ["Latency p99 (ms)", "Failed (%)"]
+    assert [ax.get_ylabel() for ax in found.plot().axes][::2] == ["Latency p99 (ms)", "Failed (%)"]
     accepted = dl.solve(GRAPH, **QUEUE, **SHEDDING, goals="success_ratio > 10%")
-    assert accepted.value == found.value - 1 and "% of the requests fail" in str(accepted)
+    assert accepted.value == found.value and "% of the requests fail" in str(accepted)
     none = dl.solve(ANALYTIC, **RATE)
     assert none.failed_share == 0 and "lost" not in str(none) + repr(none)
 
@@ -123,7 +124,10 @@ def test_the_command_takes_goals(capsys: pytest.CaptureFixture[str], tmp_path: P
         "jobs=400",
         "--vary=queue=1:64",
     ]
-    assert cli.main([*words, "--target=latency_p99=150ms", f"--plot={tmp_path / 'a.png'}"]) == 0
+    assert cli.main([*words, "--target=latency_p99=150ms"]) == cli.EXIT_MISTAKE
+    assert "infinitely slow" in capsys.readouterr().err
+    accepting = [*words, "--target=latency_p99=150ms", "--goal=success_ratio>10%"]
+    assert cli.main([*accepting, f"--plot={tmp_path / 'a.png'}"]) == 0
     assert "% of the requests fail" in capsys.readouterr().out and (tmp_path / "a.png").exists()
     assert cli.main([*words, "--target=latency_p99<150ms", "--goal=success_ratio>10%", "--format=json"]) == 0
     told = json.loads(capsys.readouterr().out)

@@ -13,7 +13,6 @@ from distlab._plots.converge import plot_convergence
 from distlab._studies.explore.live import Live
 
 pytest.importorskip("matplotlib")
-pytestmark = pytest.mark.may_warn("study: jobs are lost or give up")
 
 EXACT, STATION = "queueing.analytic", "queueing.station"
 QUEUE = {"system": "mmck", "capacity": 4, "threads": 1}
@@ -28,7 +27,7 @@ def loss(arrival_rate, service_rate=100):
 
 def solution():
     asked = {"vary": "arrival_rate", "between": (10, 200), "column": "latency_mean", "target": "20ms"}
-    return dl.solve(EXACT, **asked, goals="utilisation < 90%", **QUEUE)
+    return dl.solve(EXACT, **asked, goals=["utilisation < 90%", "loss < 90%"], **QUEUE)
 
 
 def sample():
@@ -63,7 +62,7 @@ LATENCIES = {
         **how
     ),
     "optimum": lambda **how: dl.optimise(EXACT, goals=["wait < 5ms", "loss < 20%"], **POOL).plot(**how),
-    "front": lambda **how: dl.optimise(EXACT, against="latency_mean", **POOL).plot(**how),
+    "front": lambda **how: dl.optimise(EXACT, against="latency_mean", goals="loss < 90%", **POOL).plot(**how),
 }
 OTHERS = {
     "region": lambda **how: dl.failure_region(sample(), goals="loss < 20%").plot(**how),

@@ -179,21 +179,6 @@ def test_the_nodes_at_which_a_fault_aims():
         assert service_graph._target_component_node(fault, ["db"]) == fault
 
 
-def test_faults_outside_the_measured_time():
-    for fault, advice in [
-        ("time=10", []),
-        ("time=10.1", ["increase jobs"]),
-        ("time=1, duration=1", []),
-        ("time=0.9, duration=1", ["decrease warmup_fraction"]),
-        ("time=0.9, duration=none", []),
-        ("time=0.9, duration=1, rate=1", []),
-        ("rate=1", []),
-    ]:
-        point = {"jobs": 100, "faults": f"kind=crash, {fault}"}
-        remarks = service_graph.unmeasured_faults(find("services.graph"), point, 10)
-        assert [remark.partition(": ")[2] for remark in remarks] == advice, fault
-
-
 def test_each_service_in_a_list_has_a_name_of_its_own():
     for second, message in [("db", "entry 2"), ({"name": 1}, "entry 2"), ({"name": "web"}, "two services")]:
         with pytest.raises((TypeError, ValueError), match=message):

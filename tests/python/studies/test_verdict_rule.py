@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 
 import distlab as dl
+from distlab._outputs import unanswered
 from distlab._studies.space import goals
 from distlab._studies.whatif import rule
 from distlab._studies.whatif.rule import Reason
@@ -165,8 +166,11 @@ def test_a_goal_of_a_study_is_judged_as_an_assert():
     asserts = ("loss < 2%", "loss <= 0", "latency_max < 1ms", "latency_mean < 20ms", "latency_p50 < 1s")
     w = ask(station(jobs=50, capacity=40), *asserts)
     asked = goals.parse(w.model, asserts)
-    assert [goals.verdict(goal, w.sweep) for goal in asked] == [answer.verdict for answer in w.verdicts]
-    assert goals.reps_to_prove(asked[0], w.sweep, 0, 0.95) == w.reasons[0].reps == 150
+    bounds = unanswered.find_bounds(asked)
+    assert [goals.verdict(goal, w.sweep, 0, bounds) for goal in asked] == [
+        answer.verdict for answer in w.verdicts
+    ]
+    assert goals.reps_to_prove(asked[0], w.sweep, 0, 0.95, bounds) == w.reasons[0].reps == 150
 
 
 def test_a_quantile_that_equals_its_limit_but_may_be_higher_meets_no_goal():

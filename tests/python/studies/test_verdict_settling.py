@@ -67,9 +67,11 @@ def test_a_lasting_change_passes_only_with_the_longer_runs_that_the_gate_names(t
 
 def test_control_runs_that_have_not_settled():
     overloaded = dl.setup(QUEUE, "arrival_rate=150, capacity=100000")
-    gate = gate_of(overloaded, "capacity=20", "latency_mean > 0.01 * base")
+    losses = "success_ratio > 10%"
+    gate = gate_of(overloaded, "capacity=20", ["latency_mean > 0.01 * base", losses])
     assert gate.verdict == "undecided" and "latency of the base has not settled" in gate.summary()
-    assert gate_of(overloaded, "capacity=20", "latency_mean < base").verdict == "pass"
+    assert gate_of(overloaded, "capacity=20", ["latency_mean < base", losses]).verdict == "pass"
+    assert gate_of(overloaded, "capacity=20", "latency_mean < base").verdict == "fail"
 
 
 def test_a_timed_fault_is_about_a_transient():

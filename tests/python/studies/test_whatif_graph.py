@@ -203,8 +203,8 @@ def test_a_mistake_has_its_line(write, more, text):
         ("[variants.web]\nworkers = 2", "write web.workers for this one"),
         ("workers = 9\n[variants.x]\nworkers = 2", "every service sets its own"),
         ('timeout = "200"', "means 200 seconds"),
-        ('[variants.x]\nfaults = "kind=crash, service=web, time=1h"', "x: .* after the last request"),
-        ('[variants.x]\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]', "unmeasured warm-up"),
+        ('[variants.x]\nfaults = "kind=crash, service=web, time=1h"', r"comes too late.*\(at point 1\)"),
+        ('[variants.x]\nfaults = [{kind="crash", node=0, time=0.01, duration=0.1}]', "comes too early"),
     ],
 )
 @pytest.mark.may_warn("flat_axis", "unreached", "warmup")

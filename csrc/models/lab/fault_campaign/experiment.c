@@ -9,6 +9,7 @@
 
 #include "models/lab/fault_campaign/group.h"
 #include "models/lab/fault_campaign/steady.h"
+#include "engine/frame/omissions.h"
 #include "engine/frame/ratio.h"
 
 #define YEAR (365 * 86400.0)
@@ -94,6 +95,7 @@ typedef struct progress {
     arm control, treated;
     dlab_arm_sums differences; /* of twins */
     bool differed;             /* some twins differed, or the subject has no fingerprint to tell */
+    bool has_failures;         /* some requests count as infinitely slow */
     double worst, se;
     dlab_interval excess; /* the tested value minus its limit, at the last look */
     bool about_runs;      /* the verdict is about the runs that were made, not about an interval */
@@ -186,6 +188,10 @@ static int add_run(progress *g, arm *a)
     row.requests = ratio_in(x->counter, result.metrics).den;
     if (isfinite(row.value)) dlab_arm_add(&a->values, row.value);
     else x->finding.undefined_runs++;
+    const dlab_setup *setup = row.faulty ? x->faulty : x->healthy;
+    const double failed = x->accepts_failures ? 0 : dlab_tested_failed_share(metric, setup, &result);
+    g->has_failures |= failed > DLAB_NO_FAILURES;
+    if (dlab_rows_push(&a->group.failed, g->ctx->arena.memory, &g->ctx->err, failed)) return g->ctx->err.code;
     if (x->hypothesis->test == DLAB_TEST_REQUESTS) {
         const dlab_ratio share = ratio_in(&metric->field, dlab_tested_metric_row(metric, &result));
         if (share.num != floor(share.num) || share.den != floor(share.den))
@@ -261,7 +267,7 @@ static int32_t against_control(progress *g)
     g->excess = (dlab_interval){ .mean = f->effect - limit,
                                  .low = f->effect_lower - limit,
                                  .high = f->effect_upper - limit };
-    g->about_runs = twins && (is_extreme(&g->treated.group) || (tied && h->tolerance == 0));
+    g->about_runs = twins && (is_extreme(&g->treated.group) || (tied && h->tolerance == 0 && f->effect == 0));
     if (g->about_runs) return verdict_of(h->worse, f->effect, f->effect, tolerance);
     const int32_t verdict = verdict_of(h->worse, f->effect_lower, f->effect_upper, tolerance);
     /* Test and interval can narrowly disagree about 0: the test decides. */
@@ -272,11 +278,38 @@ static int32_t against_control(progress *g)
 static int estimate_arm(progress *g, arm *a, dlab_side *side)
 {
     if (dlab_step(g->ctx, (uint64_t)a->runs / RUNS_A_STEP) ||
-        dlab_campaign_group_estimate(&a->group, &g->level, side, &g->ctx->err))
+        dlab_campaign_group_estimate(&a->group, a->group.metric->column.q, &g->level, side, &g->ctx->err))
         return g->ctx->err.code;
     a->estimate = side->interval;
     if (a->group.kind == DLAB_COLUMN_MAXIMUM) a->estimate.mean = a->group.largest;
     if (a->group.kind == DLAB_COLUMN_MINIMUM) a->estimate.mean = a->group.smallest;
+    return DLAB_OK;
+}
+
+/* Correct the effect on a latency, and the level that a bound is checked against, for the failed requests. */
+static int count_failures(progress *g, const dlab_quantity_range *range, dlab_finding *f)
+{
+    dlab_side control, treated;
+    if (dlab_campaign_group_count_failures(&g->control.group, &g->level, &control, &g->ctx->err) ||
+        dlab_campaign_group_count_failures(&g->treated.group, &g->level, &treated, &g->ctx->err))
+        return g->ctx->err.code;
+    const bool twins = g->x->procedure->control == DLAB_CONTROL_TWIN;
+    dlab_interval effect = { f->effect, f->effect_lower, f->effect_upper, NAN, 0 };
+    if (isinf(control.interval.mean) || isinf(treated.interval.mean)) {
+        const dlab_campaign_group *a = &g->control.group, *b = &g->treated.group;
+        const dlab_interval excess = dlab_excess_of_failures(a->failed.rows, a->failed.count, b->failed.rows,
+                                                             b->failed.count, twins, &g->level);
+        effect = dlab_compare_infinite(false, control.interval, treated.interval, excess, effect);
+    } else if (g->treated.group.kind == DLAB_COLUMN_QUANTILE) {
+        effect = dlab_estimate_difference(&control, &treated, twins, range, &g->level);
+    }
+    if (!is_extreme(&g->treated.group) || isinf(treated.interval.mean))
+        g->treated.estimate = treated.interval;
+    /* The t test has seen only the answers. */
+    if (effect.mean != f->effect) g->x->significant = effect.low > 0 || effect.high < 0;
+    f->effect = effect.mean;
+    f->effect_lower = effect.low;
+    f->effect_upper = effect.high;
     return DLAB_OK;
 }
 
@@ -295,7 +328,7 @@ static int estimate_effect(progress *g, dlab_finding *f)
     f->effect = f->treated - f->baseline;
     f->effect_lower = f->effect < v.low ? f->effect : v.low; /* that of extremes can lie outside */
     f->effect_upper = f->effect > v.high ? f->effect : v.high;
-    return DLAB_OK;
+    return g->has_failures ? count_failures(g, &range, f) : DLAB_OK;
 }
 
 /* Test the data so far. An estimate reads all runs, so a look that cannot end the experiment makes none. */
@@ -314,7 +347,8 @@ static int look(progress *g, bool last)
     g->se = c.se;
     g->level.confidence = 1 - alpha;
     x->significant = c.p < alpha;
-    if (!(last || bounded || x->significant || f->violating_runs > 0 || is_extreme(&g->treated.group)))
+    if (!(last || bounded || x->significant || f->violating_runs > 0 || g->has_failures ||
+          is_extreme(&g->treated.group)))
         return DLAB_OK;
     if (!of_runs) {
         f->baseline = level(g, &g->control);

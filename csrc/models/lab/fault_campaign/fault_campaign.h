@@ -95,6 +95,9 @@ typedef struct dlab_tested_metric {
     int table;          /* the output table with the row; -1: the row is the subject's metrics */
     int64_t service;
     const char *counter; /* "denied" or "db.denied" if it is a counter of a policy, else NULL */
+    /* The model that measures it, and the start of the names of its other columns, such as "db.model.". */
+    const dlab_model *owner;
+    char prefix[DLAB_NAME_BYTES + 8];
 } dlab_tested_metric;
 
 int dlab_tested_metric_find(dlab_tested_metric *m, const dlab_setup *subject, const char *name,
@@ -108,6 +111,10 @@ int dlab_tested_counter_check(const dlab_tested_metric *m, const dlab_setup *sub
 const void *dlab_tested_metric_row(const dlab_tested_metric *m, const dlab_setup_result *result);
 double dlab_tested_metric_value(const dlab_tested_metric *m, const dlab_setup_result *result);
 
+/* The share of the requests that it leaves out in that run because they failed; 0 unless it is a latency. */
+double dlab_tested_failed_share(const dlab_tested_metric *m, const dlab_setup *subject,
+                                const dlab_setup_result *result);
+
 typedef struct dlab_experiment {
     /* in */
     const dlab_procedure *procedure;
@@ -115,6 +122,7 @@ typedef struct dlab_experiment {
     const char *name, *fault;
     double weight;
     bool required;
+    bool accepts_failures;   /* another experiment with this fault tests the success of the requests */
     bool peeks, shares_keys; /* planted bugs */
     int64_t design, number;  /* for the rows of evidence */
     int evidence;            /* the output table that gets them */

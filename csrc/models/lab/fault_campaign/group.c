@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "engine/frame/metric_rules.h"
+#include "engine/frame/omissions.h"
 #include "engine/frame/setup_internal.h"
 
 dlab_campaign_group dlab_campaign_group_open(const dlab_setup *setup, const dlab_tested_metric *metric,
@@ -28,6 +29,7 @@ dlab_campaign_group dlab_campaign_group_open(const dlab_setup *setup, const dlab
 void dlab_campaign_group_close(dlab_campaign_group *g)
 {
     dlab_memory *memory = g->arena.memory;
+    dlab_rows_free(&g->failed, memory);
     dlab_rows_free(&g->num, memory);
     dlab_rows_free(&g->den, memory);
     dlab_rows_free(&g->influence, memory);
@@ -77,7 +79,8 @@ int dlab_campaign_group_add(dlab_campaign_group *g, const dlab_tested_metric *me
     return add_histogram(g, h, metric->table < 0 ? result->buckets : result->cells[metric->table], err);
 }
 
-int dlab_campaign_group_estimate(dlab_campaign_group *g, dlab_level *level, dlab_side *out, dlab_error *err)
+int dlab_campaign_group_estimate(dlab_campaign_group *g, double q, dlab_level *level, dlab_side *out,
+                                 dlab_error *err)
 {
     const dlab_setup *s = g->setup;
     const size_t n = g->num.count;
@@ -103,6 +106,31 @@ int dlab_campaign_group_estimate(dlab_campaign_group *g, dlab_level *level, dlab
                                     .all = &all,
                                     .all_cells = DLAB_ROWS_OF(const uint64_t, g->sum_cells),
                                     .scale = g->metric->field.scale };
-    out->interval = dlab_estimate_quantile(&runs, g->metric->column.q, &range, level, g->influence.rows);
+    out->interval = dlab_estimate_quantile(&runs, q, &range, level, g->influence.rows);
     return DLAB_OK;
+}
+
+/* The arguments of an estimate that is repeated at several levels. */
+typedef struct estimating {
+    dlab_campaign_group *group;
+    dlab_level *level;
+    dlab_side *out;
+    dlab_error *err;
+} estimating;
+
+static dlab_interval estimate_answers(void *arg, double q)
+{
+    const estimating *call = arg;
+    (void)dlab_campaign_group_estimate(call->group, q, call->level, call->out, call->err);
+    return call->out->interval;
+}
+
+int dlab_campaign_group_count_failures(dlab_campaign_group *g, dlab_level *level, dlab_side *out,
+                                       dlab_error *err)
+{
+    const dlab_interval failed = dlab_pool_failures(g->failed.rows, NULL, g->failed.count, level);
+    estimating call = { g, level, out, err };
+    const dlab_interval time = dlab_count_failures(&g->metric->column, failed, estimate_answers, &call);
+    out->interval = time;
+    return err->code;
 }

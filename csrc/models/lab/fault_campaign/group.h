@@ -10,7 +10,8 @@
 typedef struct dlab_campaign_group {
     dlab_column_kind kind;
     dlab_quantity_range range;
-    double smallest, largest; /* of the runs' own values; NaN if none has one */
+    double smallest, largest;       /* of the runs' own values; NaN if none has one */
+    DLAB_TYPED_ROWS(double) failed; /* each run's share of requests that count as infinitely slow */
     /* private */
     const dlab_setup *setup;
     const dlab_tested_metric *metric;
@@ -32,7 +33,13 @@ void dlab_campaign_group_close(dlab_campaign_group *g);
 int dlab_campaign_group_add(dlab_campaign_group *g, const dlab_tested_metric *metric,
                             const dlab_setup_result *result, dlab_error *err);
 
-/* The estimate from the runs so far. Of a maximum or a minimum, it is the mean of the runs' own. */
-int dlab_campaign_group_estimate(dlab_campaign_group *g, dlab_level *level, dlab_side *out, dlab_error *err);
+/* The estimate from the runs so far. Of a maximum or a minimum, it is the mean of the runs' own. A quantile
+ * is taken at the level q. */
+int dlab_campaign_group_estimate(dlab_campaign_group *g, double q, dlab_level *level, dlab_side *out,
+                                 dlab_error *err);
+
+/* The same at the metric's own level, with the failed requests as infinitely slow. */
+int dlab_campaign_group_count_failures(dlab_campaign_group *g, dlab_level *level, dlab_side *out,
+                                       dlab_error *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "components/call_graph/system.h"
+#include "engine/frame/omissions.h"
 #include "engine/frame/policy.h"
 #include "engine/frame/setup_internal.h"
 #include "models/lab/fault_campaign/fault_campaign.h"
@@ -62,8 +63,11 @@ static int find_in_service(dlab_tested_metric *m, const dlab_setup *subject, con
     m->table = dlab_model_output(subject->model, "services", err);
     if (m->table < 0 || dlab_layout_init(&columns, subject->model->outputs[m->table].columns, err))
         return err->code;
+    (void)snprintf(m->prefix, sizeof m->prefix, "%s.", row->name.text);
     if (inner == NULL || (!of_model && dlab_column_find(&columns, key, name, &ignored, NULL) == DLAB_OK))
         return take_column(m, &columns, key, row->name.text, err);
+    (void)snprintf(m->prefix, sizeof m->prefix, "%s.model.", row->name.text);
+    m->owner = dlab_setup_model(inner);
     if (take_column(m, dlab_setup_metrics(inner), of_model ? key + 6 : key, row->name.text, err))
         return err->code;
     if (m->column.part == DLAB_SE)
@@ -79,7 +83,7 @@ static int find_in_service(dlab_tested_metric *m, const dlab_setup *subject, con
 
 static int find_column(dlab_tested_metric *m, const dlab_setup *subject, const char *name, dlab_error *err)
 {
-    *m = (dlab_tested_metric){ .table = -1 };
+    *m = (dlab_tested_metric){ .table = -1, .owner = subject->model };
     if (strchr(name, '.') != NULL) return find_in_service(m, subject, name, err);
     return take_column(m, dlab_setup_metrics(subject), name, dlab_setup_model(subject)->name, err);
 }
@@ -150,4 +154,33 @@ double dlab_tested_metric_value(const dlab_tested_metric *m, const dlab_setup_re
     one.fields[0] = m->field;
     if (row == NULL) return NAN;
     return dlab_column_value(&one, &m->column, row, m->table < 0 ? result->buckets : result->cells[m->table]);
+}
+
+/* A run in which the columns of a latency's failed share are read. */
+typedef struct share_reader {
+    const dlab_tested_metric *latency;
+    const dlab_setup *subject;
+    const dlab_setup_result *result;
+} share_reader;
+
+static double read_share(void *arg, const char *column)
+{
+    const share_reader *run = arg;
+    char name[sizeof run->latency->prefix + DLAB_NAME_MAX];
+    dlab_tested_metric share;
+    dlab_error missing = { .code = DLAB_OK };
+    (void)snprintf(name, sizeof name, "%s%s", run->latency->prefix, column);
+    if (find_column(&share, run->subject, name, &missing)) return NAN;
+    return dlab_tested_metric_value(&share, run->result);
+}
+
+double dlab_tested_failed_share(const dlab_tested_metric *m, const dlab_setup *subject,
+                                const dlab_setup_result *result)
+{
+    const char *table = m->table < 0 || m->table == DLAB_COMPONENTS_OUTPUT ? NULL : "services";
+    dlab_omission omission;
+    if (m->counter != NULL || m->column.part == DLAB_SE ||
+        !dlab_find_omission(m->owner, table, m->name.text, &omission))
+        return 0;
+    return dlab_omitted_share(&omission, read_share, &(share_reader){ m, subject, result });
 }

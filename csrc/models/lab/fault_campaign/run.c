@@ -1,4 +1,6 @@
 /* One run: every experiment on every design, and the scores of the designs. See model.c. */
+#include <string.h>
+
 #include "models/lab/fault_campaign/internal.h"
 #include "engine/frame/ratio.h"
 
@@ -31,6 +33,19 @@ dlab_experiment dlab_lab_fault_campaign_experiment_at(const params *p, const dla
         x.required = item->required;
     }
     return x;
+}
+
+/* Does one of the experiments test whether requests succeed under the fault of this one? */
+static bool tests_success(const params *p, const dlab_pool *pool, const dlab_experiment *x)
+{
+    for (int64_t e = 0; e < count_experiments(p); e++) {
+        const dlab_experiment other = dlab_lab_fault_campaign_experiment_at(p, pool, x->design, e);
+        const char *metric = dlab_phrase_text(pool, other.hypothesis->metric);
+        const bool is_success =
+            *metric == '\0' || strcmp(metric, "success_ratio") == 0 || strcmp(metric, "goodput") == 0;
+        if (is_success && strcmp(other.fault, x->fault) == 0) return true;
+    }
+    return false;
 }
 
 int dlab_lab_fault_campaign_each_cell(const params *p, const dlab_pool *pool,
@@ -80,6 +95,7 @@ static void run_cell(dlab_experiment *x, void *arg)
 {
     campaign *c = arg;
     const dlab_finding *f = &x->finding;
+    x->accepts_failures = tests_success(c->p, c->ctx->pool, x);
     if (dlab_experiment_run(x, c->ctx)) return;
     if (x->design == 0 && x->number == 0) {
         const bool open = f->verdict == DLAB_FINDING_INCONCLUSIVE || f->verdict == DLAB_FINDING_UNTESTED;

@@ -101,5 +101,5 @@ def miss_ratios(requests: np.ndarray, warmup: int, jobs: Sequence[tuple[str, int
         sentence = (
             f"libcachesim failed in {len(failed)} of {len(jobs)} cases, which are NaN; first: {failed[0]}"
         )
-        warn(Notice("study", sentence, ("policies",)))
+        warn(Notice("other", sentence, ("policies",)))
     return np.array(ratios)

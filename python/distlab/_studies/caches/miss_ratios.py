@@ -317,7 +317,7 @@ def _run_libcachesim(
     if has_no_hits.any():
         name, size = jobs[int(np.flatnonzero(has_no_hits)[-1])]
         sentence = f"{name} of libcachesim has no hit with capacity {size} (too small?), so it is NaN"
-        warn(Notice("study", sentence, (name,)))
+        warn(Notice("other", sentence, (name,)))
     if not in_bytes and stream["size"].max() > 1:
         ratios[:, 1] = math.nan  # the library was told that all objects have the same size
     return dict(zip(names, ratios.reshape(len(names), len(sizes), 2), strict=True))

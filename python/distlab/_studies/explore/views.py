@@ -123,7 +123,7 @@ def remarks(sweep: Sweep) -> str:
     """Which points are missing, or else the warnings that a lesson does not expect."""
     if failed := {failure["point"] for failure in sweep.failures}:
         return f"{len(failed)} of {sweep.points} points are missing: {sweep.failures[0]['text']}"
-    shown = [notice for notice in select_visible(sweep.data.warnings) if notice.code != "omitted"]
+    shown = list(select_visible(sweep.data.warnings))
     shown.sort(key=lambda notice: notice.code not in (*WITHOUT_EFFECT, "left_out"))  # these come first
     texts = []
     for group in group_by_subject(shown):

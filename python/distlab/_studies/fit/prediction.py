@@ -16,6 +16,7 @@ from distlab._base.descriptors import Column, Field
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import HasWarnings, format_warnings, pass_on
 from distlab._markup.report import Report, Table
+from distlab._outputs import omitted
 from distlab._outputs.export import make_frame
 from distlab._samples.scalability import Estimate
 from distlab._studies import wording
@@ -23,7 +24,7 @@ from distlab._studies.fit import conditions, overload, scale, verdict
 from distlab._studies.fit.observations import Observations
 from distlab._studies.fit.problem import PREDICTION, Problem, deviations, mean_of
 from distlab._studies.fit.region import Part
-from distlab._studies.space import cautions, failures
+from distlab._studies.space import cautions
 from distlab._studies.space.runner import EXTRA, Runner
 from distlab._studies.space.space import Space
 
@@ -281,7 +282,7 @@ class Prediction(HasWarnings, Mapping[str, Estimate]):
         self.notes += overload.note_breakdown(predictor.data, requested)
         for name, rule in rules.items():
             total = np.sum([band_by_column[part][0] for part in rule.columns], axis=0)
-            self.notes += filter(None, [failures.sentence(model, name, 1 - total if rule.good else total)])
+            self.notes += filter(None, [omitted.sentence(model, name, 1 - total if rule.good else total)])
 
     def __getitem__(self, column: str) -> Estimate:
         matches = [name for name in (column, f"{column}_mean") if name in self._values]

@@ -15,13 +15,14 @@ from distlab._base.checks import one_of
 from distlab._base.word_lists import join_words
 from distlab._diagnostics.studies import format_warnings
 from distlab._markup.report import Report, Table
+from distlab._outputs import omitted
 from distlab._studies import wording
 from distlab._studies.fit import conditions, verdict
 from distlab._studies.fit.noise import ASSUMED
 from distlab._studies.fit.observations import LENGTHS
 from distlab._studies.fit.prediction import DOUBLINGS
 from distlab._studies.fit.search import LEVELS_MAX, Search
-from distlab._studies.space import cautions, failures
+from distlab._studies.space import cautions
 
 if TYPE_CHECKING:
     from distlab._base.descriptors import Column
@@ -101,7 +102,7 @@ def notes(fit: Fit, search: Search, wrong: list[str], against: str | None) -> li
     elif round(search.errors.freedom, 3) < FEW:
         sentences.append("Few values are left to tell the noise, which widens the intervals: measure more.")
     for name, shares in fit._failed.items():
-        if sentence := failures.sentence(fit.model, name, shares):
+        if sentence := omitted.sentence(fit.model, name, shares):
             sentences.append(f"In the fitted model, {sentence[0].lower()}{sentence[1:]}")
     return sentences + list(fit.observations.notes)
 
@@ -284,7 +285,7 @@ def errors_table(fit: Fit, words: wording.Wording) -> Cells:
 
 def describe_failures(fit: Fit) -> list[str]:
     """For the footnote of a picture: the requests that the model's latencies leave out."""
-    phrases = (failures.phrase(fit.model, name, shares) for name, shares in fit._failed.items())
+    phrases = (omitted.phrase(fit.model, name, shares) for name, shares in fit._failed.items())
     return [f"in the model {text}, and latencies do not count these" for text in phrases if text]
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import math
 import textwrap
 import time
@@ -18,6 +19,7 @@ from distlab._base.files import write_text
 from distlab._markup import reading
 from distlab._markup.markup import escape
 from distlab._markup.report import Report, Table
+from distlab._outputs import omitted, unanswered
 from distlab._outputs.export import make_frame
 from distlab._real.measurements import Measurements, of_system
 from distlab._real.products.kafka.settings import OVERRIDDEN_BY, VERSION
@@ -41,6 +43,7 @@ SYMPTOMS = {
     "offline": "acknowledged, but unreadable or unread at the end",
 }
 LONGEST = "longest_write"
+UNANSWERED = ("refused", "unknown")  # the writes that `longest_write` leaves out
 COLUMNS = ("sent", *SYMPTOMS, LONGEST)
 # For each failure, the experiment on a real Kafka cluster that injected the same failure. RELATED has
 # experiments with a similar one.
@@ -124,7 +127,7 @@ class KafkaWhatIf(Judged):
         began = time.perf_counter()
         self._counts = {(k, f): trials.counts(c, f) for k, c in configs.items() for f in self.failures}
         self._seconds = time.perf_counter() - began
-        self.warnings += self._buffer_notes() + self._processing_notes() + self._settling_notes()
+        self.warnings += self._list_notes_on_runs()
         self._check_asserts(claims)
         for k, answer in enumerate(self.verdicts):
             if self._depends_on_unused_setting(answer, files.doubts):
@@ -191,6 +194,9 @@ class KafkaWhatIf(Judged):
                 self.warnings += [] if note in self.warnings else [note]
                 return True
         return False
+
+    def _list_notes_on_runs(self) -> list[str]:
+        return self._buffer_notes() + self._processing_notes() + self._settling_notes()
 
     def _processing_notes(self) -> list[str]:
         base = self._configs[BASE]
@@ -304,9 +310,33 @@ class KafkaWhatIf(Judged):
     def _paired(self, what: str, column: str, label: str | None) -> tuple[float, ...]:
         if not self.labels:
             raise ValueError("there is no variant to compare with the base")
-        before = self._side(column, BASE)
-        after = self._side(column, label or self.labels[0])
-        return intervals.between(what, before, after, intervals.Range(), self.confidence)[:3]
+        label = label or self.labels[0]
+        sides = [self._side(column, BASE), self._side(column, label)]
+        of_answers = intervals.between(what, *sides, intervals.Range(), self.confidence)
+        rows = []
+        for side, variant in zip(sides, (BASE, label), strict=True):
+            failed = self._failed_shares(column, variant, self._bounds(label))
+            estimate = [math.inf] * 4 if failed.any() else [side.value, *side.interval]
+            rows.append(np.concatenate([estimate, side.influence, failed]))
+        return unanswered.contrast(what, *rows, of_answers, intervals.Range(), self.confidence)[:3]
+
+    def _failed_shares(self, column: str, label: str, bounds: unanswered.Bounds) -> Array:
+        """The share of each run's writes that are infinitely slow in a column, as no assert bounds them."""
+        start, dot, key = column.rpartition(".")
+        sent = self._runs(f"{start}{dot}sent", label)
+        failed = np.zeros(len(sent))
+        for failure, symptom in itertools.product([start] if start else self.failures, UNANSWERED):
+            if key == LONGEST and bounds.isdisjoint({(symptom, False), (f"{failure}.{symptom}", False)}):
+                failed += self._counts[label, failure][symptom]
+        return np.asarray(failed / np.maximum(sent, 1))
+
+    def _value_with_failures(self, column: str, label: str) -> tuple[float, ...]:
+        is_infinite = self._failed_shares(column, label, self._bounds(label)).any()
+        return (math.inf,) * 3 if is_infinite else self.value(column, label)
+
+    def _describe_failures(self, column: str, label: str) -> str:
+        share = float(self._failed_shares(column, label, unanswered.NO_BOUNDS).mean())
+        return f"{omitted.percent(share)} of the writes are refused or unknown" if share else ""
 
     def table(self) -> list[dict[str, Any]]:
         """Rows as dicts: variant, failure, metric, mean, low, high."""

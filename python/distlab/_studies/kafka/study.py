@@ -167,7 +167,8 @@ def whatif_kafka(
         Names of the failures to run, by default all; see "Kafka failures" in the manual.
         "isolation=60s" also sets how long that failure lasts.
     asserts : list of str
-        Such as "disk_loss.lost <= 0", or "duplicated <= base" for the sum over all failures.
+        Such as "disk_loss.lost <= 0", or "duplicated <= base" for the sum over all failures. In
+        "longest_write", a "refused" or "unknown" write is infinitely slow, unless asserts bound these.
     advice : bool
         Whether to search for the settings that help.
     brokers, consumers, producers, arrival_rate, record_size, process_time
@@ -206,9 +207,8 @@ def whatif_kafka(
             other = parsed_files.as_client(LIBRDKAFKA)
             configs = _configs(other, overrides, variants)
             _confirm_client(report, KafkaWhatIf(other, configs, trials, names, claims, False))
-    of_files = len(parsed_files.notes)  # the notes about the files come first in the warnings
-    notices.record(Notice("input", note) for note in report.warnings[:of_files])
-    notices.record(Notice("study", note) for note in report.warnings[of_files:])
+    of_runs = report._list_notes_on_runs()
+    notices.record(Notice("event" if note in of_runs else "input", note) for note in report.warnings)
     return report
 
 

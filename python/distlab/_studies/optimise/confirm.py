@@ -17,9 +17,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from distlab._base.aliases import Array
+from distlab._outputs import omitted, unanswered
 from distlab._studies.optimise.cost import Cost
 from distlab._studies.optimise.trials import errors_of
-from distlab._studies.space import cautions, failures
+from distlab._studies.space import cautions
 from distlab._studies.space.goals import Goal, decide, met, reps_to_prove
 from distlab._studies.space.runner import Runner
 
@@ -57,7 +58,7 @@ class Check:
     missed : tuple of str
         The goals that the estimate misses, even if the verdict is undecided.
     failed : float or None
-        The share of the requests that the latencies leave out; None if no latency was asked for.
+        The share of the requests that fail; None if no latency was asked for.
     errors : int
         The runs that ended with an error. With any, no goal holds.
     fragile : tuple of str
@@ -67,6 +68,8 @@ class Check:
     unproven : dict
         For each goal that is undecided although all runs agree and meet it, the repetitions that would
         prove it.
+    counts_failures : bool
+        Whether a failed request counts as infinitely slow in the latency, because no goal bounds failures.
     """
 
     point: Array
@@ -83,6 +86,7 @@ class Check:
     fragile: tuple[str, ...] = ()
     unsettled: str = ""
     unproven: dict[str, float] = field(default_factory=dict)
+    counts_failures: bool = False
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         self.__dict__.update({"unproven": {}} | state)  # pickles of an earlier version lack `unproven`
@@ -121,10 +125,11 @@ class Confirmation:
 
     def __init__(self, runner: Runner, goals: Sequence[Goal], costs: Sequence[Cost]) -> None:
         self.runner, self.goals, self.costs = runner, goals, costs
-        names = [*(goal.column for goal in goals), *(name for cost in costs for name in cost.columns)]
-        self.columns = list(dict.fromkeys(names))
+        cost_columns = [name for cost in costs for name in cost.columns]
+        self.columns = list(dict.fromkeys([*(goal.column for goal in goals), *cost_columns]))
+        self.bounds = unanswered.find_bounds(goals, cost_columns)
         model = runner.space.model
-        self.latency = next((name for name in self.columns if failures.left_out(model, name)), None)
+        self.latency = next((name for name in self.columns if omitted.left_out(model, name)), None)
         self._risk = 1 - runner.confidence
         self._calls = 0
 
@@ -153,9 +158,10 @@ class Confirmation:
         self.runner.examine(sweep)
         self._calls, self.sweep = self._calls + 1, sweep
         space = self.runner.space
-        estimates = {name: intervals_of(sweep, name, confidence) for name in self.columns}
+        estimates = {name: intervals_of(sweep, name, confidence, self.bounds) for name in self.columns}
         costs = [cost_intervals(cost, points, estimates) for cost in self.costs]
-        failed = failures.failed_share(sweep, self.latency) if self.latency else None
+        failed = omitted.failed_share(sweep, self.latency) if self.latency else None
+        infinitely_slow = unanswered.failed_shares(sweep, self.latency, self.bounds) if self.latency else None
         errors = errors_of(sweep)
         unsettled = cautions.unsettled(sweep)
         checks = []
@@ -164,7 +170,9 @@ class Confirmation:
             verdicts = {goal.text: decide(space.model, goal, results[goal.column]) for goal in self.goals}
             is_unreliable = errors[k] or k in unsettled
             downgraded = [text for text, verdict in verdicts.items() if is_unreliable and verdict == "holds"]
-            needed = {goal.text: reps_to_prove(goal, sweep, k, confidence) for goal in self.goals}
+            needed = {
+                goal.text: reps_to_prove(goal, sweep, k, confidence, self.bounds) for goal in self.goals
+            }
             check = Check(
                 point,
                 space.values(point),
@@ -180,14 +188,15 @@ class Confirmation:
                 () if errors[k] else tuple(downgraded),
                 unsettled.get(k, ""),
                 {text: reps for text, reps in needed.items() if reps is not None},
+                infinitely_slow is not None,
             )
             checks.append(check)
         return checks
 
 
-def intervals_of(sweep: Sweep, column: str, confidence: float) -> Array:
+def intervals_of(sweep: Sweep, column: str, confidence: float, bounds: unanswered.Bounds) -> Array:
     """Value, low and high of each point, shape (3, points)."""
-    stats = sweep.stats(column, confidence)
+    stats = unanswered.stats(sweep, column, bounds, confidence)
     if sweep.model.exact:
         return np.array([stats["mean"].reshape(-1)] * 3)
     return np.array([stats[part].reshape(-1) for part in ("mean", "low", "high")])

@@ -58,7 +58,7 @@ class Decision:
         self.space = runner.space
         self.cost = cost
         self.runs_max = runs_max
-        self.trials = Trials(runner, [goal.column for goal in goals], [cost])
+        self.trials = Trials(runner, goals, [cost])
         self.confirmation = Confirmation(runner, goals, [cost])
         self.attempts: list[Check] = []
         self.neighbours: dict[str, Check] = {}
@@ -220,7 +220,7 @@ class Decision:
         gaps = [0.0]
         for goal in self.search.goals:
             mean, deviation = expected[goal.column]
-            if goal.text in check.missed and deviation > 0:
+            if goal.text in check.missed and 0 < deviation < math.inf:
                 gaps.append(abs(check.results[goal.column].value - mean) / deviation)
         return min(float(np.nanmax(gaps)), 1.0)
 

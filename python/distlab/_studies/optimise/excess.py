@@ -38,7 +38,7 @@ class Excess(NamedTuple):
 
 
 def of_goal(trials: Trials, goal: Goal) -> Excess:
-    """The excess over a goal. A point without a value is as bad as the worst."""
+    """The excess over a goal. A point without a finite value is as bad as the worst."""
     values = trials.expected_in_check(goal.column)
     column = trials.space.model.column(goal.column)
     metric = trials.space.model.metrics.get(column.metric)
@@ -50,6 +50,7 @@ def of_goal(trials: Trials, goal: Goal) -> Excess:
     # clearly good or clearly bad, depending on whether the goal allows equality.
     on_limit = trials.seen(goal.column) == goal.limit
     mean = np.where(on_limit, -NEAR if "=" in goal.sign else NEAR, excess.mean)
+    mean = np.where((values == np.inf) & ("<" in goal.sign), np.nan, mean)
     return excess._replace(mean=np.where(np.isnan(mean), np.nanmax(mean, initial=2 * NEAR), mean))
 
 

@@ -17,10 +17,9 @@ import numpy as np
 
 from distlab._base import intervals
 from distlab._base.aliases import Array, Axes
-from distlab._base.checks import warn
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import HasWarnings, pass_on
-from distlab._outputs import merged
+from distlab._outputs import unanswered
 from distlab._outputs.export import make_frame
 from distlab._outputs.warned import make_records
 from distlab._studies.optimise import front_report
@@ -148,7 +147,7 @@ def pareto_front(
     space, costs = runner.space, (cost, against)
     exact = space.model.exact
     points_max = POINTS_MAX_GRID if exact and space.size < np.inf else POINTS_MAX
-    search = FrontSearch(Trials(runner, [goal.column for goal in goals], costs), costs, goals)
+    search = FrontSearch(Trials(runner, goals, costs), costs, goals)
     reserve = min(points_max, runs_max // 4) if exact else min(points_max * REPS, int(CONFIRMING * runs_max))
     search.run(runs_max - reserve)
     runs_left = runs_max - runner.runs
@@ -192,8 +191,6 @@ def _warn_of_points(front: ParetoFront, runner: Runner) -> None:
         if check.unsettled and k not in warned:
             warnings.append(Notice("unsettled", check.unsettled, source=name, points=(k,)))
     pass_on(warnings)
-    if alarm := front_report.alarm(front):
-        warn(Notice("study", alarm, ("goals",), source=name))
 
 
 def _check_on_new_seeds(search: FrontSearch, chosen: Array, runs_max: int) -> tuple[dict[int, Check], Array]:
@@ -210,7 +207,7 @@ def _check_on_new_seeds(search: FrontSearch, chosen: Array, runs_max: int) -> tu
     while len(chosen):
         checks = confirmation.check(points[chosen], reps, same_seeds=bool(checked))
         checked |= zip(chosen.tolist(), checks, strict=True)
-        sides.append(_paired_costs(confirmation.sweep, search.costs, points[chosen]))
+        sides.append(_paired_costs(confirmation.sweep, search.costs, points[chosen], confirmation.bounds))
         if all(check.meets for check in checks):
             break
         missed = [row for row, check in checked.items() if not check.meets]
@@ -225,7 +222,7 @@ def _choose_rows(rows: Array, estimates: Array, capacity: int) -> Array:
     return np.r_[front[thinned(estimates[front], capacity)], rows[~np.isin(rows, front)]][:capacity]
 
 
-def _paired_costs(sweep: Sweep, costs: Sequence[Cost], points: Array) -> Array:
+def _paired_costs(sweep: Sweep, costs: Sequence[Cost], points: Array, bounds: unanswered.Bounds) -> Array:
     """Return the costs in the layout that `intervals.Side.of` reads, for paired comparisons.
 
     The shape is (points, costs, 4 + repetitions). Entries are NaN where a cost has no noise or its noise
@@ -236,7 +233,8 @@ def _paired_costs(sweep: Sweep, costs: Sequence[Cost], points: Array) -> Array:
         if sweep.model.exact or sweep.reps < 2 or not cost.columns:
             continue
         column_sides = {
-            n: merged.sides(sweep, n, sweep.confidence).reshape(len(points), -1).T for n in cost.columns
+            n: unanswered.sides(sweep, n, bounds, sweep.confidence).reshape(len(points), -1).T
+            for n in cost.columns
         }
         sides[:, k, 0] = cost(points, {name: rows[0] for name, rows in column_sides.items()})
         sides[:, k, 1:4] = cost_intervals(

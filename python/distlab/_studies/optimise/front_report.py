@@ -13,9 +13,9 @@ from distlab._base import intervals, units
 from distlab._base.descriptors import Column, Field
 from distlab._diagnostics.studies import format_warnings
 from distlab._markup.report import Report, Table, numeric
+from distlab._outputs import omitted, unanswered
 from distlab._studies import wording
 from distlab._studies.optimise.front_search import thinned
-from distlab._studies.space import failures
 
 if TYPE_CHECKING:
     from distlab._base.aliases import Axes
@@ -105,8 +105,8 @@ def _table(front: ParetoFront, words: wording.Wording) -> Table:
     for name in (name for name in checks[0].results if name not in shown):
         description = front.model.column(name)
         columns.append(_column(words, description, [check.results[name] for check in checks]))
-    if any((check.failed or 0) > failures.ROUNDING for check in checks):
-        columns.append(["failed", *(failures.percent(check.failed or 0) for check in checks)])
+    if any((check.failed or 0) > omitted.ROUNDING for check in checks):
+        columns.append(["failed", *(omitted.percent(check.failed or 0) for check in checks)])
     if not all(check.holds for check in checks):
         columns.append(["goals", *map(_verdict, checks)])
     head, *rows = map(list, zip(*columns, strict=True))
@@ -145,18 +145,7 @@ def _describe_method(front: ParetoFront) -> str:
 
 def _latency(front: ParetoFront) -> str | None:
     names = (front.nearest or front[0]).results
-    return next((name for name in names if failures.left_out(front.model, name)), None)
-
-
-def alarm(front: ParetoFront) -> str:
-    """Return a warning if points are fast because many requests fail and no goal limits that, or else ""."""
-    latency = _latency(front)
-    if latency is None or not any((check.failed or 0) >= failures.NOTABLE for check in front):
-        return ""
-    if failures.watched(front.model, latency, front[0].results):
-        return ""
-    goal = failures.example_goal(front.model, latency)
-    return f'{_describe_failures(front)} To limit them, add a goal such as "{goal}"'
+    return next((name for name in names if omitted.left_out(front.model, name)), None)
 
 
 def _describe_failures(front: ParetoFront) -> str:
@@ -164,7 +153,12 @@ def _describe_failures(front: ParetoFront) -> str:
     checks = front.points or tuple(filter(None, [front.nearest]))
     latency = _latency(front)
     shares = np.array([check.failed or 0 for check in checks])
-    return failures.sentence(front.model, latency, shares) if latency else ""
+    if latency is None:
+        return ""
+    text = unanswered.sentence(front.model, latency, shares, checks[0].counts_failures)
+    if text and checks[0].counts_failures and not front.points:
+        return f"{text.removesuffix('.')}; {unanswered.advise(front.model, latency)}."
+    return text
 
 
 def _remarks(front: ParetoFront) -> list[str]:
@@ -189,9 +183,7 @@ def make_report(front: ParetoFront) -> Report:
     report.gap()
     wording.add_table(report, lambda words: _table(front, words))
     report.gap()
-    report.notes(
-        _describe_method(front), *_remarks(front), *format_warnings(front.warnings, explained=["study"])
-    )
+    report.notes(_describe_method(front), *_remarks(front), *format_warnings(front.warnings))
     report.footer("`[0].settings` `.frame()` `.plot()`")
     return report
 
@@ -223,7 +215,7 @@ def picture(front: ParetoFront, ax: Axes | None, slide: bool) -> Picture | Axes:
     }
     shares = [check.failed or 0 for check in front]
     if max(shares, default=0) >= FAILED_LEAST:
-        key["Failed"] = [failures.percent(round(share, 3)) for share in shares]
+        key["Failed"] = [omitted.percent(round(share, 3)) for share in shares]
     listed = thinned(
         np.array([c.costs for c in front]).reshape(-1, 2, 3)[..., 0], front_plot.capacity(key)
     ).tolist()

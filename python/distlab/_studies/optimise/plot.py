@@ -69,9 +69,7 @@ class Search(NamedTuple):
     found: bool
 
 
-def draw(
-    ax: Axes | None, data: Search, title: str, note: str, *, alarmed: bool, slide: bool
-) -> style.Picture | Axes:
+def draw(ax: Axes | None, data: Search, title: str, note: str, *, slide: bool) -> style.Picture | Axes:
     """The whole picture, or its first panel on the caller's axes."""
     panels: list[Panel | None] = [*data.panels[:PANELS_MAX]] or [None]
     columns = 3 if len(panels) in (3, 5, 6) else min(len(panels), 2)
@@ -91,10 +89,7 @@ def draw(
     _draw_legend(figure.axes[-1], data)
     if len(data.tracks) > TRACKS_MAX or len(data.panels) > PANELS_MAX:
         note += f" · only the first {TRACKS_MAX} settings and {PANELS_MAX} goals are drawn"
-    picture = style.finish(figure, figure.axes[-1], note, title, title, slide=slide)
-    if alarmed:
-        figure.texts[0].set_color(BAD)  # the title
-    return picture
+    return style.finish(figure, figure.axes[-1], note, title, title, slide=slide)
 
 
 def _truncate(text: str, width: int) -> str:

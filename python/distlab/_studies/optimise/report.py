@@ -18,9 +18,8 @@ from distlab._base.word_lists import join_words
 from distlab._diagnostics.studies import format_warnings
 from distlab._inputs.call import resolve
 from distlab._markup.report import Report, Table
-from distlab._outputs import limits
+from distlab._outputs import limits, omitted, unanswered
 from distlab._studies import wording
-from distlab._studies.space import failures
 from distlab._studies.space import goals as _goals
 
 if TYPE_CHECKING:
@@ -70,33 +69,20 @@ def title(best: Optimum) -> str:
         line = f"{'the goal holds' if len(best.goals) == 1 else 'the goals hold'} at a cost of {cost}"
     else:
         line = f"undecided whether the goals hold at a cost of {cost}"
-    if alarm(best):
-        line += f", but {failures.phrase(best.model, _latency_column(best), best.answer.failed)}"
     return f"{best.model.name}: {line}"
 
 
 def _latency_column(best: Optimum) -> str:
     """Return the first result column that leaves out failed requests, such as a latency; "" if none does."""
-    return next(
-        (name for name in _answer_or_nearest(best).results if failures.left_out(best.model, name)), ""
-    )
+    return next((name for name in _answer_or_nearest(best).results if omitted.left_out(best.model, name)), "")
 
 
 def _describe_failures(best: Optimum) -> str:
-    latency = _latency_column(best)
-    return latency and failures.sentence(best.model, latency, _answer_or_nearest(best).failed)
-
-
-def alarm(best: Optimum) -> str:
-    """The warning for an answer that may owe its latency to failed requests; otherwise empty."""
-    if best.answer is None or not (best.answer.failed or 0) >= failures.NOTABLE:
-        return ""
-    if failures.watched(best.model, _latency_column(best), [goal.column for goal in best.goals]):
-        return ""
-    return (
-        f"{_describe_failures(best)} Add a goal such as "
-        f'"{failures.example_goal(best.model, _latency_column(best))}".'
-    )
+    latency, check = _latency_column(best), _answer_or_nearest(best)
+    text = latency and unanswered.sentence(best.model, latency, check.failed, check.counts_failures)
+    if text and check.counts_failures and not best.found:
+        return f"{text.removesuffix('.')}; {unanswered.advise(best.model, latency)}."
+    return text
 
 
 def explain_unconfirmed(model: Model, goals: Sequence[Goal], check: Check) -> list[str]:
@@ -191,7 +177,7 @@ def caution_short_runs(model: Model, check: Check) -> str:
 def notes(best: Optimum) -> list[str]:
     """What limits the answer."""
     check = _answer_or_nearest(best)
-    sentences = [alarm(best) or _describe_failures(best)]
+    sentences = [_describe_failures(best)]
     if check.errors:
         sentences.append(f"{check.errors} of its {check.reps} runs ended with an error.")
     sentences += explain_unconfirmed(best.model, best.goals, check) if best.found else []
@@ -276,7 +262,7 @@ def _settings_table(best: Optimum, words: wording.Wording) -> Table:
             failed = (
                 check
                 and _latency_column(best)
-                and failures.phrase(best.model, _latency_column(best), check.failed)
+                and omitted.phrase(best.model, _latency_column(best), check.failed)
             )
             row.append(_describe_neighbour(best, check) + (f"; {failed}" if failed else ""))
         rows.append(row + [""] * (len(head) - len(row)))
@@ -322,7 +308,7 @@ def make_report(best: Optimum) -> Report:
             report.gap()
             wording.add_table(report, table)
     report.gap()
-    explained: list[Code] = ["study", "unsettled"] if _answer_or_nearest(best).unsettled else ["study"]
+    explained: list[Code] = ["unsettled"] if _answer_or_nearest(best).unsettled else []
     report.paragraphs(*notes(best), *format_warnings(best.warnings, explained))
     report.notes(_describe_method(best))
     report.footer("`.frame()` `.plot()`")
@@ -417,6 +403,4 @@ def picture(best: Optimum, ax: Axes | None, slide: bool) -> Picture | Axes:
         _describe_method(best),
         _describe_failures(best),
     ]
-    return optimum.draw(
-        ax, data, title(best), " · ".join(filter(None, parts)), alarmed=bool(alarm(best)), slide=slide
-    )
+    return optimum.draw(ax, data, title(best), " · ".join(filter(None, parts)), slide=slide)

@@ -7,12 +7,11 @@ from collections.abc import Callable
 from typing import Any, overload
 
 from distlab import _core
-from distlab._base.checks import integer, need, warn
+from distlab._base.checks import integer, need
 from distlab._base.notices import Notice
 from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._engine.sweep import fast_limited
 from distlab._inputs.whole_call import names_all_unknown
-from distlab._studies.optimise import report
 from distlab._studies.optimise.cost import Cost, Formula
 from distlab._studies.optimise.decide import Decision
 from distlab._studies.optimise.front import ParetoFront, pareto_front
@@ -76,6 +75,8 @@ def optimise(
         A function gets a dict in which it can look up the same names.
     goals : str or list of str, optional
         Such as ["latency_p99 < 200ms", "success_ratio > 99%"]. A column without a value misses its goal.
+        In a goal or a cost, a failed request counts as infinitely slow, unless a goal bounds the failures or
+        a cost has them; a latency is then that of the answered requests.
     against : str or function, optional
         A second cost. The result is then the Pareto front of the two.
     runs_max : int, optional
@@ -95,8 +96,7 @@ def optimise(
     Warns
     -----
     DistlabWarning
-        A latency of the answer leaves out many failed requests, and no goal limits them; or the model
-        warns about the answer, as it does of overload; or its runs have not settled.
+        The model warns about the answer, as it does of overload, or its runs have not settled.
 
     Examples
     --------
@@ -154,5 +154,3 @@ def _warn_about_answer(decision: Decision, result: Optimum) -> None:
     if answer.unsettled and not warnings:
         warnings = [Notice("unsettled", answer.unsettled, source=result.model.name)]
     pass_on(notice._replace(sentence=f"{notice.sentence} (at the answer)") for notice in warnings)
-    if alarm := report.alarm(result):
-        warn(Notice("study", alarm, ("goals",), source=result.model.name))

@@ -9,14 +9,15 @@ of the runs' maxima, which does not.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from distlab._base.aliases import Array
+from distlab._outputs import unanswered
 from distlab._studies.optimise.cost import Cost
-from distlab._studies.space.goals import is_extreme
+from distlab._studies.space.goals import Goal, is_extreme
 from distlab._studies.space.runner import Runner
 
 if TYPE_CHECKING:
@@ -45,9 +46,11 @@ class Trials:
         The runs that ended with an error.
     """
 
-    def __init__(self, runner: Runner, columns: Iterable[str], costs: Sequence[Cost] = ()) -> None:
+    def __init__(self, runner: Runner, goals: Sequence[Goal], costs: Sequence[Cost] = ()) -> None:
         self.runner, self.space, self.costs = runner, runner.space, costs
-        self.columns = list(dict.fromkeys([*columns, *(name for cost in costs for name in cost.columns)]))
+        cost_columns = [name for cost in costs for name in cost.columns]
+        self.columns = list(dict.fromkeys([*(goal.column for goal in goals), *cost_columns]))
+        self.bounds = unanswered.find_bounds(goals, cost_columns)
         self.batches = BATCHES[:1] if self.space.model.exact else BATCHES
         self.points = np.empty((0, len(self.space)))
         self.reps = np.zeros((0, len(self.batches) + 1), int)
@@ -126,10 +129,10 @@ class Trials:
         self.errors[rows] += errors_of(sweep)
         means, moved = {}, {}
         for name in self.columns:
-            stats = sweep.stats(name, per_run=name in self._seen)
+            stats = unanswered.stats(sweep, name, self.bounds, per_run=name in self._seen)
             if name in self._seen:
                 self._seen[name][rows] = self._more_extreme(
-                    name, self._seen[name][rows], sweep[name].reshape(-1)
+                    name, self._seen[name][rows], unanswered.values(sweep, name, self.bounds)
                 )
             mean = stats["mean"].reshape(-1)
             se = np.nan_to_num(stats["se"].reshape(-1), posinf=0)

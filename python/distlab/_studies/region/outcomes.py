@@ -9,10 +9,10 @@ import numpy as np
 
 from distlab._base.aliases import Array
 from distlab._base.checks import short
-from distlab._outputs import shared_points, varied
+from distlab._outputs import omitted, shared_points, unanswered, varied
 from distlab._outputs.results import Sweep
 from distlab._outputs.varied import Setting
-from distlab._studies.space import cautions, failures
+from distlab._studies.space import cautions
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.goals import Goal
 
@@ -57,8 +57,9 @@ def settings_of(sweeps: Sequence[Sweep]) -> list[Setting]:
 def of(sweeps: Sequence[Sweep], goals: Sequence[Goal]) -> Outcomes:
     """The outcomes at all points of the sweeps, by the combined value of their repetitions."""
     parts, first = [], 0
+    bounds = unanswered.find_bounds(goals)
     for sweep in sweeps:
-        values = np.array([sweep.mean(goal.column).reshape(-1) for goal in goals])
+        values = np.array([unanswered.values(sweep, goal.column, bounds) for goal in goals])
         refused = sweep.data.is_failed.all(axis=1)
         missed = ~np.array([_goals.met(goal, row) for goal, row in zip(goals, values, strict=True)])
         group = np.arange(sweep.points)
@@ -84,16 +85,13 @@ def without_copies(
     return remaining, Outcomes(*(column[..., is_new] for column in outcomes))
 
 
-def note_omitted_failures(sweeps: Sequence[Sweep], goals: Sequence[Goal], passing: Array) -> list[str]:
-    """Return a note, in a list, if points meet a latency goal while requests fail and no goal limits
-    failures."""
-    model = sweeps[0].model
-    columns = [goal.column for goal in goals]
-    for column in (column for column in columns if not failures.watched(model, column, columns)):
-        shares = [share for sweep in sweeps if (share := failures.failed_share(sweep, column)) is not None]
-        if shares and (phrase := failures.phrase(model, column, np.concatenate(shares, axis=None)[passing])):
-            example = failures.example_goal(model, column)
-            return [f'At passing points {phrase}, which {column} leaves out; add a goal such as "{example}".']
+def note_failures(sweeps: Sequence[Sweep], goals: Sequence[Goal]) -> list[str]:
+    """Return a note, in a list, if failed requests count as infinitely slow in a goal."""
+    bounds = unanswered.find_bounds(goals)
+    for goal in goals:
+        if any(unanswered.failed_shares(sweep, goal.column, bounds) is not None for sweep in sweeps):
+            advice = unanswered.advise(sweeps[0].model, goal.column)
+            return [f"In {goal.column}, a failed request counts as infinitely slow; {advice}."]
     return []
 
 
@@ -111,7 +109,7 @@ def note_missing_values(sweep: Sweep, goals: Sequence[Goal], outcomes: Outcomes)
     counts = dict(zip((goal.column for goal in goals), outcomes.no_value.sum(axis=1).tolist(), strict=True))
     for column, count in counts.items():
         if count:
-            why = " (as when no request succeeds)" if failures.left_out(sweep.model, column) else ""
+            why = " (as when no request succeeds)" if omitted.left_out(sweep.model, column) else ""
             doc = "" if why else f" {column}: {sweep.column(column).doc}"
             where = "1 point, which counts" if count == 1 else f"{count} points, which count"
             sentences.append(f"{column} has no value{why} at {where} as failing.{doc}")

@@ -130,9 +130,7 @@ class FailureRegion(HasWarnings):
         fails = self._seen.fails
         usable = ~self._seen.refused
         self._cautions = outcomes.note_missing_values(first, parsed_goals, self._seen)
-        self._cautions += outcomes.note_omitted_failures(
-            sweeps, parsed_goals, ~all_outcomes.refused & ~all_outcomes.fails
-        )
+        self._cautions += outcomes.note_failures(sweeps, parsed_goals)
         self._cautions += outcomes.note_unsettled(sweeps, ~all_outcomes.refused & ~all_outcomes.fails)
         if not usable.any():
             raise ValueError(f"every run of the sweep ended with an error; the first: {self._error}")

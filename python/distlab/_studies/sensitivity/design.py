@@ -24,7 +24,7 @@ import numpy as np
 from distlab._base.aliases import Array
 from distlab._base.checks import need
 from distlab._inputs import dotted
-from distlab._studies.space import failures
+from distlab._outputs import omitted, unanswered
 from distlab._studies.space.runner import EXTRA
 
 if TYPE_CHECKING:
@@ -90,14 +90,16 @@ class Table(NamedTuple):
     refused: Array  # the run ended with an error
 
 
-def read(sweep: Sweep, column: str, failed: bool = False) -> tuple[Array, Array]:
+def read(sweep: Sweep, column: str, bounds: unanswered.Bounds, failed: bool = False) -> tuple[Array, Array]:
     """Return the column's value in each run, and a mask of the runs that ended with an error.
 
     The sweep must have one repetition. If `failed` is true, the values are instead the share of failed
-    requests, which a latency column does not count.
+    requests. Otherwise those count as infinitely slow in a latency, unless `bounds` accept them.
     """
     if failed:
-        values = failures.failed_share(sweep, column)
+        values = omitted.failed_share(sweep, column)
+    elif unanswered.failed_shares(sweep, column, bounds) is not None:
+        values = unanswered.values(sweep, column, bounds)
     else:
         values = sweep[column] if dotted.is_dotted(column) else sweep.array[column]
     return np.asarray(values, float).reshape(-1), sweep.data.is_failed.reshape(-1)
@@ -111,6 +113,7 @@ class Design:
     base: Sweep
     # For each part: the indices of the settings taken from B, its first row, and its runs.
     parts: list[tuple[tuple[int, ...], int, Sweep]] = field(default_factory=list)
+    bounds: unanswered.Bounds = unanswered.ON_SUCCESS  # those of the goals; the default serves older pickles
 
     @property
     def rows(self) -> int:
@@ -139,12 +142,17 @@ class Design:
         values = np.full((FROZEN + len(lines), self.rows), np.nan)
         was_run, refused = np.zeros((2, *values.shape), bool)
         values[:FROZEN], refused[:FROZEN] = (
-            array.reshape(2, -1) for array in read(self.base, column, failed)
+            array.reshape(2, -1) for array in read(self.base, column, self.bounds, failed)
         )
         was_run[:FROZEN] = True
         if self.base.model.exact:
             values[FROZEN], refused[FROZEN], was_run[FROZEN] = values[RESEEDED], refused[RESEEDED], True
         for changed, start, sweep in self.parts:
             cells = lines[changed], slice(start, start + sweep.points)
-            (values[cells], refused[cells]), was_run[cells] = read(sweep, column, failed), True
+            (values[cells], refused[cells]), was_run[cells] = read(sweep, column, self.bounds, failed), True
         return Table(np.where(refused, np.nan, values), was_run & ~refused, refused)
+
+    def break_ties(self, column: str) -> Array | None:
+        """Return the failed shares that rank a latency's infinite values; None if no failure counts."""
+        is_counted = unanswered.failed_shares(self.base, column, self.bounds) is not None
+        return self.table(column, failed=True).values if is_counted else None

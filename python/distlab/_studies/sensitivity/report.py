@@ -13,9 +13,9 @@ from distlab._base.aliases import Axes
 from distlab._base.word_lists import join_words
 from distlab._diagnostics.studies import format_warnings
 from distlab._markup.report import Report, Table, plain
+from distlab._outputs import omitted, unanswered
 from distlab._studies import wording
 from distlab._studies.sensitivity import length, scales
-from distlab._studies.space import failures
 
 if TYPE_CHECKING:
     from distlab._samples.scalability import Estimate
@@ -178,7 +178,9 @@ def _describe_failures(result: Sensitivity) -> str:
     failed = result.failed
     if failed is None:
         return ""
-    text = failures.sentence(result.sweep.model, result.column, float(np.nanmean(failed._values)))
+    model = result.sweep.model
+    is_counted = result._study.design.break_ties(result.column) is not None
+    text = unanswered.sentence(model, result.column, float(np.nanmean(failed._values)), is_counted)
     significant = _significant_totals(failed)
     return text and f"On average {text}" + (
         f" That share depends on {_with_shares(significant)}." if significant else ""
@@ -199,7 +201,7 @@ def _describe_missing_values(result: Sensitivity) -> str:
     if result.failed is not None and (result.failed._values[np.isnan(result._values)] == 1).all():
         what = "no request succeeded"
     return (
-        f"At {failures.percent(result.missing.share)} of the points {what}. "
+        f"At {omitted.percent(result.missing.share)} of the points {what}. "
         f"{_describe_causes(result.missing)} These points count as the "
         f"{scales.missing_end(model, column)} {result.column}."
     )
@@ -209,7 +211,7 @@ def _describe_run_errors(result: Sensitivity) -> str:
     if not result.refused.share:
         return ""
     return (
-        f"At {failures.percent(result.refused.share)} of the points the run ended with an error, such as: "
+        f"At {omitted.percent(result.refused.share)} of the points the run ended with an error, such as: "
         f"{result.sweep.data.failures[0][3].rstrip('.')}. {_describe_causes(result.refused)} "
         "These points are left out, which distorts the shares: choose ranges that avoid them."
     )
@@ -302,12 +304,12 @@ def picture(result: Sensitivity, ax: Axes | None, slide: bool) -> Any:
     if len(result.effects) > DRAWN:
         notes.append(f"the first {DRAWN} of {len(result.effects)} settings")
     if 0 < result.missing.share < 1:
-        notes.append(f"no value at {failures.percent(result.missing.share)} of the points")
+        notes.append(f"no value at {omitted.percent(result.missing.share)} of the points")
     if result.refused.share:
-        notes.append(f"errors at {failures.percent(result.refused.share)} of the points")
+        notes.append(f"errors at {omitted.percent(result.refused.share)} of the points")
     if result.failed is not None and np.isfinite(shares := result.failed._values).any():
-        failing = failures.phrase(result.sweep.model, result.column, float(np.nanmean(shares)))
-        notes += [f"on average {failing}, and are not counted"] if failing else []
+        failing = omitted.phrase(result.sweep.model, result.column, float(np.nanmean(shares)))
+        notes += [f"on average {failing}"] if failing else []
     question = f"What drives {units.in_sentence(title)}"
     empty = "" if names else _describe_constant_column(result)
     return ranking.draw(ax, panels, list(pairs), " · ".join(notes), heading(result), question, empty, slide)

@@ -13,13 +13,13 @@ from distlab._base.checks import one_of, unknown
 from distlab._base.descriptors import Column
 from distlab._base.late import public
 from distlab._diagnostics.studies import HasWarnings
+from distlab._outputs import omitted
 from distlab._outputs.export import make_frame
 from distlab._samples.scalability import Estimate
 from distlab._studies.sensitivity import report, scales
 from distlab._studies.sensitivity.design import FROZEN
 from distlab._studies.sensitivity.effects import Effect, Outcome, Study
 from distlab._studies.sensitivity.indices import Indices, indices, rank_ranges
-from distlab._studies.space import failures
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -87,7 +87,12 @@ class Sensitivity(HasWarnings):
         self.ranges = {factor.name: str(factor) for factor in study.factors}
         table = design.table(column, failed)
         values, self.scale, self._reason = scales.scaled(
-            self.sweep.model, column, table.values, table.finished, scale
+            self.sweep.model,
+            column,
+            table.values,
+            table.finished,
+            scale,
+            None if failed else design.break_ties(column),
         )
         self._values = table.values[:FROZEN][table.finished[:FROZEN]]
         self.missing = self._outcome(np.isnan(table.values), table.finished)
@@ -165,8 +170,8 @@ class Sensitivity(HasWarnings):
     @cached_property
     def failed(self) -> Sensitivity | None:
         """The ranking for the share of failed requests, if the column is a latency and any request fails."""
-        shares = None if self._about == FAILED else failures.failed_share(self.sweep, self.column)
-        if shares is None or not (shares > failures.ROUNDING).any():
+        shares = None if self._about == FAILED else omitted.failed_share(self.sweep, self.column)
+        if shares is None or not (shares > omitted.ROUNDING).any():
             return None
         failed = Sensitivity(self._study._replace(goals=None), self.column, "values", failed=True)
         failed._reason = ""

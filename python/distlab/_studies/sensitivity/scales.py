@@ -51,12 +51,22 @@ def missing_end(model: Model, column: str) -> str:
         return "highest"
 
 
-def scaled(model: Model, column: str, values: Array, finished: Array, scale: str | None) -> Scaled:
-    """Transform the values of a column to `scale`, or to a suitable scale if that is None."""
+def scaled(
+    model: Model, column: str, values: Array, finished: Array, scale: str | None, failed: Array | None = None
+) -> Scaled:
+    """Transform the values of a column to `scale`, or to a suitable scale if that is None.
+
+    Infinite latencies are ranked by their `failed` shares.
+    """
     transformed = values[finished]
     transformed[np.isnan(transformed)] = math.inf if missing_end(model, column) == "highest" else -math.inf
     scale, reason = (scale, "as you asked") if scale else _choose_scale(model, column, transformed)
     if scale == "ranks":
+        if failed is not None:
+            beyond = 1 + transformed[np.isfinite(transformed)].max(initial=0)
+            transformed = np.where(
+                np.isinf(transformed), beyond + np.nan_to_num(failed[finished], nan=1), transformed
+            )
         transformed = need("scipy.stats", EXTRA).rankdata(transformed)
     else:
         usable = np.isfinite(transformed) & ((transformed > 0) | (scale == "values"))

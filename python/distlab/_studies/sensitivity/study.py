@@ -9,13 +9,12 @@ from typing import Any
 import numpy as np
 
 from distlab import _core
-from distlab._base import notices
 from distlab._base.aliases import FilePath
 from distlab._base.checks import integer, need, one_of
 from distlab._diagnostics.studies import keeps_warnings
 from distlab._engine.sweep import fast_limited
 from distlab._inputs.whole_call import names_all_unknown
-from distlab._outputs import omitted
+from distlab._outputs import unanswered
 from distlab._studies.sensitivity import design as designs
 from distlab._studies.sensitivity import length, scales
 from distlab._studies.sensitivity.design import BLOCKS, PAIRED, Design
@@ -66,6 +65,8 @@ def sensitivity(
         The result to explain, by default that of the first goal, or else the model's main column.
     goals : str or list of str, optional
         Goals such as "latency_p99 < 200ms". The result's ``region`` then says where they fail.
+        In the ranking and the goals, a failed request counts as infinitely slow, unless a goal bounds the
+        failures; a latency is then that of the answered requests.
     points : int, optional
         Number of points at which a leading setting is changed. Settings ranked below the top 5 get half as
         many, and those below the top 10 a quarter. The default is 1024 for an exact model, 512 for runs
@@ -117,9 +118,9 @@ def _sensitivity(
             short = Space(model, vary, params | {"jobs": length.JOBS})
             trial = length.compare_lengths(runner, short, column, scale, parsed_goals)
         rows = max(BLOCKS, int(str(fast_limited("points", points or _default_points(runner.space)))))
-        design = _run_design(runner, rows, [column, *(goal.column for goal in parsed_goals)], scale)
+        columns = [column, *(goal.column for goal in parsed_goals)]
+        design = _run_design(runner, rows, columns, scale, unanswered.find_bounds(parsed_goals))
     cautions.warn_if_everywhere(design.base.warnings, int(np.count_nonzero(design.base.data.good_runs)))
-    notices.record(omitted.select(design.base, [column]))
     jobs = length.jobs(runner.space)
     jobs = jobs and int(design.base.params["jobs"])  # fast mode may have cut it
     study = Study(design, space.factors, runner.confidence, runner.seed, runner.runs, jobs, trial, goals)
@@ -141,13 +142,17 @@ def _default_points(space: Space) -> int:
     return POINTS_SHORT if 0 < (length.jobs(space) or 0) <= 2 * length.JOBS else POINTS_LONG
 
 
-def _run_design(runner: Runner, rows: int, columns: list[str], scale: str | None) -> Design:
+def _run_design(
+    runner: Runner, rows: int, columns: list[str], scale: str | None, bounds: unanswered.Bounds
+) -> Design:
     """Make all runs of the study. The effects on `columns[0]` decide which settings pass each round."""
     space = runner.space
     plan = designs.rounds(rows, len(space))
     runner.expect(runner.runs + designs.runs_at_most(plan, space.model.exact))
     points = space.numbers(designs.matrices(rows, len(space), runner.rng()))
-    design = Design(points, runner.run(points.reshape(2 * rows, -1), crn=False, columns=columns))
+    design = Design(
+        points, runner.run(points.reshape(2 * rows, -1), crn=False, columns=columns), bounds=bounds
+    )
 
     def run(changed: tuple[int, ...], round_index: int) -> None:
         mixed = design.mixed(changed, plan[round_index])
@@ -156,7 +161,8 @@ def _run_design(runner: Runner, rows: int, columns: list[str], scale: str | None
 
     def totals() -> Any:
         table = design.table(columns[0])
-        values = scales.scaled(space.model, columns[0], table.values, table.finished, scale).values
+        failed = design.break_ties(columns[0])
+        values = scales.scaled(space.model, columns[0], table.values, table.finished, scale, failed).values
         estimates = indices(design, values, runner.confidence)
         return np.zeros((len(space), 3)) if estimates is None else estimates.total
 

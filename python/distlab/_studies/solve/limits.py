@@ -64,7 +64,7 @@ class Walk:
             raise ValueError(
                 f"{target[0].text} holds {'everywhere' if meets[0] else 'nowhere'} between them: it is "
                 f"{self._format_result(low, target[0])} and {self._format_result(high, target[0])} "
-                f"({line.field.name})"
+                f"({line.field.name}){line.explain_infinite()}"
             )
         if all(meets):  # the target holds everywhere, so only the goals limit the answer
             start, end = (low, high) if self.missed(low) else (high, low)
@@ -114,6 +114,7 @@ class Walk:
         span = " to ".join(map(line.text, ends))
         why = f", where {' and '.join(g.text for g in passed)} holds" if passed else ""
         what = " and ".join(failures) if never_met else " or ".join(failures)
+        what += line.explain_infinite()
         return f"no {name} meets the target and the goals: at {name} = {span}{why}, {what}"
 
     def _format_result(self, value: float, goal: Goal) -> str:
@@ -147,7 +148,7 @@ class Walk:
                 unclear_value, goal = (
                     (value, open_goals[0]) if open_goals else (before, self.missed(before)[0])
                 )
-                all_runs_agree = _goals.reps_to_prove(goal, pair, 1, pair.confidence) is not None
+                all_runs_agree = _goals.reps_to_prove(goal, pair, 1, pair.confidence, line.bounds) is not None
                 caveat = (
                     f"{pair.reps} repetitions cannot tell whether {goal.text} holds at {line.field.name} = "
                     f"{line.text(unclear_value)}{'' if all_runs_agree else '; longer runs help'}"

@@ -14,7 +14,7 @@ from distlab._base.checks import integer
 from distlab._base.descriptors import Field
 from distlab._engine.sweep import REPS_MAX
 from distlab._inputs import dotted
-from distlab._studies.space import failures
+from distlab._outputs import omitted, unanswered
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.runner import Sweeps
 
@@ -32,7 +32,8 @@ FAILED = "failed share"  # the key under which `seen` and the curves hold the sh
 class Line:
     """A model as a function of one parameter.
 
-    `params` are the other parameters, `plan` is their plan, and `options` are those of `Sweeps`.
+    `bounds` are those of the target and the goals. `params` are the other parameters, `plan` is their plan,
+    and `options` are those of `Sweeps`.
 
     Attributes
     ----------
@@ -44,11 +45,14 @@ class Line:
         For each value that was run, (mean, low, high) of each column.
     """
 
+    counts_failures = False  # whether failed requests have counted as infinitely slow in the latency
+
     def __init__(
         self,
         model: Model,
         field: Field,
         columns: Sequence[str],
+        bounds: unanswered.Bounds,
         params: dict[str, Any],
         plan: Plan,
         reps: int | None,
@@ -57,8 +61,9 @@ class Line:
         self.model, self.field, self.params = model, field, params
         self.sweeps = Sweeps(model, plan.pool, **options)
         self.columns = list(dict.fromkeys(columns))
+        self.bounds = bounds
         self.whole = field.type == "int"
-        self.latency = next((name for name in self.columns if failures.left_out(model, name)), None)
+        self.latency = next((name for name in self.columns if omitted.left_out(model, name)), None)
         self.reps: int = 1 if model.exact else integer("reps", reps or REPS, 1, REPS_MAX)
         self.seen: dict[float, dict[str, tuple[float, ...]]] = {}
         # (value, column) where the column's true mean is infinite.
@@ -80,11 +85,12 @@ class Line:
         return result
 
     def _record_results(self, values: Array, result: Sweep) -> None:
-        stats = {name: result.stats(name) for name in self.columns}
+        stats = {name: unanswered.stats(result, name, self.bounds) for name in self.columns}
         estimates = {name: np.c_[s["mean"], s["low"], s["high"]] for name, s in stats.items()}
         if self.latency is not None:
+            self.counts_failures |= unanswered.failed_shares(result, self.latency, self.bounds) is not None
             estimates[FAILED] = (
-                np.asarray(failures.failed_share(result, self.latency)).reshape(-1, 1).repeat(3, 1)
+                np.asarray(omitted.failed_share(result, self.latency)).reshape(-1, 1).repeat(3, 1)
             )
         for name in self.columns:
             self._endless.update((value, name) for value in values[result.endless(name)].tolist())
@@ -135,6 +141,14 @@ class Line:
         if column is None:
             return units.value_text(value, self.field)
         return units.value_text(self.mean(value, column), self.model.column(column))
+
+    def explain_infinite(self) -> str:
+        """Return the end of an error message if failed requests have made the latency infinite; else ""."""
+        if not self.counts_failures or (name := self.latency) is None:
+            return ""
+        if all(seen[name][0] != math.inf for seen in self.seen.values()):
+            return ""
+        return f"; a failed request counts as infinitely slow: {unanswered.advise(self.model, name)}"
 
     def curves(self) -> dict[str, Array]:
         """Return, for each column, a row (value, mean, low, high) for each value that was run, sorted by

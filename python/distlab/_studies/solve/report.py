@@ -11,9 +11,10 @@ from distlab._base.descriptors import Column
 from distlab._base.notices import Code
 from distlab._diagnostics.studies import format_warnings
 from distlab._markup.report import Report, Style, Table, numeric, plain
+from distlab._outputs import omitted, unanswered
 from distlab._studies import wording
 from distlab._studies.solve.line import FAILED
-from distlab._studies.space import cautions, failures
+from distlab._studies.space import cautions
 from distlab._studies.space import goals as _goals
 
 if TYPE_CHECKING:
@@ -42,7 +43,9 @@ def findings(solution: Solution) -> list[Finding]:
     for goal in solution.goals:
         curve = solution.curves[goal.column]
         mean, low, high = curve[curve[:, 0] == solution.value][0, 1:].tolist()
-        verdict = "holds" if solution.sweep is None else _goals.verdict(goal, solution.sweep, 1)
+        verdict = (
+            "holds" if solution.sweep is None else _goals.verdict(goal, solution.sweep, 1, solution._bounds)
+        )
         results.append(Finding(goal.text, goal.column, mean, low, high, verdict))
     return results
 
@@ -60,11 +63,9 @@ def _format_measurement(solution: Solution, column: Column, mean: float, low: fl
 def _format_neighbour_and_answer(solution: Solution, column: Column) -> list[str]:
     """A column at the neighbour and at the answer."""
     assert solution.sweep is not None
-    means = solution.sweep[column.name]
-    ends = solution.sweep.ci(column.name)
-    return [
-        _format_measurement(solution, column, mean, *pair) for mean, pair in zip(means, ends, strict=True)
-    ]
+    stats = unanswered.stats(solution.sweep, column.name, solution._bounds)
+    estimates = zip(stats["mean"], stats["low"], stats["high"], strict=True)
+    return [_format_measurement(solution, column, *estimate) for estimate in estimates]
 
 
 def _neighbour(solution: Solution) -> str | None:
@@ -131,9 +132,10 @@ def _cells(solution: Solution, words: wording.Wording, goal: Finding | None = No
 
 def remark(solution: Solution) -> str:
     """The sentence about failed requests, or nothing."""
-    return (
-        failures.sentence(solution.model, solution.latency, solution.failed_share) if solution.latency else ""
-    )
+    model, latency = solution.model, solution.latency
+    if latency is None:
+        return ""
+    return unanswered.sentence(model, latency, solution.failed_share, solution._counts_failures)
 
 
 def of(solution: Solution) -> Report:
@@ -164,7 +166,7 @@ def of(solution: Solution) -> Report:
         head.append("verdict")
         rows[0].append("")
     report.table(Table(head, rows, styles), sentences)
-    explained: list[Code] = ["study"]
+    explained: list[Code] = ["precision"]
     if solution.sweep is not None and 1 in cautions.unsettled(solution.sweep):  # point 1 is the answer
         explained.append("unsettled")
     report.paragraphs(*solution.notes, *format_warnings(solution.warnings, explained))
@@ -190,16 +192,16 @@ def picture(result: Solution, ax: Axes | None, slide: bool) -> Picture | Axes:
     for name in dict.fromkeys(column for column, _, _ in limits):
         column_limits = [(sign, limit) for column, sign, limit in limits if column == name]
         panel = solution.Panel(model.column(name), result.curves[name], column_limits)
-        rule = failures.left_out(model, name)
+        rule = omitted.left_out(model, name)
         # The caller's axes have no extra panel for the failures.
         if ax is not None and rule and name == result.latency:
             panel = panel._replace(failed=result.curves[FAILED][:, 1], failure=rule.what)
         panels.append(panel)
-    failure_column = result.latency and failures.column_beside(model, result.latency)
+    failure_column = result.latency and omitted.column_beside(model, result.latency)
     if (
         failure_column
         and failure_column not in result.curves
-        and (result.curves[FAILED][:, 1] > failures.ROUNDING).any()
+        and (result.curves[FAILED][:, 1] > omitted.ROUNDING).any()
     ):
         panels.append(solution.Panel(Column(name="failed", share=True), result.curves[FAILED], []))
     method = "exact" if result.sweep is None else f"bands: {100 * result.sweep.confidence:g} % intervals"

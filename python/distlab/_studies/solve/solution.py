@@ -26,11 +26,11 @@ from distlab._inputs.call import find_with, resolve
 from distlab._inputs.mechanisms import find_shared_switches
 from distlab._inputs.model import Model
 from distlab._inputs.whole_call import names_all_unknown
-from distlab._outputs import named
+from distlab._outputs import named, omitted, unanswered
 from distlab._studies.solve import limits, report, span
 from distlab._studies.solve.line import Line
 from distlab._studies.solve.stochastic import Search
-from distlab._studies.space import cautions, failures, policies
+from distlab._studies.space import cautions, policies
 from distlab._studies.space import goals as _goals
 from distlab._studies.space.factor import warn_if_share_is_whole
 from distlab._studies.whatif import steady
@@ -62,8 +62,7 @@ class Solution(HasWarnings):
     reached : float
         The column at this value.
     failed_share : float or None
-        If the column or that of a goal is a latency: the share of the requests that fail at this value, and
-        that the latency therefore leaves out.
+        If the column or that of a goal is a latency: the share of the requests that fail at this value.
     run : Run
         A run with this value.
     sweep : Sweep or None
@@ -83,6 +82,8 @@ class Solution(HasWarnings):
     interval: tuple[Any, Any] = (math.nan, math.nan)
     confirmed = True
     notes: tuple[str, ...] = ()
+    _bounds = unanswered.ON_SUCCESS
+    _counts_failures = False
 
     def __init__(
         self,
@@ -93,12 +94,13 @@ class Solution(HasWarnings):
         value: float,
         run: Run,
         sweep: Sweep | None = None,
+        bounds: unanswered.Bounds = unanswered.ON_SUCCESS,
     ) -> None:
         self.model, self.vary, self.column, self.target, self.run = model, vary, column, target, run
         self.value: Any = value  # an int or a float, as the parameter is
-        self.reached, self.sweep = run[column], sweep
+        self.reached, self.sweep, self._bounds = run[column], sweep, bounds
         if sweep is not None:
-            self.reached = self._at_answer(sweep[column])
+            self.reached = self._at_answer(unanswered.stats(sweep, column, bounds)["mean"])
 
     def _at_answer(self, values: Array) -> float:
         """Of the values of the sweep, that of the answer; it lies between them if it is none of them."""
@@ -125,7 +127,7 @@ class Solution(HasWarnings):
     def __repr__(self) -> str:
         reached = units.value_text(self.reached, self.model.column(self.column), 4 if self.model.exact else 3)
         text = f"{report.setting(self)} gives {self.column} = {reached}"
-        if self.latency and (failing := failures.phrase(self.model, self.latency, self.failed_share)):
+        if self.latency and (failing := omitted.phrase(self.model, self.latency, self.failed_share)):
             return f"<distlab solution: {text}; {failing}>"
         return f"<distlab solution of {self.model.name}: {text}>"[:REPR_MAX]
 
@@ -172,6 +174,8 @@ def solve(
         Further conditions, such as "success_ratio >= 99%". The answer is the value nearest to the crossing,
         on the side that meets the target, at which all of them hold. A latency meets its target from below,
         a throughput or success ratio from above; the target of another column needs a sign.
+        A failed request counts as infinitely slow, unless a goal bounds the failures; a latency is then that
+        of the answered requests.
     reps, seed, threads, executor
         As in ``dl.sweep``, for random models. For an integer, the repetitions are doubled until the
         intervals of the answer and its neighbour exclude the target. For a real number, more `reps` narrow
@@ -187,8 +191,7 @@ def solve(
     Warns
     -----
     DistlabWarning
-        The answer is about a latency, 5 % or more of the requests fail, and no goal limits them; or
-        the answer is not confirmed.
+        The runs do not confirm the answer.
 
     Examples
     --------
@@ -227,16 +230,17 @@ def _solve(
         both_ends = resolve(model, params | {vary: [low, high]}, check=False)
         refuse_idle(both_ends)
     params = params | find_shared_switches(both_ends)
-    line = Line(model, field, [name, *(goal.column for goal in wanted)], params, plan, reps, **call)
+    bounds = unanswered.find_bounds([_goals.Goal(name, None, name, sign or "", "value", level), *wanted])
+    line = Line(model, field, [name, *(goal.column for goal in wanted)], bounds, params, plan, reps, **call)
     with line.sweeps:
         value, answer = _search(line, name, sign, level, wanted, (low, high))
         interval = span.around(line, answer) if answer else (value, value)
     with of_preset.treating_as_untouched(untouched):
         one = run(model, seed=1 if model.exact else line.sweeps.seed, **params, **{vary: value})
     pass_on(notice for notice in one.warnings if notice.code != "unused")  # these apply at other values
-    found = Solution(model, vary, name, level, value, one, answer.pair if answer else None)
+    found = Solution(model, vary, name, level, value, one, answer.pair if answer else None, bounds)
     found.sign, found.goals, found.curves = sign, tuple(wanted), line.curves()
-    found.interval = interval
+    found.interval, found._counts_failures = interval, line.counts_failures
     if answer:
         steady.examine(answer.pair, call["threads"], call["token"])
         _mention_doubts(found, answer)
@@ -293,8 +297,11 @@ def _target(model: Model, column: str, target: Quantity, needs_sign: bool) -> tu
 def _mention_doubts(found: Solution, answer: span.Found) -> None:
     """Record what limits the answer of a random model, and warn once if it is not confirmed."""
     model, pair = found.model, answer.pair
-    of_runs = [g for g in answer.goals if _goals.is_about_the_runs(model, g, _goals.result_at(g, pair, 1))]
-    needed = {goal: _goals.reps_to_prove(goal, pair, 1, pair.confidence) for goal in answer.goals}
+    results = {goal: _goals.result_at(goal, pair, 1, found._bounds) for goal in answer.goals}
+    of_runs = [goal for goal, result in results.items() if _goals.is_about_the_runs(model, goal, result)]
+    needed = {
+        goal: _goals.reps_to_prove(goal, pair, 1, pair.confidence, found._bounds) for goal in answer.goals
+    }
     bounds = [_goals.unproven(model, goal, pair.reps, reps) for goal, reps in needed.items() if reps]
     doubts = [f"{answer.doubt}."] if answer.doubt else []
     is_open = sum(map(math.isinf, found.interval))
@@ -316,22 +323,15 @@ def _mention_doubts(found: Solution, answer: span.Found) -> None:
         unsettled = None
     if doubts:
         sentence = " ".join(doubts).removesuffix(".")
-        warn(Notice("unsettled" if unsettled else "study", sentence, (found.column,), source=model.name))
+        warn(Notice("unsettled" if unsettled else "precision", sentence, (found.column,), source=model.name))
 
 
 def _mention_failures(found: Solution, latency: str | None) -> None:
-    """Record the share that a latency leaves out, and warn unless a goal is about that share."""
-    share = None if latency is None else failures.failed_share(found.sweep or found.run, latency)
+    """Record the share of the requests that fail at the answer, if it is about a latency."""
+    share = None if latency is None else omitted.failed_share(found.sweep or found.run, latency)
     if latency is None or share is None:
         return
     found.latency, found.failed_share = latency, found._at_answer(share)
-    named_columns = [found.column, *(goal.column for goal in found.goals)]
-    if found.failed_share >= failures.NOTABLE and not failures.watched(found.model, latency, named_columns):
-        sentence = (
-            f"{found.model.name} at {report.setting(found)}: {report.remark(found)} To limit them, add a "
-            f'goal such as "{failures.example_goal(found.model, latency)}"'
-        )
-        warn(Notice("study", sentence, ("goals",)))
 
 
 def _resolved(
@@ -396,7 +396,7 @@ def _bracket(column: _Column, target: float, grid: Array) -> tuple[float, float]
         ]
         raise ValueError(
             f"{column.column} does not reach {units.value_text(target, about)} between them: "
-            f"it is {ends[0]} and {ends[1]} ({field.name})"
+            f"it is {ends[0]} and {ends[1]} ({field.name}){column.line.explain_infinite()}"
         )
     return grid[change[0]], grid[change[0] + 1]
 

@@ -35,7 +35,8 @@ class Search:
         is no crossing, but one can lie between such a point and the next.
         """
         grid = self.line.grid(low, high)
-        means = np.atleast_1d(self.line.sweep(np.array(grid))[self.column])
+        self.line.sweep(np.array(grid))
+        means = np.array([self.line.mean(x, self.column) for x in grid])
         seen.update(zip(grid, means.tolist(), strict=True))
         side = np.sign(means - self.target)
         if side[0] == side[-1]:
@@ -69,6 +70,7 @@ class Search:
             f"{self.column} does not reach {units.value_text(self.target, column)} between them: "
             f"it is {ends[0]} and {ends[1]} ({self.field.name})"
             + (f", and has no value at {' and '.join(ends_without_mean)}" if ends_without_mean else "")
+            + self.line.explain_infinite()
         )
 
     def _goal_after_crossing(self, low: float, high: float) -> Goal:
@@ -93,7 +95,7 @@ class Search:
             compared.add((low, line.reps))
             if not line.whole:
                 return Found((low + high) / 2, pair, [goal], 1)
-            means = pair[self.column]
+            means = [line.mean(x, self.column) for x in (low, high)]
             verdicts = [line.verdict(x, goal) for x in (low, high)]
             if "undecided" not in verdicts or line.reps >= REPS_MOST:
                 if np.sign(means[0] - self.target) == np.sign(means[1] - self.target):

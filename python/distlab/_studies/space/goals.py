@@ -1,7 +1,8 @@
 """Goals such as ``latency_p99 < 200ms``, in the same syntax as the asserts of a what-if study.
 
 Goals are decided like asserts, except that a column without a value misses every goal. A latency has no value
-where no request succeeds, and a search has to move away from such points.
+where no request succeeds, and a search has to move away from such points. Results are read with `unanswered`,
+so a failed request counts as infinitely slow unless `bounds` accept it.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ import numpy as np
 from distlab._base import intervals
 from distlab._base.aliases import Array
 from distlab._base.checks import short
-from distlab._outputs import limits
+from distlab._outputs import limits, unanswered
 from distlab._studies.rare.advice import advise
 from distlab._studies.whatif import assertion, rule
 from distlab._studies.whatif.assertion import Assert as Goal
@@ -77,24 +78,27 @@ def decide(model: Model, goal: Goal, result: Sequence[float]) -> str:
     return assertion.position(goal, (value, value, value) if is_certain else result)
 
 
-def result_at(goal: Goal, sweep: Sweep, point: int) -> list[float]:
+def result_at(goal: Goal, sweep: Sweep, point: int, bounds: unanswered.Bounds) -> list[float]:
     """Return [value, low, high] of the goal's column at one point of a sweep."""
-    stats = sweep.stats(goal.column)
+    stats = unanswered.stats(sweep, goal.column, bounds)
     return [float(stats[name].flat[point]) for name in ("mean", "low", "high")]
 
 
-def verdict(goal: Goal, sweep: Sweep, point: int = 0) -> str:
+def verdict(goal: Goal, sweep: Sweep, point: int, bounds: unanswered.Bounds) -> str:
     """Return "holds", "fails" or "undecided" for a goal at one point of a sweep."""
-    return decide(sweep.model, goal, result_at(goal, sweep, point))
+    return decide(sweep.model, goal, result_at(goal, sweep, point, bounds))
 
 
-def reps_to_prove(goal: Goal, sweep: Sweep, point: int, confidence: float) -> float | None:
+def reps_to_prove(
+    goal: Goal, sweep: Sweep, point: int, confidence: float, bounds: unanswered.Bounds
+) -> float | None:
     """Return the repetitions needed to prove a goal that all runs meet with the same value.
 
     The result is infinite if no number of runs would do. It is None if the runs differ, or the goal is
     decided.
     """
-    stats = {name: float(v.flat[point]) for name, v in sweep.stats(goal.column, confidence).items()}
+    at_all_points = unanswered.stats(sweep, goal.column, bounds, confidence)
+    stats = {name: float(values.flat[point]) for name, values in at_all_points.items()}
     value = stats["mean"]
     low = stats["low"]
     high = stats["high"]

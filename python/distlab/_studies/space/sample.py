@@ -164,4 +164,5 @@ def _report_failed_runs(result: Sweep) -> None:
             f"{failed} of {runs} runs ended with an error and have no results; the first, at point {point}: "
             f"{text}"
         )
-        warn(Notice("study", sentence, (FAILED_RUNS,), source=result.model.name))
+        points = tuple(sorted({int(failure[0]) for failure in result.data.failures}))
+        warn(Notice("event", sentence, (FAILED_RUNS,), source=result.model.name, points=points))

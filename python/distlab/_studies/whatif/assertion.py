@@ -102,7 +102,7 @@ def _against(model: HasColumns, text: str, column: Column, found: re.Match[str])
 def position(asked: Assert, interval: Sequence[float]) -> str:
     """Whether all of (value, low, high) meets the limit ("holds"), none of it ("fails"), or a part."""
     value, low, high = interval
-    if math.isinf(value):
+    if math.isinf(value) and not low < high:
         low = high = value
     if asked.sign in (">", ">="):
         low, high, limit = -high, -low, -asked.limit

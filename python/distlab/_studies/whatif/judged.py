@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from distlab._diagnostics.studies import HasNotices
-from distlab._outputs import merged, tails
+from distlab._outputs import merged, tails, unanswered
 from distlab._outputs.unsettled import length_of
 from distlab._studies.rare.advice import advise
 from distlab._studies.whatif import assertion, rule
@@ -28,6 +28,7 @@ class Judged(HasNotices):
     labels: list[str]
     verdicts: list[assertion.Answer]
     reasons: Sequence[rule.Reason] = ()  # the default serves pickles from before this attribute existed
+    _asserts: Sequence[assertion.Assert] | None = None  # None in pickles that do not count failures
 
     if TYPE_CHECKING:
 
@@ -36,6 +37,8 @@ class Judged(HasNotices):
         def difference(self, column: str, label: str | None = None) -> tuple[float, ...]: ...
         def ratio(self, column: str, label: str | None = None) -> tuple[float, ...]: ...
         def _behind(self, column: str, label: str) -> rule.Runs | None: ...
+        def _value_with_failures(self, column: str, label: str) -> tuple[float, ...]: ...
+        def _describe_failures(self, column: str, label: str) -> str: ...
 
     @property
     def verdict(self) -> str:
@@ -50,6 +53,7 @@ class Judged(HasNotices):
 
     def _check_asserts(self, asserts: Iterable[assertion.Assert]) -> None:
         """Set `verdicts` and `reasons`. `_behind` gives the runs of a column, or None if it is exact."""
+        self._asserts = asserts = list(asserts)
         answers = [
             self._answer(claim, label)
             for claim in asserts
@@ -60,15 +64,26 @@ class Judged(HasNotices):
     def _answer(self, claim: assertion.Assert, label: str) -> tuple[assertion.Answer, rule.Reason]:
         if claim.what != "value" and label == BASE:
             raise ValueError(f"{claim.text!r}: the base is compared with itself; there is no variant to ask")
-        read = {"value": self.value, "difference": self.difference, "ratio": self.ratio}[claim.what]
-        value, low, high = interval = read(claim.column, label)
-        if runs := self._behind(claim.column, label):
+        read = {"value": self._value_with_failures, "difference": self.difference, "ratio": self.ratio}
+        value, low, high = interval = read[claim.what](claim.column, label)
+        failures = self._describe_failures(claim.column, label)
+        if claim.what != "value" and (in_base := self._describe_failures(claim.column, BASE)):
+            failures = f"{failures or 'nothing fails'} (in the base, {in_base})"
+        if infinite := rule.check_infinite(claim, interval, failures):
+            verdict, reason = infinite
+        elif runs := self._behind(claim.column, label):
             verdict, reason = rule.check(claim, interval, runs)
         else:
             verdict = assertion.position(claim, interval)
             reason = rule.Reason("it has no value" if verdict == "undecided" else "")
         identity = (claim.text, label, claim.column, claim.what)
         return assertion.Answer(*identity, value, low, high, claim.limit, verdict), reason
+
+    def _bounds(self, label: str) -> unanswered.Bounds:
+        """The bounds that the asserts put on a variant."""
+        if self._asserts is None:
+            return unanswered.ON_SUCCESS
+        return unanswered.find_bounds(claim for claim in self._asserts if claim.label in (None, label))
 
     def _doubt(self, k: int) -> None:
         """Mark verdict k as undecided because its inputs are uncertain, and drop the advice to run more."""

@@ -20,7 +20,7 @@ from distlab._markup.markup import escape
 from distlab._markup.report import Table, plain, signed
 from distlab._studies import wording
 from distlab._studies.whatif import report
-from distlab._studies.whatif.judged import HEAD
+from distlab._studies.whatif.judged import BASE, HEAD
 
 if TYPE_CHECKING:
     from distlab._base.style import Picture
@@ -91,7 +91,11 @@ def _sentence(result: WhatIf, label: str) -> str:
     asked = [v.column for v in result.verdicts if v.variant == label]
     for name in dict.fromkeys([*asked, *result.metrics]):
         ratio, difference = result.ratio(name, label), result.difference(name, label)
-        if (difference[1] > 0 or difference[2] < 0) and all(map(math.isfinite, ratio)) and ratio[0] > 0:
+        if math.isinf(difference[0]) and difference[1] == difference[2] and result._failing:
+            word = "worse, as more" if difference[0] > 0 else "better, as fewer"
+            if any(result._describe_failures(name, side) for side in (BASE, label)):
+                told.append(f"<b>{escape(result.title(name))}</b> is {word} requests fail")
+        elif (difference[1] > 0 or difference[2] < 0) and all(map(math.isfinite, ratio)) and ratio[0] > 0:
             column, value = units.in_percent(result.column(name)), result.value(name, label)[0]
             percent = [(-100 if ratio[0] < 1 else 100) * (v - 1) for v in ratio]
             change = units.with_interval(percent[0], *sorted(percent[1:]))

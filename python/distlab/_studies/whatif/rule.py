@@ -160,6 +160,19 @@ def _widen_for_heavy_tail(interval: Sequence[float], confidence: float) -> tuple
     return value, low, value + max(factor, 1) * (high - value)
 
 
+def check_infinite(claim: Assert, interval: Sequence[float], failures: str) -> tuple[str, Reason] | None:
+    """Return the verdict if failed requests have made a side of an assert infinite; otherwise None.
+
+    `failures` says how many fail, and is empty if none count.
+    """
+    value, low, high = interval
+    if not failures or not (math.isinf(value) or (claim.what == "ratio" and value == 0)):
+        return None
+    verdict = position(claim, (0, low, high))  # only the limits decide
+    doubt = "; more repetitions may decide it" if verdict == "undecided" else ""
+    return verdict, Reason(f"{failures}, and a failure counts as infinitely slow{doubt}")
+
+
 def _ratio_to_zero_base(runs: Runs) -> tuple[float, float, float]:
     """Return (value, low, high) of a ratio whose base is 0 in every run, using the interval of the
     difference.

@@ -19,7 +19,6 @@ from collections.abc import Collection, Iterator, Mapping
 from graphlib import CycleError, TopologicalSorter
 from typing import Any
 
-from distlab import _core
 from distlab._base.aliases import JsonObject
 from distlab._base.checks import naming, short, unknown
 from distlab._base.descriptors import Field
@@ -291,28 +290,6 @@ def _faults_of(model: Model, plan: str | Table) -> list[dict[str, Any]]:
     """The rows of a fault plan, under the names of its columns."""
     parsed = table_of_text(plan) if isinstance(plan, str) else plan
     return rows_of(without_aliases(parsed, model.field("faults").table.columns))
-
-
-def unmeasured_faults(model: Model, point: Mapping[str, Any], offered: float) -> Iterator[str]:
-    """Yield a remark for each fault that begins in the warm-up or after the run, at the `offered` rate."""
-    if point.get("faults") is None or not offered > 0:
-        return
-    length = "jobs" if point.get("duration") is None else "duration"
-    warmup = "warmup_fraction" if point.get("warmup") is None else "warmup"
-    fields = model.field(length), model.field(warmup)
-    end, share = (params.convert(model, f, point.get(f.name, f.default)) for f in fields)
-    end /= offered if length == "jobs" else 1
-    share /= end if warmup == "warmup" else 1
-    for fault in _faults_of(model, point["faults"]):
-        active = {key: value for key, value in fault.items() if str(value).lower() not in ("none", "off")}
-        if "time" not in active:
-            continue
-        time = _core.quantity(str(active["time"]), "s")
-        text = f"the fault at {time:g} s begins"
-        if time > end:
-            yield f"{text} after the last request (at about {end:.4g} s): increase {length}"
-        elif time < share * end and "duration" in active and "rate" not in active:
-            yield f"{text} in the unmeasured warm-up (about {share * end:.4g} s): decrease {warmup}"
 
 
 def _target_component_node(fault: dict[str, Any], known: Collection[str]) -> dict[str, Any]:

@@ -16,10 +16,9 @@ import numpy as np
 
 from distlab._base import doubts, notices, units
 from distlab._base.aliases import Array, Axes, FilePath, JsonObject
-from distlab._base.checks import short, unknown, warn
+from distlab._base.checks import short, unknown
 from distlab._base.files import check_ending, write_text
 from distlab._base.intervals import EXTREMES
-from distlab._base.notices import Notice
 from distlab._diagnostics.studies import keeps_warnings, pass_on
 from distlab._engine.sweep import sweep
 from distlab._inputs import dotted
@@ -31,7 +30,7 @@ from distlab._inputs.model_cells import is_model
 from distlab._inputs.of_preset import treating_as_untouched
 from distlab._inputs.parts import designs, system
 from distlab._inputs.table import is_fault
-from distlab._outputs import bottleneck
+from distlab._outputs import bottleneck, omitted, unanswered
 from distlab._outputs.compare import compare
 from distlab._outputs.export import make_frame
 from distlab._studies import wording
@@ -42,7 +41,6 @@ from distlab._studies.whatif import (
     policies,
     report,
     rule,
-    service_graph,
     service_results,
     steady,
 )
@@ -119,8 +117,9 @@ class WhatIf(Judged):
             for k in range(len(self.verdicts)):
                 self._doubt(k)
             self.warnings = [*told, *(f"the asserts are undecided because of this: {d}" for d in base.doubts)]
+        if self.comparison is not None:
+            self.comparison._bounds = unanswered.find_bounds(claim for claim in asserts if not claim.label)
         self._failing = failed.notes(self, BASE)
-        notices.record(Notice("study", text, ("asserts",)) for text in self._failing)
         self.warnings = [*self.warnings, *self._failing]
 
     @property
@@ -153,7 +152,10 @@ class WhatIf(Judged):
         return (mean, mean, mean) if self.model.exact else (mean, low, high)
 
     def difference(self, column: str, label: str | None = None) -> tuple[float, ...]:
-        """(mean, low, high) of variant - base of a column; by default of the first variant."""
+        """(mean, low, high) of variant - base of a column; by default of the first variant.
+
+        In a latency, a failed request counts as infinitely slow, unless an assert bounds the failures.
+        """
         return self._paired("difference", column, label)
 
     def ratio(self, column: str, label: str | None = None) -> tuple[float, ...]:
@@ -166,10 +168,22 @@ class WhatIf(Judged):
         label = self.labels[0] if label is None else label
         if label not in self.labels:
             raise unknown("variant", label, self.labels)
-        if self._services and "." in self.column(column).name:
-            return self._services.paired(what, column, 1 + self.labels.index(label))
-        k, d = self.labels.index(label), getattr(self.comparison, what)(column)
-        return tuple(float(d[key][k]) for key in ("mean", "low", "high"))
+        name, k = self.column(column).name, self.labels.index(label)
+        if self._services and "." in name:
+            of_answers = self._services.paired(what, name, 1 + k)
+        else:
+            of_answers = self.comparison._of_answers(what, name)[k, :3].tolist()
+        return self._recount(what, name, label, of_answers)
+
+    def _value_with_failures(self, column: str, label: str) -> tuple[float, ...]:
+        return self._recount("value", column, label, self.value(column, label))
+
+    def _recount(self, what: str, name: str, label: str, of_answers: Sequence[float]) -> tuple[float, ...]:
+        changed = (self.sweep, [BASE, *self.labels].index(label))
+        return unanswered.recount(what, name, self._bounds(label), of_answers, (self.sweep, 0), changed)
+
+    def _describe_failures(self, column: str, label: str) -> str:
+        return omitted.phrase(self.sweep.model, column, failed.share(self, column, label))
 
     def _behind(self, column: str, label: str) -> rule.Runs | None:
         if self.model.exact:
@@ -361,7 +375,6 @@ def whatif(
     seconds = time.perf_counter() - began
     if services:
         services.read(swept)
-        _warn_of_unmeasured(points, swept)
     of_graph = [*GRAPH_METRICS, *(EFFECTS if swept.model.components else ())]
     shown = columns or [*(of_graph if services else default_metrics(base.model)), *swept.model.counters]
     return WhatIf(
@@ -373,8 +386,7 @@ def _list_notes(base: Base, has_asserts: bool) -> list[str]:
     """Return the remarks on the data, and the warnings so far that no other note explains."""
     sources = {name: data.source for name, (data, _, _) in base.laws.items()}
     notes = [f"{name}: {text}" for name, source in sources.items() if source for text in source.remarks]
-    # `failed.notes` explains the omissions of each variant.
-    for notice in notices.summarise(n for n in notices.recorded() if n.code != "omitted"):
+    for notice in notices.summarise(notices.recorded()):
         is_among_remarks = notice.code == "input" and notice.subject == "tail"
         if not is_among_remarks and not (has_asserts and doubts.is_doubt(notice)):
             notes.append(notices.text([notice]))
@@ -392,16 +404,6 @@ def _asserts(
         except (ValueError, TypeError, KeyError) as error:
             raise base.mistake(error, "", "asserts" if k < len(own) else None) from None
     return asked
-
-
-def _warn_of_unmeasured(points: Points, swept: Sweep) -> None:
-    """Warn of faults outside the measured time."""
-    found: dict[str, list[str]] = {}
-    for (label, point), offered in zip(points.items(), np.ravel(swept.mean("offered")), strict=True):
-        for text in service_graph.unmeasured_faults(swept.model, point, float(offered)):
-            found.setdefault(text, []).append(label)
-    for text, labels in found.items():
-        warn(Notice("study", f"{', '.join(dict.fromkeys(labels))}: {text}", ("faults",)))
 
 
 def _idle(values: Array) -> bool:

@@ -47,7 +47,7 @@ def test_repeated_commands_that_fill_the_default_log_are_reported() -> None:
 def test_a_log_that_fills_while_no_quorum_answers_is_not_reported() -> None:
     away = "kind=crash, node=1, time=1s, duration=5s"
     run = dl.run(PAXOS, protocol="multi", proposers=1, acceptors=1, op_timeout=0.35, faults=away)
-    assert [warning.code for warning in run.warnings] == ["omitted"]
+    assert not run.warnings and "operations fail" in str(run)
     assert run.success_ratio < 0.9 and run.stuck == 0
 
 

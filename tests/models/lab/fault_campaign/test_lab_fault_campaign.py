@@ -39,7 +39,13 @@ def agrees(sweep, expected, column="significant"):
 @pytest.mark.parametrize(("control", "size"), [("twin", 8), ("equal", 8), ("rest", 19)])
 def test_t_tests_are_those_of_scipy(control, size):
     m, treated, rest = groups(
-        fault="arrival_rate*=1.3", metric="latency_mean", control=control, blast_radius=0.3, runs=8, alpha=0.1
+        subject=f"{GRAPH}(jobs=100, workers=1)",
+        fault="arrival_rate*=1.3",
+        metric="latency_mean",
+        control=control,
+        blast_radius=0.3,
+        runs=8,
+        alpha=0.1,
     )
     pair = treated["value"], rest["value"]
     other = stats.ttest_rel(*pair) if control == "twin" else stats.ttest_ind(*pair, equal_var=False)
@@ -148,7 +154,7 @@ def test_verdicts():
         "worse=higher, bound=0.014, tolerance=1": "refuted",
         "worse=higher, bound=0.016": "holds",
         "fault=faults+=(kind=crash, node=0, time=1000)": "untested",
-        "fault=timeout=1ms, tolerance=1": "inconclusive",  # no reply has a latency
+        "fault=timeout=1ms, tolerance=1": "refuted",  # no request is answered
     }
     subject = f"{GRAPH}(jobs=20, service=10ms, workers=20)"
     found = verdicts(

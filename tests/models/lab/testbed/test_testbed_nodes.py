@@ -111,7 +111,7 @@ def test_a_closed_loop_is_overloaded_only_if_most_requests_fail():
     assert served.utilisation > 0.99 and not served.warnings
     with pytest.warns(dl.DistlabWarning, match="most requests fail while the network card of machine 0"):
         collapsed = dl.run(BED, model=Single, clients=20, **card)
-    assert [warning.code for warning in collapsed.warnings] == ["overload", "omitted"]
+    assert [warning.code for warning in collapsed.warnings] == ["overload"]
 
 
 class Works(Single):
